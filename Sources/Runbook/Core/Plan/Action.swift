@@ -1,5 +1,5 @@
-/// What a step does; it is executed once. A new action begins here: Swift then names the other places, its
-/// script is one of those in `Engine/Actions`.
+/// What a step does; it is executed once. To add an action, add a case here and a script in `Engine/Actions`;
+/// the compiler then points to the switches that need it.
 package enum Action: Codable, Hashable, Sendable {
   package enum Content: Codable, Hashable, Sendable {
     case code(Code)
@@ -11,7 +11,7 @@ package enum Action: Codable, Hashable, Sendable {
   case upload(local: Template, path: Template, mode: String? = nil, owner: String? = nil)
   case confirm(Template, by: Answerers? = nil)
 
-  /// The word that it begins with in a runbook.
+  /// The action's keyword in a runbook.
   package var name: String {
     switch self {
     case .run: "run"
@@ -22,7 +22,6 @@ package enum Action: Codable, Hashable, Sendable {
     }
   }
 
-  /// Its code, where it has any.
   package var code: Code? {
     switch self {
     case .run(let code), .write(_, .code(let code), _, _): code
@@ -30,7 +29,7 @@ package enum Action: Codable, Hashable, Sendable {
     }
   }
 
-  /// It writes, moves or copies files, and undoes that by itself.
+  /// True for actions that write, move or copy files. These have a built-in rollback.
   package var changesFiles: Bool {
     switch self {
     case .write, .stash, .upload: true
@@ -49,7 +48,7 @@ package enum Action: Codable, Hashable, Sendable {
     }
   }
 
-  /// Everything that it says in the runbook: one that differs is another action.
+  /// The action's full source text. Two actions with different text count as different actions.
   package var source: String {
     switch self {
     case .run(let code): return code.text
@@ -82,9 +81,9 @@ package enum Action: Codable, Hashable, Sendable {
     }
   }
 
-  /// What it would do, in one line; nil where that is said otherwise.
+  /// A one-line description for `reprise plan`; nil for `confirm`, which is shown differently.
   ///
-  /// - Parameter text: a path with its values.
+  /// - Parameter text: fills the values into a path.
   package func forecast(_ text: (Template) -> String) -> String? {
     switch self {
     case .run(let code): code.firstLine
@@ -96,7 +95,7 @@ package enum Action: Codable, Hashable, Sendable {
     }
   }
 
-  /// What it does, for a picture; of code, nothing is known.
+  /// A short label for diagrams; nil for `run`, whose code could do anything.
   package var deed: String? {
     switch self {
     case .run: nil
@@ -110,9 +109,9 @@ package enum Action: Codable, Hashable, Sendable {
 
 /// Who may answer a `confirm`: persons as `reprise invite` names them.
 package struct Answerers: Codable, Hashable, Sendable {
-  /// None: whoever is invited.
+  /// Empty: any invited person may answer.
   package var names: [String] = []
-  /// Somebody else than who started the run.
+  /// The person who started the run may not answer.
   package var isAnother = false
 
   var source: String {
@@ -120,16 +119,16 @@ package struct Answerers: Codable, Hashable, Sendable {
   }
 }
 
-/// Code as it stands in the runbook: sent verbatim, never templated.
+/// Code as written in the runbook: sent verbatim, never templated.
 package struct Code: Codable, Hashable, Sendable {
   package var text: String
-  /// The command of its `#!` line where it has one; else it runs as `sh -eu`.
+  /// The command of the `#!` line. Without one, the code runs under `sh -eu`.
   package var interpreter: String?
-  /// False for a `#!` that is no shell: `shell` declarations are not put before it.
+  /// False if the `#!` line does not name a shell: `shell` declarations are then not prepended.
   package var isShell = true
   package var origin: Origin
 
-  /// Its first line that says something; an ellipsis where there are more.
+  /// The first line that is neither blank nor a comment, with an ellipsis if more follow.
   package var firstLine: String {
     let lines = text.split(separator: "\n").filter { line in
       !line.allSatisfy(\.isWhitespace) && !line.hasPrefix("#")

@@ -37,11 +37,11 @@ package struct SecretDeclaration: Codable, Hashable, Sendable {
     case command(Code)
     case prompt
   }
-  /// Unique in the plan: the declared name, with its scope's path before it where parts declare it.
+  /// Unique in the plan: the declared name, prefixed with the scope's path if a part declares it.
   package var id: SecretID
   package var name: String
   package var source: Source
-  /// What names in the code of a command mean.
+  /// Index of the name table for the command's code.
   package var environment = 0
   package var origin: Origin
 }
@@ -51,14 +51,14 @@ package struct GroupDeclaration: Codable, Hashable, Sendable {
   package enum Selection: Codable, Hashable, Sendable {
     case condition(Expression)
     case names([String])
-    /// Found while running: names in an output, each a member of the group.
+    /// Resolved at run time from the host names in an output. Each must be a member of `within`.
     case found(within: GroupID, output: OutputReference)
   }
   package var id: GroupID
   package var name: String
   package var selection: Selection
   package var documentation = ""
-  /// What names in the condition mean that are no columns of the inventory.
+  /// Index of the name table for names in the condition that are not inventory columns.
   package var environment = 0
   package var origin: Origin
 }
@@ -67,7 +67,7 @@ package struct GroupDeclaration: Codable, Hashable, Sendable {
 package struct LockDeclaration: Codable, Hashable, Sendable {
   package var name: Template
   package var group: GroupID?
-  /// What names in the text mean.
+  /// Index of the name table for `name`.
   package var environment = 0
   package var origin: Origin
 }
@@ -78,17 +78,17 @@ package struct ReportDeclaration: Codable, Hashable, Sendable {
   package var section: String?
   package var language: String
   package var group: GroupID?
-  /// What names in the path mean.
+  /// Index of the name table for `path`.
   package var environment = 0
   package var origin: Origin
 }
 
 /// `notify "URL"`
 package struct ReceiverDeclaration: Codable, Hashable, Sendable {
-  /// Inputs and secrets stand in it by their names.
+  /// May refer to inputs and secrets by name.
   package var address: Template
   package var secrets: [SecretDeclaration] = []
-  /// What the other names mean.
+  /// Index of the name table for names that are not secrets.
   package var environment = 0
   package var origin: Origin
 }

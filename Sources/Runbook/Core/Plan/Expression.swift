@@ -79,7 +79,7 @@ extension Expression {
     }
   }
 
-  /// As a runbook would say it.
+  /// The expression in runbook syntax.
   package var text: String {
     switch self {
     case .literal(.string(let text)): "\"\(text)\""

@@ -14,10 +14,10 @@ package struct Binding: Codable, Hashable, Sendable {
   /// The members of each group that is known before the run, in inventory order.
   package var groups: [GroupID: [String]]
   package var inputs: [String: Value]
-  /// The hosts that `--limit` took from each group; nil where it took none.
+  /// The hosts that `--limit` removed from each group; nil if it removed none.
   package var lost: [GroupID: [String]]?
-  /// Each group as it was before `--limit`, by names and addresses, for what `$db` holds; nil where nothing was
-  /// limited, and in runs of earlier versions.
+  /// Names and addresses of each group before `--limit`, which `$db` and `$db_addresses` still list. Nil if
+  /// nothing was limited, and in older runs.
   package var everyone: [GroupID: [Host]]?
 
   package init(hosts: [Host] = [], groups: [GroupID: [String]] = [:], inputs: [String: Value] = [:])

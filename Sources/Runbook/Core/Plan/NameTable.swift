@@ -12,22 +12,22 @@ package struct NameTable: Codable, Hashable, Sendable {
     indirect case output(OutputReference)
   }
   package var meanings: [String: Meaning] = [:]
-  /// What `shell` declared in reach: put before every piece of shell code.
+  /// The `shell` declarations in scope, prepended to every piece of shell code.
   package var shell = ""
-  /// The functions of `shell` that lead to a mention of a secret or an output, by its name; "" where it
-  /// stands outside of them, so that all shell code gets there. Plans of earlier versions do not say it:
-  /// there every function counts as called.
+  /// For each name of a secret or output, the `shell` functions that mention it, directly or through calls.
+  /// "" means a mention outside any function, which reaches all shell code. Nil in older plans: there every
+  /// function counts as called.
   package var shellCallers: [String: [String]]?
 
-  /// The functions whose names in code lead to a mention of `name`.
+  /// The `shell` functions that mention `name`, directly or through calls.
   func callers(of name: String, wordsOfShell: Set<String>) -> [String] {
     guard let shellCallers else { return wordsOfShell.contains(name) ? [""] : [] }
     return shellCallers[name] ?? []
   }
 }
 
-/// The names that a piece of code can get at: those that stand in it as words, and those in the functions
-/// of `shell` that it calls.
+/// The names that a piece of code can read: those that appear in it as words, and those in the `shell`
+/// functions that it calls.
 package struct Mentions {
   private let table: NameTable
   private let words: Set<String>
@@ -50,7 +50,7 @@ package struct Mentions {
         }
   }
 
-  /// The secrets among them, by the names that they have there.
+  /// The mentioned secrets, keyed by the name that the code uses.
   package var secrets: [String: SecretID] {
     var secrets: [String: SecretID] = [:]
     for (name, meaning) in table.meanings {
@@ -60,12 +60,12 @@ package struct Mentions {
   }
 }
 
-/// An output, by the steps that may write it: more than one only for alternatives of a `first of`.
+/// Refers to an output through the steps that may write it. Only a `first of` gives it several writers.
 package struct OutputReference: Codable, Hashable, Sendable {
   package var writers: [StepPath]
   package var name: String
   package var type: ValueType = .string
   package var defaultValue: Value?
-  /// One value for all (a step without `on`, or on a group of one by name), or one for each host.
+  /// True: one value per host. False: a single value (a step without `on`, or on a group of one named host).
   package var isByHost: Bool
 }

@@ -1,8 +1,8 @@
 /// A compiled runbook: what to do, on which groups of hosts, with every name resolved.
 ///
-/// A plan is a value without behaviour of its own. It is made by `RunbookLanguage`, stored with the
-/// run (a later edit of the file does not change a run in flight) and interpreted by `RunState`.
-/// Parts are already put in place: the engine never sees a `use`, only scopes and environments.
+/// A plan is plain data. The compiler makes it, the store keeps it with the run (so editing the file does not
+/// change a run in flight), and `RunState` interprets it. Parts are already inlined: the engine never sees a
+/// `use`, only scopes and environments.
 package struct Plan: Codable, Hashable, Sendable {
   package var name: String
   package var title: String?
@@ -15,16 +15,16 @@ package struct Plan: Codable, Hashable, Sendable {
   package var groups: [GroupDeclaration] = []
   package var locks: [LockDeclaration] = []
   package var reports: [ReportDeclaration] = []
-  /// Who is told what becomes of a run. Plans of earlier versions have none.
+  /// The `notify` declarations. Nil in older plans.
   package var receivers: [ReceiverDeclaration]?
-  /// What names mean, shared by the steps of one scope; a step refers to one by index.
+  /// The name tables. The steps of a scope share one and refer to it by index.
   package var environments: [NameTable] = []
   package var onFailure: FailurePolicy = .stop
-  /// Under `on failure continue` a host that failed takes no part in further actions. Plans of earlier
-  /// versions do not have this, and go on everywhere.
+  /// Under `on failure continue`, a failed host is excluded from further actions. Nil in older plans, which
+  /// continue on all hosts.
   package var leavesFailedHostsOut: Bool?
   package var body: [Statement] = []
-  /// What only the inventory can confirm; answered when the plan is bound.
+  /// The compiler's assumptions about inventory and inputs, verified when the plan is bound.
   package var questions: [InventoryQuestion] = []
 
   /// Variables of the engine's environment that hold secrets.
@@ -40,11 +40,11 @@ package struct Plan: Codable, Hashable, Sendable {
 
 /// Something the compiler took for granted that depends on the rows of the inventory or on inputs.
 package enum InventoryQuestion: Codable, Hashable, Sendable {
-  /// `$host_COLUMN` is read: the inventory has that column.
+  /// The runbook reads `$host_COLUMN`, so the inventory must have that column.
   case column(String, Origin)
-  /// A host of `readers` reads its own value of an output: it is one of the hosts of `writers`.
+  /// Each host of `readers` reads its own value of an output, so it must also be a host of `writers`.
   case ownOutput(String, readers: GroupID, writers: [GroupID], Origin)
-  /// Whether the input, a number or duration of some form, is more than nothing.
+  /// The input is used as a count or duration, so it must be greater than zero.
   case amount(String)
 }
 

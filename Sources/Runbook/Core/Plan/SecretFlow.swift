@@ -1,18 +1,19 @@
-/// Which outputs of a plan took from a secret: their values are secrets too.
+/// Finds the secret outputs of a plan: outputs that may derive from a secret, and so are secrets too.
 ///
-/// An output did when the code that gives it, or the action of its step, mentions a secret or an
-/// output that did. Only code that mentions a secret gets it, so nothing else can have.
+/// An output is secret if its `from` code mentions a secret or a secret output; a string output
+/// also if its step's action does. Code only receives the secrets that it mentions, so no other
+/// output can derive from one.
 package struct SecretFlow: Sendable {
   /// A secret output that code mentions.
   package struct Reading: Hashable, Sendable {
-    /// As it stands in the code.
+    /// The name as written in the code.
     package var name: String
     package var reference: OutputReference
     /// As `$NAME_by_host`: the values of all hosts.
     package var isList: Bool
   }
 
-  /// Of whatever host.
+  /// The secret outputs, by step and name; `host` is always nil.
   package private(set) var outputs: Set<OutputSlot> = []
   /// Steps whose action gets a secret.
   package private(set) var takingActions: Set<StepPath> = []
@@ -22,7 +23,7 @@ package struct SecretFlow: Sendable {
     case secret
     case output(Reading)
   }
-  /// What of a step may hand a secret on; a whole step is much to copy.
+  /// The parts of a step that can pass a secret on. Copying whole steps would be expensive.
   private struct Giver {
     var path: StepPath
     var environment: Int
@@ -36,29 +37,29 @@ package struct SecretFlow: Sendable {
       outputs = step.outputs
     }
   }
-  /// What a name means to the code of one environment.
+  /// The name under which the code of one environment reads an output.
   private struct Reader: Sendable {
     var environment: Int
     var name: String
     var reference: OutputReference
   }
-  /// By environment: the words that hand over a secret.
+  /// Per environment: the names of secrets and secret outputs.
   private var words: [WordTable] = []
-  /// By the numbers of the words.
+  /// Indexed by the numbers stored in `words`.
   private var mentions: [Mention] = []
-  /// By environment: those that all shell code gets to, by what `shell` has outside of its functions.
+  /// Per environment: mentions in `shell` outside any function, which reach all shell code.
   private var shellMentions: [[Mention]] = []
-  /// By environment: the functions of `shell` that lead to some.
+  /// Per environment: the `shell` functions that lead to a mention.
   private var functions: [WordTable] = []
   private var functionNumbers: [[String: Int]] = []
-  /// By the numbers of the functions.
+  /// Indexed by the numbers stored in `functions`.
   private var functionMentions: [[Mention]] = []
   private var tables: [NameTable] = []
   private var shellWords: [Set<String>] = []
-  /// The names under which an output is read; made once the first one takes from a secret.
+  /// The names under which each output is read. Built when the first secret output is found.
   private var readers: [OutputSlot: [Reader]]?
 
-  /// Nothing takes from a secret.
+  /// A flow without secret outputs.
   package init() {}
 
   package init(_ plan: Plan) {
@@ -69,7 +70,7 @@ package struct SecretFlow: Sendable {
       let action = step.action?.code
       if action != nil || !step.outputs.isEmpty { givers.append(Giver(step, action)) }
     }
-    // An output is read after it was written, but parts may stand in any order in a plan by hand.
+    // Repeat until nothing changes: in a hand-built plan, a reader may come before its writer.
     var known = -1
     while known < outputs.count + takingActions.count {
       known = outputs.count + takingActions.count
@@ -164,7 +165,7 @@ package struct SecretFlow: Sendable {
     }
   }
 
-  /// From now on the code that mentions the output takes from a secret.
+  /// Marks the output as secret: from now on, mentioning it counts as mentioning a secret.
   private mutating func insert(_ output: OutputSlot, in plan: Plan) {
     guard outputs.insert(output).inserted else { return }
     let all = readers ?? Self.readers(in: plan)
@@ -193,7 +194,7 @@ package struct SecretFlow: Sendable {
     return readers
   }
 
-  /// Whether code gets a secret, or an output that took from one.
+  /// Whether the code receives a secret or a secret output.
   private func takes(_ code: Code, _ step: Giver) -> Bool {
     var isTaking = false
     forEachMention(in: code, of: step.path, step.environment) { _ in isTaking = true }
@@ -207,7 +208,7 @@ package struct SecretFlow: Sendable {
       switch mention {
       case .secret: body(mention)
       case .output(let reading):
-        // A step never reads what it writes itself; the word may stand in its code all the same.
+        // A step never reads its own output, even if the name appears in its code.
         if !reading.reference.writers.contains(step) { body(mention) }
       }
     }

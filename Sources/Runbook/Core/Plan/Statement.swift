@@ -17,18 +17,18 @@ package struct Scope: Codable, Hashable, Sendable {
   package var documentation = ""
   package var when: Expression?
   package var onFailure: FailurePolicy = .stop
-  /// A used part with a `rollback at end`: that belongs to the block in which the part is used.
+  /// True for a used part with a `rollback at end`, which runs at the end of the block that uses the part.
   package var handsEndOn: Bool?
   package var environment: Int
   package var body: [Statement] = []
   package var origin: Origin
 }
 
-/// `parallel { … }`: its branches start together, but for the edges of `after`.
+/// `parallel { … }`: the branches start together, unless `after` orders them.
 package struct Parallel: Codable, Hashable, Sendable {
   package struct Branch: Codable, Hashable, Sendable {
     package var statement: Statement
-    /// Indices of the branches that must have ended well before.
+    /// Indices of the branches that must succeed first.
     package var after: [Int]
 
     package init(_ statement: Statement, after: [Int] = []) {
@@ -45,7 +45,7 @@ package struct Rolling: Codable, Hashable, Sendable {
   package var group: GroupID
   package var size: Amount
   package var onFailure: FailurePolicy = .stop
-  /// The next batch begins while no more hosts than these have dropped out. Without it, none may.
+  /// `up to N`: the next batch starts only while at most this many hosts have dropped out. Nil means 0.
   package var mayFail: Amount?
   package var environment: Int
   package var body: [Statement] = []
@@ -59,7 +59,7 @@ package struct FirstOf: Codable, Hashable, Sendable {
 }
 
 extension Plan {
-  /// A step asks somebody else than who starts the run.
+  /// Whether any `confirm` must be answered by someone other than the person who starts the run.
   package var asksAnother: Bool {
     var asks = false
     forEachStep { if $0.answerers?.isAnother ?? false { asks = true } }

@@ -22,16 +22,16 @@ package struct Step: Codable, Hashable, Sendable {
   package var user: Template?
   package var rerunIfInterrupted = false
   package var onFailure: FailurePolicy = .stop
-  /// `keep nothing`: what its code prints goes into no journal, but for outputs `from`.
+  /// `keep nothing`: what the step's code prints is not journaled, except for `output … from` values.
   package var keepsNothing: Bool?
-  /// `rollback at end`: it is undone when the block around it has ended, however it ended.
+  /// `rollback at end`: the step is undone when its enclosing block ends, whatever the outcome.
   package var isUndoneAtEnd: Bool?
   /// `apply CODE` of a step that changes files: run on the host after each change, until it succeeds.
   package var apply: Code?
-  /// The step that a phase's `apply` makes: its action runs where files of the phase have changed.
+  /// True for the step generated from a phase's `apply`. It acts on hosts where the phase changed files.
   package var isApply: Bool?
   package var environment: Int
-  /// What names in `as "$who"` mean, where it was taken from a step of a part.
+  /// Index of the name table for `as "$who"`, if the user was taken from a step of a part.
   package var userEnvironment: Int?
   package var origin: Origin
 }
@@ -46,22 +46,22 @@ package struct Check: Codable, Hashable, Sendable {
   }
   package var subject: Subject
   package var isNegated = false
-  /// Milliseconds for which it has to hold without a break: `for D`. Older plans have none.
+  /// `for D`: milliseconds for which the check must hold without a break. Nil in older plans.
   package var length: Amount?
-  /// Milliseconds; polled until then where it does not hold at once.
+  /// `within D`: milliseconds to keep polling if the check does not hold at once.
   package var within: Amount?
   package var every: Amount?
   package var isLasting = false
   /// `else "what to do"`.
   package var remedy: Template?
-  /// The check as it stands in the source, on one line, for screens and reports.
+  /// The check's source text on one line, for screens and reports.
   package var text: String
   package var origin: Origin
 }
 
 /// How a step is undone.
 package enum Rollback: Codable, Hashable, Sendable {
-  /// The step only looks.
+  /// The step is read-only.
   case notNeeded
   /// `no rollback "why"`.
   case refused(String)
@@ -88,25 +88,26 @@ package struct Retry: Codable, Hashable, Sendable {
 }
 
 extension Step {
-  /// False for a step that only looks or asks a person.
+  /// False for a read-only step and for a `confirm`.
   package var changesHost: Bool {
     if case .confirm? = action { false } else { action != nil }
   }
 
-  /// It writes, moves or copies files: what `apply` follows.
+  /// The step writes, moves or copies files, which triggers `apply`.
   package var changesFiles: Bool { action?.changesFiles ?? false }
 
-  /// Undoing it finds out on the host how far it came, or does not mind: nobody has to know that before.
+  /// The step can be rolled back while in doubt: its rollback finds out on the host how far the action got,
+  /// or does not need to know.
   var canBeUndoneAsItIs: Bool {
     rerunIfInterrupted || rollback == .byAction || isApply ?? false
   }
 
-  /// What it asks a person.
+  /// The text of the step's `confirm`.
   package var question: Template? {
     if case .confirm(let text, _)? = action { text } else { nil }
   }
 
-  /// Who may answer that; nil for everybody.
+  /// Who may answer the `confirm`; nil means anyone.
   package var answerers: Answerers? {
     if case .confirm(_, let by)? = action { by } else { nil }
   }
@@ -120,7 +121,7 @@ extension Step {
     return result + [action?.code, apply].compactMap(\.self) + rollbackCodes
   }
 
-  /// What undoing the step runs. A `write`, a `stash` and an `upload` undo themselves without any.
+  /// The runbook code that a rollback runs. For `write`, `stash` and `upload` that is at most their `apply`.
   package var rollbackCodes: [Code] {
     guard case .code(let code, _) = rollback else { return apply.map { [$0] } ?? [] }
     return [code]
@@ -129,7 +130,7 @@ extension Step {
       }
   }
 
-  /// How it is seen that the step is undone.
+  /// The checks that verify the rollback.
   package var rollbackChecks: [Check] {
     if case .code(_, let checks) = rollback { checks } else { [] }
   }

@@ -11,7 +11,7 @@ package enum Suggestion {
     var best: (distance: Int, name: String)?
     for candidate in candidates.prefix(candidateLimit) where candidate != word {
       let length = max(written.count, candidate.utf8.count)
-      // Something has to be left of what was written.
+      // Never allow enough edits to replace the whole word.
       let allowed = min(max(length, 3) / 3, length - 1)
       let bound = min(allowed, (best?.distance).map { $0 - 1 } ?? allowed)
       guard bound >= 0, abs(candidate.utf8.count - written.count) <= bound else { continue }

@@ -1,4 +1,4 @@
-/// A test of a runbook: what hosts answer in it, and what has to come of that.
+/// A test of a runbook: how the simulated hosts answer, and the expected result.
 package struct TestCase: Hashable, Sendable {
   package var name: String
   package var title: String?
@@ -16,9 +16,9 @@ package struct TestCase: Hashable, Sendable {
     self.origin = origin
   }
 
-  /// What comes of a check or an action.
+  /// The result of a check or an action.
   package enum Answer: Hashable, Sendable {
-    /// Milliseconds until it does.
+    /// Succeeds after this many milliseconds.
     case good(after: Int)
     case bad(status: Int)
   }
@@ -28,7 +28,7 @@ package struct TestCase: Hashable, Sendable {
     package var step: StepPath
     /// Empty: all.
     package var hosts: [String] = []
-    /// One for each check of that kind, in their order. The others answer as they would anyway.
+    /// One answer per check of that kind, in order. Remaining checks give their default answer.
     package var requires: [Answer] = []
     package var unless: [Answer] = []
     package var checks: [Answer] = []
@@ -36,9 +36,9 @@ package struct TestCase: Hashable, Sendable {
     package var actions: [Answer] = []
     package var rollbacks: [Answer] = []
     package var outputs: [String: Value] = [:]
-    /// Its action does harm where it is started again.
+    /// Starting the action a second time does harm.
     package var runsOnce = false
-    /// What the person says who is asked.
+    /// The person's answer to the `confirm`.
     package var isConfirmed: Bool?
 
     package init(step: StepPath) { self.step = step }
@@ -51,7 +51,7 @@ package struct TestCase: Hashable, Sendable {
   package struct Expectation: Hashable, Sendable {
     package enum Subject: Hashable, Sendable {
       case ending(Ending)
-      /// Their actions, or what only looks, began in this order.
+      /// These actions, or read-only steps, started in this order.
       case ran([Place])
       case undid([Place])
       case didNotRun([Place])
@@ -61,7 +61,7 @@ package struct TestCase: Hashable, Sendable {
     package var origin: Origin
   }
 
-  /// A step, on one host where that is said.
+  /// A step, optionally on one host.
   package struct Place: Hashable, Sendable, CustomStringConvertible {
     package var step: StepPath
     package var host: String?
@@ -80,7 +80,7 @@ package struct TestCase: Hashable, Sendable {
     case failed
     case cancelled
     case rolledBack = "rolled back"
-    /// A person, or a host, has to do something before it goes on.
+    /// The run can't continue until a person acts or a host comes back.
     case stopped
   }
 }

@@ -28,7 +28,7 @@ package enum Value: Codable, Hashable, Sendable {
     case .bool(let truth): return truth ? "true" : "false"
     case .duration(let milliseconds):
       if milliseconds % 1000 == 0 { return String(milliseconds / 1000) }
-      // Plans of earlier versions may hold a negative one.
+      // Older plans may hold a negative duration.
       let sign = milliseconds < 0 ? "-" : ""
       let digits = String(milliseconds.magnitude % 1000)
       let fraction = String(repeating: "0", count: 3 - digits.count) + digits
@@ -37,8 +37,8 @@ package enum Value: Codable, Hashable, Sendable {
   }
 }
 
-/// A number or duration of a step's form: written out, or the name of an input.
-/// Durations count milliseconds.
+/// A count or duration in a clause such as `retry` or `timeout`: a literal, or the name of an input.
+/// Durations are in milliseconds.
 package enum Amount: Codable, Hashable, Sendable {
   case literal(Int)
   case name(String)
@@ -57,7 +57,7 @@ package struct Template: Codable, Hashable, Sendable {
 }
 
 extension Template {
-  /// As it stands in the runbook: names with their dollar.
+  /// The template as written in the runbook, with `$` before each name.
   package var source: String {
     pieces.map { piece in
       switch piece {

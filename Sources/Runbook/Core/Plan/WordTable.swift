@@ -1,7 +1,7 @@
-/// Known words with a number each, found in code without making a string of every other one.
+/// Maps known words to numbers, and finds them in code without allocating a string for every word.
 package struct WordTable: Sendable {
   private var numbers: [String: Int] = [:]
-  /// A bit for each length, by the first byte: nearly every other word is passed over by it.
+  /// Per first byte, a bit mask of the known word lengths. Rules out nearly all unknown words cheaply.
   private var lengths = [UInt64](repeating: 0, count: 128)
 
   package init() {}
@@ -14,7 +14,7 @@ package struct WordTable: Sendable {
     lengths[Int(first)] |= Self.bit(word.utf8.count)
   }
 
-  /// Calls `body` with each known word of the text, as often as it stands there.
+  /// Calls `body` for each occurrence of a known word in the text.
   package func forEach(in text: String, _ body: (String, Int) -> Void) {
     if isEmpty { return }
     var text = text
@@ -37,7 +37,7 @@ package struct WordTable: Sendable {
   private static func bit(_ length: Int) -> UInt64 { 1 << UInt64(min(length, 63)) }
 }
 
-/// What the name of a shell variable is made of.
+/// Whether the byte can be part of a shell variable's name.
 func isWordByte(_ byte: UInt8) -> Bool {
   byte == UInt8(ascii: "_") || (48...57).contains(byte) || (65...90).contains(byte)
     || (97...122).contains(byte)
