@@ -2,15 +2,15 @@
 package enum Event: Codable, Hashable, Sendable {
   // The run and the processes that drive it.
   case runStarted(RunDescription)
-  /// A process took the run over; it is the only one that appends until the next one.
+  /// A process took the run over. Only that process appends events until the next `ownerTook`.
   ///
   /// - Parameter only: `resume --limit`: nothing starts on other hosts until the next owner.
   case ownerTook(epoch: Int, process: Int, operator: String, only: [String]? = nil)
-  /// The owner stopped before the end; what runs on hosts goes on.
+  /// The owner stopped before the end of the run. Actions on the hosts keep running.
   case ownerLeft(StopReason)
   case runEnded(RunOutcome)
   case cancelRequested(by: String)
-  /// The run is to end for good: what is at work is ended, and nothing of it can be resumed.
+  /// An operator is closing the run: running actions are terminated, and the run can't be resumed.
   case closeRequested(by: String)
   /// The names of the run's locks; the journal refuses them where another run holds one. They are
   /// released by `runEnded`.
@@ -20,21 +20,21 @@ package enum Event: Codable, Hashable, Sendable {
   case hostGreeted(host: String?, bootID: String, directoryID: String, freeBytes: Int)
   /// The run's locks are held on that host too.
   case hostLocked(host: String)
-  /// Nothing of this run is held there any more; or, with a `problem`, it could not be given back.
+  /// The run's locks on the host were released or, if `problem` is set, could not be released.
   case hostUnlocked(host: String, problem: String?)
-  /// Another run, perhaps of another state file, holds a lock of this run there.
+  /// Another run, perhaps from another state file, holds one of this run's locks on the host.
   case hostLockRefused(host: String, holder: String)
   case hostLost(host: String?, reason: String)
-  /// No answer for longer than the operator's patience.
+  /// The owner stopped trying to reach the host: the time limit passed, or retrying is useless.
   ///
   /// - Parameters:
-  ///   - remedy: what to do about it, where the transport knows. Older runs have none.
-  ///   - isDistrusted: it did answer, but as no supervisor does.
+  ///   - remedy: what the operator can do, if the transport knows. Nil in older runs.
+  ///   - isDistrusted: the host answered, but violated the supervisor protocol.
   case hostGivenUp(
     host: String?, reason: String, remedy: String? = nil, isDistrusted: Bool = false)
 
-  // The plan's course.
-  /// Its `when` holds (only scopes that have one).
+  // Progress through the plan.
+  /// The scope's `when` holds. Not recorded for scopes without a `when`.
   case scopeEntered(Instance)
   case scopeLeftOut(Instance)
   case stepLeftOut(Instance)
@@ -42,17 +42,17 @@ package enum Event: Codable, Hashable, Sendable {
   case stepFailed(Instance, Failure)
   case groupResolved(GroupID, batch: [Int], members: [String])
   case batchesFixed(Instance, batches: [[String]])
-  /// What an `upload` copies is fixed when its first task starts: the file at that path has this
-  /// content for every host and every later attempt.
+  /// Pins the local file of an `upload` when its first task starts. Every host and every later attempt must
+  /// get this content.
   case fileFixed(StepPath, path: String, FileDigest)
   case rollbackStarted(Instance)
-  /// Before anything is undone: whether what a task left on its host is there as it left it.
+  /// Before a rollback, the host checked whether the task's files are still as the task left them.
   case compared(TaskID, ExchangeEnd, answers: [ProbeAnswer])
   case rollbackEnded(Instance, succeeded: Bool)
 
   // Tasks and attempts.
   case attemptStarted(TaskID, Attempt)
-  /// The secrets that the attempt gets, so that a later process can tell whether one has changed.
+  /// Fingerprints of the attempt's secrets, so that a later owner can tell whether a secret has changed.
   case secretsSealed(key: AttemptKey, SecretSeal)
   case outputReceived(key: AttemptKey, OutputStream, generation: Int, offset: Int, length: Int)
   /// Bytes of an attempt's output that are not in the journal, and why.
@@ -65,59 +65,58 @@ package enum Event: Codable, Hashable, Sendable {
   /// An attempt failed; `retry` allows another one at that time.
   case retryScheduled(TaskID, at: Timestamp, after: Failure)
   case outputSet(TaskID, name: String, value: Value)
-  /// The output took from a secret: its value is in the memory of this owner alone.
+  /// A secret output got its value, which is kept only in this owner's memory.
   case outputHeld(TaskID, name: String)
   /// This owner can't get the value of a secret output again.
   case outputLost(TaskID, name: String, problem: String)
-  /// What the action printed is no value of the output.
+  /// The printed text is not a valid value for the output.
   case outputUnreadable(TaskID, name: String, problem: String)
   case taskEnded(TaskID, TaskOutcome)
   case rollbackTaskEnded(TaskID, TaskOutcome)
   /// The outcome can't be known; the check or a person decides.
   case doubtRaised(TaskID, Doubt)
-  /// A lasting check of a task that had ended well was asked again by a resume.
+  /// A resume repeated the lasting checks of a task that had succeeded.
   case rechecked(TaskID, ExchangeEnd, answers: [ProbeAnswer])
 
   // People.
-  /// - Parameter comment: what they said beside it.
+  /// - Parameter comment: the person's remark on the answer.
   case confirmed(TaskID, by: String, comment: String? = nil)
   case denied(TaskID, by: String, comment: String? = nil)
   case doubtSettled(TaskID, DoubtDecision, by: String)
-  /// The operator's resume tries a failed task again; or what was undone at the end of a block, since
-  /// something in that begins again.
+  /// The task will run again: a resume retries it, or it was undone by `rollback at end` and another task of
+  /// its block is starting again.
   case taskReopened(TaskID, by: String)
-  /// What a condition left out is decided again: it may read what the resume does before that.
+  /// A skipped step or scope has its condition evaluated again, since retried tasks may change the result.
   case conditionReopened(Instance)
   case driftIgnored(by: String)
-  /// From here on the run goes by an edited runbook.
+  /// From here on the run follows an edited runbook.
   case adopted(Adoption)
 }
 
-/// What a run is, from its first event on.
+/// The run's identity and settings, recorded in its first event.
 package struct RunDescription: Codable, Hashable, Sendable {
   package var id: String
   package var runbook: String
   package var title: String?
   package var `operator`: String
   package var machine: String
-  /// The absolute directory of the runbook's file: what relative paths of `upload` begin at. Older
-  /// runs have none.
+  /// The absolute directory of the runbook's file, the base for relative `upload` paths. Nil in older runs.
   package var directory: String?
   /// The absolute path of the inventory that was given instead of the declared one.
   package var inventory: String?
-  /// How its hosts are reached, as words of a command line with absolute paths: what a later owner
-  /// goes by where it is told nothing else. Older runs have none.
+  /// The command-line options for reaching the hosts, with absolute paths. A later owner uses them unless it
+  /// is given others. Empty in older runs.
   package var connection: [String]
-  /// Each file action of the run leaves a note on its host, also where it changed nothing: a rollback that
-  /// finds none has lost what it needs. False for older runs.
+  /// Every file action leaves a note on its host, even if it changed nothing. So if a rollback finds no note,
+  /// its backup has been lost. False in older runs.
   package var leavesNotes: Bool
-  /// Steps on this machine begin in `directory`. False for older runs, and for runbooks that lie in the
-  /// program itself: they begin in the home directory.
+  /// Local steps start in `directory`. False in older runs and for runbooks built into the program: their
+  /// local steps start in the home directory.
   package var startsInDirectory: Bool
   package var localDirectory: String? { startsInDirectory ? directory : nil }
-  /// The words of `--limit`. Older runs have none.
+  /// The arguments of `--limit`. Empty in older runs.
   package var limit: [String]
-  /// What a standby has to serve to go on with it: `run --queue --for`.
+  /// `run --queue --for`: only a standby that serves this place may take the run.
   package var place: String?
 
   package init(
@@ -164,12 +163,12 @@ package struct FileDigest: Codable, Hashable, Sendable {
 /// How a run ended. A failed or cancelled run can be resumed; a rolled back one cannot.
 package enum RunOutcome: String, Codable, Hashable, Sendable {
   case succeeded, failed, cancelled, rolledBack
-  /// A rollback of the whole run failed; resume goes on with it.
+  /// A rollback of the whole run failed; `resume` continues the rollback.
   case rollbackFailed
-  /// Somebody ended it for good, whatever was left of it.
+  /// An operator ended the run permanently, however much of it was left.
   case closed
 
-  /// Nothing is left to go on with.
+  /// The run can't be resumed.
   package var isFinal: Bool {
     switch self {
     case .succeeded, .rolledBack, .closed: true
@@ -187,38 +186,38 @@ package enum StopReason: Codable, Hashable, Sendable {
   case drifted
   case hostUnreachable([String?])
   case stateUnusable(String)
-  /// A lock is held on a host by another run; all that this run held is released.
+  /// Another run holds a lock on a host. This run has released all its own locks.
   case lockHeld(host: String, holder: String)
   /// A newer owner exists: this process was out of date.
   case superseded
-  /// It waits for a standby: `run --queue`, or a standby that was ended.
+  /// The run waits for a standby: after `run --queue`, or because its standby was shut down.
   case queued
-  /// A standby lacks something for it, such as a secret's file; another machine may have it.
+  /// The standby lacks something that the run needs, such as a secret's file. Another machine may have it.
   case lacking(String)
-  /// It was copied to another state, and goes on there.
+  /// The run was copied to another store and continues there.
   case copied(to: String)
 }
 
-/// Why bytes that an action printed are not in the journal. The raw values stand in it.
+/// Why bytes that an action printed are not in the journal. The raw values are stored in the journal.
 package enum SkipReason: String, Codable, Hashable, Sendable {
-  /// There are more than `--output-limit` keeps.
+  /// The output exceeds `--output-limit`.
   case limit
-  /// A secret has another value than when the attempt started: the old one can't be masked.
+  /// A secret has changed since the attempt started, so its old value can't be masked.
   case secretChanged
   /// The host has less than was printed: its disk was full, or its files were removed.
   case lost
-  /// Nothing is missing yet: something that the action started still holds its output open; what comes
-  /// now is not kept.
+  /// Nothing is missing yet, but a process that the action started still holds the stream open. Anything that
+  /// process prints from now on is not kept.
   case stillWritten
   /// The runbook says so: `keep nothing`.
   case unwanted
 }
 
-/// Tells whether a secret has the value that it had, and next to nothing about the value.
+/// Short fingerprints of secrets: enough to detect a change, while revealing almost nothing of the values.
 package struct SecretSeal: Codable, Hashable, Sendable {
-  /// The same one for all attempts of a run: more salts would tell more of the values.
+  /// The same for all attempts of a run: each further salt would reveal more about the values.
   package var salt: Int
-  /// 16 bits of each.
+  /// A 16-bit hash of each secret.
   package var checks: [SecretID: Int]
 }
 
@@ -228,7 +227,7 @@ package struct Attempt: Codable, Hashable, Sendable {
     case forward, rollback
   }
   package var key: AttemptKey
-  /// From 1, over the whole run.
+  /// Numbers the task's attempts from 1, over the whole run.
   package var number: Int
   package var purpose: Purpose
 }
@@ -236,9 +235,9 @@ package struct Attempt: Codable, Hashable, Sendable {
 /// How a task ended.
 package enum TaskOutcome: Codable, Hashable, Sendable {
   case done
-  /// Its outcome was in doubt; the check holds.
+  /// The outcome was in doubt, but the checks hold.
   case doneByCheck
-  /// Its outcome was in doubt; a person took it as done.
+  /// The outcome was in doubt, and a person accepted the task as done.
   case accepted(by: String)
   /// `unless` held: the action was not needed.
   case satisfied
@@ -271,23 +270,23 @@ package enum Doubt: String, Codable, Hashable, Sendable {
   case rebooted
   /// The host rebooted, and whether the frame had arrived can't be known.
   case rebootedBeforeClaim
-  /// The state directory is another one than when the attempt started.
+  /// The host's state directory has been replaced since the attempt started.
   case directoryReplaced
   /// The supervisor's wrapper ended without writing a status.
   case wrapperDied
-  /// The claim is there but not whole.
+  /// The claim file exists but is incomplete.
   case claimTorn
-  /// An output is what the action printed, and the host has lost some of that.
+  /// The action's printed text is the value of an output, and the host has lost part of it.
   case outputLost
-  /// Its `timeout` is long over, and its host does not say how it ended: it may still be at work there.
+  /// The `timeout` is long past and the host reports no end. The action may still be running.
   case overdue
-  /// The host can't be reached while the action may be at work, under `on failure continue`.
+  /// Under `on failure continue`, the host became unreachable while the action may be running.
   case unreachable
-  /// Before it is undone: somebody has changed since what it left.
+  /// Found before a rollback: someone has changed the files that the task left.
   case changed
 
-  /// The action may be at work: the next owner looks there again before anybody decides, and until then
-  /// it is not started again.
+  /// The action may still be running. It is not restarted, and the next owner asks the host again before
+  /// anyone decides.
   package var mayBeAtWork: Bool { self == .unreachable || self == .overdue }
 }
 
@@ -295,7 +294,7 @@ package enum Doubt: String, Codable, Hashable, Sendable {
 package enum DoubtDecision: String, Codable, Hashable, Sendable {
   case accept, rerun
 
-  /// Who decided, where the runbook did.
+  /// Recorded in place of a person's name when the runbook made the decision.
   package static let runbook = "if interrupted rerun"
 }
 

@@ -1,6 +1,6 @@
 /// Checks that have to hold for some time without a break: `check … for D`.
 extension RunState {
-  /// The checks of a task that hold and have to go on holding, each with the time that is enough.
+  /// The task's checks that hold now but not yet for long enough, each with the time it must hold until.
   package func holding(_ task: TaskState) -> [(check: Check, until: Timestamp)] {
     guard task.lastPoll?.verdict == .complete, let last = task.lastPollAt,
       let since = task.heldSince,
@@ -16,7 +16,7 @@ extension RunState {
     }
   }
 
-  /// When those are asked again; nil where nothing has to go on holding.
+  /// When to poll the `holding` checks next; nil if there are none.
   func nextLook(at task: TaskState) -> Timestamp? {
     guard let last = task.lastPollAt, let step = index.step(task.id.step) else { return nil }
     return holding(task).map { check, until in
@@ -24,18 +24,18 @@ extension RunState {
     }.min()
   }
 
-  /// Milliseconds between two askings of a check.
+  /// Milliseconds between two polls of a check.
   func pause(after check: Check?, environment: Int) -> Int {
     max(50, amount(check?.every, environment: environment) ?? 1000)
   }
 
-  /// Whether an answer follows on the one before: not where the engine stood still in between.
+  /// Whether this poll follows the previous one without a gap. False if the engine stalled in between.
   func isSeamless(_ task: TaskState, _ answers: [ProbeAnswer], at time: Timestamp) -> Bool {
     guard let due = nextLook(at: task) else { return false }
     return time <= due + answers.reduce(60_000) { $0 + ($1.duration ?? 0) }
   }
 
-  /// Nobody looked while the connection was lost: the time begins anew.
+  /// Restarts the `for` period of a host's checks: they were not polled while the connection was down.
   mutating func breakHolding(on host: String?) {
     for (id, task) in tasks where id.host == host && !holding(task).isEmpty {
       tasks[id]?.lastPoll = nil

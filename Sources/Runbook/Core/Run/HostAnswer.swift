@@ -1,4 +1,4 @@
-/// The streams of an action. The raw values stand in the journal.
+/// The streams of an action. The raw values are stored in the journal.
 package enum OutputStream: String, Codable, Hashable, Sendable, CaseIterable {
   case output, error
 }
@@ -17,14 +17,14 @@ package enum Answer: String, Codable, Hashable, Sendable {
 package struct ProbeAnswer: Codable, Hashable, Sendable {
   package var stage: ProbeStage
   package var index: Int
-  /// After `says` and `not`.
+  /// With `says` and `not` already applied.
   package var answer: Answer
   /// Exit status of the code; above 128: ended by a signal.
   package var status: Int
   package var timedOut = false
   /// Its standard output, at most 64 KiB (an `output` needs all of it; longer is `truncated`).
   package var text: [UInt8] = []
-  /// What a host keeps of standard error, from its beginning.
+  /// The host keeps this many bytes from the start of standard error.
   package static let mostErrorText = 4096
   /// The first 4 KiB of its standard error.
   package var errorText: [UInt8] = []
@@ -36,7 +36,7 @@ package struct ProbeAnswer: Codable, Hashable, Sendable {
 /// How an exchange ended, from the status record that the wrapper wrote.
 package struct ExchangeEnd: Codable, Hashable, Sendable {
   package enum Verdict: Codable, Hashable, Sendable {
-    /// Every item was done and every check asked held (those that did not are in `checkFailed`).
+    /// Every item ran, and every check held.
     case complete
     /// `require` number N did not hold or could not tell: the action was not started.
     case requireFailed(Int)
@@ -46,16 +46,16 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
     case satisfied
     /// The action ended with a status other than 0, or ran into its timeout.
     case actionFailed
-    /// The action ended well; check number N did not hold at its first asking.
+    /// The action succeeded, but check number N did not hold on the first try.
     case checkFailed(Int)
     /// The code of output number N failed, or its value could not be kept, and why (a full disk).
     case outputFailed(Int, reason: String? = nil)
     /// The action was not started, and why (no space for the claim, no interpreter, …).
     case notStarted(String)
-    /// Another process holds the claim: look, do not start.
+    /// Another process holds the claim. The engine must request the status, not start the action.
     case alreadyClaimed
-    /// Made by the engine: the action ended well, and the wrapper went away before every check
-    /// and output was asked. They are asked by themselves.
+    /// Set by the engine: the action succeeded, but the wrapper died before it had run all checks and
+    /// outputs. These run in a separate exchange.
     case interrupted
   }
   package var verdict: Verdict
@@ -66,12 +66,12 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
   package var outputSize = 0
   package var errorSize = 0
   package var logSize = 0
-  /// What else there is to know of its output. The journal has it as `outputSkipped`.
+  /// Whether the output is complete. The journal records this as `outputSkipped`.
   package var outputEnd = OutputEnd.whole
 
   package enum OutputEnd: Codable, Hashable, Sendable {
     case whole
-    /// Something that the action started still writes: that is not the action's output.
+    /// A process that the action started is still writing. That does not count as the action's output.
     case stillWritten
     /// The host could not keep all of it: its disk was full.
     case cut
@@ -79,8 +79,8 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
     case removed
   }
 
-  /// The action ended well and not all that comes after it was asked: its wrapper went away, or
-  /// `cancel` ended a question. What is left is asked by itself; the action never starts again.
+  /// The action succeeded, but not all checks and outputs ran: the wrapper died, or `cancel` killed a probe.
+  /// They run in a separate exchange; the action is never restarted.
   package var wasInterrupted: Bool {
     switch verdict {
     case .interrupted: true

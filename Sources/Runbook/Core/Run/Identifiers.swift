@@ -17,8 +17,7 @@ package struct Timestamp: Codable, Hashable, Comparable, Sendable {
   }
 }
 
-/// A step, scope or block as it is met while running: by its path, and in a `rolling` block by its
-/// batch.
+/// One occurrence of a step, scope or block in a run: its path and, inside `rolling`, its batch.
 package struct Instance: Codable, Hashable, Sendable {
   package var path: String
   /// Numbers of the enclosing batches from 1, outermost first; empty outside `rolling`.

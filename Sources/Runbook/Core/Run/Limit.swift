@@ -1,6 +1,6 @@
 /// `--limit`: a run, or one owner of it, works on some hosts only.
 extension RunState {
-  /// The hosts that words of `--limit` mean: each names one, or a group whose hosts are known.
+  /// Resolves the arguments of `--limit`. Each names a host, or a group whose hosts are known.
   ///
   /// - Throws: the first word that is neither.
   package func hosts(named words: [String]) throws(NeitherHostNorGroup) -> Set<String> {
@@ -18,13 +18,13 @@ extension RunState {
     return hosts
   }
 
-  /// What `--limit` is given for the only hosts of this owner: groups where those are their hosts, else each.
+  /// The `--limit` arguments that select this owner's hosts: group names if that is shorter, else host names.
   package var limitWords: [String] {
     guard let only = owner.only else { return [] }
     var words: [String] = []
     var left = only
     let groups = Dictionary(grouping: plan.groups, by: \.name).sorted { $0.key < $1.key }
-    // A word that names a host as well means both.
+    // Skip groups that share a name with a host: that name would select both.
     for (name, all) in groups where !left.isEmpty && binding.host(name) == nil {
       let members = Set(all.flatMap { self.members(of: $0.id, at: nil) })
       guard members.isSubset(of: only), !members.isDisjoint(with: left) else { continue }
@@ -34,15 +34,15 @@ extension RunState {
     return left.isEmpty && words.count < only.count ? words : only.sorted()
   }
 
-  /// Whether `resume --limit` leaves a task for later: its host is not among those named, or, for a step
-  /// without hosts, one of its batch is not.
+  /// Whether `resume --limit` defers the task: its host is outside the limit or, for a local step, any host
+  /// of its batch is.
   package func isPutOff(_ id: TaskID) -> Bool {
     guard let only = owner.only else { return false }
     if let host = id.host { return !only.contains(host) }
     return !only.isSuperset(of: batchHosts(of: id) ?? [])
   }
 
-  /// Hosts on which something waits for another resume, begun or not.
+  /// The hosts outside the limit that have work left for a later resume, started or not.
   package var hostsPutOff: [String] {
     guard let only = owner.only else { return [] }
     let isUndoing = rollbacks.values.contains(.underway)
@@ -57,7 +57,7 @@ extension RunState {
       }
       if !isOver { waiting.insert(task.id.host) }
     }
-    // A step outside of batches has all its hosts once it has started.
+    // Add steps without tasks so far. A started step outside `rolling` already has a task for each host.
     for step in index.steps where !isUndoing && steps[Instance(step.path)] == nil {
       guard let group = step.group, mustCome(step) else { continue }
       waiting.formUnion(Set(members(of: group, at: nil)).subtracting(begun[step.path] ?? []))
@@ -67,7 +67,7 @@ extension RunState {
     return hosts.isEmpty ? putOff : hosts
   }
 
-  /// Not in a scope that was left out, nor in an alternative, which may not be needed.
+  /// Whether the step is sure to be reached: it is neither in a skipped scope nor in a `first of`.
   private func mustCome(_ step: Step) -> Bool {
     let leftOut = Set(leftOutScopes.map(\.path))
     var node = index.node(of: step.path)
@@ -94,7 +94,7 @@ extension RunState {
 }
 
 extension Binding {
-  /// The same with these hosts alone.
+  /// A copy restricted to these hosts.
   package func limited(to only: Set<String>) -> Binding {
     var binding = self
     binding.hosts = hosts.filter { only.contains($0.name) }

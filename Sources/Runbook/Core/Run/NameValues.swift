@@ -1,6 +1,6 @@
-/// What names mean at a task: values for code, strings and expressions.
+/// Resolves names to values for a task's code, strings and expressions.
 extension RunState {
-  /// The value of a name in an expression or string, where it has one and no host matters.
+  /// The host-independent value of a name in an expression or string, if it has one.
   package func value(
     of name: String, environment: Int, at place: Instance? = nil
   ) -> Value? {
@@ -58,9 +58,9 @@ extension RunState {
     }
   }
 
-  /// A template with its names put in; a task's own host variables are known to it too.
+  /// Fills values into a template, including the variables of the task's host.
   ///
-  /// - Parameter isAhead: the run has not begun: what has no value yet stands there as a name.
+  /// - Parameter isAhead: the run has not started, so names without a value yet are shown as `$name`.
   package func text(
     _ template: Template, for id: TaskID, environment: Int, isAhead: Bool = false
   ) -> String {
@@ -88,9 +88,9 @@ extension RunState {
     }.joined()
   }
 
-  /// The members of a group: those of the innermost batch where a `rolling` block rebinds it.
+  /// The members of a group. Inside a `rolling` over that group, the members of the innermost batch.
   ///
-  /// - Parameter place: the step or block that asks; nil stands outside of all blocks.
+  /// - Parameter place: the step or block that uses the group; nil means outside all blocks.
   package func members(of group: GroupID, at place: Instance?) -> [String] {
     let batch = place?.batch ?? []
     if !batch.isEmpty, let members = batchMembers(of: group, at: place) { return members }
@@ -113,7 +113,7 @@ extension RunState {
     return words.joined(separator: " ")
   }
 
-  /// The members of a group; of one that nothing has begun on yet, those that its output names.
+  /// Like `members`, but for a `from output` group that is not resolved yet, the hosts that the output names.
   func names(in group: GroupID, at place: Instance?) -> [String] {
     let known = members(of: group, at: place)
     guard known.isEmpty, case .found(let within, let output)? = plan.group(group)?.selection else {
@@ -123,8 +123,8 @@ extension RunState {
     return names(in: within, at: nil).filter(found.contains)
   }
 
-  /// A group with the hosts that `--limit` has left out: who writes a list of them into a file needs them all. Nil
-  /// where nothing was limited, and within a `rolling` block of the group.
+  /// The group including the hosts that `--limit` removed: a host list written to a file must be complete.
+  /// Nil if nothing was limited, and inside a `rolling` over the group.
   private func everyone(in group: GroupID, at place: Instance?) -> [Host]? {
     guard let everyone = binding.everyone, batchMembers(of: group, at: place) == nil else {
       return nil
@@ -135,14 +135,14 @@ extension RunState {
     return self.everyone(in: within, at: place)?.filter { names.contains($0.name) }
   }
 
-  /// The words of an output, of whichever host.
+  /// The words in an output's values, across all hosts.
   func words(of output: OutputReference, at place: Instance?) -> [String] {
     let hosts: [String?] = output.isByHost ? binding.hosts.map { Optional($0.name) } : [nil]
     return hosts.compactMap { value(of: output, host: $0, at: place)?.environmentText }
       .flatMap { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
   }
 
-  /// A batch is known by its number within its own `rolling` block: others have the same numbers.
+  /// Finds the group's own `rolling` block first, because batch numbers are unique only within a block.
   private func batchMembers(of group: GroupID, at place: Instance?) -> [String]? {
     guard let place else { return nil }
     for (depth, block) in rollings(around: place).enumerated().reversed() {
@@ -154,7 +154,7 @@ extension RunState {
     return nil
   }
 
-  /// The `rolling` blocks in whose batches a place is, outermost first.
+  /// The `rolling` blocks around a place, outermost first.
   private func rollings(around place: Instance) -> [PlanIndex.Node] {
     if place.batch.isEmpty { return [] }
     var blocks: [PlanIndex.Node] = []
@@ -163,7 +163,7 @@ extension RunState {
       if case .rolling = index[id].kind { blocks.insert(index[id], at: 0) }
       next = index[id].parent
     }
-    // A block's own instance has the numbers of those around it alone.
+    // The instance of a `rolling` block itself has batch numbers only for the blocks around it.
     return Array(blocks.prefix(place.batch.count))
   }
 
@@ -183,8 +183,8 @@ extension RunState {
     return reference.defaultValue
   }
 
-  /// Where a reader finds the value of an output. Of alternatives the last one that has it has succeeded; in a
-  /// `rolling` block that has the reader and the writer it is the value of their batch.
+  /// The slots to search for an output's value, last writer first: the last alternative with a value is the
+  /// one that succeeded. If reader and writer share a `rolling` block, the slot is that of their batch.
   func slots(
     of reference: OutputReference, host: String?, at place: Instance?
   ) -> [OutputSlot] {
@@ -198,7 +198,7 @@ extension RunState {
     }
   }
 
-  /// Everything the code of a task finds in its environment, but for secrets.
+  /// The environment variables for a task's code, except secrets.
   package func environmentValues(for id: TaskID, environment: Int, attempt: Int) -> [String: String]
   {
     var values = hostVariables(of: id.host)

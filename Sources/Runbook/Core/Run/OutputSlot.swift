@@ -1,15 +1,15 @@
-/// A local file as one `upload` takes it.
+/// Identifies the local file of an `upload` step.
 package struct FileSlot: Hashable, Sendable {
   package var step: StepPath
   package var path: String
 }
 
-/// Where the value of an output is kept: one for all, or one for each host; without a host also the
-/// output as the plan declares it.
+/// The key under which an output's value is kept. `host` is nil for a single-valued output, and when the slot
+/// identifies the output's declaration.
 package struct OutputSlot: Hashable, Sendable {
   package var step: StepPath
   package var name: String
   package var host: String?
-  /// The batches that it is the latest value of, outermost first.
+  /// The slot holds the latest value written within this batch (numbers outermost first).
   package var batch: [Int] = []
 }

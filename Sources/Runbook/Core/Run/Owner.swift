@@ -1,11 +1,11 @@
-/// The process that drives a run now, or did last, and what is known through it alone.
+/// The process that drives the run now or drove it last, and the state that is valid only for that process.
 ///
-/// Another owner begins with a new one: it has no connections, and asks people and hosts again.
+/// Each owner starts afresh: it has no connections, and asks people and hosts again.
 package struct Owner: Sendable {
   package enum Connection: Hashable, Sendable {
     case up
     case lost(since: Timestamp, reason: String)
-    /// - Parameter remedy: what to do about it, where that is known.
+    /// - Parameter remedy: what the operator can do, if known.
     case givenUp(reason: String, remedy: String?)
   }
 
@@ -18,32 +18,32 @@ package struct Owner: Sendable {
   package var machine: String {
     name.lastIndex(of: "@").map { String(name[name.index(after: $0)...]) } ?? ""
   }
-  /// The only hosts on which it starts anything; nil for all.
+  /// The owner starts tasks only on these hosts; nil means all hosts.
   package private(set) var only: Set<String>?
-  /// Why it left before the run's end.
+  /// Why the owner stopped before the end of the run.
   package internal(set) var stopReason: StopReason?
-  /// By host; nil is the machine of the engine. Those that it has not tried are missing.
+  /// Keyed by host; nil is the engine's machine. Hosts that were not tried yet have no entry.
   package internal(set) var connections: [String?: Connection] = [:]
-  /// Hosts among those given up that did answer, but as no supervisor does.
+  /// Hosts that were given up because they violated the supervisor protocol.
   package internal(set) var distrustedHosts: Set<String?> = []
   /// A `confirm` was denied: nothing starts until another owner asks again.
   package internal(set) var denied: (task: TaskID, by: String)?
 
-  /// Hosts on which it has found the run's locks to be held by this run.
+  /// Hosts on which this owner has taken or confirmed the run's locks.
   package internal(set) var lockedHosts: Set<String> = []
-  /// Hosts on which it has released them, at the end of the run: never taken again.
+  /// Hosts on which this owner has released the locks at the end. It never takes them again.
   var unlockedHosts: Set<String> = []
-  /// Hosts that refused a lock, and who holds it: the others are given back, and the run stops.
+  /// Hosts that refused a lock, with the lock's holder. The run then releases its other locks and stops.
   package internal(set) var refusedLocks: [String: String] = [:]
 
-  /// Outputs that took from a secret and whose values it has.
+  /// Secret outputs whose values this owner has in memory.
   package internal(set) var heldOutputs: Set<OutputSlot> = []
-  /// Those that it asked for in vain, and why.
+  /// Secret outputs that this owner failed to reload, with the reason.
   package internal(set) var lostOutputs: [OutputSlot: String] = [:]
-  /// Those that earlier owners had and that it has not asked for yet, with the tasks that gave them.
+  /// Secret outputs of earlier owners that are not reloaded yet, with the tasks that wrote them.
   var outputsToReload: [OutputSlot: TaskID] = [:]
 
-  /// Tasks whose lasting checks are still to be asked again, before the first new start.
+  /// Tasks whose lasting checks must be repeated before anything new starts.
   package internal(set) var toRecheck: Set<TaskID> = []
   package internal(set) var drifted: [TaskID: [ProbeAnswer]] = [:]
   package internal(set) var isDriftIgnored = false
@@ -57,21 +57,21 @@ package struct Owner: Sendable {
     self.since = since
   }
 
-  /// What to do about a host that it gave up, where that is known.
+  /// What the operator can do about a host that was given up, if known.
   package func remedy(for host: String?) -> String? {
     if case .givenUp(_, let remedy)? = connections[host] { remedy } else { nil }
   }
 
-  /// The name of who drives a run for nobody: `standby@install-02`.
+  /// The user name of a standby, as in `standby@install-02`.
   package static let standby = "standby"
 
-  /// How it begins to be said that a host showed a key that nobody has recorded.
+  /// The start of the error message for an unknown host key.
   package static let unknownKey = "its host key is not known"
 
-  /// What is said of a host that a cancelled or closed run leaves alone.
+  /// The reason recorded when a cancelled or closed run skips a host that has no state of the run left.
   package static let nothingLeft = "it has nothing left of this run"
 
-  /// Why it gave a host up, where it did.
+  /// Why the host was given up; nil if it was not.
   package func reason(for host: String?) -> String? {
     if case .givenUp(let reason, _)? = connections[host] { reason } else { nil }
   }

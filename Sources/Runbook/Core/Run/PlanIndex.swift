@@ -1,7 +1,7 @@
 /// The plan's statements as numbered nodes with parents, children and stable names.
 ///
-/// The scheduler walks nodes by number; events speak of them by name, so that an adopted edit of
-/// the runbook can be matched by name too.
+/// The scheduler walks nodes by number. Events refer to nodes by name, so that they still match after the run
+/// adopts an edited runbook.
 package struct PlanIndex: Sendable {
   package enum Kind: Sendable {
     case step(Step)
@@ -21,9 +21,9 @@ package struct PlanIndex: Sendable {
     package var parent: Int?
     package var children: [Int] = []
     package var depth: Int
-    /// Of a `rolling`: so many hosts may drop out before it goes no further.
+    /// For a `rolling`: how many hosts may drop out before it stops.
     package var mayFail: Amount?
-    /// It is a step with an action, or holds one.
+    /// The node is, or contains, a step with an action.
     package internal(set) var acts = false
     /// The steps that are undone when the block ends: `rollback at end`.
     package internal(set) var undoneAtEnd: [StepPath] = []
@@ -33,7 +33,7 @@ package struct PlanIndex: Sendable {
   private var stepNodes: [StepPath: Int] = [:]
   private var nodesByName: [String: Int] = [:]
   package private(set) var secretFlow = SecretFlow()
-  /// The steps of `apply` that follow the changes of a step that changes files.
+  /// For each step that changes files, the `apply` steps that it triggers.
   package private(set) var applies: [StepPath: [StepPath]] = [:]
   /// Used parts whose `rollback at end` belongs to the block around them.
   private var handingOn: Set<Int> = []
@@ -60,7 +60,7 @@ package struct PlanIndex: Sendable {
     }
   }
 
-  /// The phase, alternative, batch or runbook whose end a step is undone at.
+  /// The enclosing phase, alternative, batch or runbook, at whose end a `rollback at end` runs.
   private func block(around node: Int) -> Int {
     var node = node
     while let parent = nodes[node].parent {
@@ -74,7 +74,7 @@ package struct PlanIndex: Sendable {
     return node
   }
 
-  /// How many batches stand around a node: so much of a task's batch is that of the node.
+  /// The number of `rolling` blocks around a node: the length of the node's prefix of a task's `batch`.
   func batchDepth(of node: Int) -> Int {
     var depth = 0
     var next = nodes[node].parent
@@ -95,7 +95,7 @@ package struct PlanIndex: Sendable {
     return step
   }
 
-  /// Whether a node is one of a `first of`.
+  /// Whether the node is a direct child of a `first of`.
   func isAlternative(_ id: Int) -> Bool {
     guard let parent = nodes[id].parent, case .firstOf = nodes[parent].kind else { return false }
     return true
@@ -109,7 +109,7 @@ package struct PlanIndex: Sendable {
     }
   }
 
-  /// Whether `node` lies in `scope` or is it.
+  /// Whether `node` is `scope` or is inside it.
   package func contains(_ scope: Int, _ node: Int) -> Bool {
     var current: Int? = node
     while let id = current {

@@ -1,5 +1,5 @@
-/// What a look at a host found about an attempt that was in flight when its engine or its
-/// connection went away.
+/// What a status request found out about an attempt that was in flight when the engine died or
+/// the connection was lost.
 package struct Situation: Hashable, Sendable {
   package enum Claim: Hashable, Sendable { case absent, torn, whole }
   package var claim: Claim
@@ -9,26 +9,26 @@ package struct Situation: Hashable, Sendable {
   package var hasActionStatus = false
   package var wrapperIsAlive = false
   package var actionIsAlive = false
-  /// The boot id is the one of when the attempt started.
+  /// The host has not rebooted since the attempt started.
   package var isSameBoot = true
-  /// The state directory is the one of when the attempt started.
+  /// The state directory has not been replaced since the attempt started.
   package var isSameDirectory = true
-  /// The exchange has an action; without one it only looks.
+  /// False for a read-only exchange.
   package var hasAction = true
 }
 
-/// The decision table at reopen: one labelled row for each situation, the first that fits decides.
+/// Decides how to recover an attempt that was in flight. The first row that fits the situation wins.
 package enum Recovery {
   package enum Verdict: Hashable, Sendable {
-    /// The same attempt is sent again, under the same key.
+    /// Send the same attempt again, under the same key.
     case start
-    /// It is followed from the journaled offsets.
+    /// Follow the running attempt from the journaled offsets.
     case reattach
-    /// Its final record is taken.
+    /// Use the exchange's final record.
     case takeEnd(mayLackOutput: Bool)
-    /// The action's status is taken; checks and outputs are asked by further exchanges.
+    /// Use the action's exit status, and run the checks and outputs in further exchanges.
     case takeActionStatus(mayLackOutput: Bool)
-    /// The group is waited for, then it is in doubt.
+    /// Wait for the action's process group to end. The outcome is then in doubt.
     case waitForGroup
     case doubt(Doubt)
   }
@@ -97,8 +97,8 @@ package enum Recovery {
     },
   ]
 
-  /// The first row that fits and what it decides. The last three rows together take every
-  /// situation that the others leave, which a test over all situations holds.
+  /// The first row that fits, and its verdict. The last three rows cover all remaining situations; a test
+  /// tries every combination.
   package static func decide(_ situation: Situation) -> (label: String, verdict: Verdict) {
     for row in table where row.fits(situation) {
       return (row.label, row.verdict(situation))

@@ -15,7 +15,7 @@ package struct RetryPolicy: Hashable, Sendable {
     self.longestPause = longestPause
   }
 
-  /// Milliseconds to wait before the next attempt, or nil when `made` attempts were enough.
+  /// Milliseconds to wait after `made` attempts; nil if no attempt is left.
   package func pause(after made: Int) -> Int? {
     guard made < attempts else { return nil }
     guard let longestPause else { return pause }

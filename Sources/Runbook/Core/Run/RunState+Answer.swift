@@ -1,18 +1,18 @@
 extension RunState {
-  /// Each `confirm` that waits for its person now, by name. None once one was denied: the run stops.
+  /// The `confirm` tasks that wait for an answer, sorted by name. Empty after a denial, which stops the run.
   package var questions: [TaskID] {
     guard owner.denied == nil else { return [] }
     return tasks.values.filter(asks).map(\.id).sorted { $0.description < $1.description }
   }
 
-  /// What one answer is given to: a step's tasks of one batch. A step alone stands for the batch that waits.
+  /// The tasks that one answer covers: those of a step in one batch. Without a batch, the batch that waits.
   package func questions(of asked: Instance) -> [TaskID] {
     questions.filter {
       $0.step == asked.path && (asked.batch.isEmpty || $0.batch == asked.batch)
     }
   }
 
-  /// Whether its person can answer it: all that is checked before that holds.
+  /// Whether the task is a `confirm` that is ready for an answer: all its checks hold.
   package func asks(_ task: TaskState) -> Bool {
     guard isUnanswered(task), let step = index.step(task.id.step) else { return false }
     switch task.phase {
@@ -24,7 +24,7 @@ extension RunState {
     }
   }
 
-  /// Whether an answer may be given, before or after it is asked.
+  /// Whether the task is a `confirm` that still accepts an answer, possibly in advance.
   package func isUnanswered(_ task: TaskState) -> Bool {
     guard case .confirm? = index.step(task.id.step)?.action else { return false }
     return task.confirmedBy == nil && task.outcome == nil
@@ -32,7 +32,8 @@ extension RunState {
 
   /// Whether a person may answer what a step asks.
   ///
-  /// - Parameter isKnown: the secret of an invitation says who it is. Any other name may be made up.
+  /// - Parameter isKnown: an invitation's secret proved the person's identity. Otherwise the
+  ///   name may be fake.
   package func mayAnswer(_ step: StepPath, _ person: String, isKnown: Bool) -> Bool {
     guard let answerers = index.step(step)?.answerers else { return true }
     guard isKnown, !answerers.isAnother || person != description?.operator else { return false }

@@ -6,10 +6,9 @@ package struct RunState: Sendable {
   package private(set) var plan: Plan
   package private(set) var binding: Binding
   package private(set) var index: PlanIndex
-  /// Steps that an adopted runbook does not have any more: what they did is still told.
+  /// Steps that an adopted runbook removed. History and reports still show what they did.
   package internal(set) var removedSteps: [Step] = []
-  /// The names under which steps began that an adopted runbook renamed: what they keep on hosts is
-  /// found by them.
+  /// The original names of steps that an adopted runbook renamed. Backups on the hosts use these names.
   package internal(set) var originalNames: [StepPath: StepPath] = [:]
 
   package internal(set) var description: RunDescription?
@@ -17,24 +16,24 @@ package struct RunState: Sendable {
   package private(set) var startedAt: Timestamp?
   package private(set) var endedAt: Timestamp?
   package private(set) var lastEventAt: Timestamp?
-  /// Milliseconds in which no process drove it and nothing of it was at work.
+  /// Milliseconds during which the run had neither an owner nor an attempt in flight.
   package private(set) var idle = 0
-  /// When something of the run was at work: not while it stood still, or waited for a person.
+  /// The periods in which the run was active, as opposed to stopped or waiting for a person.
   package private(set) var workPeriods: [ClosedRange<Timestamp>] = []
   package private(set) var outcome: RunOutcome?
-  /// It has ended for good before; only a rollback of the whole run goes on after that.
+  /// The run has reached a final outcome before. Only a rollback of the whole run can follow that.
   package private(set) var hadEnded = false
   package private(set) var cancelledBy: String?
-  /// Who ends it for good; it is cancelled, too.
+  /// Who asked to close the run. Closing also sets `cancelledBy`.
   package private(set) var closedBy: String?
 
   package private(set) var lockNames: [String] = []
-  /// Hosts that may have a lock of this run, from whichever owner: released before the run ends.
+  /// Hosts on which any owner may have taken the run's locks. These are released before the run ends.
   package private(set) var unreleasedHosts: Set<String> = []
-  /// Hosts on which the run's locks could not be given back, and why.
+  /// Hosts on which the run's locks could not be released, with the reason.
   package private(set) var keptLocks: [String: String] = [:]
-  /// An owner took the run over after it had ended, and nothing has failed since: what failed
-  /// before that is to be tried again, also by the next owner should this one die at once.
+  /// An owner took the run over after it had ended, and nothing has failed since. The earlier failures must
+  /// be retried, by the next owner if this one dies at once.
   package private(set) var isTriedAgain = false
   package internal(set) var tasks: [TaskID: TaskState] = [:]
   package internal(set) var attempts: [AttemptKey: AttemptState] = [:]
@@ -44,29 +43,29 @@ package struct RunState: Sendable {
   package internal(set) var leftOutScopes: Set<Instance> = []
   package internal(set) var rollbacks: [Instance: RollbackState] = [:]
   package internal(set) var batches: [Instance: [[String]]] = [:]
-  /// What was not started because of a failure, when the run had ended and was resumed.
+  /// The `satOut` tasks, collected each time the run was resumed after it had ended.
   var satOutBefore: Set<TaskID> = []
   package internal(set) var foundGroups: [Instance: [String]] = [:]
   package internal(set) var outputs: [OutputSlot: Value] = [:]
-  /// The tasks that gave the outputs that took from a secret.
+  /// The task that wrote each secret output.
   package internal(set) var secretWriters: [OutputSlot: TaskID] = [:]
-  /// What each `upload` copies, by its step and the local path.
+  /// The pinned content of each uploaded file, by step and local path.
   package internal(set) var files: [FileSlot: FileDigest] = [:]
   package private(set) var secretSalt: Int?
   package internal(set) var inFlight: Set<AttemptKey> = []
-  /// At least the tasks in doubt, so that nobody has to walk all tasks to find the few.
+  /// A superset of the tasks in doubt, which saves scanning all tasks.
   var perhapsInDoubt: Set<TaskID> = []
   private var ends = 0
   private(set) var attemptCount = 0
-  /// First child of each sequence that has not ended, two behind the last once what stood around them was
-  /// undone: a cache of the walk.
+  /// Scheduler cache: the position of each sequence's first child that has not ended. It becomes
+  /// `children.count + 1` once the sequence's `rollback at end` steps are undone.
   var cursors: [Instance: Int] = [:]
-  /// By parallel, its node and batch: the last of its branches that has failed, or -1. A cache as well.
+  /// Scheduler cache: the last failed branch of each `parallel`, or -1. The key is `[node] + batch`.
   var failedBranches: [[Int]: Int] = [:]
-  /// By scope; nil where a failure came or went since they were found: a cache of the walk, too.
+  /// Scheduler cache: the outage of each scope. Reset to nil when a failure is added or removed.
   var outages: [Instance: Outage]?
 
-  /// It goes on without a person, on whichever machine is free for it.
+  /// The run is left to the standbys: any free machine continues it, without an operator.
   package private(set) var isWithStandbys = false
 
   package init(plan: Plan, binding: Binding) {
@@ -75,8 +74,8 @@ package struct RunState: Sendable {
     index = PlanIndex(plan)
   }
 
-  /// What the run leaves on its hosts when it has ended for good. Another run may have its id, in
-  /// another state directory.
+  /// The marker that the run leaves on its hosts after a final outcome. It is the start time, because a run
+  /// in another state directory may have the same id.
   package var endMark: String { String(startedAt?.milliseconds ?? 0) }
 
   /// The key of the next attempt: unique in the run, whichever process starts it.
@@ -84,7 +83,7 @@ package struct RunState: Sendable {
 
   package mutating func apply(_ fact: Fact) {
     let time = fact.time
-    // What was in flight went on while nobody drove the run.
+    // Time without an owner is not idle if attempts kept running on the hosts.
     if case .ownerTook = fact.event, inFlight.isEmpty {
       idle += max(0, time.milliseconds - (lastEventAt ?? time).milliseconds)
     }
@@ -177,7 +176,7 @@ package struct RunState: Sendable {
     case .fileFixed(let step, let path, let digest):
       files[FileSlot(step: step, path: path)] = digest
     case .rollbackStarted(let scope):
-      // Under a cancel only a person begins one.
+      // While a cancel is pending only an operator can start a rollback, and that overrides the cancel.
       cancelledBy = nil
       rollbacks[scope] = .underway
       if scope.path.isEmpty { reopenEarlierUndos() }
@@ -216,7 +215,7 @@ package struct RunState: Sendable {
       update(id) { $0.outputsSet.insert(name) }
     case .outputHeld(let id, let name):
       let slot = slot(of: name, by: id)
-      // Asked again by another owner, it is no newer than it was.
+      // A value that a later owner only reloaded must not replace that of a later batch.
       let isKnown = tasks[id]?.outcome != nil
       for slot in isKnown ? [slot] : slots(of: name, by: id) { secretWriters[slot] = id }
       owner.heldOutputs.insert(slot)
@@ -248,7 +247,7 @@ package struct RunState: Sendable {
       if !outcome.isGood { outages = nil }
       update(id) { $0.undo = .ended(outcome) }
       inFlight.subtract(tasks[id]?.attempts ?? [])
-      // A file was put back after others had been, and is to be applied as they were.
+      // This file was restored after `apply` had run for the other restored files: run `apply` again.
       for apply in applies(after: id) {
         if case .ended? = tasks[apply]?.undo { update(apply) { $0.undo = .none } }
       }
@@ -280,7 +279,7 @@ package struct RunState: Sendable {
 
   private mutating func noteWork(_ fact: Fact) {
     switch fact.event {
-    // What was in flight went on while nobody drove the run.
+    // With attempts in flight, the previous period continues across the change of owner.
     case .ownerTook where inFlight.isEmpty, .confirmed: workPeriods.append(fact.time...fact.time)
     case .exchangeEnded, .polled, .taskEnded:
       guard let start = workPeriods.last?.lowerBound else { return }
@@ -298,14 +297,14 @@ package struct RunState: Sendable {
     outages = nil
   }
 
-  /// Where the value is kept that a task gives an output: by its host, or by its batch.
+  /// The slot for the value that a task writes to an output: per host, or else per batch.
   package func slot(of output: String, by id: TaskID) -> OutputSlot {
     let isByHost = index.step(id.step)?.outputs.first { $0.name == output }?.isByHost ?? false
     return OutputSlot(
       step: id.step, name: output, host: isByHost ? id.host : nil, batch: isByHost ? [] : id.batch)
   }
 
-  /// That, and where those read it who are not in the batch: for them the latest one counts.
+  /// That slot, plus the slots for readers outside the batch, who see the latest value.
   private func slots(of output: String, by id: TaskID) -> [OutputSlot] {
     let slot = slot(of: output, by: id)
     return (0...slot.batch.count).map { depth in
@@ -327,9 +326,9 @@ package struct RunState: Sendable {
     }
   }
 
-  /// A new owner asks again what only looks.
+  /// Prepares the state for a new owner, which repeats read-only checks and status requests.
   private mutating func takeOver(at now: Timestamp) {
-    // A cancel that its owner did not live to see through comes to its end first.
+    // Clear a cancel only if the run has ended. If the owner died while cancelling, finish the cancel first.
     if outcome != nil {
       cancelledBy = nil
       closedBy = nil
@@ -364,7 +363,7 @@ package struct RunState: Sendable {
     askAgain()
   }
 
-  /// What hosts have said to earlier owners, and this one has to hear before anything starts.
+  /// Queues the lasting checks and secret outputs that this owner must ask for again before anything starts.
   mutating func askAgain() {
     owner.toRecheck = lastingTasks().filter { !isPutOff($0) }
     owner.outputsToReload = secretWriters.filter { slot, writer in
@@ -374,13 +373,13 @@ package struct RunState: Sendable {
   }
 }
 
-/// What another owner takes up again of tasks and of their rollbacks.
+/// How a new owner resumes tasks and their rollbacks.
 extension RunState {
   private mutating func takeOverUndo(of id: TaskID, _ task: TaskState, at now: Timestamp) {
     let undo: TaskState.RollbackProgress
     switch task.undo {
     case .none, .inDoubt(.changed):
-      // Somebody may have worked on it since, or mended it: it is compared again.
+      // Compare the files again: someone may have changed or fixed them since.
       if task.isCompared, !task.isDecided { update(id) { $0.isCompared = false } }
       return
     case .polling(_, let check): undo = .polling(since: now, check: check)
@@ -394,13 +393,13 @@ extension RunState {
     }
   }
 
-  /// A rollback that failed goes on where it stopped.
+  /// Lets failed rollbacks continue where they stopped.
   private mutating func reopenRollbacks() {
     for (scope, rollback) in rollbacks where rollback == .failed { rollbacks[scope] = .underway }
     for (id, task) in tasks where task.isUndoneBadly { tasks[id]?.undo = .none }
   }
 
-  /// The whole run is undone: what an earlier owner could not undo is tried again, not what this one just tried.
+  /// For a rollback of the whole run: retries task rollbacks that failed under earlier owners, not this one.
   private mutating func reopenEarlierUndos() {
     for (id, task) in tasks {
       guard task.isUndoneBadly,
@@ -410,7 +409,7 @@ extension RunState {
     }
   }
 
-  /// The tasks of `apply` that follow what a task changes on its host.
+  /// The `apply` tasks that a task's file changes trigger on its host.
   package func applies(after id: TaskID) -> [TaskID] {
     (index.applies[id.step] ?? []).map { path in
       let depth = index.node(of: path).map(index.batchDepth) ?? 0
@@ -418,8 +417,8 @@ extension RunState {
     }
   }
 
-  /// What is to be undone when the block around it ends, and is not yet: the block has not ended, or the host
-  /// failed in it.
+  /// Tasks whose `rollback at end` is still pending, because the block has not ended or the
+  /// host failed in it.
   package var owedAtEnd: [TaskID] {
     tasks.values.filter { task in
       guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
@@ -428,8 +427,8 @@ extension RunState {
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
-  /// What applies files that were changed, and has not succeeded since: the `apply` of phases, and steps that have
-  /// one. Whether their files really differed only the hosts know.
+  /// Tasks whose `apply` (of a phase or a step) has not succeeded since a file action ran. Only the hosts
+  /// know whether the files really changed.
   package var unapplied: [TaskID] {
     var ids: Set<TaskID> = []
     for task in tasks.values where task.isTouched && task.undo == .none && !isUndone(task.id) {
@@ -439,22 +438,22 @@ extension RunState {
       guard index.step(task.id.step)?.apply != nil else { continue }
       switch task.outcome {
       case nil, .failed(.action)?, .failed(.cancelled)?: ids.insert(task.id)
-      // It was applied before its check was asked.
+      // A failed check means that `apply` succeeded: it runs before the checks.
       case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?: break
       }
     }
     return ids.sorted { $0.description < $1.description }
   }
 
-  /// A failed task is tried again; its step and the scopes around it are open again, and so is what applies
-  /// its changes.
+  /// Resets a task so that it runs again. This also reopens its step, the enclosing scopes, and the `apply`
+  /// tasks that it triggers.
   mutating func reopen(_ id: TaskID) {
     for apply in applies(after: id) where tasks[apply]?.outcome != nil { reopen(apply) }
     cursors = [:]
     failedBranches = [:]
     outages = nil
     update(id) {
-      // What is undone needs no rollback until it begins again.
+      // A task that was undone needs no rollback until it starts again.
       if $0.isUndoneWell { $0.isTouched = false }
       $0.phase = .toCome
       $0.undo = .none
@@ -466,7 +465,7 @@ extension RunState {
     }
   }
 
-  /// Whether a host can be asked how it ended: an expression says nothing of that.
+  /// Whether the step has a check on the host that can settle a doubt. An expression can't.
   private func hasChecks(_ id: TaskID) -> Bool {
     index.step(id.step)?.checks.contains(where: \.isAskedOnHost) ?? false
   }
@@ -568,7 +567,7 @@ extension RunState {
     }
   }
 
-  /// The check that is asked again: one that failed and has a `within`, or that has to go on holding.
+  /// The index of the check to poll: one that failed and has `within`, or one that must keep holding (`for`).
   private func polledCheck(_ end: ExchangeEnd, of attempt: AttemptState) -> Int? {
     guard let step = index.step(attempt.task.step) else { return nil }
     let checks: [Check]
@@ -617,7 +616,7 @@ extension RunState {
         if case .polling(_, .settling) = $0.phase {
           $0.phase = .inDoubt(doubt)
         } else if doubt == .unreachable {
-          // No check can be asked there.
+          // No check can run on an unreachable host.
           $0.phase = .inDoubt(doubt)
         } else {
           $0.phase = canSettle ? .polling(since: time, .settling(doubt)) : .inDoubt(doubt)
@@ -651,22 +650,23 @@ extension RunState {
       switch (decision, $0.phase) {
       case (.rerun, _):
         $0.phase = .toCome
-        // `retry` counts all attempts that the runbook asks for.
+        // A rerun by `if interrupted rerun` counts towards `retry`; a person's rerun resets the count.
         if by != DoubtDecision.runbook { $0.attemptsInSeries = 0 }
       case (.accept, .inDoubt(let doubt)), (.accept, .polling(_, .settling(let doubt))):
         $0.phase = .polling(since: time, .accepted(by: by, doubt))
-        // What was printed stays what it was; everything else is asked for again.
+        // Keep the failure of a printed output, since that text won't change. Other outputs are
+        // fetched again.
         if case .output(let name, _)? = $0.outputFailure, printed.contains(name) { return }
         $0.outputFailure = nil
-      // It was in doubt as long as its host did not answer.
+      // The task was in doubt because its host did not answer; the takeover put it back in flight.
       case (.accept, .inFlight): $0.phase = .polling(since: time, .accepted(by: by, doubt))
       case (.accept, _): break
       }
     }
   }
 
-  /// Only the answer "does not hold" means a change. Without an answer the rollback finds out by itself what
-  /// is wrong, and it keeps whatever it replaces.
+  /// Only the answer "does not hold" means that a file has changed. Without an answer the rollback may
+  /// proceed: it detects problems itself, and keeps a copy of anything that it replaces.
   mutating func compared(_ id: TaskID, _ answers: [ProbeAnswer]) {
     let isChanged = answers.contains { $0.answer == .doesNotHold }
     update(id) {
@@ -676,7 +676,7 @@ extension RunState {
     }
   }
 
-  /// Tasks that ended well, whose effect stands, and that have a lasting check.
+  /// Tasks that succeeded, have not been undone, and have a lasting check.
   private func lastingTasks() -> Set<TaskID> {
     var result: Set<TaskID> = []
     for (id, task) in tasks where task.outcome?.isGood ?? false {
@@ -708,12 +708,13 @@ extension RunState {
     }
   }
 
-  /// Whether it is looked for again after an owner has waited for its end in vain.
+  /// Whether the task's last attempt has no known end, and an owner has already given up waiting for it.
   package func isOverdue(_ task: TaskState) -> Bool {
     task.attempts.last.flatMap { attempts[$0] }.map { $0.isOverdue && $0.isInFlight } ?? false
   }
 
-  /// Whether a rollback of a scope around the task began; a scope outside a batch has all of them.
+  /// Whether a rollback has started for a scope around the task. A scope around a `rolling`
+  /// covers all batches.
   package func isUndone(_ id: TaskID) -> Bool {
     guard !rollbacks.isEmpty else { return false }
     var node = index.node(of: id.step)
@@ -727,16 +728,16 @@ extension RunState {
     return false
   }
 
-  /// It failed, and a resume would find nothing to try again: what failed is undone, and nothing that
-  /// comes after it may begin. Only the rest of it can still be undone.
+  /// The run failed and a resume has nothing to retry: the failed part was rolled back, and nothing after it
+  /// may start. The operator can still roll back the rest.
   package var isDeadEnd: Bool {
     outcome == .failed && reopenable.isEmpty && steps.values.allSatisfy { $0.failure == nil }
       && !rollbacks.values.contains(.failed)
       && !tasks.values.contains(where: \.isUndoneBadly)
   }
 
-  /// Failed tasks that the operator's resume tries again: those whose scopes are not undone, and
-  /// what was cancelled anywhere.
+  /// The failed tasks that a resume retries. Never those that are being undone; inside `on failure rollback`
+  /// or `first of`, only those that were cancelled.
   package var reopenable: [TaskID] {
     tasks.values.filter { task in
       guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
@@ -754,10 +755,10 @@ extension RunState {
   }
 }
 
-/// What a rollback passes over, because the runbook says so.
+/// Steps that a rollback skips because they say `no rollback`.
 extension RunState {
-  /// Touched steps in scopes that were rolled back, or are, which the runbook does not undo: in
-  /// reading order, with what it says about it.
+  /// The `no rollback` steps whose action may have run in a scope where a rollback has started. In reading
+  /// order, each with the runbook's reason.
   package var notUndone: [(step: StepPath, reason: String)] {
     if rollbacks.isEmpty { return [] }
     let touched = Set(tasks.values.filter { $0.isTouched && isUndone($0.id) }.map(\.id.step))
@@ -790,16 +791,15 @@ extension RunState {
     return binding.hosts.map(\.name).filter(names.contains)
   }
 
-  /// Those on which this owner has not taken them yet. Once one host has refused, or
-  /// the run is cancelled, only those that may be taking them now: they can be given back only
-  /// after that.
+  /// The hosts on which this owner has yet to take the locks. After a refusal or a cancel, only those where
+  /// locking may be in progress: it must finish before the locks can be released.
   package var hostsToLock: [String] {
     guard !plan.locks.isEmpty else { return [] }
     return hostsWithLocks.filter { owner.only?.contains($0) ?? true }.filter {
       !owner.lockedHosts.contains($0) && !owner.unlockedHosts.contains($0)
         && owner.refusedLocks[$0] == nil
         && (owner.refusedLocks.isEmpty && cancelledBy == nil || unreleasedHosts.contains($0))
-        // One that can't be reached any more still has what an earlier owner took.
+        // Skip an unreachable host that still has the locks of an earlier owner.
         && !(owner.hasGivenUp($0) && unreleasedHosts.contains($0))
     }
   }

@@ -1,9 +1,9 @@
 /// A run in one line, as `runs` shows it.
 package struct RunSummary: Hashable, Sendable {
   package enum State: Hashable, Sendable {
-    /// Its owner is at it.
+    /// An owner is driving the run.
     case running
-    /// Its owner died without a word.
+    /// The owner died without recording why.
     case interrupted
     /// Its owner stopped before the end.
     case stopped(StopReason)
@@ -26,22 +26,22 @@ package struct RunSummary: Hashable, Sendable {
   package var eventCount: Int
   /// The process that owns it now.
   package var owner: RunOwner?
-  /// A process drives it, and it waits for what a person says.
+  /// The run has an owner and waits for a person's answer.
   package var isWaiting = false
-  /// It was at undoing what it had changed.
+  /// A rollback was in progress.
   package var isRollingBack = false
-  /// What failed in it is undone, and nothing after it may begin.
+  /// The failed part was rolled back, and nothing after it may start.
   package var isDeadEnd = false
-  /// What `--limit` was given to its last owner.
+  /// The `--limit` arguments of the last owner.
   package var limit: [String] = []
 
-  /// Whether `resume` would go on with it.
+  /// Whether `resume` would continue the run.
   package var isResumable: Bool {
     if case .stopped(.copied) = state { return false }
     return owner == nil && !isOver && !isDeadEnd
   }
 
-  /// Nothing can follow any more: it succeeded or was rolled back completely.
+  /// The outcome is final: the run succeeded, was rolled back completely, or was closed.
   package var isOver: Bool {
     if case .ended(let outcome) = state { outcome.isFinal } else { false }
   }

@@ -1,4 +1,4 @@
-/// A step that was met.
+/// A step that the run has reached.
 package struct StepState: Hashable, Sendable {
   package var hosts: [String?]
   package var isLeftOut = false

@@ -4,7 +4,7 @@ package struct TaskState: Hashable, Sendable {
     case toCome
     /// The last attempt's exchange is on its way, or on the host.
     case inFlight
-    /// The action ended well; its checks are asked until they hold or the time is over.
+    /// The checks are polled until they hold or their time runs out.
     case polling(since: Timestamp, Polling)
     /// A further attempt starts at that time, unless the run is undone before.
     case pausing(until: Timestamp, after: Failure)
@@ -14,13 +14,13 @@ package struct TaskState: Hashable, Sendable {
 
   /// Why checks are polled and what their end means.
   package enum Polling: Hashable, Sendable {
-    /// The check that failed decides how long.
+    /// The action succeeded. The check with this index determines how long to poll.
     case afterAction(check: Int)
-    /// The action ended well and its checks were not all asked.
+    /// The action succeeded, but not all of its checks ran.
     case interrupted
     /// The outcome is in doubt and the check decides it.
     case settling(Doubt)
-    /// A person took it as done: what later steps read of it is asked for.
+    /// A person accepted the task as done. Its outputs are still fetched for later steps.
     case accepted(by: String, Doubt)
   }
 
@@ -28,7 +28,7 @@ package struct TaskState: Hashable, Sendable {
     case none
     case inFlight
     case polling(since: Timestamp, check: Int)
-    /// Its outcome is in doubt and its own checks decide it.
+    /// The rollback's outcome is in doubt, and the rollback's checks decide it.
     case settling(since: Timestamp, Doubt)
     case inDoubt(Doubt)
     case ended(TaskOutcome)
@@ -41,11 +41,11 @@ package struct TaskState: Hashable, Sendable {
   package var attempts: [AttemptKey] = []
   /// Forward attempts since the task was last reopened: what `retry` counts.
   package var attemptsInSeries = 0
-  /// An action of this task started or may have started: a rollback must touch it.
+  /// The task's action has or may have started, so a rollback must include the task.
   package var isTouched = false
-  /// The `where` under which it began.
+  /// The step's `where` at the time the last forward attempt started.
   var condition: Expression?
-  /// Position of its end among all ends of the run; rollback goes in reverse of it.
+  /// The order in which this task ended among all tasks of the run. Rollback goes in reverse order.
   package var endOrder: Int?
   package var startedAt: Timestamp?
   package var endedAt: Timestamp?
@@ -53,19 +53,19 @@ package struct TaskState: Hashable, Sendable {
   package var lastAnswers: [ProbeAnswer] = []
   /// The last answer of each check of its rollback.
   package var undoAnswers: [ProbeAnswer] = []
-  /// What the task left was compared with what is there now, because it may be undone.
+  /// In preparation for a rollback, the host has checked whether the task's files have changed since.
   package var isCompared = false
-  /// A person wants it undone although somebody has changed it since.
+  /// A person has settled a doubt about the rollback, for example to undo the task despite changed files.
   package var isDecided = false
   /// Answers counted while polling, for screens.
   package var pollCount = 0
   package var lastPollAt: Timestamp?
   /// How the last poll ended; nil before the first one.
   package var lastPoll: ExchangeEnd?
-  /// Since when all its checks hold without a break, where the last poll says that they do.
+  /// The time since which all checks have held without a break. Valid only if they held in the last poll.
   package var heldSince: Timestamp?
   package var confirmedBy: String?
-  /// It failed after somebody had cancelled the run: no failure that a scope may act upon.
+  /// The task failed after the run was cancelled. Such a failure does not trigger `on failure`.
   package var wasCancelled = false
   /// Outputs that the present attempt has set.
   package var outputsSet: Set<String> = []
@@ -79,7 +79,7 @@ package struct TaskState: Hashable, Sendable {
     return nil
   }
 
-  /// What a person, or a check, has to decide; of the action or of its rollback.
+  /// The open doubt about the action or its rollback, for a person or a check to settle.
   package var doubt: Doubt? {
     switch (undo, phase) {
     case (.inDoubt(let doubt), _), (.none, .inDoubt(let doubt)): return doubt
@@ -87,7 +87,7 @@ package struct TaskState: Hashable, Sendable {
     }
   }
 
-  /// In doubt, also while a check is asked about it, and perhaps still at work.
+  /// The task is in doubt, or its checks are settling the doubt, and its action may still be running.
   var mayBeAtWork: Bool {
     switch (undo, phase) {
     case (.inDoubt(let doubt), _), (.settling(_, let doubt), _), (.none, .inDoubt(let doubt)),
@@ -124,21 +124,22 @@ package struct TaskState: Hashable, Sendable {
   package var hasFailed: Bool { outcome.map { !$0.isGood } ?? false }
 }
 
-/// What is known of an attempt: where its output stands in the journal and how it ended.
+/// What is known of an attempt: how much of its output is journaled, and how it ended.
 package struct AttemptState: Hashable, Sendable {
   package var task: TaskID
   package var attempt: Attempt
   package var startedAt: Timestamp
   package var endedAt: Timestamp?
-  /// What the host said of itself before the attempt's frame was sent.
+  /// The ids that the host reported before the attempt's frame was sent.
   package var bootID: String?
   package var directoryID: String?
   package var answers: [ProbeAnswer] = []
   package var end: ExchangeEnd?
   package var mayLackOutput = false
-  /// An owner has waited for it in vain, and had it ended: the next one looks, and waits no such time again.
+  /// An owner cancelled the attempt and gave up waiting. The next owner requests its status, but does not
+  /// wait for the `timeout` again.
   package var isOverdue = false
-  /// Nil where it gets no secrets.
+  /// Nil if the attempt receives no secrets.
   package var seal: SecretSeal?
   package var output = StreamState()
   package var error = StreamState()
@@ -164,9 +165,9 @@ package struct AttemptState: Hashable, Sendable {
 
 /// How far one stream of an attempt is in the journal.
 package struct StreamState: Hashable, Sendable {
-  /// A new one begins where the action truncated its own output.
+  /// Incremented each time the action truncates its own output.
   package var generation = 0
-  /// Next raw byte of the generation that is neither journaled nor passed over.
+  /// The first raw byte of this generation that is neither journaled nor skipped.
   package var offset = 0
   /// Bytes in the journal, of all generations.
   package var kept = 0
@@ -174,7 +175,7 @@ package struct StreamState: Hashable, Sendable {
   package var skipped = 0
   /// The host has lost some of what was printed.
   package var isCut = false
-  /// What comes next follows a gap: it may begin in the middle of a secret.
+  /// The next bytes follow a gap, so they may start in the middle of a secret.
   package var followsGap = false
 
   package init() {}
@@ -184,19 +185,19 @@ package struct StreamState: Hashable, Sendable {
 package struct HostState: Hashable, Sendable {
   package var bootID: String?
   package var directoryID: String?
-  /// Of the engine's own host: which one it was. Another owner may be elsewhere.
+  /// For the local host only: the machine's name. A later owner may run on another machine.
   package var machine: String?
-  /// The run has ended for good since: the host was told to remove that directory.
+  /// The run has since reached a final outcome, and the host was told to remove the state directory.
   package var isCleanedUp = false
-  /// When it was reached last.
+  /// As reported in the last handshake.
   package var freeBytes: Int?
 
-  /// With less nothing starts there but what undoes: a status or output that can't be written would be lost.
+  /// With less free space only rollbacks start: a status or output that can't be written would be lost.
   private static let leastFree = 32 << 20
 
   package init() {}
 
-  /// Why nothing starts there, and what to do.
+  /// The error message, with remedy, if the host has too little free space.
   package var lackOfSpace: String? {
     guard let freeBytes, freeBytes < Self.leastFree else { return nil }
     return "only \(freeBytes >> 20) MiB are free where its state is kept ($XDG_STATE_HOME or "

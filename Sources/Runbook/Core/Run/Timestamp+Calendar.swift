@@ -19,7 +19,7 @@ extension Timestamp {
       + ".\(padded(at.millisecond, 3))Z"
   }
 
-  /// In UTC; a local time is this of a timestamp moved by the zone's offset.
+  /// In UTC. For local time, add the zone's offset to the timestamp first.
   package var parts: Parts {
     let (days, inDay) = milliseconds.quotientAndRemainderFloored(by: 86_400_000)
     let (year, month, day) = Self.date(of: days)
