@@ -3,25 +3,25 @@
 package enum Effect: Hashable, Sendable {
   /// A link to a host that a task needs.
   case connect(String?)
-  /// The run's locks are to be taken on that host.
+  /// Take the run's locks on that host.
   case lock(String)
-  /// They are to be released there, before the final event.
+  /// Release the run's locks on that host, before the final event.
   case unlock(String)
-  /// An attempt in flight: sent, or looked for and followed.
+  /// Send an attempt, or find it on its host, and follow it to its end.
   case follow(AttemptKey)
-  /// A task's checks are to be asked now, without an action.
+  /// Run a task's checks now, without the action.
   case poll(TaskID)
-  /// The lasting checks of a task that had ended well.
+  /// Repeat the lasting checks of a task that had succeeded.
   case recheck(TaskID)
-  /// What the task left on its host is to be compared with what is there, before it is undone.
+  /// Before a rollback, check whether the task's files are still as the task left them.
   case compare(TaskID)
-  /// The task's outputs that took from a secret are to be asked again.
+  /// Fetch the task's secret outputs again.
   case reloadSecretOutputs(TaskID)
-  /// What the attempt's action printed is the value of an output.
+  /// Read what the attempt's action printed, as the value of an output.
   case readOutput(AttemptKey)
   /// A person has to decide a `confirm`.
   case ask(TaskID)
-  /// Nothing happens before that time, but then something does.
+  /// Run the scheduler again at that time.
   case wake(Timestamp)
 }
 
@@ -32,8 +32,8 @@ package struct Decisions: Sendable {
   package var effects: Set<Effect>
   /// Set when nothing is underway, nothing can start, and the run has not ended.
   package var stop: StopReason?
-  /// No attempt may start now, not even one whose intent is journaled; and why the run has to stop
-  /// for that, where waiting does not help.
+  /// `isBarred`: no attempt may start now, even if its `attemptStarted` is journaled. `barrier`: why the run
+  /// must stop, if waiting will not lift the bar.
   package var isBarred = false
   package var barrier: StopReason?
 

@@ -1,15 +1,15 @@
-/// What a scope under `on failure continue` goes on without.
+/// The hosts that failures exclude from the rest of a scope under `on failure continue`.
 package struct Outage: Hashable, Sendable {
-  /// Hosts that failed in it: they take no further part in its actions.
+  /// Hosts that failed in the scope. They are excluded from its remaining actions.
   var hosts: Set<String> = []
-  /// A step without hosts failed, or one of which no host is left: no action starts any more.
+  /// A local step failed, or a failed step has no host left. No further action of the scope starts.
   var isWhole = false
 
   func contains(_ host: String?) -> Bool { isWhole || host.map(hosts.contains) ?? false }
 }
 
 extension PlanIndex.Node {
-  /// False for a block of which each statement decides for itself whether it is left out.
+  /// Whether an outage excludes the node as a whole. False if that is decided for each statement inside it.
   var isOnePiece: Bool {
     switch kind {
     case .parallel, .sequence(.continue, _, _), .rolling(_, _, .continue, _): false
@@ -19,11 +19,11 @@ extension PlanIndex.Node {
 }
 
 extension RunState {
-  /// Whether a statement is not begun on a host, or at all where that is nil, because of a failure that
-  /// a scope around it went on after. What only looks goes on everywhere; a phase that changes something
-  /// is left out as a whole, since its steps build on each other.
+  /// Whether an earlier failure under `on failure continue` keeps a statement from starting on `host` (nil:
+  /// on any host). Read-only steps continue everywhere. A phase with an action is excluded as a whole,
+  /// because its steps depend on each other.
   package mutating func isExcluded(_ node: Int, batch: [Int], on host: String? = nil) -> Bool {
-    // Plans of earlier versions went on everywhere.
+    // Older plans continue on all hosts.
     guard plan.leavesFailedHostsOut ?? false else { return false }
     let known = outages ?? findOutages()
     outages = known
@@ -35,7 +35,7 @@ extension RunState {
       case .parallel(let after): acts = acts || comesAfterAction(child, in: parent, after)
       case .sequence(.continue, _, _), .rolling(_, _, .continue, _):
         guard acts, let outage = known[scope], outage.contains(host) else { continue }
-        // What failed beside a block keeps no host from doing the rest of it.
+        // A host that has already acted in a block finishes that block, despite a failure outside it.
         guard let piece else { return true }
         if outage.isWhole, !hasActed(in: piece) { return true }
         if let host, outage.hosts.contains(host), !hasActed(in: piece, on: host) { return true }
@@ -47,14 +47,14 @@ extension RunState {
     return false
   }
 
-  /// Whether an action of a block has begun on a host, or on any where that is nil, and stands.
+  /// Whether an action of the block has started on `host` (nil: on any host) and has not been undone.
   private func hasActed(in block: Instance, on host: String? = nil) -> Bool {
     hasTask(in: block, on: host) { task in
       !task.attempts.isEmpty && !task.isUndoneWell && index.step(task.id.step)?.action != nil
     }
   }
 
-  /// - Parameter block: of a `rolling` the batch.
+  /// - Parameter block: for a `rolling`, one batch.
   private func hasTask(
     in block: Instance, on host: String?, where isMeant: (TaskState) -> Bool
   ) -> Bool {
@@ -80,8 +80,7 @@ extension RunState {
     }
   }
 
-  /// Whether a resume may go on with something in a scope that went on after a failure: on a host, or
-  /// anywhere where that is nil.
+  /// Whether a scope that continued after a failure has work left for a resume on `host` (nil: on any host).
   mutating func isUnfinished(_ scope: Instance, on host: String?) -> Bool {
     let known = outages ?? findOutages()
     outages = known
@@ -89,17 +88,17 @@ extension RunState {
     return outage.isWhole || (host.map(outage.hosts.contains) ?? !outage.hosts.isEmpty)
   }
 
-  /// Whether a batch is not begun, since none of its hosts takes part any more.
+  /// Whether a batch is skipped because all its hosts are excluded.
   mutating func isPassedOver(_ rolling: Int, batch: [Int], of members: [String]) -> Bool {
     !members.isEmpty
       && members.allSatisfy { isExcluded(rolling, batch: batch.dropLast(), on: $0) }
-      // One that has failed itself is no batch to pass over.
+      // A batch that started and then failed does not count as skipped.
       && !index[rolling].children.contains { hasBegun($0, batch: batch) }
   }
 
-  /// The hosts on which something failed in the batches of a `rolling`, or could not be undone: they may still
-  /// be out of a load balancer. All of a batch where no host of it can go on. Those that are tried again do not
-  /// count until they fail again.
+  /// The hosts of a `rolling` on which a task or its rollback failed (they may still be out of
+  /// a load balancer), and all hosts of a batch that can't continue at all. A retried host
+  /// counts only if it fails again.
   package mutating func droppedOut(of rolling: Instance) -> Set<String> {
     let known = outages ?? findOutages()
     outages = known
@@ -117,8 +116,8 @@ extension RunState {
     return hosts
   }
 
-  /// What only looked, after a failure that a scope went on after: it saw a host on which the action had not
-  /// succeeded, and is asked again once that is tried again.
+  /// The read-only tasks that ran after `failed` under `on failure continue`. They saw a host on which the
+  /// action had not succeeded, so they must be repeated when it is retried.
   package func looks(after failed: TaskID) -> [TaskID] {
     guard let node = index.node(of: failed.step), let end = tasks[failed]?.endOrder,
       let step = index.step(failed.step), step.changesHost,
@@ -136,8 +135,8 @@ extension RunState {
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
-  /// What a condition left out behind the first of these tasks. It is decided again once they have been tried
-  /// again, since it may read what they change; not in a `first of` of which an alternative has begun.
+  /// The steps and scopes that a condition skipped after the first of `tasks`. Retrying the tasks may change
+  /// these conditions, so they are evaluated again, except in a `first of` that has started an alternative.
   package func leftOut(after tasks: [TaskID]) -> [Instance] {
     guard let first = tasks.compactMap({ index.node(of: $0.step) }).min() else { return [] }
     let leftOutSteps = steps.keys.filter { instance in
@@ -158,8 +157,8 @@ extension RunState {
     }
   }
 
-  /// Each `when` that held while the host of a task sat out. It is decided again for that host, but for that of a
-  /// block in which it has acted, and of an alternative.
+  /// The `when` conditions that held while the task's host was excluded, and must be evaluated again for that
+  /// host. Omits the `when` of an alternative, and of a block in which the host has already acted.
   func conditionsSatOut(
     by id: TaskID
   ) -> [(when: Expression, environment: Int, place: Instance)] {
@@ -180,8 +179,8 @@ extension RunState {
     return result
   }
 
-  /// What was undone at the end of a block in which an action is about to begin again: it has to stand around
-  /// that one, too.
+  /// The earlier tasks in enclosing blocks that `rollback at end` has undone. They must be in effect again
+  /// before this task's action starts.
   func undoneAround(_ id: TaskID) -> [TaskID] {
     guard let node = index.node(of: id.step), index[node].acts else { return [] }
     return surroundings(of: node, batch: id.batch).flatMap { _, parent, scope in
@@ -194,7 +193,8 @@ extension RunState {
     }.filter { tasks[$0]?.isUndoneWell ?? false && !isUndone($0) }
   }
 
-  /// What was not started because of that, in reading order: tasks, or whole steps where those have none.
+  /// The tasks that an outage kept from starting, in reading order. A step without tasks is
+  /// listed as a whole.
   package var satOut: [TaskID] {
     guard plan.leavesFailedHostsOut ?? false else { return [] }
     var state = self
@@ -247,7 +247,7 @@ extension RunState {
   }
 
   private func findOutages() -> [Instance: Outage] {
-    // By scope, and by the `rolling` in it that may go on without some hosts.
+    // Keyed by scope, then by the `rolling` with `up to` inside that scope, if any.
     var failures: [Instance: [Instance?: [TaskID]]] = [:]
     func add(_ id: TaskID) {
       guard let node = index.node(named: id.step) else { return }
@@ -255,7 +255,7 @@ extension RunState {
         failures[scope, default: [:]][rolling, default: []].append(id)
       }
     }
-    // A step that says `continue` itself says that its failure matters to nobody; what it left does.
+    // Ignore the failure of a step that itself says `on failure continue`, but never a failed rollback.
     for (id, task) in tasks {
       if task.isUndoneBadly || task.hasFailed && index.step(id.step)?.onFailure != .continue {
         add(id)
@@ -266,7 +266,7 @@ extension RunState {
       add(TaskID(instance.path, batch: instance.batch))
     }
     var found: [Instance: Outage] = [:]
-    // From the inside: who dropped out of a `rolling` counts around it.
+    // Innermost scopes first: hosts that dropped out of a `rolling` also count in the scopes around it.
     func place(_ scope: Instance) -> Int { index.node(named: scope.path) ?? 0 }
     for (scope, failures) in failures.sorted(by: { place($0.key) > place($1.key) }) {
       var outage = Outage()
@@ -287,7 +287,7 @@ extension RunState {
     return found
   }
 
-  /// The hosts without which a `rolling` goes on; nil where more dropped out than it allows.
+  /// The hosts that dropped out of a `rolling`; nil if they are more than its `up to` allows.
   private func lackingHosts(of rolling: Instance, _ known: [Instance: Outage]) -> Set<String>? {
     guard let node = index.node(named: rolling.path),
       case .rolling(_, _, _, let environment) = index[node].kind
@@ -296,9 +296,9 @@ extension RunState {
     return hosts.count <= amount(index[node].mayFail, environment: environment) ?? 0 ? hosts : nil
   }
 
-  /// The scopes under `on failure continue` in which the failure of a statement counts, from the inside, each
-  /// with the outermost `rolling` between them that says `up to`. Not those around a `first of` that has
-  /// another alternative left.
+  /// The `on failure continue` scopes that a statement's failure affects, innermost first. Each comes with
+  /// the outermost `rolling` with `up to` between it and the statement. The search stops at a `first of` that
+  /// has another alternative left.
   private func scopesGoingOn(
     after node: Int, batch: [Int]
   ) -> [(scope: Instance, rolling: Instance?)] {
@@ -335,8 +335,8 @@ extension RunState {
     }?.scope
   }
 
-  /// The blocks around a statement, from the inside, each with the child that leads to it. That of a
-  /// `rolling` is the batch.
+  /// The blocks around a statement, innermost first, each with the child that leads to the statement. For a
+  /// `rolling`, `scope` is the batch.
   private func surroundings(
     of node: Int, batch: [Int]
   ) -> [(child: Int, parent: Int, scope: Instance)] {
@@ -351,7 +351,7 @@ extension RunState {
     return result
   }
 
-  /// Whether a branch waits for one that changes something, by `after`.
+  /// Whether a branch waits for a branch with an action, through any chain of `after`.
   private func comesAfterAction(_ child: Int, in parent: Int, _ after: [[Int]]) -> Bool {
     let branches = index[parent].children
     var waiting = branches.firstIndex(of: child).map { after[$0] } ?? []

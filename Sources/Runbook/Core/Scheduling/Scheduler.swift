@@ -1,16 +1,17 @@
-/// Walks the plan over a state: what has followed by now, and what ought to be underway.
+/// Walks the plan against a run's state, and decides which events follow and which effects
+/// should be underway.
 ///
 /// Pure: the same state and time give the same decisions.
 package struct Scheduler {
   /// How far a statement is.
   enum Progress: Hashable {
-    /// Ended well, or left out.
+    /// Succeeded or skipped.
     case ended
-    /// Ended badly, and nothing of it is underway.
+    /// Failed, and none of its tasks is underway.
     case failed
-    /// Something of it is underway or in doubt.
+    /// At least one task is underway or in doubt.
     case active
-    /// Nothing of it is underway; it is to come, or waits for a person.
+    /// No task is underway: the statement has yet to start, or waits for a person.
     case idle
   }
 
@@ -18,18 +19,18 @@ package struct Scheduler {
   let now: Timestamp
   var facts: [Fact] = []
   var effects: Set<Effect> = []
-  /// Set while a rollback waits for what is still at work: nothing is started again then.
+  /// Set while a rollback waits for running tasks. No task is retried during that time.
   var isUndoing = false
-  /// Something outside the plan keeps any attempt from starting: a lock, a drift, a lost host, a
-  /// person. What could start without it is idle and has not failed.
+  /// Something outside the plan keeps all attempts from starting: a lock, drift, a lost host or a person.
+  /// Statements that could otherwise start count as idle, not failed.
   var isBarred = false
   /// `isBarred`, or a task is in doubt.
   var isHeld = false
-  /// Hosts that were given up and on which something is to be undone now.
+  /// Hosts that were given up but that a rollback needs now.
   var missingHosts: Set<String?> = []
-  /// Parallels, by their node and batch, in which nothing failed but what its block goes on after.
+  /// The `parallel` blocks, as `[node] + batch`, in which every failed step says `on failure continue`.
   var passed: Set<[Int]> = []
-  /// Whether secret outputs of earlier owners are still to come; nil where nothing needed them in this pass.
+  /// Whether secret outputs are still being reloaded. Computed on first use in each pass.
   var isReloading: Bool?
 
   /// Advances `state` by everything that follows from it at `now`.
@@ -69,7 +70,7 @@ package struct Scheduler {
     isReloading = nil
     let progress = run(state.index.root, batch: [], mayStart: true, goesOn: false)
     if state.closedBy != nil {
-      // What may still be at work on a host that does not answer keeps nobody.
+      // Closing does not wait for attempts on hosts that were given up.
       let isOver = state.inFlight.allSatisfy { key in
         state.attempts[key].map { isGivenUp($0.task.host) } ?? true
       }
@@ -93,14 +94,14 @@ package struct Scheduler {
     }
   }
 
-  /// The final event, once the locks on the hosts are released: a crash in between leaves a run
-  /// that is not over and takes them again, never a lock of a run that is.
+  /// Records the final event, but only after the locks on the hosts are released. A crash in between leaves
+  /// an open run that takes its locks again, never an ended run that still holds one.
   private mutating func finish(_ outcome: RunOutcome) {
     if releasesLocks() { record(.runEnded(outcome)) }
   }
 
-  /// Wants back what is held on hosts; true once nothing is. A lock that is being taken now is
-  /// waited for: given back before that, it would stay.
+  /// Requests the release of all host locks; returns true once none is held. Waits for locking in progress
+  /// first: a release that overtook it would leave the lock behind.
   private mutating func releasesLocks() -> Bool {
     guard state.hostsToLock.allSatisfy(isGivenUp) else { return false }
     let hosts = state.unreleasedHosts.filter { !isGivenUp($0) }
@@ -116,7 +117,7 @@ package struct Scheduler {
       || !blockingHosts.isEmpty
   }
 
-  /// Those that are waited for: the run may go on without their host.
+  /// The rechecks that the run must wait for. Omits given-up hosts that the run can continue without.
   private var toRecheck: Set<TaskID> {
     state.owner.toRecheck.filter { isGoneForGood($0) == nil }
   }
@@ -127,7 +128,7 @@ package struct Scheduler {
     }
   }
 
-  /// True when the host is connected; otherwise a connection is wanted.
+  /// Whether the host is connected. If not, requests a connection, unless the host was given up.
   private mutating func isUp(_ host: String?) -> Bool {
     switch state.owner.connections[host] {
     case .up?: return true
@@ -153,14 +154,14 @@ package struct Scheduler {
     guard effects.count == asks.count else { return nil }
     let barrier = barrier
     if case .lockHeld? = barrier { return barrier }
-    // What the runbook starts again by itself once nothing bars it is no matter for a person.
+    // If drift is all that keeps `if interrupted rerun` from settling the doubts, report the drift instead.
     if state.doubts.contains(where: { barrier != .drifted || !isRerunByItself($0.task) }) {
       return .inDoubt
     }
     return barrier ?? (state.owner.only == nil || !asks.isEmpty ? .waitingForPerson : .detached)
   }
 
-  /// Why nothing may start, where somebody has to do something about it.
+  /// Why nothing may start, if a person has to intervene.
   private var barrier: StopReason? {
     if let (host, holder) = state.owner.refusedLocks.min(by: { $0.key < $1.key }) {
       return .lockHeld(host: host, holder: holder)
@@ -174,11 +175,11 @@ package struct Scheduler {
   }
 }
 
-/// How blocks go on from their statements.
+/// Scheduling of blocks.
 extension Scheduler {
   /// - Parameters:
   ///   - mayStart: false where nothing new may start, here or anywhere.
-  ///   - goesOn: the enclosing scope goes on after a failure (`on failure continue`).
+  ///   - goesOn: the enclosing scope says `on failure continue`.
   mutating func run(_ id: Int, batch: [Int], mayStart: Bool, goesOn: Bool) -> Progress {
     let node = state.index[id]
     let instance = Instance(node.name, batch: batch)
@@ -206,7 +207,7 @@ extension Scheduler {
     }
   }
 
-  /// Decides `when` once. Returns what is known without going into the scope.
+  /// Evaluates a scope's `when`, once. Returns nil to enter the scope, otherwise the scope's progress.
   private mutating func enter(
     _ instance: Instance, when: Expression?, environment: Int?, mayStart: Bool
   ) -> Progress? {
@@ -227,9 +228,10 @@ extension Scheduler {
     }
   }
 
-  /// A scope's statements one after the other, and what its policy does with a failure.
+  /// Runs a scope's statements in order, and applies its failure policy.
   ///
-  /// - Parameter isAlternative: what it changed is undone, also where its other statements ran first.
+  /// - Parameter isAlternative: roll the scope back on failure whatever its policy; under `continue`, after
+  ///   its remaining statements.
   private mutating func sequence(
     _ node: PlanIndex.Node, _ instance: Instance, policy: FailurePolicy,
     isAlternative: Bool = false, batch: [Int], mayStart: Bool
@@ -255,7 +257,7 @@ extension Scheduler {
       }
       position += 1
     }
-    // Once it was left the cursor says so: to find it out again would take a look at all tasks.
+    // The cursor remembers that `leave` has finished; finding that out again would scan all tasks.
     if !node.undoneAtEnd.isEmpty, position == node.children.count {
       let progress = leave(node, instance, mayStart: mayStart)
       guard progress == .ended else {
@@ -266,8 +268,8 @@ extension Scheduler {
     return hasFailed ? fail(node, instance, atItsEnd) : .ended
   }
 
-  /// A block has ended: what was to last only as long as the block is undone. Not on a host that failed in
-  /// it, but for what failed here: a resume may go on there.
+  /// Runs the `rollback at end` steps of a block that has ended. Skips hosts that failed in the block,
+  /// because a resume may continue there, unless that rollback has already started on them.
   private mutating func leave(
     _ node: PlanIndex.Node, _ instance: Instance, mayStart: Bool
   ) -> Progress {
@@ -281,10 +283,10 @@ extension Scheduler {
     let isOver = order.joined().allSatisfy { id in
       if case .ended? = state.tasks[id]?.undo { true } else { false }
     }
-    // What has begun is followed, whatever keeps the rest from beginning.
+    // Keep following rollbacks that have started, even if nothing new may start.
     let hasBegun = order.joined().contains { state.tasks[$0]?.isBeingUndone ?? false }
     guard isOver || hasBegun || mayStart && !isHeld else { return .idle }
-    // A host on which that failed keeps no other one from being put back.
+    // A failed rollback on one host does not block the rollback on the others.
     func hasDroppedOut(_ id: TaskID) -> Bool {
       state.tasks[id]?.isUndoneBadly ?? false && state.isUnfinished(instance, on: id.host)
     }
@@ -296,8 +298,8 @@ extension Scheduler {
     return progress == .ended && order.joined().contains(where: hasDroppedOut) ? .failed : progress
   }
 
-  /// Whether the block goes on after a failure of that statement: a step that says so, or a parallel in
-  /// which nothing else failed.
+  /// Whether the block continues after this child failed: true for a step with `on failure continue`, and for
+  /// a `parallel` in which only such steps failed.
   private func continues(_ child: Int, _ batch: [Int]) -> Bool {
     switch state.index[child].kind {
     case .step(let step): step.onFailure == .continue
@@ -313,7 +315,7 @@ extension Scheduler {
     case .stop, .continue: return .failed
     case .rollback:
       guard state.cancelledBy == nil else { return .failed }
-      // Of what only sat out there is nothing to undo, and a resume may begin it.
+      // A scope that was only excluded by an outage has nothing to undo, and a resume may still start it.
       if !(state.outages ?? [:]).isEmpty, !hasBegun(node, instance) { return .failed }
       record(.rollbackStarted(instance))
       return undo(node.id, instance)
@@ -328,15 +330,15 @@ extension Scheduler {
     _ node: PlanIndex.Node, after: [[Int]], batch: [Int], mayStart: Bool, goesOn: Bool
   ) -> Progress {
     var results: [Progress] = []
-    // A failure after which the block goes on is none for those that come after it.
+    // Like `results`, but a failure that the block continues after counts as success for the other branches.
     var open: [Progress] = []
     func judge(_ progress: Progress, _ child: Int) -> Progress {
       progress == .failed && continues(child, batch) ? .ended : progress
     }
-    // A failure counts for all others, also for those that the runbook has first.
+    // A failed branch stops all other branches, including those written before it.
     var lastFailed = state.failedBranches[[node.id] + batch]
     if lastFailed == nil, mayStart, !goesOn {
-      // It may have come under an earlier owner.
+      // Nothing is cached, but a branch may have failed under an earlier owner.
       lastFailed = node.children.indices.last {
         judge(peek(node, $0, batch), node.children[$0]) == .failed
       }
@@ -453,11 +455,11 @@ extension Scheduler {
       }
       results.insert(run(id, step, mayStart: mayStart))
     }
-    // No host of it is left.
+    // All hosts of the step are excluded.
     if results.isEmpty, !known.hosts.isEmpty { return .failed }
     if results.contains(.active) { return .active }
     if results.contains(.failed) {
-      // Hosts that could not start yet do so first: the tasks of a step belong together.
+      // Let the remaining hosts run before the step fails: the tasks of a step belong together.
       if results.contains(.idle), mayStart, blockingHosts.isEmpty, state.owner.only == nil {
         return .idle
       }
@@ -468,7 +470,7 @@ extension Scheduler {
     return results.contains(.idle) ? .idle : .ended
   }
 
-  /// Decides `when`, finds the hosts, and fixes both in the journal.
+  /// Evaluates `when`, resolves the step's hosts, and records both.
   private mutating func open(_ step: Step, node: Int, _ instance: Instance) -> Progress {
     if let when = step.when {
       switch decide(when, environment: step.environment, at: instance) {
@@ -493,7 +495,7 @@ extension Scheduler {
     if let condition = step.condition, !hosts.isEmpty {
       var chosen: [String?] = []
       for host in hosts {
-        // One that sits out may have no value to decide by: it is asked again when it begins.
+        // An excluded host may lack the values for `where`. Keep it; `begin` evaluates the condition later.
         if state.isExcluded(node, batch: instance.batch, on: host) {
           chosen.append(host)
           continue
@@ -517,8 +519,8 @@ extension Scheduler {
 
   struct Undecided: Error { var failure: Failure }
 
-  /// What a `when`, `where` or `unless` says. A name in it without a value is no "no": nothing is left
-  /// out on a guess.
+  /// Evaluates a `when`, `where` or `unless`. A name without a value is a failure, not false, so that nothing
+  /// is skipped on a guess.
   func decide(
     _ condition: Expression, environment: Int, at place: Instance, on host: String? = nil
   ) -> Result<Bool, Undecided> {
@@ -534,7 +536,7 @@ extension Scheduler {
           missing ?? "", "it has no value\(place), so `\(condition.text)` can't be decided")))
   }
 
-  /// The members of a group; one that is found while running is fixed at its first use.
+  /// The members of a group. A `from output` group is resolved and recorded on first use.
   mutating func resolve(
     _ id: GroupID, at place: Instance
   ) -> Result<[String], Undecided> {
@@ -557,7 +559,8 @@ extension Scheduler {
     }
     if names.isEmpty { return fail("the output \(output.name) names no host") }
     let lost = Set((state.binding.lost ?? [:]).values.joined())
-    // In a batch it has those that are in the batch, perhaps none.
+    // In a batch, the output may name hosts of other batches. Only those of this batch, if any,
+    // become members.
     let everyone = place.batch.isEmpty ? allowed : state.names(in: within, at: nil)
     for name in names where !everyone.contains(name) && !lost.contains(name) {
       return fail("the output \(output.name) names \(name), which is not one of its hosts")
@@ -571,7 +574,7 @@ extension Scheduler {
   }
 }
 
-/// How a task goes from to come to its end.
+/// The life cycle of a task.
 extension Scheduler {
   mutating func run(_ id: TaskID, _ step: Step, mayStart: Bool) -> Progress {
     guard let task = state.tasks[id] else { return .idle }
@@ -588,7 +591,8 @@ extension Scheduler {
     case .pausing(let until, let failure):
       guard state.cancelledBy == nil else { return end(id, .failed(.cancelled)) }
       guard !isUndoing else { return end(id, .failed(failure)) }
-      // It has begun, so it is no branch that another one's failure keeps from beginning.
+      // Ignore `mayStart`: the task has already started, so a failed parallel branch does not
+      // stop its retries.
       guard !isBarred else { return .active }
       guard now >= until else {
         effects.insert(.wake(until))
@@ -602,9 +606,8 @@ extension Scheduler {
     }
   }
 
-  /// Whether `if interrupted rerun` decides a doubt. Not where the action may still be at work. What is
-  /// interrupted again and again while one engine drives the run is a person's matter: as many attempts
-  /// as `retry` gives, at least two.
+  /// Whether `if interrupted rerun` settles the task's doubt. Never if the action may still be running. One
+  /// owner makes as many attempts as `retry` allows, at least two; after that a person must decide.
   private func isRerunByItself(_ id: TaskID) -> Bool {
     guard let task = state.tasks[id], let step = state.index.step(id.step), step.rerunIfInterrupted,
       !(task.doubt?.mayBeAtWork ?? false), let since = state.owner.since
@@ -645,7 +648,7 @@ extension Scheduler {
   /// Journals the intent of an attempt, once its host is connected.
   mutating func start(_ id: TaskID, _ purpose: Attempt.Purpose) -> Progress {
     guard isUp(id.host) else {
-      // A rollback needs all its hosts; what is undone because its block has ended does not.
+      // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
       if purpose == .forward || !state.isUndone(id), let reason = isGoneForGood(id) {
         let failure = isDistrusted(id.host) ? Failure.notStarted(reason) : .unreachable(reason)
         return purpose == .forward ? end(id, .failed(failure)) : endUndo(id, .failed(failure))
@@ -654,7 +657,8 @@ extension Scheduler {
       if purpose == .rollback { missingHosts.insert(id.host) }
       return .idle
     }
-    // What is undone may be what filled the disk. The host starts nothing whose claim has no space.
+    // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
+    // action unless it can write the claim.
     if purpose == .forward, let reason = state.hosts[id.host]?.lackOfSpace {
       return end(id, .failed(.notStarted(reason)))
     }
@@ -681,7 +685,7 @@ extension Scheduler {
 
   private func isGivenUp(_ host: String?) -> Bool { state.owner.hasGivenUp(host) }
 
-  /// An attempt that is on its way, or has just come back.
+  /// Follows the task's attempt in flight, or handles its result.
   private mutating func follow(_ id: TaskID, _ step: Step, _ task: TaskState) -> Progress {
     guard let key = task.attempts.last, let attempt = state.attempts[key] else { return .active }
     guard let end = attempt.end else {
@@ -711,7 +715,7 @@ extension Scheduler {
 
   mutating func follow(_ key: AttemptKey, on host: String?) -> Progress {
     guard let id = state.attempts[key]?.task, isUp(host) else { return .active }
-    // What it prints has to be masked; without the value the rest of it is withheld.
+    // Reload secret outputs first, to mask them. If a value is lost, the remaining output is withheld.
     if reloadSecretOutputs(for: id) != .underway { effects.insert(.follow(key)) }
     return .active
   }
@@ -719,7 +723,7 @@ extension Scheduler {
   private mutating func poll(
     _ id: TaskID, _ step: Step, _ task: TaskState, since: Timestamp, _ polling: TaskState.Polling
   ) -> Progress {
-    // What is undone whatever it is answered need not be asked; only a doubt has to be resolved.
+    // Stop polling a task that will be rolled back whatever its checks say. A doubt must still be resolved.
     switch polling {
     case .afterAction where isUndoing, .interrupted where isUndoing:
       return end(id, .failed(.cancelled))
@@ -749,7 +753,8 @@ extension Scheduler {
       case .complete:
         guard isSettling else { return conclude(id, step) }
         if let failure = takeOutputs(id, step) { return fail(id, step, failure) }
-        // What it printed may be a part only: no value that the engine may guess.
+        // The action's printed output may be incomplete, so it can't serve as a value: the task
+        // stays in doubt.
         if lacksOutput(id, step) { break }
         if let position = step.checks.firstIndex(where: { isFalse($0, id, step) }) {
           return fail(id, step, .check(position))
@@ -783,7 +788,7 @@ extension Scheduler {
     return ask(id, polling, at: due)
   }
 
-  /// Asks the checks of a task at that time.
+  /// Polls the task's checks once `due` is reached.
   private mutating func ask(
     _ id: TaskID, _ polling: TaskState.Polling, at due: Timestamp
   ) -> Progress {
@@ -805,7 +810,7 @@ extension Scheduler {
     case over
   }
 
-  /// When a polled check is asked next; at least once after `since`, and once at the very end.
+  /// When to poll a check next: at least once after `since`, and once at the deadline.
   private func nextAsking(
     of checks: [Check], at position: Int, _ environment: Int, _ task: TaskState,
     answers: [ProbeAnswer], since: Timestamp, atOnce: Bool
@@ -814,9 +819,9 @@ extension Scheduler {
     let within = state.amount(check?.within, environment: environment) ?? 0
     let length = state.amount(check?.length, environment: environment) ?? 0
     let every = state.pause(after: check, environment: environment)
-    // What has to hold for some time has to begin by then.
+    // A check with `for` must start holding early enough to finish inside `within`.
     let deadline = since + max(0, within - length)
-    // It took all the time that there is: another one would take as long once again.
+    // The check timed out, using up all of `within`. Another poll could take just as long.
     let wasLate =
       length == 0
       && answers.contains {
@@ -849,7 +854,7 @@ extension Scheduler {
     return end(id, .done)
   }
 
-  /// Another attempt where `retry` has one left, else the end.
+  /// Schedules another attempt if `retry` allows one; otherwise fails the task.
   private mutating func fail(_ id: TaskID, _ step: Step, _ failure: Failure) -> Progress {
     let policy = retryPolicy(step)
     if state.cancelledBy == nil, !isUndoing,
@@ -935,7 +940,7 @@ extension Scheduler {
 }
 
 extension ExchangeEnd {
-  /// Why there is no value, where the code of an output was asked and gave none.
+  /// Why an output's `from` code produced no value.
   package var outputProblem: String {
     switch verdict {
     case .outputFailed(_, let reason?), .notStarted(let reason): reason
@@ -950,7 +955,7 @@ package struct OutputProblem: Error, Hashable, Sendable {
 }
 
 extension Value {
-  /// The value that printed bytes stand for, blanks around them left out. At most 64 KiB, no NUL.
+  /// Parses printed bytes as a value, ignoring surrounding whitespace. They must be UTF-8 without NUL.
   package init(output bytes: [UInt8], as type: ValueType) throws(OutputProblem) {
     if bytes.contains(0) { throw OutputProblem(text: "what was printed has a NUL byte") }
     guard let printed = String(validating: bytes, as: UTF8.self) else {
@@ -1003,11 +1008,11 @@ extension String {
   }
 }
 
-/// What becomes of a task whose outcome can't be known and that counts as done all the same.
+/// Tasks in doubt that a person accepts as done.
 extension Scheduler {
-  /// A person took it as done. What later steps read of it is still asked for; of what its action
-  /// printed, all that was kept is its value. Where an output stays without one it is in doubt
-  /// again: a step that reads it could only guess.
+  /// Completes an accepted task. Outputs with `from` are still fetched; other outputs take whatever was kept
+  /// of the action's printed text. If an output still has no value, the task is in doubt again, because later
+  /// steps could only guess it.
   private mutating func takeAsDone(
     _ id: TaskID, _ step: Step, _ task: TaskState, by: String, _ doubt: Doubt
   ) -> Progress {
@@ -1048,8 +1053,8 @@ extension Scheduler {
 
 /// How a scope is undone: step by step in reverse of the order in which its tasks really ended.
 extension Scheduler {
-  /// Goes on with the rollback of a scope. Returns `.failed` at its end, so that the scope around it sees
-  /// the failure.
+  /// Advances the rollback of a scope. Returns `.failed` when it is over, so that the enclosing
+  /// scope sees the failure.
   mutating func undo(_ node: Int, _ scope: Instance) -> Progress {
     let begun = tasks(in: node, scope).filter { state.tasks[$0]?.phase != .toCome }
     if isPutOff(begun) { return .idle }
@@ -1062,7 +1067,7 @@ extension Scheduler {
     return .failed
   }
 
-  /// Whether `resume --limit` leaves some of what is to be undone for later: then all of it waits.
+  /// Whether `resume --limit` defers any task that is still to be undone. If so, the whole rollback waits.
   private func isPutOff(_ ids: some Sequence<TaskID>) -> Bool {
     guard state.owner.only != nil else { return false }
     return ids.contains { id in
@@ -1076,7 +1081,7 @@ extension Scheduler {
     if isPutOff(order.joined()) { return .idle }
     let compared = compare(order)
     guard compared == .ended else {
-      // An earlier owner may have begun some of it.
+      // Keep following rollbacks that an earlier owner started.
       for id in order.joined() where state.tasks[id]?.isBeingUndone ?? false { _ = undo(id) }
       return compared
     }
@@ -1090,7 +1095,7 @@ extension Scheduler {
     return .ended
   }
 
-  /// Waits for what the scope still has underway; a doubt has to be resolved first.
+  /// Waits for the scope's running tasks and for doubts that must be resolved before the rollback.
   private mutating func settle(_ node: Int, _ scope: Instance) -> Progress {
     var isActive = false
     isUndoing = true
@@ -1107,8 +1112,7 @@ extension Scheduler {
     return isActive ? .active : .ended
   }
 
-  /// What actions left is compared with what is there, for all of them before anything is undone:
-  /// somebody may have worked on it since.
+  /// Before anything is undone, checks for all file actions whether someone has changed their files since.
   private mutating func compare(_ order: [[TaskID]]) -> Progress {
     var progress = Progress.ended
     for id in order.joined() where state.index.step(id.step)?.rollback == .byAction {
@@ -1119,9 +1123,9 @@ extension Scheduler {
         if task.undo != .none { progress = .active }
         continue
       }
-      // Nothing can be undone there now; what can be elsewhere is.
+      // Nothing can be undone on this host now, but the rollback proceeds on the others.
       if isGivenUp(id.host) { continue }
-      // Nothing that was not compared is undone then; what is at work comes to its end.
+      // No new rollback starts in this state, so skip the comparison and let running rollbacks finish.
       guard state.cancelledBy == nil, state.owner.refusedLocks.isEmpty else { return .ended }
       progress = .active
       if state.hostsToLock.isEmpty, isUp(id.host) { effects.insert(.compare(id)) }
@@ -1129,8 +1133,8 @@ extension Scheduler {
     return progress
   }
 
-  /// The tasks to undo, those of one step together, the last to end first. What applies files comes when
-  /// they are back.
+  /// The tasks to undo, grouped by step, most recently ended first. An `apply` comes after its
+  /// files have been restored.
   private func undoOrder(
     _ node: Int, _ scope: Instance, where isWanted: (StepPath) -> Bool = { _ in true }
   ) -> [[TaskID]] {
@@ -1157,7 +1161,7 @@ extension Scheduler {
         applies[apply] = min(applies[apply] ?? .max, end)
       }
     }
-    // Before whatever ended earlier than the first of the files: half a place behind it.
+    // The 0.5 sorts an `apply` right after the last of its files to be restored, before any older step.
     var places = ends.mapValues { Double($0) }
     for (apply, end) in applies {
       groups[apply.instance, default: []].append(apply)
@@ -1178,12 +1182,12 @@ extension Scheduler {
 
   private mutating func undo(_ id: TaskID) -> Progress {
     guard let step = state.index.step(id.step) else { return .ended }
-    // What applies files may not have begun when they are put back.
+    // An `apply` task has no state yet if the rollback began before it started.
     let task = state.tasks[id] ?? TaskState(id)
     switch task.undo {
     case .none:
       guard state.cancelledBy == nil else { return .idle }
-      // Its locks first: another run may be at work on the same hosts since this one stopped.
+      // Take the locks first: another run may have started on these hosts since this run stopped.
       guard state.owner.refusedLocks.isEmpty else { return .idle }
       return state.hostsToLock.isEmpty ? start(id, .rollback) : .active
     case .inDoubt: return .active
@@ -1202,8 +1206,8 @@ extension Scheduler {
     }
   }
 
-  /// Asks the checks of a rollback until they hold or their time is over. Where its outcome is in
-  /// doubt they decide it, else a person does.
+  /// Polls a rollback's checks until they hold or time runs out. If they fail to settle a
+  /// doubt, a person must decide.
   private mutating func pollUndo(
     _ id: TaskID, _ step: Step, _ task: TaskState, since: Timestamp, at position: Int,
     settling doubt: Doubt?
@@ -1262,25 +1266,25 @@ extension Scheduler {
   }
 }
 
-/// Outputs that took from a secret: no journal has their values, so each owner asks for them again
-/// before anything starts, or is fetched. A host may print any of them, from a file, say.
+/// Secret outputs are never journaled, so each owner reloads them before it starts an attempt or fetches
+/// output. It needs all of them for masking: any step might print one, for example from a file.
 extension Scheduler {
   enum Reload: Hashable {
     case done, underway
     case failed(Failure)
   }
 
-  /// Wants all that this owner does not hold. Only what the code of the task mentions can fail it.
+  /// Requests all secret outputs that this owner lacks. Fails only for those that the task's code mentions.
   mutating func reloadSecretOutputs(for id: TaskID) -> Reload {
     let mentioned = reload(readBy: id, readers: [])
     return reloadAll() ? .underway : mentioned
   }
 
-  /// Whether one is still to come.
+  /// Requests the missing secret outputs. Returns true while any is pending.
   private mutating func reloadAll() -> Bool {
     if let isReloading { return isReloading }
-    // What is at work gives its outputs itself. A host that is left for later is not waited for, and by
-    // who cancels none is.
+    // Skip writers that have not ended: they deliver their outputs anyway. Don't wait for a connection to a
+    // host that `--limit` defers, or to any host during a cancel.
     let wanted = state.owner.outputsToReload.filter { _, writer in
       state.tasks[writer]?.outcome != nil
         && (state.owner.connections[writer.host] == .up
@@ -1297,14 +1301,14 @@ extension Scheduler {
     return !wanted.isEmpty
   }
 
-  /// Wants what the code of a task mentions.
+  /// Requests the secret outputs that the task's code mentions.
   ///
-  /// - Parameter readers: those on whose behalf it is asked, outermost first.
+  /// - Parameter readers: the tasks that are waiting for this reload; used to break cycles.
   private mutating func reload(readBy id: TaskID, readers: Set<TaskID>) -> Reload {
     var result = Reload.done
     let readers = readers.union([id])
     for slot in state.secretSlots(readBy: id) {
-      // What comes later can't be read, although the word stands in the code.
+      // A task can't read a later task's output, even if the name appears in its code.
       guard let writer = state.secretWriters[slot], !state.owner.heldOutputs.contains(slot),
         !readers.contains(writer)
       else { continue }
@@ -1314,7 +1318,7 @@ extension Scheduler {
     return result
   }
 
-  /// Wants one; what the code that gives it mentions comes first.
+  /// Requests one secret output, after those that its writer's code mentions.
   private mutating func reload(
     _ slot: OutputSlot, of writer: TaskID, readers: Set<TaskID>
   ) -> Reload {
@@ -1334,7 +1338,7 @@ extension Scheduler {
 }
 
 extension RunState {
-  /// The secret outputs that a task can see, by where their values are kept.
+  /// The slots of the secret outputs that the task's code mentions.
   package func secretSlots(readBy id: TaskID) -> [OutputSlot] {
     index.secretFlow.readings(of: id.step).flatMap { slots(of: $0, for: id).map(\.slot) }
   }
@@ -1349,7 +1353,7 @@ extension RunState {
       ? [nil] : reading.isList ? binding.hosts.map { Optional($0.name) } : [id.host]
     return hosts.compactMap { host in
       let slots = slots(of: reference, host: host, at: id.instance)
-      // Another alternative may have given one that is no secret.
+      // The value may come from another alternative, in which the output is not secret.
       guard let known = slots.first(where: { secretWriters[$0] != nil || outputs[$0] != nil }),
         let writer = secretWriters[known]
       else { return nil }
@@ -1359,18 +1363,17 @@ extension RunState {
 }
 
 extension OutputSlot {
-  /// Names its value among the secrets.
+  /// The id of this output's value in the secret vault.
   package var secretID: SecretID {
     "output \(step) \(name)" + (host.map { "@" + $0 } ?? "")
       + batch.map { "#\($0)" }.joined()
   }
 }
 
-/// Hosts that were given up: under `on failure continue` the run goes on without them. One that can't
-/// be trusted is no host to wait for: its tasks fail, and what the runbook says of failures follows.
+/// Hosts that were given up. Under `on failure continue` the run continues without them. The run never waits
+/// for a distrusted host: its tasks fail, and the runbook's failure policy applies.
 extension Scheduler {
-  /// Hosts that were given up and that the run can't go on without: all that something needs but
-  /// those whose tasks may fail under `on failure continue`.
+  /// The given-up hosts that the run still needs. A task that may fail without its host does not count.
   var blockingHosts: Set<String?> {
     let givenUp = Set(state.owner.connections.keys.filter(state.owner.hasGivenUp))
       .filter { host in host.map { state.owner.only?.contains($0) ?? true } ?? true }
@@ -1390,7 +1393,7 @@ extension Scheduler {
     return givenUp.intersection(needed)
   }
 
-  /// Why the host of a task was given up, where the run goes on without it.
+  /// Why the task's host was given up; nil if it was not, or if the run can't continue without it.
   private func isGoneForGood(_ id: TaskID) -> String? {
     guard case .givenUp(let reason, _)? = state.owner.connections[id.host], goesOn(without: id)
     else {
@@ -1401,8 +1404,8 @@ extension Scheduler {
 
   func isDistrusted(_ host: String?) -> Bool { state.owner.distrustedHosts.contains(host) }
 
-  /// Whether the task may fail without its host: nothing that this one says counts, or the task, or a
-  /// scope around it, goes on after a failure.
+  /// Whether losing the host fails the task instead of stopping the run: the host is distrusted, or the step
+  /// or an enclosing scope says `on failure continue`.
   func goesOn(without id: TaskID) -> Bool {
     if isDistrusted(id.host) { return true }
     if state.index.step(id.step)?.onFailure == .continue { return true }
