@@ -1,30 +1,30 @@
-/// An edited runbook that takes the place of the one that a run was started with, from one event
-/// on. What happened before keeps its meaning: it was folded under the plan of its time.
+/// An edited runbook that replaces a run's runbook from this event on. Earlier events keep their meaning,
+/// because they are applied under the plan that was in effect at the time.
 package struct Adoption: Codable, Hashable, Sendable {
   package var plan: Plan
-  /// Also has the rows of hosts that the new plan does not select and that have tasks.
+  /// Also includes hosts that already have tasks but that the new plan does not select.
   package var binding: Binding
   /// Text of every file that the plan was compiled from, by its path.
   package var sources: [String: String]
-  /// Steps that are the same under another name, by the old one.
+  /// Steps that were only renamed: old path to new path.
   package var renamed: [StepPath: StepPath] = [:]
   /// Steps, by their new names, whose `when` and hosts are decided anew.
   package var opened: [StepPath] = []
   /// Tasks that had ended and that the operator wants to start again under the new code.
   package var rerun: [TaskID] = []
-  /// The absolute path of the inventory that was given with it; nil where the run keeps its own.
+  /// The absolute path of a new inventory; nil if the run keeps its current one.
   package var inventory: String?
   package var by: String
 }
 
 extension RunState {
-  /// Goes on with another plan: everything that is known is matched by name.
+  /// Switches to the new plan. The existing state is matched to it by name.
   mutating func adopt(_ adoption: Adoption) {
     let before = index
     let planBefore = plan
     if let inventory = adoption.inventory { description?.inventory = inventory }
     replacePlan(adoption.plan, adoption.binding)
-    // A yes to a question is no yes to another one, or to one that others are to answer.
+    // An approval is void if the question, or the people who may answer it, changed.
     for (id, task) in tasks where task.confirmedBy != nil && task.outcome == nil {
       let path = adoption.renamed[id.step] ?? id.step
       if before.step(id.step)?.action != index.step(path)?.action {
@@ -36,7 +36,7 @@ extension RunState {
       index.step($0.path) == nil && adoption.renamed[$0.path] == nil
     }
     steps = steps.filter { !adoption.opened.contains($0.key.path) }
-    // What an `upload` copies is fixed again where the step begins anew.
+    // A reopened `upload` pins its file again.
     files = files.filter { !adoption.opened.contains($0.key.step) }
     for id in adoption.rerun { reopen(id) }
     let rerun = Set(adoption.rerun.map(\.step))
@@ -45,7 +45,7 @@ extension RunState {
     askAgain()
   }
 
-  /// Whether a group is found by the same output as before, and no step gives that again.
+  /// Whether a resolved group is still valid: it comes from the same output, and no writer of that is rerun.
   private func isStillFound(_ id: GroupID, _ before: Plan, _ rerun: Set<StepPath>) -> Bool {
     guard let selection = plan.group(id)?.selection, selection == before.group(id)?.selection else {
       return false
@@ -54,8 +54,7 @@ extension RunState {
     return rerun.isDisjoint(with: output.writers) && isStillFound(within, before, rerun)
   }
 
-  /// Whether a block that was left out has to stay so: its `when` is as false as it was, or another alternative
-  /// has begun in its place.
+  /// Whether a skipped block stays skipped: its `when` is still false, or another alternative has started.
   private func isStillLeftOut(_ scope: Instance) -> Bool {
     guard let node = index.node(named: scope.path),
       case .sequence(_, let when?, let environment?) = index[node].kind
@@ -70,7 +69,7 @@ extension RunState {
     (index.steps + removedSteps).map(\.path) + originalNames.values.sorted()
   }
 
-  /// The name under which a step began.
+  /// The step's name before any adoption renamed it.
   package func originalName(of step: StepPath) -> StepPath { originalNames[step] ?? step }
 
   private mutating func rename(_ names: [StepPath: StepPath]) {

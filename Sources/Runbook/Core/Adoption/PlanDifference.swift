@@ -1,4 +1,4 @@
-/// What an edited runbook changes of the one that a run goes by, step by step.
+/// The differences between a run's current runbook and an edited one, step by step.
 package struct PlanDifference: Hashable, Sendable {
   /// A facet before and after; nil where it was not there.
   package struct Part: Hashable, Sendable {
@@ -6,7 +6,7 @@ package struct PlanDifference: Hashable, Sendable {
     package var before: String?
     package var after: String?
   }
-  /// A step that does something else than before.
+  /// A step whose behaviour changed.
   package struct Change: Hashable, Sendable {
     package var step: StepPath
     package var parts: [Part]
@@ -19,7 +19,7 @@ package struct PlanDifference: Hashable, Sendable {
   package private(set) var removed: [StepPath] = []
   package private(set) var renamed: [Renaming] = []
   package private(set) var changed: [Change] = []
-  /// What stands around the steps: policies, conditions of phases, reports, the order, how hosts are reached.
+  /// Changes outside the steps: policies, conditions of phases, reports, step order, how hosts are reached.
   package private(set) var around: [Part] = []
 
   package var isEmpty: Bool {
@@ -51,7 +51,7 @@ package struct PlanDifference: Hashable, Sendable {
       + Self.hosts(oldBinding, newBinding)
   }
 
-  /// Hosts that both have, and that are reached in another way.
+  /// Hosts in both bindings whose user, address or port changed.
   private static func hosts(_ before: Binding, _ after: Binding) -> [Part] {
     func text(_ host: Host) -> String {
       "\(host.name): " + (host.user.map { $0 + "@" } ?? "") + host.address
@@ -68,7 +68,7 @@ package struct PlanDifference: Hashable, Sendable {
     ]
   }
 
-  /// Facets that are not the same; one that only has another text is one part.
+  /// The facets that differ. A removed and an added facet of the same name are paired into one part.
   private static func parts(_ before: [Facet], _ after: [Facet]) -> [Part] {
     var gone = before
     var come: [Facet] = []
@@ -118,7 +118,7 @@ package struct PlanDifference: Hashable, Sendable {
     return facets
   }
 
-  /// Steps that both have, in another order.
+  /// Reports a change in the order of the steps that both plans have.
   private func order(_ before: PlanIndex, _ after: PlanIndex) -> [Part] {
     let names = Dictionary(renamed.map { ($0.old, $0.new) }) { $1 }
     let old = before.steps.map { names[$0.path] ?? $0.path }.filter { after.step($0) != nil }

@@ -1,4 +1,4 @@
-/// One thing that is said of a step, for people and for comparison: `timeout`, `30s`.
+/// One property of a step, for display and comparison: `timeout`, `30s`.
 package struct Facet: Hashable, Sendable {
   package var name: String
   package var text: String
@@ -9,8 +9,8 @@ package struct Facet: Hashable, Sendable {
   }
 }
 
-/// What a step does in its plan, as facets: two steps with the same ones do the same, wherever and
-/// under whatever name they stand. Titles, documentation and places in files are no part of it.
+/// Describes a step's behaviour as facets. Steps with equal facets behave the same, whatever their name or
+/// position. Titles, documentation and source locations are not included.
 struct StepFacets {
   let plan: Plan
   let binding: Binding
@@ -67,7 +67,7 @@ struct StepFacets {
     return text
   }
 
-  /// The hosts of a group where they are known beforehand.
+  /// Describes a group, with its hosts if they are known before the run.
   private func text(of group: GroupID) -> String {
     guard let declaration = plan.group(group) else { return group }
     switch declaration.selection {
@@ -92,7 +92,7 @@ struct StepFacets {
 
   // MARK: - Names
 
-  /// What the names mean that the step mentions: another default of an input changes the step too.
+  /// The meanings of the names that the step mentions: a changed input default changes the step too.
   private func names(in step: Step) -> [Facet] {
     guard step.environment < plan.environments.count else { return [] }
     let table = plan.environments[step.environment]
@@ -109,7 +109,7 @@ struct StepFacets {
       guard forms.contains(where: { words.contains($0[...]) }) else { continue }
       facets.append(Facet("$" + name, text(of: meaning)))
     }
-    // A function that the code calls is a part of it, and so is what that one calls.
+    // If the code calls any `shell` function, all of `shell` counts, since functions can call each other.
     if step.codes.contains(where: \.isShell), !table.shell.isEmpty,
       !words.isDisjoint(with: Self.functions(of: table.shell))
     {
@@ -138,7 +138,7 @@ struct StepFacets {
     text.split { !($0.isLetter || $0.isNumber || $0 == "_") }
   }
 
-  /// The names that stand before `()`.
+  /// The function names: every word before a `(`.
   private static func functions(of shell: String) -> Set<Substring> {
     var result: Set<Substring> = []
     var rest = shell[...]
