@@ -3,7 +3,7 @@ package enum JSON: Hashable, Sendable {
   case null
   case bool(Bool)
   case int(Int)
-  /// A number that is no `Int`, as it is written.
+  /// A number that is not an `Int`, as source text.
   case number(String)
   case string(String)
   case array([JSON])
@@ -21,7 +21,7 @@ package enum JSON: Hashable, Sendable {
 }
 
 extension JSON {
-  /// What an object has under a key; of several the last, as everybody reads it.
+  /// An object's value for a key. Of duplicate keys the last wins, as in most parsers.
   package subscript(key: String) -> JSON? {
     guard case .object(let members) = self else { return nil }
     return members.last { $0.key == key }?.value
@@ -36,7 +36,7 @@ extension JSON {
     if case .array(let elements) = self { elements } else { nil }
   }
 
-  /// The text of a value without parts.
+  /// The text of a scalar; nil for null, arrays and objects.
   package var text: String? {
     switch self {
     case .bool(let truth): truth ? "true" : "false"
@@ -48,7 +48,7 @@ extension JSON {
   }
 }
 
-/// Values as they are written out: `["line": 1, "text": .string(text)]`.
+/// JSON from Swift literals: `["line": 1, "text": .string(text)]`.
 extension JSON: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral,
   ExpressibleByBooleanLiteral,
   ExpressibleByArrayLiteral, ExpressibleByDictionaryLiteral

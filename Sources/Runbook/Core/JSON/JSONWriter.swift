@@ -1,7 +1,7 @@
 /// Writes compact JSON into a byte buffer, keys in the order in which they are given.
 ///
-/// The journal hashes the bytes, so that their layout is ours to fix, and an
-/// event is encoded in about a microsecond.
+/// The journal hashes these bytes, so we must control their exact layout. Encoding an event
+/// takes about a microsecond.
 ///
 ///     var json = JSONWriter()
 ///     json.object { $0.fields(("step", "precheck/docker"), ("batch", [1, 2])) }
@@ -56,7 +56,7 @@ package struct JSONWriter {
 
   package mutating func int(_ number: Int) { self.number(String(number)) }
 
-  /// - Parameter digits: as JSON writes a number.
+  /// - Parameter digits: a number in JSON syntax.
   package mutating func number(_ digits: String) {
     separate()
     bytes.append(contentsOf: digits.utf8)
@@ -80,7 +80,7 @@ package struct JSONWriter {
     }
   }
 
-  /// Escapes what JSON demands, DEL too; everything else stands as UTF-8.
+  /// Escapes the characters that JSON requires, plus DEL. Everything else is written as UTF-8.
   private mutating func escape(_ text: UnsafeBufferPointer<UInt8>) {
     for byte in text {
       switch byte {
@@ -104,7 +104,7 @@ private func hexDigit(_ value: UInt8) -> UInt8 {
   value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
 }
 
-/// What can be the value of a field.
+/// A type that can be the value of a field.
 package protocol JSONWritable {
   func write(to json: inout JSONWriter)
   /// The field is left out.
@@ -144,6 +144,6 @@ extension Array: JSONWritable where Element: JSONWritable {
 }
 
 extension Array {
-  /// For fields that are left out where nothing is in them.
+  /// Nil if the array is empty, so that the field is omitted.
   package var unlessEmpty: Self? { isEmpty ? nil : self }
 }
