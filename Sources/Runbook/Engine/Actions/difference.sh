@@ -1,27 +1,27 @@
-# What `plan` asks of `write` and `upload`: whether the file would change, and how. Nothing is touched.
-# files.sh and write.sh stand before this, for `upload` also upload.sh.
+# For `plan`: reports whether and how `write` or `upload` would change the file. Changes nothing. Needs
+# files.sh and write.sh before it, and upload.sh for `upload`.
 #
-# In:  what these take, `content` and
-#      reprise_context  lines that are told around each change
+# In:  the inputs of those scripts, including `content`, and
+#      reprise_context  number of context lines around each change
 #
-# Ends with 0 where there is nothing to do and with 1 where the file would change, or be applied, after two lines: `MODE
-# USER:GROUP` as they are, nothing where there is no file, and as they would be. Then comes what `diff -u` says.
+# Prints two lines of `MODE USER:GROUP`, current (empty if there is no file) and resulting, then the output of
+# `diff -u`. Exits with 0 if there is nothing to do, 1 if the file would change or its `apply` is pending.
 
 # shellcheck disable=SC2154 # `_path`, `_directory` and `reprise_…` come from the others and the engine
 
-# Sets _is and _will to mode and owner of the file, as they are and as they would be.
+# Sets _is to the file's current mode and owner, and _will to the resulting ones.
 reprise_foresee_rights() {
   _is=
   if [ -e "$_path" ]; then
-    # Names come last: those of groups may have blanks.
+    # Names come last, because a group name may contain spaces.
     # shellcheck disable=SC2046
     set -- $(stat -c '%a %u %g %U %G' -- "$_path")
     _bits=$((0$1)) _owner=$2 _group=$3 _user=$4
     shift 4
     _is="$(printf %o "$_bits") $_user:$*"
-    # Only root can leave a file to somebody else.
+    # Only root can preserve another user's ownership.
     case $reprise_uid in 0 | "$_owner") ;; *) _user=$(id -un) ;; esac
-    # They may be given as numbers.
+    # User and group may be given as numbers.
     _wanted=${reprise_owner%%:*}
     case $_wanted in '' | "$_owner") ;; *) _user=$_wanted ;; esac
     _wanted=${reprise_owner#"$_wanted"}
@@ -40,7 +40,7 @@ reprise_foresee_rights() {
   _will="$(printf %o "$_bits") $_will"
 }
 
-# Says how standard input differs from the file $1, and fails where it does.
+# Prints how standard input differs from the file $1. Fails if they differ.
 reprise_differ() {
   if [ "$(($(wc -c < "$1")))" -gt 4000000 ]; then
     echo '\ It is too long to compare its lines.'
@@ -69,7 +69,7 @@ reprise_foresee() {
   reprise_foresee_rights
   printf '%s\n' "$_is" "$_will"
   exec 3>&1
-  # A pipeline tells only how its last part ended.
+  # A pipeline returns only its last command's status, so both sides report on descriptor 4.
   _ends=$(
     {
       {
@@ -104,7 +104,7 @@ reprise_foresee() {
   exit 1
 }
 
-# An `upload` whose bytes are no text, or too many to be compared line by line.
+# For an `upload` that is binary or too large to compare line by line.
 reprise_foresee_bytes() {
   content() { :; }
   reprise_differ() {

@@ -1,11 +1,10 @@
-# Care with files on machines that others use: what `write`, `upload`, `stash` and reports share.
+# Safe file handling on multi-user machines, shared by `write`, `upload`, `stash` and reports.
 #
-# Two rules. Where somebody else could put a link or another directory in the place of a part of a
-# path, root does not go there: what is done would be done elsewhere. And what is new is made in a
-# directory that is closed to everybody else, and moved out of it under its name: nobody sees it
-# before it has its mode, and a rename follows no link.
+# Two rules. First, root refuses a path if another user could swap a component for a link or another
+# directory, and so redirect the operation. Second, a new file is built in a private ("closed") directory and
+# renamed into place: nobody sees it before it has its mode, and a rename follows no link.
 #
-# Names of variables begin with `_`: code of the runbook runs beside this and reads its own.
+# Variable names start with `_`, to avoid clashes with runbook code that runs in the same shell.
 #
 # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef
 
@@ -19,7 +18,7 @@ if [ -z "$reprise_summer" ]; then
   exit 69
 fi
 
-# A word that tells what stands on standard input from anything else. It finds accidents, not forgers.
+# Prints a one-word checksum of standard input. It detects accidents, not forgery.
 reprise_digest() { "$reprise_summer" | tr ' ' -; }
 
 # Sets _mode (as `ls` prints it), _owner and _group (numbers) of $1 itself, not of what it points to.
@@ -29,7 +28,7 @@ reprise_look() {
   _mode=$1 _owner=$3 _group=$4
 }
 
-# The owner of $1 as `as` takes it.
+# Prints the owner of $1 in the form that `as` accepts.
 reprise_owner_of() {
   # shellcheck disable=SC2012 # the same
   ls -ld -- "$1" | awk '{ print ($3 ~ /^[0-9]+$/ ? "#" : "") $3; exit }'
@@ -42,7 +41,7 @@ reprise_trust() {
   [ "$_owner" -eq 0 ] || reprise_refuse "$1/$2" "$1 belongs to $(reprise_owner_of "$1")" "$1"
   case $_mode in
     ?????????[tT]*)
-      # Everybody may write there, and replace only what is their own.
+      # Sticky directory: users can replace only their own entries.
       if [ -e "$1/$2" ] || [ -L "$1/$2" ]; then
         reprise_look "$1/$2"
         [ "$_owner" -eq 0 ] ||
@@ -57,15 +56,15 @@ reprise_trust() {
   esac
 }
 
-# $1 is the path, $2 why, $3 whose owner could do it instead.
+# Refuses the path $1 for the reason $2. Suggests running as the owner of $3, if given.
 reprise_refuse() {
   echo "refused: another user can put something else in the place of $1: $2" >&2
   if [ -n "$3" ]; then echo "do it as that user:  as \"$(reprise_owner_of "$3")\"" >&2; fi
   exit 77
 }
 
-# Sets _real to the absolute path $1 without links, _directory and _name to its parts. The last part may
-# lie in a directory of another user, where root follows no link.
+# Resolves the links in the absolute path $1. Sets _real to the result, and _directory and _name to its parts.
+# The last component may be in another user's directory, but root follows no link there.
 reprise_walk() {
   _walk_rest=$1/
   _walk_links=0
@@ -108,8 +107,8 @@ reprise_walk() {
   _name=${_real##*/}
 }
 
-# As root, refuses a file that somebody else has put where everybody may: it would stay theirs, and they
-# could read or change what is written, such as a script that root runs then.
+# As root, refuses another user's file in a directory like /tmp. That user would remain its owner, and could
+# read or change the new content, such as a script that root then runs.
 reprise_no_strangers() {
   if [ "$reprise_uid" -ne 0 ] || [ -n "${reprise_owner-}" ] || [ ! -e "$_real" ]; then return 0; fi
   reprise_look "${_directory:-/}"
@@ -124,12 +123,12 @@ reprise_no_strangers() {
   exit 77
 }
 
-# Makes the directory $1 here, which must not be there, closes it and goes into it. Whoever owns this place can
-# put a link to another directory of this user there: the new one is empty, and lies here.
+# Creates the private directory $1 here (it must not exist) and enters it. The owner of the parent could swap
+# in a link to another of our directories, so verify that it is empty and has the expected parent.
 reprise_enter_closed() {
   _closed=$1
   _outside=$PWD
-  # In words that are the same on all hosts, and with a way out.
+  # Check first, to give the same message on all hosts, with a remedy.
   if [ "$reprise_uid" -ne 0 ] && [ ! -w . ]; then
     echo "$(id -un) may not write in $_outside" >&2
     reprise_look .
@@ -152,9 +151,9 @@ reprise_enter_closed() {
   : > ./.reprise-closed
 }
 
-# Goes out of it again and removes it with all that is in it: by names from within, since somebody else
-# may have renamed the directory meanwhile. Whoever is not in one removes nothing. The mark goes last:
-# the next attempt knows by it what an interrupted one left.
+# Leaves the private directory and removes it; does nothing outside one. Deletes its content from inside,
+# since another user may have renamed it. The marker file goes last: the next attempt needs it to recognise
+# the leftovers of an interrupted one.
 reprise_leave_closed() {
   if [ ! -f ./.reprise-closed ] || [ . -ef "$_outside" ]; then return 0; fi
   set --
@@ -162,14 +161,14 @@ reprise_leave_closed() {
     if [ "$_entry" != ./.reprise-closed ]; then set -- "$@" "$_entry"; fi
   done
   rm -rf -- "$@" ./.reprise-closed
-  # bash runs it at a signal too, and outside it has nothing to do.
+  # Clear the trap: bash also runs it on a signal, and it is not needed outside the directory.
   trap - EXIT
   cd .. || exit
   rmdir -- "./$_closed" 2> /dev/null || :
 }
 
-# Removes what an interrupted attempt left of the closed directory $1 here. Whoever owns the place can give
-# that name to another directory of this user, but can't put the mark into it.
+# Removes the private directory $1 that an interrupted attempt left here. Requires the marker file: the owner
+# of the parent could give that name to another of our directories, but can't put the marker in it.
 reprise_clear_closed() {
   if [ ! -e "./$1" ] && [ ! -L "./$1" ]; then return 0; fi
   if rmdir -- "./$1" 2> /dev/null; then return 0; fi
@@ -191,7 +190,7 @@ reprise_clear_closed() {
   exit 77
 }
 
-# Sets _asked to milliseconds. It is read first of all: reprise_idle counts from when the engine asked.
+# Sets _asked to the time in milliseconds. Call it first: reprise_idle is relative to the engine's request.
 reprise_read_clock() {
   _asked=$(date +%s%N)
   case $_asked in
@@ -200,13 +199,13 @@ reprise_read_clock() {
   _asked=$((_asked / 1000000))
 }
 
-# Whether $2 was changed (Y) or made (W) in one of the periods of reprise_idle, which are FROM:TO in
-# milliseconds before _asked: else it was not this run.
+# Whether this run may have modified ($1 = Y) or created ($1 = W) the file $2: its time is in one of the
+# periods of reprise_idle, which are FROM:TO in milliseconds before _asked.
 reprise_is_of_run() {
   _at=$(stat -c "%.3$1" -- "$2" 2> /dev/null) || :
   case $_at in
     *[.,]???) _at=${_at%[.,]*}${_at##*[.,]} ;;
-    # BusyBox knows no fractions.
+    # BusyBox has no fractional seconds.
     *) _at=$(stat -c "%$1" -- "$2" 2> /dev/null)000 ;;
   esac
   case $_at in
@@ -218,8 +217,8 @@ reprise_is_of_run() {
       ;;
   esac
   _ago=$((_asked - _at))
-  # What is asked comes here later, over a slow link by seconds. But what somebody made just before the run
-  # went on is not the run's.
+  # Allow for the request's delay, which can be seconds on a slow link. Not for creation times: a file that
+  # someone created just before the run resumed must not count as the run's.
   _late=3000
   if [ "$1" = W ]; then _late=0; fi
   for _period in $reprise_idle; do
@@ -230,17 +229,17 @@ reprise_is_of_run() {
   return 1
 }
 
-# Of one file or, with -f, of its whole filesystem: a rename reaches the disk before the content of a
-# file that nobody asked to be written. Whatever this host's sync can.
+# Flushes a file or, with -f, its filesystem; falls back to a plain sync. Without this, a rename can reach the
+# disk before the file's content does.
 reprise_sync() { sync "$@" 2> /dev/null || sync; }
 
-# Sets _store to the directory in which this user keeps what was replaced; with an argument it is made.
+# Sets _store to this user's backup directory. Creates it if $1 is not empty.
 reprise_find_store() {
   _store=${XDG_STATE_HOME:-${HOME-}/.local/state}/reprise/kept-files
   if [ -n "${1-}" ]; then (umask 077 && mkdir -p -- "$_store") 2> /dev/null || :; fi
   if reprise_is_own "$_store"; then return 0; fi
-  # Accounts of services often have no home that they can write in. Who has taken the name of their
-  # directory keeps nobody from having another one.
+  # Service accounts often have no writable home, so use /var/tmp. If another user has taken the name there,
+  # add a random suffix.
   _store=/var/tmp/reprise-kept-$reprise_uid
   if [ -n "${1-}" ]; then mkdir -m 0700 -- "$_store" 2> /dev/null || :; fi
   for _store in "$_store" "$_store".*; do
@@ -256,7 +255,7 @@ reprise_is_own() {
   [ "$_owner" -eq "$reprise_uid" ]
 }
 
-# Sets _kept to the directory of what is kept for the path or pattern $1 of this step. With $2 it is made.
+# Sets _kept to this step's backup directory for the path or pattern $1. Creates it if $2 is not empty.
 reprise_find_kept() {
   _key=$(printf '%s\n' "$reprise_mark" "$1" | reprise_digest)
   reprise_find_store "${2-}"
@@ -267,23 +266,22 @@ reprise_find_kept() {
   fi
 }
 
-# Notes that there is nothing to undo for $1, which was as it should be: without that a rollback would take it
-# for lost.
+# Records that there is nothing to undo for $1. Otherwise a rollback would conclude that the backup is lost.
 reprise_note_nothing() {
   reprise_find_kept "$1" make
   : > "$_kept/nothing"
   reprise_owe "$1"
 }
 
-# Sets _note to what begins the names of all notes that $1 has changed here and was not applied since. They
-# lie in kept-files/owed: one for each run that changed it and each `apply` that follows, NOTE.NUMBER.RUN.
+# Sets _note to the path prefix of the notes which say that $1 has changed and is not applied yet. They are
+# named kept-files/owed/NOTE.NUMBER.RUN: one for each `apply` and each run that changed the file.
 reprise_find_note() {
   reprise_find_store "${2-}"
   _note=$_store/owed/$(printf '%s\n' "${host-}" "$1" | reprise_digest)
 }
 
-# What applies the file $1 is owed from now on, one mark a line in reprise_owed: with $2 since the file is about
-# to change, else only where an earlier run has changed it and could not apply that.
+# Marks each `apply` in reprise_owed (one mark per line) as pending for the file $1. Pass $2 if the file is
+# about to change. Without $2, does so only if an earlier change has not been applied.
 reprise_owe() {
   printf '%s\n' "${reprise_owed-}" | (
     _number=0
@@ -309,7 +307,7 @@ reprise_owe() {
   )
 }
 
-# Runs `applying`, the code of an `apply`, where a file has changed since it succeeded last.
+# Runs `applying`, the code of an `apply`, if a file has changed since its last success.
 reprise_apply() {
   reprise_find_kept apply
   if [ ! -e "$_kept/owed" ]; then
@@ -318,15 +316,15 @@ reprise_apply() {
   fi
   applying < /dev/null
   while IFS= read -r _note; do
-    # Earlier versions wrote a word there.
+    # Earlier versions wrote a word here instead of a path.
     case $_note in /*) rm -f -- "$_note" ;; esac
   done < "$_kept/owed"
   rm -f -- "$_kept/owed"
   reprise_tidy_kept
 }
 
-# What is to be undone for $1 can't be put back, for the reason $2. Returns where a person has said to leave
-# it as it is.
+# Reports that $1 can't be restored, for the reason $2, and exits. Returns instead if the operator has chosen
+# to leave it as it is.
 reprise_is_lost() {
   reprise_find_kept "$1" make
   if [ -e "$_kept/leave" ]; then
@@ -338,20 +336,19 @@ reprise_is_lost() {
   exit 1
 }
 
-# Whether the step is undone, but for its own `apply`.
+# Whether the step is undone, and only its own `apply` is still pending.
 reprise_is_undone() (
   reprise_find_kept apply
   [ -s "$_kept/owed" ]
 )
 
-# Removes what is kept of a step that is undone, but never what a rollback found in the place of its file:
-# that is somebody's work.
+# Removes the backup of an undone step. Keeps any file that the rollback replaced: that is someone's work.
 reprise_forget() {
   for _note in was had path left nothing leave purged begun; do rm -rf -- "${_kept:?}/$_note"; done
   reprise_tidy_kept
 }
 
-# Removes the directory _kept of a step where nothing is kept in it any more.
+# Removes the step's directory _kept if it holds nothing of value any more.
 reprise_tidy_kept() {
   set -- "$_kept"/was "$_kept"/path "$_kept"/nothing "$_kept"/purged "$_kept"/begun "$_kept"/owed "$_kept"/replaced*
   for _place in "$@"; do

@@ -1,8 +1,8 @@
-# What runs left on a host, for those who tidy up: state directories, and files that were replaced.
-# files.sh stands before this.
+# Lists and removes what runs left on a host: state directories, and backups of replaced files.
+# Needs files.sh before it.
 #
-# In:  reprise_names   names of what is to be removed, one a line
-#      reprise_days    after how many days something that is kept is old
+# In:  reprise_names   the entries to remove, one per line
+#      reprise_days    the age in days from which a backup counts as old
 
 reprise_base=${XDG_STATE_HOME:-$HOME/.local/state}/reprise
 
@@ -23,8 +23,8 @@ reprise_remove_left() {
   done
 }
 
-# RUN/KEY, MARK, KIB, `old` or nothing, and PLACE of each file that this user keeps, between tabs. A step
-# that made a new file keeps none: then there is no PLACE.
+# Prints a tab-separated line for each backup of this user: RUN/KEY, MARK, KIB, `old` or nothing, and PLACE.
+# PLACE is empty for a step that created a new file and so has no backup.
 reprise_list_kept() {
   reprise_find_store
   for _kept in "$_store"/*/*/; do
@@ -61,11 +61,11 @@ reprise_each_kept() {
   done
 }
 
-# The files, and leaves a mark: nobody may say later that one was put back.
+# Deletes the backup files and leaves a marker, so that a later rollback can't claim to have restored them.
 reprise_purge_kept() {
   if [ -d "$_kept/was" ]; then : > "$_kept/purged"; fi
   rm -rf -- "$_kept/was" "$_kept"/replaced*
 }
 
-# All of it: nothing will be put back.
+# Deletes the whole backup directory, for a run that will never be rolled back.
 reprise_drop_kept() { rm -rf -- "$_kept"; }

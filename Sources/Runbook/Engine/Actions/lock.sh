@@ -1,18 +1,18 @@
 # Takes and releases the locks of a run on a host, so that runs from other state files see them.
-# files.sh stands before this.
+# Needs files.sh before it.
 #
 # In:  reprise_locks    one name a line
 #      reprise_holder   identifies the run, on one line
 #      reprise_who      who holds it, for people
 #
-# A lock is a file of its own in /var/tmp, whose first line is its holder. Every user may make one
-# there, and remove only their own. It appears complete or not at all (link), also after a power cut,
-# and is taken again by its own run. Whatever else stands in its place is somebody's: people decide.
+# Each lock is a file in /var/tmp whose first line names its holder. Any user can create one there, and remove
+# only their own. It is created by a hard link, so it is complete or absent even after a power cut. The holder
+# may take it again. Anything else at that path is left for a person to deal with.
 
 reprise_newline='
 '
-# Where earlier versions had them, in a directory that belongs to whoever was first. What they hold
-# there counts, and is given back; a lock is held there as well where that directory is.
+# Earlier versions kept locks in this directory, owned by the first user to create it. Locks there are still
+# honoured and released. If the directory exists, new locks are taken there as well.
 reprise_old_locks=/var/tmp/reprise-locks
 
 reprise_each_lock() {
@@ -27,8 +27,8 @@ reprise_each_lock() {
   done
 }
 
-# Sets holder, held and who from the lock $1; fails where it is none. It is read from a copy: a link
-# is copied as a link, and a pipe as a pipe, which nobody waits for.
+# Sets holder, held and who from the lock file $1; fails if it is not a lock. Reads a copy made with `cp -RP`,
+# so that it never follows a link or blocks on a pipe.
 reprise_read_lock() {
   holder='' held='' who=''
   rm -rf -- ./read
@@ -37,7 +37,7 @@ reprise_read_lock() {
   { IFS= read -r holder && IFS= read -r held && IFS= read -r who; } < ./read
 }
 
-# Says who is in the way where the lock $1 is held by another run.
+# Returns if the lock $1 is free or ours. Otherwise prints who holds it and exits.
 reprise_is_free() {
   if [ ! -e "$1" ] && [ ! -L "$1" ]; then return 0; fi
   if reprise_read_lock "$1"; then
@@ -58,7 +58,7 @@ reprise_lock_one() {
   reprise_is_free "$reprise_old_locks/$key"
   (umask 022 && printf '%s\n%s\n%s\n' "$reprise_holder" "$lock" "$reprise_who" > "./${file##*/}")
   reprise_sync "./${file##*/}"
-  # Linked into a directory it gets that name there, or fails: nothing in the way is followed.
+  # With a directory as its target, ln creates the name or fails. It never follows an existing entry.
   if ln -- "./${file##*/}" /var/tmp/ 2> /dev/null; then
     reprise_sync /var/tmp
   else
@@ -82,7 +82,7 @@ reprise_unlock_one() {
   done
 }
 
-# In a closed directory, which nobody else can put anything into.
+# Calls $1 for each lock, inside a private directory that no other user can write to.
 reprise_in_closed() {
   cd /var/tmp || exit
   reprise_enter_closed "reprise-locking-$$-$(date +%s)"

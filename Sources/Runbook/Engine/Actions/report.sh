@@ -1,10 +1,10 @@
-# Writes a report on a host: the whole file, or only what stands between its section's markers. files.sh
-# stands before this.
+# Writes a report on a host: the whole file, or only the text between its section's markers.
+# Needs files.sh before it.
 #
 # In:  reprise_report_path      the file; its directory is made where it is missing
 #      reprise_report_section   the section's name, or empty: the whole file
 #      reprise_report           the text
-# Out: the whole path of the file
+# Out: the absolute path of the file
 
 reprise_report_write() {
   case $reprise_report_path in
@@ -32,11 +32,11 @@ reprise_report_write() {
   else
     begin="<!-- reprise: begin $reprise_report_section -->"
     end="<!-- reprise: end $reprise_report_section -->"
-    # What another run writes meanwhile is not read by halves.
+    # Read from a snapshot, because another run may write the report meanwhile.
     old=./.reprise-read
     cp -- "$new" "$old"
-    # Where the section begins and ends, as numbers of lines; 0 where it does not. The rest is copied
-    # by head and tail, which keep every byte, also a last line without an end.
+    # The line numbers of the section's markers; 0 if missing. head and tail copy the rest of the file,
+    # because they keep every byte, even a last line without a newline.
     # shellcheck disable=SC2046 # two numbers
     set -- $(begin=$begin end=$end LC_ALL=C awk '
       { sub(/\r$/, "") }
@@ -46,14 +46,14 @@ reprise_report_write() {
     {
       if [ "$1" -eq 0 ]; then
         cat -- "$old"
-        # What was there ends its line, and a blank one follows.
+        # End the existing text with a newline, then add a blank line.
         if [ -n "$(tail -c 1 -- "$old")" ]; then echo; fi
         if [ -s "$old" ]; then echo; fi
         printf '%s\n' "$begin" "$reprise_report" "$end"
       else
         head -n "$1" -- "$old"
         printf '%s\n' "$reprise_report"
-        # Somebody removed the end: nothing that follows is known to be of the section.
+        # Someone removed the end marker. Keep all following text, since it may not belong to the section.
         if [ "$2" -eq 0 ]; then
           printf '%s\n' "$end"
           tail -n +"$(($1 + 1))" -- "$old"
@@ -63,9 +63,9 @@ reprise_report_write() {
       fi
     } > "$new"
   fi
-  # The rest of the file is somebody's: a power cut must not leave an empty one.
+  # The rest of the file is someone else's work: a power cut must not leave it empty.
   reprise_sync "$new"
-  # Another run may have put its own section there since.
+  # Start over if the file has changed meanwhile: another run may have written its own section.
   if [ -n "$reprise_report_section" ] && [ "${reprise_report_turn:=1}" -lt 20 ] &&
     [ "$({ cat -- "../$_name" 2> /dev/null || :; } | reprise_digest)" != "$(reprise_digest < "$old")" ]; then
     reprise_leave_closed

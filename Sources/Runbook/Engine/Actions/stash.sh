@@ -1,23 +1,22 @@
-# Moves files aside under the run's name, and back. files.sh stands before this.
+# Moves files aside under the run's name, and back. Needs files.sh before it.
 #
 # In:  reprise_globs    one absolute pattern a line
-#      reprise_to       where to, or empty: beside the directory that the pattern looks in
+#      reprise_to       the destination, or empty: beside the pattern's directory
 #      reprise_mark     unique to the run and the step
-#      reprise_done     for a rollback: not empty where the step ended well, so that something is there
-#      reprise_idle     when this run was at work after this step: FROM:TO in milliseconds ago, for each; TO
-#                       is less than 0 where it still is
+#      reprise_done     for a rollback: not empty if the step succeeded, so a stash or note must exist
+#      reprise_idle     the periods in which this run was active after this step, each as FROM:TO in
+#                       milliseconds ago; TO is negative if the run is still active
 #
-# Each pattern has a place of its own: TO/MARK/N, with the directory it came from in TO/MARK/N.from, and how
-# many entries of it were moved by attempt M in TO/MARK/N.M.count.
-# Files move by rename within a filesystem. On another one they are copied, compared, written to
-# the disk and only then removed. What is in the way when they come back is moved to
-# TO/MARK/displaced…, not lost.
+# Attempt M moves the files of pattern N to TO/MARK/N.M and writes their number to TO/MARK/N.M.count.
+# TO/MARK/N.from names the source directory. Within a filesystem, files are renamed. Across filesystems they
+# are copied, compared, synced and only then removed. Files that are in the way of a rollback are moved to
+# TO/MARK/displaced…, not deleted.
 
 reprise_newline='
 '
 
-# Sets directory, pattern and place for one line of reprise_globs. Root goes only where nobody else can
-# put another directory in the place of one; the directory itself may belong to anybody.
+# Sets directory, pattern and place for one line of reprise_globs. Root refuses a path in which another user
+# could swap a directory; the last directory may belong to anyone.
 reprise_locate() {
   pattern=${1##*/}
   reprise_walk "${1%/*}/."
@@ -27,7 +26,7 @@ reprise_locate() {
   directory=$located
 }
 
-# The same for what is to be moved: refuses what nobody can mean.
+# Like reprise_locate, but refuses patterns that must be mistakes, such as system directories.
 reprise_place() {
   case $1 in
     /*) ;;
@@ -50,7 +49,7 @@ reprise_place() {
       exit 64
       ;;
     /home/ | /root/ | /opt/ | /srv/ | /var/lib/ | /var/tmp/ | /tmp/ | /mnt/ | /media/)
-      # One directory of a service, not all that stands there.
+      # Allow specific entries here, such as a service's directory, but not a pattern for everything.
       case $pattern in
         '['* | *[!.?*]*) ;;
         *) pattern='[' ;;
@@ -111,8 +110,8 @@ reprise_check() {
   fi
 }
 
-# Whether $1 is never moved aside: what an earlier step keeps, and the state of runs, without which this one
-# can't go on. Sets stays for the latter.
+# Whether $1 must never be moved: an earlier step's stash, or a directory with the state of runs, which this
+# run needs. Sets stays in the second case.
 reprise_stays() {
   case $own_state/ in
     "$1"/*) ;;
@@ -127,8 +126,8 @@ reprise_stays() {
   stays=$1
 }
 
-# Moves what matches $2 in the directory $1 to $3, in lots that fit an argument list, and counts. Without $3 it
-# only looks whether there is something. A pattern takes dotfiles too, a name is that file alone.
+# Moves the matches of $2 in the directory $1 to $3, in lots that fit an argument list, and counts them in
+# moved. With an empty $3, only tests for a match. A pattern that starts with a wildcard includes dotfiles.
 reprise_lots() {
   lots_from=$1
   lots_pattern=$2
@@ -146,7 +145,7 @@ reprise_lots() {
       . | ..) continue ;;
     esac
     if [ ! -e "$file" ] && [ ! -L "$file" ]; then continue; fi
-    # What was moved comes back in any case.
+    # The exceptions apply only when stashing: a rollback restores everything.
     if [ "$lots_from" = "$directory" ] && reprise_stays "$file"; then continue; fi
     moved=$((moved + 1))
     if [ -z "$lots_into" ]; then break; fi
@@ -162,9 +161,9 @@ reprise_lots() {
   if [ "$#" -gt 0 ]; then reprise_carry "$lots_into" "$@"; fi
 }
 
-# By rename; from one filesystem to another by copy, comparison and removal. A copy gets its name
-# when its content is on the disk, and nothing is removed before that name is, too: after a power
-# cut every file is whole on one side at least. One lot shares two waits for the disk.
+# Moves the other arguments into $1: by rename, or across filesystems by copy, comparison and removal. A copy
+# gets its name once its content is synced, and the original is removed once that name is synced. So after a
+# power cut every file is complete on at least one side. Each lot costs two syncs.
 reprise_carry() {
   carry_into=$1
   shift
@@ -189,7 +188,7 @@ reprise_carry() {
   mv -- "$@" ..
   reprise_leave_closed
   reprise_sync -f .
-  # Whoever is interrupted here leaves no half of a directory under its name.
+  # Rename before deleting, so that an interruption leaves no half-deleted directory under its old name.
   cd -P -- "$source" || exit
   reprise_clear_closed .reprise-gone
   reprise_enter_closed .reprise-gone
@@ -201,15 +200,15 @@ reprise_carry() {
   reprise_leave_closed
 }
 
-# Of the names and contents of what the other arguments name in the directory $1.
+# Prints a checksum of the names and contents of the other arguments, relative to the directory $1.
 reprise_sum() (
   cd -- "$1" || exit
   shift
   { find "$@" | LC_ALL=C sort && find "$@" -type f -exec "$reprise_summer" {} + | LC_ALL=C sort; } | reprise_digest
 )
 
-# reprise_each reprise_place|reprise_locate DO: for each pattern. What was refused has moved nothing,
-# so only who moves asks whether a pattern is refused.
+# reprise_each reprise_place|reprise_locate DO: calls DO for each pattern. Only stashing needs the checks of
+# reprise_place, because a refused pattern has moved nothing.
 reprise_each() {
   number=0
   rest=$reprise_globs$reprise_newline
@@ -238,26 +237,26 @@ reprise_stash_one() {
   if [ "$moved" -eq 0 ]; then
     echo "nothing to move from $directory"
     reprise_say_stays
-    # Nor did an earlier attempt move anything.
+    # There is nothing to undo, unless an earlier attempt moved files.
     if [ ! -e "$place/$number.from" ]; then reprise_note_nothing "$line"; fi
     return
   fi
   reprise_find_kept "$line"
   rm -f -- "$_kept/nothing"
-  # On the disk before anything moves: nobody else knows where it came from.
+  # Sync the source directory's path before anything moves: it is recorded nowhere else.
   (umask 077 && mkdir -p -- "$place")
-  # Somebody may have been faster where everybody may make one.
+  # Check the path again: in a world-writable directory, another user may have created it first.
   reprise_locate "$line"
   printf '%s\n' "$directory" > "$place/$number.from.part"
   reprise_sync "$place/$number.from.part"
   mv -f -- "$place/$number.from.part" "$place/$number.from"
-  # Another attempt has a place of its own: what the first one moved stays where it is.
+  # Each attempt gets its own directory, so files that an earlier attempt moved stay untouched.
   turn=1
   while [ -e "$place/$number.$turn" ]; do turn=$((turn + 1)); done
   (umask 077 && mkdir -- "$place/$number.$turn")
   reprise_owe "$line" changed
   reprise_lots "$directory" "$pattern" "$place/$number.$turn"
-  # What is told as moved stays so after a power cut.
+  # Sync before reporting success, so that the move survives a power cut.
   reprise_sync "$directory"
   echo "moved $moved from $directory to $place/$number.$turn"
   reprise_say_stays
@@ -278,7 +277,7 @@ reprise_begin_one() {
   : > "$_kept/begun"
 }
 
-# Whether that note is there for any pattern.
+# Whether reprise_begin_one has run for any pattern.
 reprise_has_begun() {
   rest=$reprise_globs$reprise_newline
   while [ -n "$rest" ]; do
@@ -327,7 +326,7 @@ reprise_unstash_one() {
   turn=0
   while [ -e "$place/$number.$((turn + 1))" ]; do turn=$((turn + 1)); done
   if [ "$turn" -gt 0 ]; then reprise_owe "$line" changed; fi
-  # The last one moved comes back first, so that the oldest content is what stands at the end.
+  # Restore the latest attempt first, so that the oldest content ends up in place.
   while [ "$turn" -gt 0 ]; do
     reprise_displace "$place/$number.$turn"
     reprise_lots "$place/$number.$turn" '*' "$directory"
@@ -336,7 +335,7 @@ reprise_unstash_one() {
     echo "put $moved back to $directory"
     turn=$((turn - 1))
   done
-  # Another pattern may fail, and all be undone again.
+  # Mark this pattern as done: if another pattern fails, the whole rollback runs again.
   reprise_note_nothing "$line"
   rm -f -- "$place/$number.from"
 }
@@ -354,7 +353,7 @@ reprise_forget_one() {
   reprise_forget
 }
 
-# Makes way in $directory for everything that lies in $1.
+# Moves aside the entries of $directory that have the same name as an entry of $1.
 reprise_displace() {
   for back in "$1"/* "$1"/.[!.]* "$1"/..?*; do
     name=${back##*/}
@@ -368,7 +367,7 @@ reprise_displace() {
     esac
     if [ ! -e "$back" ] && [ ! -L "$back" ]; then continue; fi
     if [ -e "$directory/$name" ] || [ -L "$directory/$name" ]; then
-      # What an interrupted attempt displaced may be more than what it left.
+      # Never overwrite a copy that an interrupted attempt displaced: it may be the more complete one.
       displaced=$place/displaced.$number.$turn
       while [ -e "$displaced/$name" ] || [ -L "$displaced/$name" ]; do displaced=$displaced.again; done
       (umask 077 && mkdir -p -- "$displaced")
@@ -378,8 +377,8 @@ reprise_displace() {
   done
 }
 
-# Before a rollback undoes anything: 1 where something stands in the way of what comes back that was
-# made while the run was not at work. What was made while it was is moved aside and kept, unasked.
+# Before a rollback: sets changed=1 if a file in the way was created while the run was not active. Files
+# created while it was active are moved aside and kept, without asking.
 reprise_compare_one() {
   [ -e "$place/$number.from" ] || return 0
   for back in "$place/$number".[0-9]*/* "$place/$number".[0-9]*/.[!.]*; do
@@ -400,13 +399,13 @@ reprise_compare_stash() {
   exit "$changed"
 }
 
-# A directory that the runbook names is the operator's.
+# Removes the default stash directory if it is empty. A directory named by `to` belongs to the operator.
 reprise_tidy() {
   if [ -z "$reprise_to" ]; then rmdir -- "${place%/*}" 2> /dev/null || :; fi
 }
 
 reprise_unstash() {
-  # What was refused before anything moved is refused now, too.
+  # If the path was refused before anything moved, it would be refused again, and there is nothing to undo.
   if [ -z "${reprise_done-}" ] && ! reprise_has_begun && ! (reprise_each reprise_locate :) 2> /dev/null; then
     echo "nothing was moved"
     return
@@ -417,7 +416,7 @@ reprise_unstash() {
   reprise_tidy
 }
 
-# PLACE<tab>KIB of what this step moved aside and that is still there.
+# Prints PLACE<tab>KIB for this step's stash, if it still exists.
 reprise_list_one() {
   if [ "$place" = "${listed-}" ] || [ ! -d "$place" ]; then return 0; fi
   listed=$place
@@ -426,7 +425,7 @@ reprise_list_one() {
 
 reprise_list_stash() { reprise_each reprise_locate reprise_list_one; }
 
-# Removes it for good, and leaves a mark: nobody may say later that it was put back.
+# Deletes the stash and leaves a marker, so that a later rollback can't claim to have restored it.
 reprise_purge_one() {
   [ -d "$place" ] || return 0
   case $place in

@@ -1,9 +1,9 @@
-# Which files of a host have changed between two looks, for `reprise test --on`. A look is a list of the user who
-# logs in, in /var/tmp. Values: reprise_survey names the lists, reprise_look is the number of one.
+# For `reprise test --on`: finds the files that changed between two snapshots. A snapshot is a file list in
+# /var/tmp, owned by the login user. reprise_survey names the series, reprise_look numbers the snapshot.
 
-# Sees what the user may see, and all where sudo asks for no password.
+# Runs find as root if sudo needs no password, otherwise as the login user.
 reprise_find() {
-  # The places are words.
+  # The list of places is split into words on purpose.
   # shellcheck disable=SC2086
   set -- $reprise_places "$@"
   if [ "$(id -u)" != 0 ] && sudo -n true 2>/dev/null; then
@@ -13,7 +13,8 @@ reprise_find() {
   fi
 }
 
-# Prints the host's time in milliseconds. Large files are known by their size and time, others by their content.
+# Takes a snapshot and prints the host's time in milliseconds. Records size and time for large files, and a
+# checksum for the others.
 reprise_look() {
   umask 077
   list=/var/tmp/reprise-test-$reprise_survey.$reprise_look
@@ -32,8 +33,8 @@ reprise_look() {
   date +%s%3N
 }
 
-# What differs between the looks reprise_from and reprise_to: what, when it was changed by the look reprise_when,
-# and its path.
+# Prints a line for each difference between the snapshots reprise_from and reprise_to: the kind of change, its
+# time according to the snapshot reprise_when, and the path.
 reprise_compare() {
   lists=/var/tmp/reprise-test-$reprise_survey
   awk -F '\t' -v from="$lists.$reprise_from" -v to="$lists.$reprise_to" -v times="$lists.$reprise_when" '

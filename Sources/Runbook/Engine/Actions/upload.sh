@@ -1,5 +1,5 @@
-# Puts a file of the engine's machine in place: what `write` does (files.sh and write.sh stand before
-# this), with the bytes that were brought to standard input, and only if they are the right ones.
+# Installs a file from the engine's machine. Works like `write`, but takes the content from standard input and
+# verifies its checksum first. Needs files.sh and write.sh before it.
 #
 # In:  reprise_size     of the file, in bytes
 #      reprise_sha256   of the file, in lower-case hexadecimal
@@ -7,7 +7,7 @@
 
 # shellcheck disable=SC2154 # `_path`, `_name` and `reprise_…` come from write.sh and the engine
 
-# The SHA-256 of what stands on standard input, with whatever a minimal host has.
+# Prints the SHA-256 of standard input, with whichever tool the host has.
 reprise_sha256_of() {
   if command -v sha256sum > /dev/null; then
     sha256sum
@@ -23,7 +23,7 @@ reprise_sha256_of() {
   fi
 }
 
-# Whether $1 is that file. The size is asked first: a checksum of a large file takes its time.
+# Whether $1 has the expected content. Compares the size first, because hashing a large file is slow.
 reprise_is_it() {
   if [ -f "$1" ] && [ ! -r "$1" ]; then
     echo "$1 can't be read" >&2
@@ -34,7 +34,7 @@ reprise_is_it() {
   [ "${sum%% *}" = "$reprise_sha256" ]
 }
 
-# The bytes are not brought where the file has them: then it gives them itself.
+# If the target already has the right content, nothing was transferred: read the target itself.
 content() { if [ -n "$reprise_is_here" ]; then cat -- "$_path"; else cat; fi; }
 
 reprise_verify() {
@@ -61,7 +61,7 @@ reprise_upload() {
   reprise_write
 }
 
-# Whether the bytes are needed: 0, or 1 where the file has them already.
+# Exits with 0 if the file must be transferred, 1 if the target already has the content.
 reprise_upload_wanted() {
   reprise_target
   if reprise_is_it "$_path"; then exit 1; fi

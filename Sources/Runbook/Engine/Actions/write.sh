@@ -1,29 +1,29 @@
-# Puts a file in place atomically, keeps the old one, and undoes that. files.sh stands before this.
+# Puts a file in place atomically, keeps the old one, and undoes that. Needs files.sh before it.
 #
 # In:  reprise_path     the file
 #      reprise_run      the run
-#      reprise_mark     unique to the run and the step: names what is kept
+#      reprise_mark     unique to the run and the step: names the backup
 #      reprise_mode     octal mode, or empty: the old file's
 #      reprise_owner    user:group, or empty: the old file's
-#      reprise_closed   what `chmod` takes from a file whose mode nobody gave, or empty
-#      reprise_local    the file that `upload` copies, for people; unset: `write` has a secret in it
-#                       where reprise_closed says something
-#      reprise_done     for a rollback: not empty where the step ended well, so that something is kept
-#      reprise_idle     when this run did something else here after this step, which may have changed
-#                       the file: FROM:TO in milliseconds ago, for each; empty: it did nothing else
+#      reprise_closed   `chmod` argument that restricts the file if no mode is given, or empty
+#      reprise_local    the file that `upload` copies, for messages. Unset for `write`, where a non-empty
+#                       reprise_closed means that the content has a secret
+#      reprise_done     for a rollback: not empty if the step succeeded, so a backup or note must exist
+#      reprise_idle     the periods in which later steps of this run may have changed the file, each as
+#                       FROM:TO in milliseconds ago; empty if there were none
 #      content          a function (put after this text) that prints the new content
 #
-# What is kept lies in the state directory of the user who writes, in kept-files/RUN/KEY:
+# The backup is stored in the writing user's state directory, in kept-files/RUN/KEY:
 #      mark, path       the step and the file
-#      was/NAME         the old file, where there was one. It is made once, before the first change, so
-#                       that another attempt never keeps the content of an earlier one
+#      was/NAME         the old file, if there was one. Saved once, before the first change, so that a
+#                       retry never backs up the content that an earlier attempt wrote
 #      left             a line for each state in which this step left the file
-#      replaced/…       what a rollback found in the place of that
+#      replaced/…       a changed file that a rollback found there instead
 #      begun            files may have been moved aside
 #      had              there was an old file: where was/NAME is missing, somebody has removed it
 #      nothing          the file was as it should be: nothing was changed
-#      purged           the old file was removed for good
-#      leave            made by a person: what can't be put back is to stay as it is
+#      purged           the backup was deleted by `stash --purge` or `gc`
+#      leave            created by the operator: if the file can't be restored, leave it as it is
 
 reprise_target() {
   case $reprise_path in
@@ -42,17 +42,17 @@ reprise_no_directory() {
   fi
 }
 
-# The file that was written, whatever a link on its path points to by now.
+# Sets _path, _name and _directory to the file that was written, even if a link on its path has changed.
 reprise_written() {
   _path=$(cat -- "$_kept/path")
   _name=${_path##*/}
   _directory=${_path%/*}
 }
 
-# `upload` puts its own in the place of this.
+# upload.sh overrides this.
 reprise_verify() { :; }
 
-# The directory is not made: one that is missing is more often a path that is wrong.
+# Requires the directory and does not create it: a missing directory usually means a wrong path.
 reprise_directory() {
   if [ ! -d "${_directory:-/}" ]; then
     echo "$_directory is no directory" >&2
@@ -77,7 +77,7 @@ reprise_regular() {
   fi
 }
 
-# Goes to the file's directory and into a closed one there, in which the new file is made.
+# Enters a new private directory beside the target, in which the new file is built.
 reprise_begin() {
   cd -P -- "${_directory:-/}" || exit
   reprise_clear_closed ".reprise-$_key"
@@ -85,13 +85,13 @@ reprise_begin() {
   trap reprise_leave_closed EXIT
 }
 
-# Puts ./NAME of the closed directory in the file's place. What is moved into a directory gets its name
-# there whatever stands in the way: no link is followed.
+# Moves ./NAME from the private directory over the target. With a directory as its destination, mv replaces
+# the existing entry and follows no link.
 reprise_finish() {
   reprise_sync "./$_name"
   mv -f -- "./$_name" ..
   reprise_leave_closed
-  # What is told as done outlives a power cut.
+  # Sync before reporting success, so that the change survives a power cut.
   reprise_sync .
 }
 
@@ -100,7 +100,7 @@ reprise_has_changed() {
   [ -e "$_kept/path" ] || [ -e "$_path.$reprise_mark" ] || [ -e "$_path.$reprise_mark.absent" ]
 }
 
-# Keeps the file as it is before the first change.
+# Backs up the file before the first change.
 reprise_keep() {
   if [ -e "$_kept/path" ]; then return 0; fi
   rm -rf -- "$_kept/was.part" "$_kept/was"
@@ -140,22 +140,22 @@ reprise_write() {
   reprise_find_kept "$reprise_path"
   reprise_begin
   if [ -e "../$_name" ]; then
-    # Its attributes alone, where this cp can do that.
+    # Copy only the attributes, if this cp supports that.
     cp -a --attributes-only -- "../$_name" . 2> /dev/null || cp -a -- "../$_name" .
     reprise_regular "./$_name"
   else
     (umask 077 && : > "./$_name")
     chmod -- "${reprise_mode:-0644}" "./$_name"
-    # Nobody has chosen the group of a new file.
+    # A new file with a secret is closed to its group too, since nobody chose that group.
     if [ -z "${reprise_local-}" ]; then reprise_closed=${reprise_closed:+go-rwx}; fi
   fi
-  # Only root writes a file that its owner may not write.
+  # Make a read-only file writable for the moment; otherwise only root could write it.
   reprise_look "./$_name"
   case $_mode in
     ??w*) _fixed= ;;
     *) _fixed=yes; chmod -- u+w "./$_name" ;;
   esac
-  # A user who can't get there by its path may still have begun there.
+  # The user may be unable to reach the start directory by its path; fall back to the home directory.
   (cd -- "$reprise_start" 2> /dev/null || cd || exit; content) > "./$_name"
   if [ -n "$_fixed" ]; then chmod -- u-w "./$_name"; fi
   reprise_verify
@@ -205,7 +205,7 @@ reprise_is_untouched() {
   [ -f "$_kept/left" ] && grep -qxF -- "$_now" "$_kept/left"
 }
 
-# ` by run ID`, where another run left the file as it is now.
+# Prints ` by run ID` if another run left the file in its current state.
 reprise_who_left_it() {
   grep -lxF -- "$_path" "$_store"/*/*/path 2> /dev/null | while IFS= read -r _other; do
     _other=${_other%/path}
@@ -217,11 +217,11 @@ reprise_who_left_it() {
   done
 }
 
-# Before a rollback undoes anything: 1, and what it is, where somebody has changed the file since.
+# Before a rollback: if someone has changed the file since, prints what happened and exits with 1.
 reprise_compare_write() {
   reprise_read_clock
   reprise_find_kept "$reprise_path"
-  # What an earlier version kept does not say what it left.
+  # Backups of earlier versions do not record the state in which the step left the file.
   if [ ! -f "$_kept/path" ] || [ ! -f "$_kept/left" ]; then return 0; fi
   reprise_written
   _changed=$_path
@@ -231,7 +231,7 @@ reprise_compare_write() {
   exit 1
 }
 
-# What was refused was not changed, and nothing of it is kept.
+# Rolls back a `write` or `upload`. One that was refused changed nothing and has no backup.
 reprise_unwrite() {
   reprise_find_kept "$reprise_path"
   if [ -e "$_kept/purged" ]; then
@@ -248,7 +248,7 @@ reprise_unwrite() {
     return
   fi
   if [ ! -f "$_kept/path" ]; then
-    # What was refused once is refused now, too.
+    # If the write refused the path, the rollback would refuse it too, and there is nothing to undo.
     if [ -z "${reprise_done-}" ] && ! (reprise_walk "$reprise_path") 2> /dev/null; then
       echo "$reprise_path was not changed"
       return
@@ -270,7 +270,7 @@ reprise_unwrite() {
     reprise_keep
   fi
   reprise_written
-  # Nobody may have put another directory there since.
+  # Check the path again: another user may have swapped a directory since.
   reprise_walk "$_directory/."
   reprise_written
   reprise_no_directory
