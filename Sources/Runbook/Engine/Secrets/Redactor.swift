@@ -1,24 +1,22 @@
-/// Masks the values of secrets in what hosts print, byte for byte: a masked byte stands where the
-/// raw one stood, so that stored and raw offsets agree.
+/// Masks secrets in host output. Each masked byte replaces one raw byte, so stored and raw offsets agree.
 ///
-/// Programs print a value in other forms than it was given to them. So the bytes are read in several
-/// ways, and every match in each of them is masked: as they are, as escaped text (JSON, `printf %q`),
-/// as a part of a URL, as base64 and as hexadecimal digits, broken into lines or not. Of a value of
-/// several lines each line is a secret.
+/// Programs often print a value in encoded form. So the redactor masks matches in several readings of the
+/// bytes: raw, escaped (JSON, `printf %q`), URL-encoded, base64 and hexadecimal, with or without line breaks.
+/// Each line of a multi-line value also counts as a secret.
 package struct Redactor: Sendable {
   /// The values and their lines.
   private var plain = PatternMatcher()
-  /// What of their base64 depends on nothing but the value, in each of the three alignments.
+  /// The base64 characters that depend only on the value, for each of the three alignments.
   private var base64 = PatternMatcher()
   private var hexadecimal = PatternMatcher()
   private var values: Set<[UInt8]> = []
 
   static let mask = UInt8(ascii: "*")
-  /// A chunk so long is never held back as a whole.
+  /// A chunk of at least this size is never held back entirely.
   private static let mostHeld = 120_000
-  /// So few characters at the end of a line begin an encoded secret by chance, again and again.
+  /// Up to this many characters at the end of a line often match the start of an encoded secret by chance.
   private static let byChance = 3
-  /// Shorter values cannot be told from chance and are refused.
+  /// Shorter values would match by chance and are refused.
   package static let shortestSecret = 4
 
   package init() {}
@@ -34,7 +32,7 @@ package struct Redactor: Sendable {
       let lines = Self.lines(of: value).filter { $0 != value }
       plain.add(value)
       for line in lines { plain.add(line) }
-      // `echo $token` drops the blanks around it, whatever comes behind it then.
+      // Also encode the trimmed form of a one-line value: `echo $token` drops the surrounding whitespace.
       for form in [value] + (value.dropLast().contains(10) ? [] : lines) { addEncoded(form) }
     }
     if values.count == before { return }
@@ -52,7 +50,7 @@ package struct Redactor: Sendable {
       value.flatMap { Array(($0 < 16 ? "0" : "").utf8) + String($0, radix: 16).utf8 })
   }
 
-  /// The lines of a value without the blanks around them; not those that say nothing, such as a bracket.
+  /// The trimmed lines of a value, except those that are too short or only punctuation.
   private static func lines(of value: [UInt8]) -> [[UInt8]] {
     let isBlank = { (byte: UInt8) in byte == 32 || byte == 9 || byte == 13 }
     return value.split(separator: 10).compactMap { line in
@@ -63,17 +61,17 @@ package struct Redactor: Sendable {
     }
   }
 
-  /// A chunk of a stream with every match masked, never cut within a match: the rest of one that
-  /// comes with the next chunk would not be known as a part of a secret.
+  /// Masks every match in a chunk of a stream. The result never ends inside a match, because the remainder
+  /// would not be recognised in the next chunk.
   ///
   /// - Parameters:
-  ///   - isFinal: nothing follows. Otherwise the bytes at the end that may begin a match are left
-  ///     out: they come again with what follows them.
-  ///   - room: bytes that are wanted; there are more where a match goes on beyond them.
+  ///   - isFinal: no more bytes follow. Otherwise, trailing bytes that may start a match are omitted; the
+  ///     caller passes them again with the next chunk.
+  ///   - room: the most bytes to return; exceeded only to finish a match.
   package func redact(_ bytes: [UInt8], isFinal: Bool, room: Int = .max) -> [UInt8] {
     guard !isEmpty, !bytes.isEmpty else { return Array(bytes.prefix(room)) }
     var result = bytes
-    // Whether a cut before that byte would divide a match, or what is read as one character.
+    // For each byte: whether a cut before it would split a match or an escape sequence.
     var divides = [Bool](repeating: false, count: bytes.count + 1)
     var end = bytes.count
     for (reading, matcher) in readings(of: bytes, isFinal: isFinal) {
@@ -98,8 +96,8 @@ package struct Redactor: Sendable {
     }
     func after(_ cut: Int) -> Int { divides[cut...].firstIndex(of: false) ?? bytes.count }
     var safe = divides[...end].lastIndex(of: false) ?? 0
-    // Matches that overlap all along, or the beginning of one that lines break up: better too much
-    // masked than no progress.
+    // No safe cut exists: matches overlap throughout, or a partial match is spread over many lines. Masking
+    // too much is better than making no progress.
     if safe == 0, bytes.count >= Self.mostHeld { safe = after(end) }
     if safe == 0, bytes.count >= Self.mostHeld {
       return [UInt8](repeating: Self.mask, count: bytes.count)
@@ -107,8 +105,7 @@ package struct Redactor: Sendable {
     return Array(result[..<(room < safe ? min(after(room), safe) : safe)])
   }
 
-  /// How many bytes at the beginning may belong to a match that began before them: what stands
-  /// there when the chunk follows a gap.
+  /// For a chunk that follows a gap: how many leading bytes may belong to a match that began in the gap.
   package func mayContinueMatch(_ bytes: [UInt8]) -> Int {
     guard !isEmpty, !bytes.isEmpty else { return 0 }
     var count = 0
@@ -125,7 +122,7 @@ package struct Redactor: Sendable {
     return count
   }
 
-  /// Text that stands by itself, such as an error message.
+  /// Masks a complete text, such as an error message.
   package func redact(_ text: String) -> String {
     guard !isEmpty else { return text }
     return String(decoding: redact(Array(text.utf8), isFinal: true), as: UTF8.self)
@@ -149,18 +146,18 @@ package struct Redactor: Sendable {
   }
 }
 
-/// Bytes as a program meant them, each with the raw ones that it stands for.
+/// Decoded bytes, each with the range of raw bytes that it came from.
 private struct Reading {
   private(set) var bytes: [UInt8] = []
   private(set) var starts: [Int] = []
   private(set) var ends: [Int] = []
-  /// Where an escape begins that the chunk does not end.
+  /// The offset of an incomplete escape sequence at the end of the chunk.
   private(set) var unfinished: Int?
-  /// It ends with a line that is too short for encoded text that goes on below. Else the last line of a
-  /// silent program, `step 17`, would often wait for the next one.
+  /// The last line is too short to be wrapped encoded text that continues on the next line. Without this
+  /// test, a line such as `step 17` would often be held back until the program prints more.
   private(set) var endsShortLine = false
 
-  /// As they are.
+  /// The raw bytes, without decoding.
   init(_ raw: [UInt8]) {
     bytes = raw
     starts = Array(raw.indices)
@@ -169,7 +166,7 @@ private struct Reading {
 
   private init() {}
 
-  /// Characters; `base64` writes 76, `xxd -p` 60, `od` 32.
+  /// The shortest line, in characters, that may be wrapped: `base64` writes 76, `xxd -p` 60, `od` 32.
   private static let shortestFullLine = 24
 
   private mutating func add(_ byte: UInt8, _ range: Range<Int>) {
@@ -178,7 +175,7 @@ private struct Reading {
     ends.append(range.upperBound)
   }
 
-  /// Without what breaks base64 into lines; that of URLs as the usual one.
+  /// Drops whitespace, and maps the URL-safe base64 alphabet to the standard one.
   var base64: Reading {
     mapped(separators: []) { byte in
       switch byte {
@@ -190,7 +187,7 @@ private struct Reading {
     }
   }
 
-  /// Digits in lower case, without what stands between them in dumps.
+  /// Lower-cases hexadecimal digits, and drops the separators that dumps put between them.
   var hexadecimal: Reading {
     mapped(separators: [32, UInt8(ascii: ":")]) { byte in
       switch byte {
@@ -201,7 +198,7 @@ private struct Reading {
     }
   }
 
-  /// - Parameter separators: what stands between the characters of one line.
+  /// - Parameter separators: bytes that may appear between the encoded characters of one line.
   private func mapped(separators: [UInt8], _ change: (UInt8) -> UInt8?) -> Reading {
     var result = Reading()
     result.unfinished = unfinished
@@ -268,7 +265,7 @@ private struct Reading {
     case none
   }
 
-  /// What a backslash and the bytes behind it stand for.
+  /// Decodes the escape sequence at the start of `raw`.
   private static func escape(_ raw: ArraySlice<UInt8>) -> Escape {
     guard let kind = raw.dropFirst().first else { return .unfinished }
     switch kind {
@@ -282,7 +279,7 @@ private struct Reading {
     }
   }
 
-  /// `\u` and four digits; two of them for what lies beyond the first 65,536 characters.
+  /// Decodes `\u` with four digits, or a surrogate pair of two such escapes.
   private static func unicode(_ raw: ArraySlice<UInt8>) -> Escape {
     let digits = raw.dropFirst(2).prefix(4)
     guard let first = number(digits) else { return .none }
@@ -302,7 +299,7 @@ private struct Reading {
     return .text(Array(String(scalar).utf8), length: 12)
   }
 
-  /// Of hexadecimal digits, also of none; nil where something else is among them.
+  /// Parses hexadecimal digits. Returns 0 for no digits, and nil if any byte is not a digit.
   private static func number(_ digits: ArraySlice<UInt8>) -> Int? {
     var number = 0
     for digit in digits {
@@ -320,14 +317,13 @@ private func isLetterOrDigit(_ byte: UInt8) -> Bool {
   (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
 }
 
-/// Finds many patterns in one pass, as Aho and Corasick do: a tree of their beginnings, in which each
-/// node knows the longest other beginning that it ends with.
+/// Finds many patterns in one pass (Aho-Corasick): a trie of the patterns, with a failure link in each node.
 struct PatternMatcher: Sendable {
   private struct Node: Sendable {
     var byte: UInt8 = 0
     var child: Int32 = 0
     var sibling: Int32 = 0
-    /// The longest beginning of a pattern that this one ends with.
+    /// The failure link: the node for the longest proper suffix that is also a prefix of a pattern.
     var shorter: Int32 = 0
     var depth: Int32 = 0
     /// Length of the longest pattern that ends here; 0 where none does.
@@ -338,7 +334,7 @@ struct PatternMatcher: Sendable {
   /// Children of the root by their byte.
   private var first = [Int32](repeating: 0, count: 256)
 
-  /// `link` has to follow before anything is searched.
+  /// Call `link` after adding patterns and before searching.
   mutating func add(_ pattern: [UInt8]) {
     guard !pattern.isEmpty else { return }
     patterns.append(pattern)
@@ -357,7 +353,7 @@ struct PatternMatcher: Sendable {
     nodes[Int(node)].match = nodes[Int(node)].depth
   }
 
-  /// Level by level, since each node needs the shorter ones.
+  /// Computes the failure links, breadth first, since each depends on those of shallower nodes.
   mutating func link() {
     var level: [Int32] = [0]
     while !level.isEmpty {
@@ -382,9 +378,9 @@ struct PatternMatcher: Sendable {
   struct Found {
     /// Whether the byte belongs to a match.
     var isMatched: [Bool]
-    /// Whether it and the one before belong to the same one.
+    /// Whether the byte and the previous byte belong to the same match.
     var isInner: [Bool]
-    /// How many bytes at the end may begin a match that does not end there.
+    /// How many trailing bytes may be the start of an unfinished match.
     var open: Int
   }
 
@@ -392,7 +388,7 @@ struct PatternMatcher: Sendable {
     var found = Found(
       isMatched: [Bool](repeating: false, count: bytes.count),
       isInner: [Bool](repeating: false, count: bytes.count), open: 0)
-    // The length of the longest match that ends at each byte, then from the back what they cover.
+    // Find the longest match that ends at each byte, then walk backwards to mark the bytes covered.
     var lengths = [Int32](repeating: 0, count: bytes.count)
     var node: Int32 = 0
     for (index, byte) in bytes.enumerated() {
@@ -410,11 +406,11 @@ struct PatternMatcher: Sendable {
     return found
   }
 
-  /// How many bytes at the beginning may be the rest of a match: all where they stand within a pattern.
+  /// How many leading bytes may be the rest of a match. All of them if `bytes` occurs inside a pattern.
   func mayContinueMatch(_ bytes: [UInt8]) -> Int {
     var most = 0
     for pattern in patterns where !bytes.isEmpty {
-      // Knuth, Morris, Pratt: the beginning of the bytes is looked for in the pattern.
+      // Knuth-Morris-Pratt: search the pattern for a prefix of the bytes.
       let head = Array(bytes.prefix(pattern.count - 1))
       let borders = Self.borders(of: head)
       var length = 0
@@ -430,7 +426,7 @@ struct PatternMatcher: Sendable {
     return most
   }
 
-  /// The longest proper border of each beginning.
+  /// The length of the longest proper border of each prefix.
   private static func borders(of pattern: [UInt8]) -> [Int] {
     var table = [Int](repeating: 0, count: pattern.count)
     var length = 0
@@ -464,7 +460,7 @@ enum Base64 {
   static let alphabet = Array(
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
-  /// - Parameter alignment: how many bytes of its first group of three stand before the value.
+  /// - Parameter alignment: how many bytes precede the value in its first group of three.
   static func core(of value: [UInt8], alignment: Int) -> [UInt8] {
     let padded = [UInt8](repeating: 0, count: alignment) + value
     var text: [UInt8] = []
@@ -479,7 +475,7 @@ enum Base64 {
       }
       bits &= (1 << UInt32(count)) - 1
     }
-    // Characters that also hold bits of what stands before depend on it.
+    // Drop the characters that also hold bits of the preceding bytes.
     return Array(text.dropFirst((alignment * 8 + 5) / 6))
   }
 }

@@ -1,6 +1,6 @@
 /// Reads the values of secrets where the runbook says they are.
 package protocol SecretReader: Sendable {
-  /// The value as it is now. Never stored by whoever asks.
+  /// The secret's current value. Callers must never persist it.
   func read(_ secret: SecretDeclaration) async throws(SecretProblem) -> [UInt8]
 }
 
@@ -22,7 +22,7 @@ package struct SecretProblem: Error, Hashable, Sendable {
 package struct SecretVault: Sendable {
   package private(set) var redactor = Redactor()
   private var values: [SecretID: [UInt8]] = [:]
-  /// Every value that this process has met: all of them are masked.
+  /// Every value that this process has seen. All of them are masked.
   private var met: [SecretID: Set<[UInt8]>] = [:]
   private let declarations: [SecretID: SecretDeclaration]
   private let reader: (any SecretReader)?
@@ -57,7 +57,7 @@ package struct SecretVault: Sendable {
     return found
   }
 
-  /// From now on these are the values, and they are masked in everything that is journaled.
+  /// Stores the current values, and masks them in everything that is journaled from now on.
   package mutating func keep(_ found: [SecretID: [UInt8]]) {
     redactor.add(found.values)
     for (id, value) in found {
@@ -66,14 +66,14 @@ package struct SecretVault: Sendable {
     }
   }
 
-  /// Of those of the secrets that have a value; nil where none has.
+  /// Fingerprints those of `ids` that have a value; nil if none has.
   package func seal(_ ids: Set<SecretID>, salt: Int) -> SecretSeal? {
     let known = values.filter { ids.contains($0.key) }
     if known.isEmpty { return nil }
     return SecretSeal(salt: salt, checks: known.mapValues { Self.check($0, salt: salt) })
   }
 
-  /// Whether each value that was sealed is one that is masked.
+  /// Whether the vault knows, and so can mask, every value in the seal.
   package func covers(_ seal: SecretSeal?) -> Bool {
     guard let seal else { return true }
     return seal.checks.allSatisfy { id, check in
@@ -81,7 +81,7 @@ package struct SecretVault: Sendable {
     }
   }
 
-  /// The declared secrets whose present value is none of those that were sealed.
+  /// The names of declared secrets that were sealed with a value that this process has not seen.
   func changed(since seals: some Sequence<SecretSeal>) -> [String] {
     var changed: Set<SecretID> = []
     for seal in seals {
@@ -93,8 +93,8 @@ package struct SecretVault: Sendable {
     return changed.compactMap { declarations[$0]?.name }.sorted()
   }
 
-  /// FNV-1a with a finish that spreads every bit. No more than 16 bits of it leave: who steals the
-  /// journal learns too little to try guesses on, which a longer hash would allow.
+  /// FNV-1a with a finaliser that mixes all bits. Only 16 bits are returned: a longer hash would let someone
+  /// who steals the journal verify guesses.
   private static func check(_ value: [UInt8], salt: Int) -> Int {
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325
     for shift in stride(from: 0, to: 64, by: 8) {
