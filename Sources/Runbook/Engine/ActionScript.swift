@@ -1,5 +1,4 @@
-/// The action's part of an exchange: its script, the values that it gets, and the later questions about what it
-/// left behind.
+/// The action's part of an exchange: its script, its environment, and later probes of the files that it left.
 extension ExchangeBuilder {
   func actionScript(
     _ id: TaskID, _ step: Step, _ purpose: Attempt.Purpose
@@ -9,7 +8,7 @@ extension ExchangeBuilder {
     case .run(let code)?: return script(code, id, step)
     case .write(_, .code(let code), _, _)?:
       own = ActionScript.write(content: script(code, id, step), purpose)
-      // The file as it was is put back without its new content.
+      // Restoring the old file does not need the secrets of the new content.
       if purpose == .rollback { own.missing = nil }
     case .write(_, .text, _, _)?: own = ActionScript.write(content: nil, purpose)
     case .stash?: own = ActionScript.stash(purpose)
@@ -19,7 +18,7 @@ extension ExchangeBuilder {
     return step.apply.map { own.applied(by: script($0, id, step)) } ?? own
   }
 
-  /// What the script of an `apply` reads, and what a step that changes files notes for it.
+  /// The environment for an `apply`, and for the file actions that mark it as pending.
   func applyValues(_ id: TaskID, _ step: Step) -> [String: String] {
     var values: [String: String] = [:]
     var owed = state.applies(after: id).map(state.mark)
@@ -32,7 +31,7 @@ extension ExchangeBuilder {
     return values
   }
 
-  /// Whether the action would change its file, and how.
+  /// The script that reports whether and how the action would change its file.
   func difference(_ id: TaskID, _ step: Step, isLocal: Bool) -> Exchange.Script? {
     switch step.action {
     case .write(_, .code(let code), _, _)?:
@@ -44,7 +43,7 @@ extension ExchangeBuilder {
     }
   }
 
-  /// What `write`, `stash` and `upload` are told, as values like everything else.
+  /// The parameters of `write`, `stash` and `upload`, passed as environment variables like all values.
   func actionValues(_ id: TaskID, _ step: Step) -> [String: String] {
     func text(_ template: Template) -> String {
       state.text(template, for: id, environment: step.environment)
@@ -83,14 +82,14 @@ extension ExchangeBuilder {
     }
   }
 
-  /// Whether the code that makes the content of its file mentions a secret.
+  /// Whether the step is a `write` whose content code mentions a secret.
   func writesSecret(_ id: TaskID, _ step: Step) -> Bool {
     guard case .write(_, .code(let code), _, _)? = step.action else { return false }
     return !script(code, id, step).secrets.isEmpty
   }
 
-  /// Whether what a task needs for its rollback has to be on its host: its action ended well, and no undoing
-  /// of it was cut short, which may have got to its end.
+  /// Whether the host must still have the task's backup: the action succeeded, and no earlier rollback was
+  /// interrupted (an interrupted rollback may have finished and removed the backup).
   private func hasLeftSomething(_ id: TaskID) -> Bool {
     guard state.description?.leavesNotes ?? false else { return false }
     let attempts = state.tasks[id]?.attempts.compactMap { state.attempts[$0] } ?? []
@@ -99,18 +98,18 @@ extension ExchangeBuilder {
       && !earlier.contains { $0.attempt.purpose == .rollback && $0.end?.status == nil }
   }
 
-  /// What `chmod` takes from a file so that nobody can read it who can't read its source.
+  /// The `chmod` argument that denies access to group and others if they can't read the source file.
   private static func closed(by mode: Int) -> String {
     [mode & 0o040 == 0 ? "g-rwx" : nil, mode & 0o004 == 0 ? "o-rwx" : nil].compactMap { $0 }
       .joined(separator: ",")
   }
 
-  /// What a task's `stash` moved aside: listed, or removed for good.
+  /// The exchange that lists or permanently deletes the files that a task's `stash` moved aside.
   package func kept(of id: TaskID, key: String, isPurge: Bool, limit: Int) -> Exchange? {
     keptExchange(of: id, key: key, isPurge ? .purge : .list, limit: limit)
   }
 
-  /// Whether what a task's action left is there as it left it.
+  /// The exchange that checks whether a task's files are still as its action left them.
   func comparison(of id: TaskID, key: String, now: Timestamp) -> Exchange? {
     var exchange = keptExchange(of: id, key: key, .compare, limit: Self.checksumLimit)
     exchange?.environment["reprise_idle"] = periods(after: id, until: now).map { period in
@@ -130,9 +129,9 @@ extension ExchangeBuilder {
     return exchange(key, [.probe(probe)], id, step, attempt: 1)
   }
 
-  /// When the run may itself have changed what a task left. A file: while other tasks did something on its
-  /// host after the task's end. What stands in the place of files that were moved aside: whenever the run was
-  /// at work since, because what it started, from wherever, goes on writing there.
+  /// The periods in which the run itself may have changed a task's files. For `write` and `upload`: while
+  /// later tasks ran on that host or locally. For `stash`: whenever the run was active afterwards, because a
+  /// service that the run started, from any host, keeps writing to the emptied directory.
   private func periods(after id: TaskID, until now: Timestamp) -> [ClosedRange<Timestamp>] {
     func last(_ task: TaskState) -> ClosedRange<Timestamp>? {
       let key = task.attempts.last { state.attempts[$0]?.attempt.purpose == .forward }
@@ -146,7 +145,8 @@ extension ExchangeBuilder {
       let ends = state.tasks.values.filter { $0.id.step == id.step }.compactMap(\.endedAt)
       var periods = state.workPeriods
         .filter { $0.upperBound > ends.max() ?? own.upperBound }.suffix(100)
-      // Undone right after something was at work: that may write until it is undone itself.
+      // If the rollback directly follows a period of work, extend that period: a service started in it may
+      // keep writing until its own step is undone.
       if let last = periods.last, last == state.workPeriods.last, last.lowerBound < last.upperBound
       {
         periods.removeLast()
@@ -161,20 +161,20 @@ extension ExchangeBuilder {
   }
 }
 
-/// The code of the actions that the engine brings: real shell files, so that shellcheck and the
-/// tests read what hosts run.
+/// The scripts of the built-in actions. They are real shell files, so that shellcheck and the tests read the
+/// same code that hosts run.
 enum ActionScript {
   /// - Parameter content: prints the content; nil: `$reprise_content` is the content.
   static func write(content: Exchange.Script?, _ purpose: Attempt.Purpose) -> Exchange.Script {
     write(content, writeText, purpose == .forward ? "reprise_write" : "reprise_unwrite")
   }
 
-  /// Whether that would change the file, and how: exit status 0 where it would not.
+  /// Reports whether and how a `write` would change the file. Exit status 0 means no change.
   static func difference(content: Exchange.Script?) -> Exchange.Script {
     write(content, writeText + text(PackageResources.difference_sh), "reprise_foresee")
   }
 
-  /// The same of an `upload` whose bytes are not compared line by line.
+  /// Like `difference`, for an `upload` that is compared by checksum only.
   static var uploadDifference: Exchange.Script {
     Exchange.Script(
       text: uploadText + text(PackageResources.difference_sh) + "reprise_foresee_bytes")
@@ -190,7 +190,7 @@ enum ActionScript {
       text: text + own + "\n" + call, secrets: content?.secrets ?? [:], missing: content?.missing)
   }
 
-  /// A function that runs code of the runbook. What has an interpreter of its own stands in a variable.
+  /// Wraps runbook code in a shell function. Code with its own interpreter is read from `variable`.
   fileprivate static func function(
     _ name: String, _ script: Exchange.Script, code variable: String
   ) -> String {
@@ -216,7 +216,7 @@ enum ActionScript {
     return Exchange.Script(text: stashText + call)
   }
 
-  /// `write`, with the bytes that were brought for the attempt.
+  /// Like `write`, with the bytes that were transferred for the attempt as content.
   static func upload(_ purpose: Attempt.Purpose) -> Exchange.Script {
     let call = purpose == .forward ? "reprise_upload" : "reprise_unwrite"
     var script = Exchange.Script(text: uploadText + call)
@@ -224,7 +224,7 @@ enum ActionScript {
     return script
   }
 
-  /// Exit status 0 where the bytes have to be brought, 1 where the host has them.
+  /// Exits with 0 if the file must be transferred, 1 if the host already has it.
   static var uploadWanted: Exchange.Script {
     Exchange.Script(text: uploadText + "reprise_upload_wanted")
   }
@@ -243,17 +243,17 @@ enum ActionScript {
         + (isRelease ? "reprise_unlock" : "reprise_lock"))
   }
 
-  /// What is asked of a host about what an action replaced or moved aside.
+  /// An operation on the files that an action replaced or moved aside.
   enum KeptQuestion: String {
-    /// Whether it is as the action left it: exit status 1, and what is not.
+    /// Exits with 1 and names the files that are no longer as the action left them.
     case compare
-    /// What `stash` moved aside. What the others replaced, `left.sh` knows.
+    /// Lists what `stash` moved aside. `left.sh` lists the backups of `write` and `upload`.
     case list
-    /// Removes that for good.
+    /// Permanently deletes what `stash` moved aside.
     case purge
   }
 
-  /// Nil where the action has no answer.
+  /// Nil if the action does not support the operation.
   static func kept(by action: Action?, _ question: KeptQuestion) -> Exchange.Script? {
     switch action {
     case .write?, .upload?:
@@ -274,8 +274,8 @@ enum ActionScript {
         + "reprise_report_write")
   }
 
-  /// Names what an action keeps on the host: unique to the run and the task, since two hosts of an
-  /// inventory may share a filesystem.
+  /// The name of an action's backup on the host. Unique per run and task, because two hosts of an inventory
+  /// may share a filesystem.
   static func mark(run: String, _ id: TaskID) -> String {
     let batch = id.batch.map { ".\($0)" }.joined()
     let name = id.step + batch + (id.host.map { "@" + $0 } ?? "")
@@ -286,8 +286,8 @@ enum ActionScript {
 }
 
 extension Exchange.Script {
-  /// A script of an action, and then the code of an `apply` where a file has changed. The last line of the
-  /// script is its call: that may end its process, so it gets one of its own.
+  /// This action script followed by the `apply` code, which runs if a file has changed. The script's last
+  /// line calls the action and may `exit`, so it is wrapped in a subshell.
   func applied(by code: Exchange.Script) -> Exchange.Script {
     var script = self
     let end = text.lastIndex(of: "\n").map { text.index(after: $0) } ?? text.startIndex

@@ -1,9 +1,9 @@
-/// What stands between an edited runbook and a run that is to go by it: the difference, what of it
-/// a person has to decide, and what is impossible.
+/// Checks whether a run can adopt an edited runbook: finds the differences, the decisions that the operator
+/// must make, and the changes that are impossible.
 package struct AdoptionReview: Sendable {
-  /// A step that ran and that is changed or gone; nobody has said what becomes of what it did.
+  /// A changed or removed step that has already run, and still needs `--rerun` or `--accept`.
   package struct Undecided: Hashable, Sendable {
-    /// As the run knows it.
+    /// The path in the run's current plan.
     package var step: StepPath
     package var tasks: [TaskID]
     package var isGone: Bool
@@ -13,7 +13,7 @@ package struct AdoptionReview: Sendable {
   package private(set) var problems: [AdoptionProblem] = []
   /// The event, once everything is decided.
   package private(set) var adoption: Adoption
-  /// Names of `--rerun` and `--accept` that decide about changed steps.
+  /// The `--rerun` and `--accept` arguments that matched a changed or removed step.
   package private(set) var used: Set<TaskName> = []
 
   private let state: RunState
@@ -30,7 +30,7 @@ package struct AdoptionReview: Sendable {
     self.rerun = rerun
     self.accepted = accepted
     var binding = binding
-    // Hosts that the edited inventory lacks are still the hosts of what ran there.
+    // Keep hosts that already have tasks, even if the edited inventory lacks them.
     let met = Set(state.tasks.keys.compactMap(\.host))
     binding.hosts += state.binding.hosts.filter { host in
       met.contains(host.name) && binding.host(host.name) == nil
@@ -75,7 +75,7 @@ package struct AdoptionReview: Sendable {
     if !isGone, !isKept, !isUndone { adoption.opened.append(step) }
   }
 
-  /// Who names the host as well means that one.
+  /// Whether `--rerun` applies to the task. An argument that names the host wins over one that does not.
   private func startsAgain(_ id: TaskID) -> Bool {
     let names = state.stepNames
     let again = rerun.filter { $0.means(id, among: names) }
@@ -89,13 +89,13 @@ package struct AdoptionReview: Sendable {
     switch task.undo {
     case .inFlight, .polling: return .underway
     case .inDoubt, .settling: return .inDoubt
-    // Whether what was undone may change is decided for its whole scope.
+    // `checkRollbacks` decides for the whole scope whether an undone step may change.
     case .ended: return .free
-    // It will be undone as the step is now, and not run again.
+    // The task will be rolled back with the edited code, and not run again.
     case .none: if state.isUndone(task.id) { return .free }
     }
     switch task.phase {
-    // Another attempt would start as the step is now.
+    // The next attempt uses the edited step.
     case .toCome, .pausing: return isGone && task.isTouched ? .ran : .free
     case .inFlight, .polling(_, .afterAction), .polling(_, .interrupted), .polling(_, .accepted):
       return .underway
@@ -112,14 +112,14 @@ package struct AdoptionReview: Sendable {
     return !fitting.isEmpty
   }
 
-  /// What is taken as it stands must have given what the edited step is to give.
+  /// An accepted task must already have a value for each output of the edited step that has no default.
   private mutating func checkOutputs(_ id: TaskID) {
     let index = PlanIndex(adoption.plan)
     guard let step = index.step(id.step) else { return }
     for output in step.outputs where output.defaultValue == nil {
       let slot = OutputSlot(
         step: id.step, name: output.name, host: output.isByHost ? id.host : nil)
-      // A secret one is asked for again; any other has its value in the journal.
+      // A secret output is reloaded from its writer; any other value must be in the journal.
       let isKnown =
         index.secretFlow.contains(step.path, output.name)
         ? state.secretWriters[slot] != nil : state.outputs[slot]?.type == output.type
@@ -136,8 +136,8 @@ package struct AdoptionReview: Sendable {
     if !isSame { problems.append(.locks) }
   }
 
-  /// What was undone stays what it was. Where a rollback has not come to its end, the code that undoes
-  /// the rest may be mended, but no step may come or go.
+  /// A scope that was fully rolled back must not change. While its rollback is unfinished, the operator may
+  /// fix the code, but may not add or remove steps.
   private mutating func checkRollbacks() {
     let new = PlanIndex(adoption.plan)
     let touched = Set(difference.changed.map(\.step))
@@ -177,16 +177,16 @@ package struct AdoptionReview: Sendable {
 
 /// Why an edited runbook can't be adopted as it is.
 package enum AdoptionProblem: Hashable, Sendable {
-  /// A step that is changed or gone is at work.
+  /// A changed or removed step is running.
   case underway(TaskID)
   /// A step that is changed or gone is in doubt.
   case inDoubt(TaskID)
-  /// The locks would be others than those that the run holds.
+  /// The edited runbook has different locks.
   case locks
   /// A scope that was rolled back, or is being rolled back, is changed.
   case rolledBack(StepPath)
-  /// A `rolling` block that has begun is changed or stands elsewhere.
+  /// A `rolling` block that has started was changed or moved.
   case rolling(String)
-  /// A step that is taken as it stands has no value for an output of the edited one.
+  /// An accepted task has no value for an output of the edited step.
   case noValue(TaskID, output: String)
 }

@@ -1,5 +1,5 @@
-/// A journal that lets the process die right after the commit of a given event: the place where
-/// the end-to-end tests kill the engine is where they say it is.
+/// A journal that kills the process right after it commits a given event, so that end-to-end tests can crash
+/// the engine at an exact point.
 package actor CrashingJournal: Journal {
   private let journal: any Journal
   private let crash: @Sendable () -> Never

@@ -33,7 +33,7 @@ package struct ExchangeBuilder {
       isUndoing: attempt.purpose == .rollback)
   }
 
-  /// Milliseconds that all questions of an attempt may take together.
+  /// The sum of the time limits of an attempt's probes, in milliseconds.
   func limitOfQuestions(of id: TaskID, _ purpose: Attempt.Purpose) -> Int {
     guard let step = state.index.step(id.step) else { return 0 }
     let items =
@@ -48,7 +48,7 @@ package struct ExchangeBuilder {
     }
   }
 
-  /// The checks and outputs of a task asked by themselves, without an action.
+  /// Only the task's checks and outputs, without the action.
   package func poll(for id: TaskID, key: String, onlyLasting: Bool) -> Exchange? {
     guard let step = state.index.step(id.step), let task = state.tasks[id] else { return nil }
     let items: [Exchange.Item]
@@ -65,10 +65,10 @@ package struct ExchangeBuilder {
       key, items, id, step, attempt: task.attempts.count, isUndoing: task.isAskingUndo)
   }
 
-  /// What a task asks before its action, without the action; of a step that only looks, all of it. After
-  /// every `unless` of a `write` or `upload` it is asked whether the file would change.
+  /// The probes for a forecast: the task's guards or, for a read-only step, all its probes. A `write` or
+  /// `upload` gets one more `unless` at the end, which tests whether the file would change.
   ///
-  /// - Parameter localText: of the file that is uploaded, where it is to be compared line by line.
+  /// - Parameter localText: the content of the file to upload, if it is to be compared line by line.
   package func questions(for id: TaskID, key: String, localText: String?) -> Exchange? {
     guard let step = state.index.step(id.step) else { return nil }
     var items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
@@ -97,8 +97,7 @@ package struct ExchangeBuilder {
     return path.hasPrefix("/") ? path : (state.description?.directory ?? ".") + "/" + path
   }
 
-  /// What an `upload` asks before its bytes are brought: it ends as `complete` where they are
-  /// needed.
+  /// The probes that precede an upload's transfer. The verdict is `complete` if the host needs the file.
   package func uploadQuestions(for id: TaskID, key: String) -> Exchange? {
     guard let step = state.index.step(id.step) else { return nil }
     let items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
@@ -115,7 +114,7 @@ package struct ExchangeBuilder {
     return exchange(key, outputs(id, step), id, step, attempt: 1)
   }
 
-  /// The outputs of a task that took from a secret, asked by themselves.
+  /// Only the task's secret outputs.
   package func secretOutputQuestions(for id: TaskID, key: String) -> Exchange? {
     guard let step = state.index.step(id.step) else { return nil }
     let items = outputs(id, step) { state.index.secretFlow.contains(step.path, $0.name) }
@@ -200,7 +199,8 @@ package struct ExchangeBuilder {
     checks.enumerated().compactMap { position, check in
       guard isWanted(check), check.isAskedOnHost else { return nil }
       var limit = state.amount(check.within, environment: step.environment) ?? Self.defaultLimit
-      // An answer that takes minutes says little about them.
+      // With `for`, keep each probe short: one that takes minutes does not show that the check
+      // held throughout.
       if check.length != nil { limit = min(limit, Self.defaultLimit) }
       var probe = Exchange.Probe(
         stage: stage, index: position, script: Exchange.Script(text: ""),
@@ -274,7 +274,7 @@ extension ExchangeBuilder {
       missing: missing ?? missingOutput(mentions, id, step))
   }
 
-  /// A secret output that the code of a task reads, that a host gave, and that is not known any more.
+  /// The name of a secret output that the code reads, and whose value was set but is no longer known.
   private func missingOutput(_ mentions: Mentions, _ id: TaskID, _ step: Step) -> String? {
     state.index.secretFlow.readings(of: step.path).first { reading in
       mentions.contains(reading.name)
@@ -282,7 +282,7 @@ extension ExchangeBuilder {
     }?.name
   }
 
-  /// Outputs that took from a secret, by the names under which the code of a task reads them.
+  /// The values of the secret outputs that the code mentions, keyed by the name that it uses.
   private func secretOutputs(
     _ mentions: Mentions, _ id: TaskID, _ step: Step
   ) -> [String: [UInt8]] {
@@ -312,15 +312,15 @@ extension Exchange {
   private static let longestValue = 96 << 10
   private static let mostValues = 1 << 20
 
-  /// Leaves out what an environment can't take and no code mentions, the longest first: a large output that
-  /// nobody reads must not keep all later steps from starting.
+  /// Drops variables that no code mentions, longest first, until the environment fits. Otherwise one large
+  /// unused output would keep all later steps from starting.
   fileprivate mutating func dropUnreadValues() {
     var total = environment.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count + 2 }
     guard
       total > Self.mostValues
         || environment.values.contains(where: { $0.utf8.count > Self.longestValue })
     else { return }
-    // Code that is not the shell's stands in a value itself.
+    // Code with its own interpreter is itself passed in a variable.
     let codes =
       scripts.map(\.text) + ["reprise_content", "reprise_code"].compactMap { environment[$0] }
     let words = codes.reduce(into: Set<String>()) { $0.formUnion(SecretFlow.words(of: $1)) }

@@ -1,22 +1,22 @@
-/// Reads what `difference.sh` printed: the words of a host, and text that may hold secrets.
+/// Parses the output of `difference.sh`, which comes from an untrusted host and may contain secrets.
 struct FileDifference {
   private static let context = 3
-  /// Lines around a change that are asked for where secrets are masked: all. What is encoded in a secret may
-  /// go over several lines, and none of them is known by itself.
+  /// The context to request when there are secrets to mask: the whole file. An encoded secret may span
+  /// several lines, and can't be recognised from some of them alone.
   private static let wholeFile = 1_000_000
 
   let redactor: Redactor
-  /// The new text may hold a secret. Then the old one may hold the value that it had before, which nobody
-  /// here knows: its lines are not shown.
+  /// The new text may contain a secret. The old lines are then hidden: they may contain the secret's previous
+  /// value, which the engine does not know and can't mask.
   let hasSecret: Bool
 
-  /// Lines that the host tells around each change.
+  /// The number of context lines that the host prints around each change.
   static func context(_ redactor: Redactor) -> Int { redactor.isEmpty ? context : wholeFile }
 
   /// Nil where the answer makes no sense.
   func change(_ answer: ProbeAnswer) -> FileChange? {
     var lines = answer.text.split(separator: 10, omittingEmptySubsequences: false)[...]
-    // The last one is empty, or was cut.
+    // The last line is empty or truncated.
     lines.removeLast()
     guard lines.count >= 2, let old = Self.rights(lines.removeFirst()),
       let new = Self.rights(lines.removeFirst()), !new.mode.isEmpty
@@ -62,7 +62,7 @@ struct FileDifference {
     return redactor.isEmpty ? shown : Self.shortened(shown)
   }
 
-  /// Nothing else is in the lines, of which a chain of certificates has hundreds.
+  /// Whether the lines contain only PEM certificates. A chain has hundreds of such lines.
   private static func areCertificates(_ lines: [ArraySlice<UInt8>]) -> Bool {
     let marks = ["-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"].map { Array($0.utf8) }
     let encoded = Base64.alphabet + [UInt8(ascii: "=")]
@@ -75,14 +75,14 @@ struct FileDifference {
       }
   }
 
-  /// Lines without their signs, masked as the one text that they are, and whether that changed anything.
+  /// Strips the diff signs and masks the lines as one text. Also returns whether anything was masked.
   private func masked(
     _ lines: [ArraySlice<UInt8>], _ isWhole: Bool
   ) -> (lines: ArraySlice<String>, isMasked: Bool) {
     let text = Array(lines.map { $0.dropFirst() }.joined(separator: [10]))
     var masked = redactor.redact(text, isFinal: isWhole)
     let isMasked = !text.starts(with: masked)
-    // At the end of a text that was cut a secret may begin.
+    // Truncated text may end with the start of a secret.
     masked += Array(repeating: Redactor.mask, count: text.count - masked.count)
     var rest = masked[...]
     let shown = lines.map { line in
@@ -92,7 +92,7 @@ struct FileDifference {
     return (shown[...], isMasked)
   }
 
-  /// Of a difference with the whole file in it only what stands near a change.
+  /// Reduces a whole-file diff to the lines near a change.
   private static func shortened(_ lines: [String]) -> [String] {
     var isNear = [Bool](repeating: false, count: lines.count)
     for (index, line) in lines.enumerated() where line.hasPrefix("+") || line.hasPrefix("-") {

@@ -1,18 +1,18 @@
-/// Follows one exchange on its host: awaits its end, then has read what it wrote.
+/// Follows one exchange on its host: waits for its end, then for the rest of its output.
 ///
-/// It does nothing itself. Whoever sent the exchange tells it what the host reports and does the
-/// step that it returns. All that is asked of a host goes this way: attempts, questions, reports.
+/// A state machine without I/O: the sender of the exchange feeds it the host's reports and performs the step
+/// that it returns. Attempts, questions and report writing all use it. A "look" is a status request.
 struct Follower: Hashable {
   enum State: Hashable {
-    /// Somebody is at work on it: its end is announced, or seen by a look.
+    /// A wrapper is running the exchange. The host announces the end, or a status report shows it.
     case running
-    /// Nobody was seen at work on it: the next look decides what became of it.
+    /// No running wrapper is known. The next status report decides how to recover.
     case recovering
-    /// The host never began it, and it may not start now.
+    /// The host never started the exchange, and it may not start now.
     case heldBack
-    /// Its wrapper was killed, its process group goes on.
+    /// The wrapper was killed, but the action's process group is still running.
     case waitingForGroup
-    /// It writes no more: the rest is read before that is taken.
+    /// The exchange writes nothing more. The remaining output is read before the result is used.
     case over(Result)
   }
 
@@ -26,21 +26,21 @@ struct Follower: Hashable {
     /// Nothing before `nextLook`.
     case wait
     case look
-    /// Nobody is at work on it, and it has no end.
+    /// The driver must decide from the status report how to recover.
     case recover
     case take(Result)
   }
 
-  /// Never two looks at once: the second would bring again what the first one brings.
+  /// At most one status request is pending: a second would return the same bytes again.
   private enum LookState: Hashable {
     case none
-    /// Outdated: something became known since, such as the end. Its sizes decide nothing.
+    /// Outdated: news such as the end arrived after the request was sent, so its sizes may not be final.
     case underway(isOutdated: Bool)
   }
 
-  /// Milliseconds for the answer to a look: a host that answers pings alone is none.
+  /// Milliseconds to wait for a status report. A host that only answers pings counts as lost.
   static let patience = 60_000
-  /// After the end: so many looks may bring nothing before the missing output counts as lost. Two minutes.
+  /// After the end, missing output counts as lost after this many empty status reports (about two minutes).
   private static let mostEmptyLooks = 120
 
   var state: State
@@ -48,7 +48,7 @@ struct Follower: Hashable {
   private var look = LookState.none
   private var next: Timestamp
   private var emptyLooks = 0
-  /// Milliseconds between looks while nothing happens: grows up to a second.
+  /// Milliseconds between status requests. Grows up to a second while nothing happens.
   private var pause: Int
 
   init(_ state: State = .running, now: Timestamp, pause: Int = 300) {
@@ -58,13 +58,13 @@ struct Follower: Hashable {
     next = now + pause
   }
 
-  /// When to look without another reason; nil while a look is underway.
+  /// When the next routine status request is due; nil while one is pending.
   var nextLook: Timestamp? { look == .none ? next : nil }
 
-  /// When the look that is underway has to be answered.
+  /// The deadline for the answer to the pending status request.
   var lookEnds: Timestamp? { look == .none ? nil : next }
 
-  /// Whether the next look also asks for living processes, which costs the host more.
+  /// Whether the next status request also asks for live processes, which costs the host more.
   var asksAlive: Bool {
     switch state {
     case .running, .over: false
@@ -76,7 +76,7 @@ struct Follower: Hashable {
     if case .over = state { true } else { false }
   }
 
-  /// False where one is underway: another follows its answer.
+  /// Returns false if a request is already pending. A new one then follows its answer.
   mutating func beginLook(now: Timestamp) -> Bool {
     guard lookAgain() == .look else { return false }
     look = .underway(isOutdated: false)
@@ -84,24 +84,24 @@ struct Follower: Hashable {
     return true
   }
 
-  /// The answer to the look is here. False: it is outdated, and only what it brings counts.
+  /// Call when the status report arrives. Returns false if it is outdated: use only its output and answers.
   mutating func endLook() -> Bool {
     defer { look = .none }
     return look != .underway(isOutdated: true)
   }
 
-  /// The end was announced.
+  /// Handles the host's announcement of the end.
   ///
-  /// - Parameter isRead: it wrote nothing that is still to be read.
+  /// - Parameter isRead: no output is left to read.
   mutating func ended(_ end: ExchangeEnd, isRead: Bool) -> Step {
     finish(.end(end, mayLackOutput: false), isRead: isRead)
   }
 
-  /// What a look that is not outdated says.
+  /// Handles a status report that is not outdated.
   ///
   /// - Parameters:
-  ///   - isRead: up to the sizes that the look told.
-  ///   - isGrown: the look brought something.
+  ///   - isRead: everything up to the reported sizes has been read.
+  ///   - isGrown: the report contained new data.
   mutating func looked(
     _ statusReport: StatusReport, isRead: Bool, isGrown: Bool, now: Timestamp
   ) -> Step {
@@ -110,7 +110,7 @@ struct Follower: Hashable {
     switch state {
     case .over(let result):
       emptyLooks = isGrown ? 0 : emptyLooks + 1
-      // What it announced and does not send is lost.
+      // Output that the host announced but never sends counts as lost.
       if isRead || emptyLooks == Self.mostEmptyLooks { return .take(result) }
       return isGrown ? .look : .wait
     case .running:
@@ -126,7 +126,7 @@ struct Follower: Hashable {
     return isRead ? .take(result) : lookAgain()
   }
 
-  /// Looks now. What is underway was asked before something became known, and decides nothing.
+  /// Requests the status now. If a request is pending, marks it as outdated, so that another one follows.
   mutating func lookAgain() -> Step {
     guard look != .none else { return .look }
     look = .underway(isOutdated: true)
@@ -134,7 +134,7 @@ struct Follower: Hashable {
   }
 }
 
-/// Code that only looks, sent to a host by itself, and what it has answered.
+/// An exchange of probes without an action, and the answers received so far.
 struct Inquiry {
   let exchange: Exchange
   var answers: [ProbeAnswer] = []
@@ -145,7 +145,7 @@ struct Inquiry {
     case wait
     case send(HostFrame)
     case ended(ExchangeEnd)
-    /// Nobody will answer any more: its wrapper was killed.
+    /// The wrapper was killed, so no more answers will come.
     case orphaned
     /// There are more answers than questions.
     case floods
@@ -156,7 +156,7 @@ struct Inquiry {
     follower = Follower(now: now, pause: 1000)
   }
 
-  /// What follows from a report; of any other exchange nothing.
+  /// Handles a host's report. Reports about other exchanges are ignored.
   mutating func take(_ report: HostReport, now: Timestamp) -> Step {
     switch report {
     case .notStarted(exchange.key, let reason):
@@ -168,7 +168,7 @@ struct Inquiry {
       logOffset = statusReport.logOffset
       guard follower.endLook() else { return look(now: now) }
       let isGrown = !statusReport.answers.isEmpty
-      // Each question is answered once, and once more by whoever took over from a killed wrapper.
+      // A probe is answered at most twice: once more if a new wrapper replaces a killed one.
       guard answers.count <= 2 * exchange.items.count else { return .floods }
       return step(
         follower.looked(

@@ -3,11 +3,11 @@ package struct Forecast: Sendable {
   package struct Item: Hashable, Sendable {
     package var task: TaskID
     package var verdict: Verdict
-    /// What the check that decided it printed, redacted.
+    /// The answer of the deciding check, with secrets masked.
     package var found: ProbeAnswer?
-    /// What a `write` or `upload` that would run changes.
+    /// The change that a `write` or `upload` would make.
     package var change: FileChange?
-    /// Where the run would stop here, the next alternative of a `first of` would be tried.
+    /// A failure here would not stop the run: the next alternative of a `first of` would be tried.
     package var isTakenOver = false
   }
 
@@ -15,16 +15,16 @@ package struct Forecast: Sendable {
     case wouldRun
     /// A person would be asked.
     case wouldAsk
-    /// `unless` number N holds now.
-    /// One more than the step has: the file of its `write` or `upload` is as it should be.
+    /// `unless` number N holds now. If N is past the step's last `unless`, the file of its `write` or
+    /// `upload` is already up to date.
     case satisfied(Int)
-    /// It only looks, and everything that it asks holds now.
+    /// The step is read-only, and all its checks hold now.
     case holds
     /// `when` is false.
     case leftOut
     /// The check does not hold now, or cannot tell: the run would stop here.
     case stops(ProbeStage, Int, Answer)
-    /// The run would stop here: this machine can't do its part, and why.
+    /// The run would stop here because of a local problem, such as an unreadable file.
     case cannot(String)
     case unknown(Reason)
     /// The host was asked and gave no usable answer.
@@ -33,15 +33,15 @@ package struct Forecast: Sendable {
 
   /// Why something can't be known yet.
   package enum Reason: Hashable, Sendable {
-    /// Its guards ask about a world that this step changes first.
+    /// The given step runs first and may change what the task's guards test.
     case after(StepPath)
-    /// A name of its code has no value before this step has run.
+    /// The task reads an output that has no value until the given step has run.
     case output(String, StepPath)
-    /// The run would stop there first.
+    /// The run would stop earlier, at the given step.
     case blocked(StepPath)
-    /// Only where the alternatives before it fail.
+    /// The task runs only if the earlier alternatives fail.
     case alternative
-    /// The content of its file takes this secret, which can't be read here.
+    /// The file's content needs this secret, which can't be read on this machine.
     case secret(String)
   }
 

@@ -27,8 +27,8 @@ actor ForecastHosts {
     }
   }
 
-  /// Connects to hosts, all at the same time, before any is asked: whether it can be reached is to
-  /// be known also of one that is asked nothing.
+  /// Connects to all hosts concurrently, up front, so that the forecast also reports unreachable hosts that
+  /// it has no questions for.
   func connect(_ hosts: some Collection<String>) async {
     await withTaskGroup(of: Void.self) { group in
       for host in hosts { group.addTask { await self.connect(host) } }

@@ -1,9 +1,8 @@
-/// Walks a plan as a run would, asks the real hosts what only looks, and says of every task what
-/// would become of it: never a guess.
+/// Walks a plan as a run would, runs only read-only probes on the real hosts, and predicts each task's
+/// result. It never guesses.
 ///
-/// The guards of a step are asked only while everything before it is satisfied or only looks: then
-/// the world of now is the world that they would meet. A file is compared in any case where its content is
-/// known: that it would change is true of the file of now.
+/// A step's guards run only while all earlier steps are satisfied or read-only, since only then do they see
+/// what they would see in a run. A file whose new content is known is always compared with the current file.
 package actor Forecaster {
   var state: RunState
   private var vault: SecretVault
@@ -13,9 +12,9 @@ package actor Forecaster {
   private var questions = 0
   /// The first step with an action that would run.
   private var change: StepPath?
-  /// The first of them that may change anything, not only its own file.
+  /// The first such step that may change more than its own file.
   private var wideChange: StepPath?
-  /// Files that would change, and the first step that does it.
+  /// Files that would change, each with the first step that changes it.
   private var changedFiles: [String: StepPath] = [:]
   /// The step at which the run would stop.
   private var stop: StepPath?
@@ -23,9 +22,9 @@ package actor Forecaster {
   private var away: [String?: String] = [:]
 
   /// - Parameters:
-  ///   - name: of the state directories on hosts; no run has it.
-  ///   - directory: of the runbook's file.
-  ///   - startsThere: as a run's steps on this machine do.
+  ///   - name: for the state directories on the hosts; must not be a run's id.
+  ///   - directory: the directory of the runbook's file.
+  ///   - startsThere: local steps start in `directory`, as they would in the run.
   package init(
     _ plan: Plan, _ binding: Binding, name: String, directory: String, startsThere: Bool,
     transport: any Transport, clock: any RunClock, secrets: (any SecretReader)?,
@@ -56,7 +55,7 @@ package actor Forecaster {
     return forecast
   }
 
-  /// - Parameter unknown: why nothing in there can be known.
+  /// - Parameter unknown: if set, why nothing inside this node can be predicted.
   private func walk(
     _ id: Int, batch: [Int], unknown: Forecast.Reason?
   ) async throws(SecretProblem) {
@@ -79,7 +78,7 @@ package actor Forecaster {
         if policy == .continue { stop = before }
       }
     case .parallel:
-      // Branches are not ordered: one that would run may come before every later one.
+      // Branches have no order, so assume that each one's changes happen before the branches listed after it.
       for child in node.children {
         try await walk(child, batch: batch, unknown: unknown)
       }
@@ -102,7 +101,7 @@ package actor Forecaster {
       for (position, alternative) in node.children.enumerated() {
         let before = stop
         let known = forecast.items.count
-        // Whether a later one is needed is known only where the one before it would stop at once.
+        // A later alternative is known to be needed only if the previous one would stop before any change.
         let isNeeded = position == 0 || change == nil && stop != nil
         if position > 0, isNeeded { stop = nil }
         try await walk(
@@ -130,7 +129,7 @@ package actor Forecaster {
     var members: [String?] = [nil]
     if let group = step.group {
       members = state.members(of: group, at: place.instance)
-      // The head says that `--limit` leaves it none.
+      // The forecast's heading already says that `--limit` leaves this group empty.
       if members.isEmpty, state.binding.lost?[group] != nil { return }
       if let condition = step.condition, reason == nil {
         let all = members
@@ -170,7 +169,7 @@ package actor Forecaster {
       }
       return
     }
-    // Under `on failure continue` the run would go on without what fails now.
+    // Under `on failure continue`, the run would exclude the hosts that fail now.
     var taking = ids
     if let node = state.index.node(of: step.path) {
       taking = ids.filter { !state.isExcluded(node, batch: batch, on: $0.host) }
@@ -190,7 +189,7 @@ package actor Forecaster {
     }
   }
 
-  /// - Parameter ids: those of its tasks that would change something; none: they are not known yet.
+  /// - Parameter ids: the step's tasks that would change something; empty if they are not known yet.
   private func noteChange(_ step: Step, _ ids: [TaskID] = []) {
     guard step.changesHost else { return }
     change = change ?? step.path
@@ -199,13 +198,13 @@ package actor Forecaster {
     for file in files where changedFiles[file] == nil { changedFiles[file] = step.path }
   }
 
-  /// The step that would change, before this task has its turn, what the task asks about.
+  /// The earlier step that may change what this task's probes test.
   private func earlierChange(_ id: TaskID, _ step: Step) -> StepPath? {
     if !step.asksNothing { return change }
     return file(of: id, step).flatMap { wideChange ?? changedFiles[$0] }
   }
 
-  /// The tasks of a step, their hosts at the same time.
+  /// Forecasts the tasks of a step, probing their hosts concurrently.
   private func ask(_ ids: [TaskID], _ step: Step) async throws(SecretProblem) -> [Forecast.Item] {
     let reading = vault
     let builder = ExchangeBuilder(state, vault)
@@ -250,7 +249,7 @@ package actor Forecaster {
     }
     for (id, reply) in replies { verdicts[id] = item(id, step, reply) }
     for id in ids {
-      // That a file is as it should be, or can't be written, may be different then.
+      // A file that is up to date or unwritable now may not be so after an earlier step has run.
       switch verdicts[id]?.verdict {
       case .satisfied?, .stops?, .cannot?:
         if let change = earlierChange(id, step) {
@@ -264,7 +263,7 @@ package actor Forecaster {
     return ids.compactMap { verdicts[$0] }
   }
 
-  /// Fixes the local file of an `upload`, as its first task would.
+  /// Pins the local file of an `upload`, as its first task would.
   private func fix(_ id: TaskID) async -> LocalFileProblem? {
     guard let files, let path = ExchangeBuilder(state, vault).localPath(of: id),
       state.files[FileSlot(step: id.step, path: path)] == nil
@@ -277,7 +276,7 @@ package actor Forecaster {
     }
   }
 
-  /// The text of the file that a task uploads; nil where it is none, or too long for a value.
+  /// The content of the file that a task uploads; nil if it is not text, or too long for a variable.
   private func localText(of id: TaskID) async -> String? {
     guard let files, let path = ExchangeBuilder(state, vault).localPath(of: id),
       let digest = state.files[FileSlot(step: id.step, path: path)], digest.size <= 64 << 10,
@@ -287,7 +286,7 @@ package actor Forecaster {
     return text.utf8.elementsEqual(bytes) ? text : nil
   }
 
-  /// What is known without asking the host; nil where it has to be asked.
+  /// The verdict, if it is known without asking the host.
   private func knownBefore(_ id: TaskID, _ step: Step) -> Forecast.Verdict? {
     if let reason = away[id.host] { return .noAnswer(reason) }
     if let missing = missingOutput(id, step) { return .unknown(missing) }
@@ -304,7 +303,7 @@ package actor Forecaster {
     return isAsked || hasOutputs || step.hasFile ? nil : free(id, step)
   }
 
-  /// Nothing stands against it.
+  /// The verdict for a task whose guards let it run.
   private func free(_ id: TaskID, _ step: Step) -> Forecast.Verdict {
     if let stop { return .unknown(.blocked(stop)) }
     if step.changesHost { return .wouldRun }
@@ -366,13 +365,13 @@ package actor Forecaster {
     take(reply.answers, id, step)
   }
 
-  /// Values that later steps are told.
+  /// Records output values for later steps.
   private func take(_ answers: [ProbeAnswer], _ id: TaskID, _ step: Step) {
     for answer in answers where answer.stage == .output && answer.index < step.outputs.count {
       let output = step.outputs[answer.index]
-      // What took from a secret is not carried around for a forecast.
+      // A forecast does not keep secret outputs.
       if state.index.secretFlow.contains(step.path, output.name) { continue }
-      // A masked value is none.
+      // A value that contains a secret is unusable once masked.
       if redact(answer).text != answer.text { continue }
       if let value = try? Value(output: answer.text, as: output.type) {
         apply(.outputSet(id, name: output.name, value: value))
@@ -405,7 +404,7 @@ package actor Forecaster {
   }
 }
 
-/// What names mean before the run has begun: some have no value yet.
+/// Name resolution before the run has started, when some names have no value yet.
 extension Forecaster {
   /// Every host that is known now to have a task.
   var hostsOfSteps: Set<String> {
@@ -444,7 +443,7 @@ extension Forecaster {
     return missing(within) ?? output.writers.first.map { .output(output.name, $0) }
   }
 
-  /// The first name that what is asked before the action mentions and that has no value yet.
+  /// The first name without a value among those that the task's forecast needs.
   private func missingOutput(_ id: TaskID, _ step: Step) -> Forecast.Reason? {
     let table = state.plan.environments[step.environment]
     var checks = step.requires + step.unless
@@ -493,7 +492,7 @@ extension Forecaster {
     }
   }
 
-  /// What shell code reads: the names after a `$`.
+  /// The variables that shell code reads: the names after a `$`.
   private func expanded(_ text: String) -> Set<String> {
     Set(
       text.split(separator: "$", omittingEmptySubsequences: false).dropFirst().compactMap { piece in
@@ -504,7 +503,7 @@ extension Forecaster {
       })
   }
 
-  /// Other languages find names in their environment, however they write that.
+  /// Other languages have their own syntax for environment variables, so every word counts.
   private func words(of code: Code) -> Set<String> { SecretFlow.words(of: code.text) }
 
   private func unset(_ name: String, _ table: NameTable, host: String?) -> Forecast.Reason? {
@@ -532,7 +531,7 @@ extension Forecaster {
 }
 
 extension Forecast.Verdict {
-  /// Something that only an action can have done may be different after it.
+  /// The task might run an action that changes the host.
   var mayChange: Bool {
     switch self {
     case .wouldRun, .unknown, .noAnswer: true
@@ -549,14 +548,14 @@ extension Forecast.Verdict {
 }
 
 extension Step {
-  /// Whatever the world is like, it starts: at most its own file is compared.
+  /// The step starts whatever state the host is in. The forecast compares at most the step's own file.
   var asksNothing: Bool {
     if case .write(_, .code, _, _)? = action { return false }
     return requires.isEmpty && unless.isEmpty
       && (changesHost || checks.isEmpty && outputs.isEmpty)
   }
 
-  /// It puts a file in place, which may be there already.
+  /// The step installs a file, which may already be up to date.
   var hasFile: Bool {
     switch action {
     case .write?, .upload?: true

@@ -4,21 +4,21 @@ package enum HostFrame: Hashable, Sendable {
   case exchange(Exchange)
   /// Asks for the state of an attempt and for what it wrote since the given offsets.
   case look(StatusRequest)
-  /// Ends an attempt's action: TERM, then KILL after the grace, recorded before.
+  /// Records the cancellation on the host, then sends the action TERM, and KILL after the grace period.
   case cancel(key: String, graceSeconds: Int)
   /// The outcome is committed: the output files of these attempts may go. Claims and status stay.
   case discard(keys: [String])
-  /// The journal holds everything before `offset`: give the space back where the host can.
+  /// The journal holds everything before `offset`: the host frees that disk space if it can.
   case punch(key: String, stream: OutputStream, offset: Int)
-  /// The state directory goes. Of a run that has ended for good a mark stays, by which an old copy of
-  /// its journal is found out.
+  /// Removes the state directory. After a final outcome, `mark` stays behind, so that the host can refuse an
+  /// old copy of the run's journal.
   case cleanUp(mark: String?)
   /// Answered by `.pong` with the same number.
   case ping(Int)
 }
 
-/// The frame that starts an attempt. The items are done in order; the exchange ends at the first
-/// one whose answer says so (see `ExchangeEnd`).
+/// The frame that starts an attempt. The host runs the items in order, until one fails or an `unless` holds
+/// (see `ExchangeEnd`).
 package struct Exchange: Hashable, Sendable {
   /// One piece of code and how it is run.
   package struct Script: Hashable, Sendable {
@@ -28,16 +28,16 @@ package struct Exchange: Hashable, Sendable {
     package var interpreter: String?
     /// Values that only this script's environment gets. Never written to a file, never in argv.
     package var secrets: [String: [UInt8]] = [:]
-    /// Its standard input is what was brought for the attempt (`Transport.bring`), not empty.
+    /// Standard input is the file uploaded for the attempt (`Transport.bring`) instead of empty.
     package var readsInput = false
-    /// A secret that it mentions and that has no value now. Without it the code would do something else.
+    /// The name of a mentioned secret that has no value now. The script must not run without it.
     package var missing: String?
   }
 
-  /// Code that only looks.
+  /// Code that answers a question, such as a check or an output. It is safe to repeat.
   package struct Probe: Hashable, Sendable {
     package var stage: ProbeStage
-    /// Which one of its stage, from 0.
+    /// The position within its stage, from 0.
     package var index: Int
     package var script: Script
     /// `says`: this text must be in its standard output.
@@ -59,7 +59,7 @@ package struct Exchange: Hashable, Sendable {
   package var environment: [String: String]
   /// `as "USER"`: everything runs through `sudo -n -u USER`.
   package var user: String?
-  /// Where its code begins; nil: in the home directory.
+  /// The working directory of the scripts; nil means the home directory.
   package var directory: String?
 
   /// Every piece of code, in the order in which it is run.
@@ -72,7 +72,7 @@ package struct Exchange: Hashable, Sendable {
     }
   }
 
-  /// Why it can't be sent now.
+  /// Why the exchange can't be sent now.
   package var problem: String? {
     scripts.lazy.compactMap(\.missing).first.map { "the secret \($0) can't be read" }
   }
@@ -80,7 +80,7 @@ package struct Exchange: Hashable, Sendable {
 
 /// A question about one attempt.
 package struct StatusRequest: Hashable, Sendable {
-  /// As the offset of a stream: nothing of it is sent, only its size is told.
+  /// An offset past the end of any stream: the host reports the size and sends no bytes.
   package static let beyond = 1 << 50
 
   package var key: String

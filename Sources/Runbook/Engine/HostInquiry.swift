@@ -7,18 +7,17 @@ package struct HostInquiry: Sendable {
 
   let link: any HostLink
   let clock: any RunClock
-  /// What the host has said since the last call; returns without anything after a `wake`.
+  /// Waits for the host's reports since the last call. `wake` makes it return even if there are none.
   let reports: @Sendable () async -> [HostReport]
   let wake: @Sendable () -> Void
-  /// Milliseconds that the host may take beyond the limits of what it is asked.
+  /// Milliseconds that the host may take beyond the probes' time limits.
   private static let grace = 30_000
 
-  /// Connects to a host. Its supervisor's state directory is made for the questions and goes with
-  /// `close`.
+  /// Connects to a host. The supervisor gets a temporary state directory, which `close` removes.
   ///
   /// - Parameters:
   ///   - host: nil is this machine.
-  ///   - name: of the state directory; no run has it.
+  ///   - name: for the state directory; must not be a run's id.
   package static func open(
     _ transport: any Transport, to host: Host?, name: String, clock: any RunClock
   ) async throws(TransportError) -> HostInquiry {
@@ -31,8 +30,7 @@ package struct HostInquiry: Sendable {
       wake: { mailbox.put(nil) })
   }
 
-  /// - Parameter limit: milliseconds until the answer has to be there; nil: as long as the questions
-  ///   may take, and some more.
+  /// - Parameter limit: the timeout in milliseconds; nil means the sum of the probes' limits plus `grace`.
   /// - Throws: `unreachable` where the host goes away or does not answer in time.
   package func ask(
     _ exchange: Exchange, within limit: Int? = nil

@@ -10,7 +10,7 @@ package enum HostReport: Hashable, Sendable {
   case notStarted(key: String, String)
   case lost(TransportError)
 
-  /// The exchange that it speaks of.
+  /// The key of the exchange that the report is about.
   var key: String? {
     switch self {
     case .ended(let key, _, _, _), .notStarted(let key, _): key
@@ -28,7 +28,7 @@ package struct StatusReport: Hashable, Sendable {
     case torn
   }
   package var key: String
-  /// Of this very look, so that a reboot between two looks is never missed.
+  /// Read anew for each report, so that a reboot between two reports is never missed.
   package var bootID: String
   package var claim: Claim
   /// The complete status record of the whole exchange, where the wrapper wrote it.

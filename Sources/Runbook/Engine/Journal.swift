@@ -14,19 +14,19 @@ package protocol Journal: Sendable {
     of key: AttemptKey, _ stream: OutputStream, limit: Int
   ) async throws(JournalError) -> [UInt8]
 
-  /// Requests of other processes (`approve`, `deny`, `cancel`) not taken yet. Taking one is
-  /// journaled by the event that it becomes; `append` marks it as taken in the same transaction.
+  /// The pending requests of other processes (`approve`, `deny`, `cancel`). `append` marks a request as
+  /// handled in the same transaction as the event that results from it.
   func requests() async throws(JournalError) -> [OperatorRequest]
 
-  /// Marks requests as taken that nothing of the run waits for, so that they never answer anything
-  /// later; whoever made them is told.
+  /// Rejects requests that the run is not waiting for, so that they can't answer a later question. The
+  /// requester sees the refusal.
   func refuse(_ requests: [Int]) async throws(JournalError)
 
-  /// Has a person told of what keeps the run from going on, such as a state that does not answer.
+  /// Registers a callback that tells the operator why the run is stalled, such as an unreachable database.
   func tell(_ notice: @escaping @Sendable (String) -> Void)
 
-  /// Gives the ownership up, after what was appended before: another process can take the run over at
-  /// once. An append after it throws `superseded`.
+  /// Gives up ownership once earlier appends are done, so that another process can take the run over at once.
+  /// A later append throws `superseded`.
   func release() async
 }
 
@@ -34,7 +34,7 @@ extension Journal {
   package func tell(_ notice: @escaping @Sendable (String) -> Void) {}
 }
 
-/// A fact to be appended, with the bytes of output that it speaks of.
+/// A fact to append, with the output bytes that it refers to.
 package struct JournalEntry: Hashable, Sendable {
   package var fact: Fact
   /// Only for `outputReceived`: exactly its `length` bytes.
@@ -52,7 +52,7 @@ package struct JournalEntry: Hashable, Sendable {
 /// What another process asks of a run's owner.
 package struct OperatorRequest: Codable, Hashable, Sendable {
   package enum Kind: Codable, Hashable, Sendable {
-    /// A step in the batch that the person was asked about: the next one is another question.
+    /// Names the batch that the person was asked about: the next batch needs its own answer.
     case approve(Instance, comment: String? = nil)
     case deny(Instance, comment: String? = nil)
     case cancel
@@ -62,10 +62,10 @@ package struct OperatorRequest: Codable, Hashable, Sendable {
   package var by: String
 }
 
-/// Why the state can't be used: exit code 73, but for the lock (76).
+/// Why the state can't be used. The exit code is 73, or 76 if a lock is held.
 package enum JournalError: Error, Hashable, Sendable {
   case notFound(path: String)
-  /// None is called so; nil where none was named, and there is none.
+  /// No run matches the name. The name is nil if none was given and there are no runs.
   case noSuchRun(String?, suggestions: [String])
   case ambiguousRun(String, matches: [String])
   case notWritable(path: String, reason: String)
@@ -75,7 +75,7 @@ package enum JournalError: Error, Hashable, Sendable {
   case networkFilesystem(path: String, kind: String)
   /// Another user owns the directory, or a file of it.
   case foreign(path: String, owner: String)
-  /// The journal is part of a git repository: whoever wrote the commit wrote it.
+  /// The journal is tracked by git and so is not trusted: the author of any commit could have written it.
   case tracked(path: String)
   case busy(path: String, seconds: Int)
   /// The database does not answer, or can only be read.
@@ -83,16 +83,16 @@ package enum JournalError: Error, Hashable, Sendable {
   /// Another process owns the run.
   /// - Parameter machine: nil for this one.
   case owned(run: String, process: Int, isStopped: Bool, machine: String? = nil)
-  /// Another run holds a lock of this one.
+  /// Another run holds a lock that this run needs.
   case lockHeld(name: String, run: String)
-  /// It goes on in another state.
+  /// The run was copied to another store and continues there.
   case copied(run: String, to: String)
   /// The owner's epoch is not the newest any more.
   case superseded(run: String, epoch: Int)
   /// The hosts know more than the journal: it is an older copy.
   case outdated(run: String, detail: String)
-  /// A host that the run knows has nothing left of it: the journal is an older copy of a run that
-  /// has ended, or the host was set up anew.
+  /// A host that the run has used has no state of the run left. Either the journal is an old copy of a run
+  /// that has ended, or the host was reinstalled.
   case forgotten(run: String, host: String)
   case other(String)
 }

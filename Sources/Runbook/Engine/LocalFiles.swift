@@ -29,20 +29,20 @@ package struct UploadData: Sendable {
   /// The attempt that finds the bytes on its standard input.
   package var key: AttemptKey
   package var size: Int
-  /// The bytes from an offset on, at most so many; fewer only at the end.
+  /// Reads `count` bytes at `offset`; fewer only at the end of the file.
   package var read:
     @Sendable (_ offset: Int, _ count: Int) async throws(LocalFileProblem) -> [UInt8]
-  /// Told how many bytes the host has or was sent. False: nobody wants them any more.
+  /// Called with the number of bytes that the host has or was sent. Returns false to abort the transfer.
   package var progress: @Sendable (_ count: Int) -> Bool
-  /// Told how many the host says that it has, before any are sent.
+  /// Called before sending, with the number of bytes that the host already has.
   package var begins: @Sendable (_ count: Int) -> Void = { _ in }
 }
 
-/// Why a cargo did not arrive.
+/// Why a file transfer failed.
 package enum UploadProblem: Error, Hashable, Sendable {
-  /// The channel can't be opened or broke: going on later may help, and nothing is sent twice.
+  /// The channel can't be opened, or broke. A retry may help, and continues where the transfer stopped.
   case interrupted(String)
-  /// The host can't take it, such as for want of space.
+  /// The host can't store the file, for example because its disk is full.
   case refused(String)
   case local(LocalFileProblem)
 }

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What many threads put and one loop takes, all that waits at once: the batches of the journal.
+/// A queue that many threads fill and one loop drains. Each drain becomes one batch of the journal.
 ///
 /// Bounded by the protocol, not by itself: a host only sends what it was asked for.
 package final class Mailbox<Element: Sendable>: Sendable {
@@ -24,7 +24,7 @@ package final class Mailbox<Element: Sendable>: Sendable {
     taker?.resume(returning: [element])
   }
 
-  /// Everything that waits; suspends until there is something. For one taker only.
+  /// Removes and returns all queued elements; suspends while there are none. For a single consumer only.
   package func takeAll() async -> [Element] {
     await withCheckedContinuation { continuation in
       let ready = state.withLock { state -> [Element] in

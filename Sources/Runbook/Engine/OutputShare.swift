@@ -1,19 +1,19 @@
-/// What of a stream is journaled: half of the limit from its beginning, the rest from its end.
+/// Decides which part of a stream is journaled: half of the limit from its head, the rest from its tail.
 ///
-/// The end is known when the action is over. Until then nothing after the head is fetched; it waits
-/// on the host, whose disk gets back what can't be part of the tail any more.
+/// The tail is known only when the action has ended. Until then, output after the head stays on the host,
+/// which frees the bytes that can no longer be part of the tail.
 struct OutputShare: Hashable {
-  /// Everything before this offset is passed over now.
+  /// Skip everything before this offset now.
   var skipsTo: Int?
   /// Bytes from the present offset on that may be journaled now.
   var room: Int
 
-  /// A host with this much more than the limit gets space back.
+  /// While the action runs, bytes are skipped and freed only in pieces larger than this.
   private static let slack = 1 << 20
 
   /// - Parameters:
-  ///   - size: what the host has of the stream's generation.
-  ///   - isOver: and it will not have more.
+  ///   - size: the size of the stream's current generation on the host.
+  ///   - isOver: the stream will not grow any more.
   init(limit: Int, _ stream: StreamState, size: Int, isOver: Bool) {
     let left = max(0, limit - stream.kept)
     let head = Self.head(limit, stream)
@@ -28,14 +28,14 @@ struct OutputShare: Hashable {
     }
   }
 
-  /// Bytes that are journaled as they come.
+  /// How many more bytes fit in the head, which is journaled as it arrives.
   static func head(_ limit: Int, _ stream: StreamState) -> Int {
     max(0, limit - limit / 2 - stream.kept)
   }
 }
 
 extension RunDriver {
-  /// Where a look begins to read a stream: beyond any end where only its size is asked for.
+  /// The offset for a status request: `StatusRequest.beyond` if only the stream's size is needed.
   func offset(_ stream: StreamState, isOver: Bool) -> Int {
     let waits = !isOver && OutputShare.head(options.outputLimit, stream) == 0
     return waits ? StatusRequest.beyond : stream.offset

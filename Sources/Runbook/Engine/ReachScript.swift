@@ -1,7 +1,7 @@
-/// The code of `tcp` and `http` checks: opened from the step's host with what a minimal host has.
+/// The scripts of `tcp` and `http` checks. They connect from the step's host, with whichever tool it has.
 ///
-/// Exit status 0 holds, 1 refused or another answer, 3 cannot tell (no answer, no such name, a TLS
-/// error, or nothing there that could ask).
+/// Exit status 0: holds. 1: refused, or an unexpected answer. 3: cannot tell (no answer, unknown name, a TLS
+/// error, or no suitable tool on the host).
 enum ReachScript {
   static func tcp(variable: String) -> String {
     """

@@ -1,4 +1,4 @@
-/// What runs left on a host: asked and removed outside any run, by those who tidy up.
+/// Lists and removes the files that runs left on a host. Clean-up commands use it outside any run.
 package enum RemoteState {
   /// A directory on a host, and how much is in it.
   package struct Entry: Hashable, Sendable {
@@ -29,22 +29,22 @@ package enum RemoteState {
       ["reprise_names": names.joined(separator: "\n")])
   }
 
-  /// A file that was replaced, in the state directory of the user who did it.
+  /// The backup of a replaced file, in the state directory of the user who replaced it.
   package struct KeptFile: Hashable, Sendable {
-    /// The directory of what the step keeps, below that of all that is kept: `RUN/KEY`.
+    /// The step's backup directory, relative to `kept-files`: `RUN/KEY`.
     package var directory: String
     /// Names the run and the task: `ActionScript.mark`.
     package var mark: String
     package var path: String
     package var bytes: Int
-    /// It is kept for as long as was asked for, or longer.
+    /// The backup is at least `olderThan` days old.
     package var isOld: Bool
     package var run: String { directory.split(separator: "/").first.map(String.init) ?? "" }
   }
 
   /// - Parameters:
   ///   - user: nil is the account of the connection.
-  ///   - days: what makes one old.
+  ///   - days: the age from which a backup counts as old.
   package static func keptFiles(
     of user: String?, olderThan days: Int = 0, _ host: HostInquiry
   ) async throws(TransportError) -> [KeptFile] {
@@ -60,10 +60,10 @@ package enum RemoteState {
     }
   }
 
-  /// Removes them for good.
+  /// Deletes the backups permanently.
   ///
-  /// - Parameter isOver: nothing of their runs will ever be put back; else a rollback that would need
-  ///   one says that it is gone.
+  /// - Parameter isOver: their runs will never be rolled back. If false, a marker stays, so that a rollback
+  ///   can report that the backup is gone.
   package static func remove(
     _ files: [KeptFile], of user: String?, isOver: Bool, _ host: HostInquiry
   ) async throws(TransportError) {
@@ -73,7 +73,7 @@ package enum RemoteState {
       ["reprise_names": Set(files.map(\.directory)).sorted().joined(separator: "\n")], as: user)
   }
 
-  /// What the `stash` of a task moved aside and that is still there.
+  /// The files that a task's `stash` moved aside and that still exist.
   package static func stash(
     of id: TaskID, _ state: RunState, _ host: HostInquiry, purges: Bool = false
   ) async throws(TransportError) -> [Entry] {
@@ -90,7 +90,7 @@ package enum RemoteState {
     _ host: HostInquiry, _ key: String, _ script: Exchange.Script, _ values: [String: String],
     as user: String? = nil
   ) async throws(TransportError) -> [UInt8] {
-    // No user has a name that is no word of the key of another question.
+    // Each user needs a distinct key. Hex encoding makes any user name valid in a key.
     let name = (user ?? "").utf8.map { String($0, radix: 16) }.joined()
     return try await said(
       host,
@@ -124,8 +124,8 @@ package enum RemoteState {
 }
 
 extension RunState {
-  /// Tasks that moved files aside or replaced them, undone or not: what a rollback found in the way is
-  /// kept, too.
+  /// Tasks that moved files aside or replaced them. Includes undone tasks, because a rollback keeps the files
+  /// that were in its way.
   package var keeping: [TaskID] {
     tasks.values.filter { task in
       task.isTouched && ActionScript.kept(by: index.step(task.id.step)?.action, .compare) != nil
@@ -139,7 +139,7 @@ extension RunState {
     }
   }
 
-  /// Every user who may keep something of the run, on whichever host.
+  /// Every user who may hold backups of the run, on any host.
   package var keepingUsers: Set<String?> {
     let hosts: [String?] = [nil] + binding.hosts.map(\.name)
     return Set(
@@ -147,7 +147,7 @@ extension RunState {
         .flatMap { step in hosts.map { user(of: TaskID(step.path, host: $0)) } })
   }
 
-  /// How the host names what the task keeps.
+  /// The name of the task's backup on its host.
   package func mark(of id: TaskID) -> String {
     var origin = id
     origin.step = originalName(of: id.step)

@@ -1,4 +1,4 @@
-/// The time, and waiting for it. Tests turn it by hand.
+/// Tells the time and sleeps. Tests advance it manually.
 package protocol RunClock: Sendable {
   func now() -> Timestamp
   /// Returns at `deadline` or when the task is cancelled.

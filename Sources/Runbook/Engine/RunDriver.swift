@@ -2,9 +2,9 @@ import Synchronization
 
 /// Drives a run: the one loop of the engine. Record, apply, act.
 ///
-/// Whatever the world says waits in the mailbox. One turn takes all of it, applies it, lets the
-/// scheduler say what follows, journals everything in one transaction, and only then acts. It is
-/// an actor because its state belongs to that one loop and to nothing else.
+/// All input is queued in the mailbox. One turn drains the mailbox, applies the input, asks the scheduler
+/// what follows, journals everything in one transaction, and only then acts. The driver is an actor because
+/// its state belongs to that loop alone.
 package actor RunDriver {
   enum Input: Sendable {
     case connected(host: String?, link: any HostLink, HostFacts, number: Int)
@@ -20,22 +20,22 @@ package actor RunDriver {
     case timer(Timestamp?)
   }
 
-  /// A connection of this owner, and what has to be known of it for as long as it lasts.
+  /// A connection to a host, with its per-connection state.
   struct Link {
     var link: any HostLink
     var number: Int
     var directoryID: String
-    /// Exchanges whose end is known: what they left there may go.
+    /// Keys of ended exchanges whose files the host may discard.
     var finished: [String] = []
   }
 
-  /// What is known of an attempt as long as something has to be done for it.
+  /// The driver's state for an attempt that still needs work.
   enum AttemptInFlight {
-    /// Its bytes are brought to the host; nothing else of it was sent.
+    /// The file is being transferred; the exchange has not been sent yet.
     case uploading(Upload)
-    /// It is on the host, or looked for there.
+    /// The exchange was sent, or the driver is finding out what became of it.
     case following(Follower)
-    /// It has ended, and what it printed is read from the journal as a value.
+    /// The attempt has ended. Its printed text is being read from the journal as an output's value.
     case readingOutput
   }
 
@@ -53,32 +53,32 @@ package actor RunDriver {
   var vault: SecretVault
   /// Waiting for the commit of this turn.
   var entries: [JournalEntry]
-  /// What to do after it.
+  /// Work to do after that commit.
   var afterCommit: [() -> Void] = []
   var links: [String?: Link] = [:]
   var connecting: [String?: Reconnection] = [:]
-  /// Hosts of another run, as it seems, that a cancel leaves alone.
+  /// Links that are no longer used and only need closing: the host misbehaved or has lost the run's state.
   var foreignLinks: [any HostLink] = []
-  /// Hosts that an earlier owner met and that have not answered yet, and until when they are waited for.
+  /// Hosts that an earlier owner reached and that have not answered yet. Awaited until `handshakeDeadline`.
   var hostsToMeet: Set<String?> = []
   var handshakeDeadline = Timestamp(milliseconds: 0)
   var linkCount = 0
-  /// Tells this owner from that of a copy of the journal, which has the same epoch.
+  /// Distinguishes this owner from an owner with the same epoch that drives a copy of the journal.
   let word = String(UInt64.random(in: .min ... .max), radix: 36)
   var attemptsInFlight: [AttemptKey: AttemptInFlight] = [:]
   var isBarred = false
   var questions: [String: Question] = [:]
   var questionCount = 0
-  /// Attempts whose end was asked for because their `timeout` was over.
+  /// Attempts that the driver cancelled because their `timeout` had passed.
   var overdue: Set<AttemptKey> = []
-  /// When deadlines were looked at last.
+  /// When `checkDeadlines` last ran.
   var lastCheck: Timestamp
-  /// Since when that is done without a pause. One comes from a lid that was closed, or a database that was away:
-  /// what hosts said meanwhile is still to be read, so no time in it counts against them.
+  /// The end of the driver's last stall (a suspended laptop, an unreachable database). Reports from that time
+  /// may still be unread, so a stall does not count towards the hosts' deadlines.
   var awakeSince: Timestamp
-  /// How often a host was found not to do what a supervisor does.
+  /// The number of protocol violations per host.
   var violations: [String?: Int] = [:]
-  /// Requests that nothing of the run waits for.
+  /// Operator requests to refuse, because the run is not waiting for them.
   var refusedRequests: [Int] = []
   var armed: Timestamp?
   var end: DriveEnd?
@@ -108,10 +108,10 @@ package actor RunDriver {
     awakeSince = now
   }
 
-  /// Drives until the run ends or has to stop. Links are closed when it returns; what runs on
-  /// hosts goes on.
+  /// Drives the run until it ends or has to stop. Closes all links before returning; actions on
+  /// the hosts keep running.
   package func drive() async -> DriveEnd {
-    // Discarding: a long run has thousands of small tasks, and none is remembered.
+    // A discarding group, because a long run starts thousands of small tasks that must not pile up.
     let end = await withDiscardingTaskGroup(returning: DriveEnd.self) { group in
       let (mailbox, commands) = (mailbox, commands)
       group.addTask {
@@ -142,12 +142,12 @@ package actor RunDriver {
       checkDeadlines(&group)
       return nil
     }
-    // Once it is to stop nothing follows any more.
+    // Schedule nothing more once the driver is stopping.
     let decisions =
       end == nil
       ? Scheduler.advance(&state, at: clock.now()) : .nothing
     isBarred = decisions.isBarred
-    // Attempts whose intent this turn commits: they are sent without a look.
+    // Attempts started in this turn can't be on a host yet, so they are sent without a status request.
     var fresh: Set<AttemptKey> = []
     for fact in decisions.facts {
       if case .attemptStarted(_, let attempt) = fact.event { fresh.insert(attempt.key) }
@@ -170,8 +170,8 @@ package actor RunDriver {
     return nil
   }
 
-  /// Writes the reports, and only then journals the end: a run that is known to be over has them,
-  /// wherever the engine was killed.
+  /// Writes the reports before it journals the end, so that an ended run has its reports no matter when the
+  /// engine was killed.
   private func finish(_ outcome: RunOutcome, _ last: JournalEntry?) async -> DriveEnd {
     await writeReports(.ended(outcome), last: last?.fact)
     entries += [last].compactMap { $0 }
@@ -181,7 +181,7 @@ package actor RunDriver {
 
   private func take(_ input: Input) {
     switch input {
-    // By the timer itself, not by the clock: a sleep may end a little before its deadline.
+    // Compare with the timer's deadline, not with the clock: a sleep may end a little early.
     case .timer(let deadline): if deadline == armed { armed = nil }
     case .command(let command): handle(command, request: nil)
     case .requests(let requests): for request in requests { handle(request) }
@@ -225,7 +225,7 @@ package actor RunDriver {
     return nil
   }
 
-  /// Why the run has to stop here, where it does.
+  /// Why the run has to stop now; nil if it can continue.
   private func stopReason(_ decisions: Decisions) -> StopReason? {
     guard let reason = decisions.stop ?? (isHeldBack(decisions) ? decisions.barrier : nil) else {
       return nil
@@ -237,7 +237,7 @@ package actor RunDriver {
     return reason
   }
 
-  /// `--yes` answers something of what is asked.
+  /// Whether `--yes` answers at least one pending `confirm`.
   private func answersSome(of effects: Set<Effect>) -> Bool {
     effects.contains { effect in
       if case .ask(let id) = effect { return answer(to: id) != nil }
@@ -245,14 +245,14 @@ package actor RunDriver {
     }
   }
 
-  /// Who says yes to it by `--yes`.
+  /// The person on whose behalf `--yes` confirms the task, if that person may answer it.
   private func answer(to id: TaskID) -> String? {
     options.confirmsAll.flatMap {
       state.mayAnswer(id.step, $0, isKnown: options.isKnown) ? $0 : nil
     }
   }
 
-  /// All that is still wanted is to see to attempts that may not start.
+  /// Whether the only work left, apart from `confirm` questions, is attempts that may not start.
   private func isHeldBack(_ decisions: Decisions) -> Bool {
     var isHeldBack = false
     for effect in decisions.effects {
@@ -270,7 +270,7 @@ package actor RunDriver {
     return isHeldBack
   }
 
-  /// The first time at which the loop has something to do by itself.
+  /// Arms the timer for `time`, unless it will fire by then anyway.
   func wake(at time: Timestamp, _ group: inout DiscardingTaskGroup) {
     if let armed, armed <= time { return }
     armed = time
@@ -281,10 +281,10 @@ package actor RunDriver {
     }
   }
 
-  /// Deadlines of links, looks and requests.
+  /// Handles the deadlines of links, status requests and operator requests.
   private func checkDeadlines(_ group: inout DiscardingTaskGroup) {
     let now = clock.now()
-    // They are looked at each second.
+    // This runs every second, so a long gap means that the driver was stalled.
     if now > lastCheck + 10_000 { awakeSince = now }
     lastCheck = now
     pollRequests(&group)
@@ -343,7 +343,7 @@ extension RunDriver {
     }
   }
 
-  /// Sends the exchange of an attempt, of an `upload` once its bytes are on the host.
+  /// Sends an attempt's exchange. For an `upload`, transfers the file first.
   private func start(_ key: AttemptKey, _ attempt: AttemptState) {
     if !upload(key, attempt) { send(key, attempt) }
   }
@@ -353,7 +353,7 @@ extension RunDriver {
       let exchange = ExchangeBuilder(state, vault).exchange(for: attempt.task, attempt.attempt)
     else { return }
     if let problem = exchange.problem {
-      // An earlier engine was killed before it sent it, and this one can't read what it needs.
+      // An earlier owner died before sending the attempt, and this owner can't read a secret that it needs.
       close(key, ExchangeEnd(verdict: .notStarted(problem)))
       return mailbox.put(.timer(nil))
     }
@@ -376,7 +376,7 @@ extension RunDriver {
           logOffset: attempt.logOffset, asksAlive: follower.asksAlive)))
   }
 
-  /// A host that leaves a look without an answer is as good as gone: it is connected anew, and given
+  /// Treats a host that does not answer a status request as lost. The driver reconnects, and gives the host
   /// up after a few times.
   private func dropSilentHosts() {
     let now = clock.now()
@@ -391,7 +391,7 @@ extension RunDriver {
     for host in silent { misbehaved(host, "it answers pings and nothing else") }
   }
 
-  /// Ends the link to a host that does not do what a supervisor does.
+  /// Drops the link to a host that violated the supervisor protocol.
   private func misbehaved(_ host: String?, _ reason: String) {
     if let link = links[host] { foreignLinks.append(link.link) }
     violations[host, default: 0] += 1
@@ -402,7 +402,7 @@ extension RunDriver {
   static let floods = "it answers more than it was asked"
   private static let mostOffences = 3
 
-  /// Looks at every attempt whose time has come.
+  /// Sends the status requests that are due.
   private func requestStatusOfAttempts() {
     let now = clock.now()
     for case (let key, .following(let follower)) in attemptsInFlight {
@@ -411,7 +411,7 @@ extension RunDriver {
   }
 
   func take(_ report: HostReport, from host: String?) {
-    // A host speaks for itself alone, whatever its transport lets pass.
+    // Accept reports only about this host's own exchanges, whatever the transport lets through.
     if let key = report.key {
       let asked = questions[key].map(\.host) ?? state.attempts[key].map(\.task.host)
       guard asked == .some(host) else { return }
@@ -472,7 +472,7 @@ extension RunDriver {
     follow(key, follower, step)
   }
 
-  /// Keeps what is known of the attempt now, and does what follows.
+  /// Stores the follower's new state and performs its step.
   private func follow(_ key: AttemptKey, _ follower: Follower, _ step: Follower.Step) {
     attemptsInFlight[key] = .following(follower)
     switch step {
@@ -488,7 +488,7 @@ extension RunDriver {
   func close(_ key: AttemptKey, _ end: ExchangeEnd, mayLackOutput: Bool = false) {
     var end = end
     if overdue.contains(key), end.verdict == .actionFailed, state.cancelledBy == nil {
-      // It was cancelled by us, in its host's stead.
+      // The driver cancelled the action because the host missed the timeout: report it as a timeout.
       (end.timedOut, end.cancelled) = (true, false)
     }
     forget(key)
@@ -496,12 +496,12 @@ extension RunDriver {
     record(.exchangeEnded(key: key, end, mayLackOutput: mayLackOutput))
     let host = state.attempts[key]?.task.host
     guard end.outputEnd == .removed else { return isFinished(key, on: host) }
-    // Nothing can be begun in a directory that has no name: another link makes a new one.
+    // Nothing can start in a deleted state directory. Reconnecting creates a new one.
     if let link = links[host] { foreignLinks.append(link.link) }
     lost(host, .unreachable("its state directory was removed"))
   }
 
-  /// What an exchange left on its host may go, once its end is committed.
+  /// Lets the host discard an exchange's files once its end is committed.
   private func isFinished(_ key: String, on host: String?) {
     afterCommit.append {
       self.links[host]?.finished.append(key)
@@ -511,10 +511,10 @@ extension RunDriver {
     }
   }
 
-  /// So many at a time: checks that are polled for hours must not fill a host.
+  /// Discard after this many exchanges, so that checks polled for hours do not fill the host's disk.
   private static let mostFinished = 100
 
-  /// Nothing more is done for the attempt. Whoever still sends bytes for it stops.
+  /// Stops tracking the attempt, and aborts its file transfer if it has one.
   private func forget(_ key: AttemptKey) {
     if case .uploading(let upload)? = attemptsInFlight.removeValue(forKey: key) {
       upload.permit.revoke()
@@ -532,14 +532,14 @@ extension RunDriver {
         || state.index.step(attempt.task.step)?.changesHost ?? true)
     switch Recovery.decide(situation).verdict {
     case .start:
-      // A cancelled run begins nothing, and one that is undone nothing in order to undo it: a frame
-      // of an earlier owner that is still on its way is refused by its epoch.
+      // Don't start an action in a cancelled run, or only to roll it back. If an earlier owner's frame is
+      // still on its way, the host refuses it because of its epoch.
       let isUndone = attempt.attempt.purpose == .forward && state.isUndone(attempt.task)
       guard state.cancelledBy == nil, !isUndone else {
         let why = isUndone ? "undone before it started" : "cancelled before it started"
         return .take(.end(ExchangeEnd(verdict: .notStarted(why)), mayLackOutput: false))
       }
-      // Looked at again: what bars it may pass.
+      // A held attempt keeps being polled, because the bar may be lifted.
       let isHeld =
         switch attempt.attempt.purpose {
         case .forward: isBarred
@@ -576,7 +576,7 @@ extension RunDriver {
     }
   }
 
-  /// Has the action ended on its host; its end comes as that of any other.
+  /// Tells the host to terminate the action. The host then reports the end as usual.
   func cancel(_ key: AttemptKey) {
     guard let task = state.attempts[key]?.task else { return }
     if case .uploading? = attemptsInFlight[key] {
@@ -588,8 +588,8 @@ extension RunDriver {
     }
   }
 
-  /// A host ends an action by itself when its `timeout` is over. Where it does not, it is told to; and
-  /// where that does not help either, nobody waits for it any longer.
+  /// The host normally enforces `timeout`. If it does not, the driver cancels the attempt. If that fails too,
+  /// the driver stops waiting and the task is in doubt.
   private func endOverdueAttempts() {
     let now = clock.now()
     for case (let key, .following(let follower)) in attemptsInFlight
@@ -599,7 +599,7 @@ extension RunDriver {
           ? 0 : state.amount(step.timeout, environment: step.environment),
         now >= follower.since + timeout + Self.enforcement
       else { continue }
-      // The other parts of the exchange have limits of their own, which it may need as well.
+      // The exchange's probes may use up their own time limits as well.
       let questions =
         attempt.isOverdue
         ? 0
@@ -616,10 +616,10 @@ extension RunDriver {
     }
   }
 
-  /// Milliseconds that a host has for it: TERM, KILL after ten seconds, and twice as long to say so.
+  /// Milliseconds that a host gets to end an action: ten seconds from TERM to KILL, and twenty to report it.
   private static let enforcement = 30_000
 
-  /// Each question is answered once, and once more by whoever took over from a killed wrapper.
+  /// A probe is answered at most twice: once more if a new wrapper replaces a killed one.
   private func hasTooManyAnswers(_ key: AttemptKey, _ statusReport: StatusReport) -> Bool {
     guard !statusReport.answers.isEmpty, let attempt = state.attempts[key],
       let step = state.index.step(attempt.task.step)
@@ -632,7 +632,7 @@ extension RunDriver {
 }
 
 extension Situation {
-  /// What a look found, seen from what the journal knows of the attempt.
+  /// Combines a status report with what the journal knows of the attempt.
   init(
     _ statusReport: StatusReport, _ attempt: AttemptState, directoryID: String?, hasAction: Bool
   ) {
@@ -653,16 +653,16 @@ extension Situation {
   }
 }
 
-/// Something asked of a host by itself: in no journal until it is answered.
+/// An exchange outside any attempt. Nothing is journaled until the host has answered.
 struct Question {
   enum Subject: Hashable {
     /// The checks of a task, polled or to settle a doubt.
     case poll(TaskID)
-    /// The lasting checks of a task that had ended well.
+    /// The lasting checks of a task that had succeeded.
     case recheck(TaskID)
-    /// The outputs of a task that took from a secret.
+    /// The secret outputs of a task.
     case reloadSecretOutputs(TaskID)
-    /// Whether what a task left is there as it left it.
+    /// Whether a task's files are still as the task left them.
     case compare(TaskID)
     /// The run's locks on the host.
     case lock(String)
@@ -687,7 +687,7 @@ extension Question.Subject {
   }
 }
 
-/// What is asked of a host by itself: checks that are polled or asked again, and locks.
+/// Exchanges outside any attempt, such as polled checks, rechecks and locks.
 extension RunDriver {
   func ask(_ subject: Question.Subject) {
     guard let link = links[subject.host],
@@ -730,13 +730,13 @@ extension RunDriver {
     }
   }
 
-  /// What the host reports of a question.
+  /// Handles a host's report about a question.
   func answered(_ key: String, _ report: HostReport) {
     guard let step = questions[key]?.inquiry.take(report, now: clock.now()) else { return }
     act(on: step, of: key)
   }
 
-  /// Looks at every question that has had no answer for a while.
+  /// Requests the status of every question that has had no answer for a while.
   private func requestStatusOfQuestions() {
     let now = clock.now()
     for (key, question) in questions {
@@ -758,7 +758,7 @@ extension RunDriver {
       conclude(question, end)
     case .floods: misbehaved(question.host, Self.floods)
     case .orphaned:
-      // What it is asked for asks again.
+      // The scheduler's effect asks the question again. An upload has no such effect, so it is repeated here.
       questions[key] = nil
       if case .upload = question.subject { afterCommit.append { self.ask(question.subject) } }
       mailbox.put(.timer(nil))
@@ -790,7 +790,7 @@ extension RunDriver {
     }
   }
 
-  /// What the host says about its locks, else how the exchange ended.
+  /// The message of the lock script or, if it printed nothing, the exchange's verdict.
   private func said(_ answers: [ProbeAnswer], _ end: ExchangeEnd) -> String {
     let bytes = answers.last.map { $0.text.isEmpty ? $0.errorText : $0.text } ?? []
     let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
@@ -798,11 +798,11 @@ extension RunDriver {
   }
 }
 
-/// What attempts wrote: from the host into the journal, byte by byte, once.
+/// Copies the output of attempts from the host into the journal, each byte once.
 extension RunDriver {
-  /// Journals what a look brought, in one transaction. True when it brought anything.
+  /// Journals the answers and output of a status report, in one transaction. Returns true if any were new.
   ///
-  /// - Parameter isOver: the attempt writes no more; what may begin a secret is not held back.
+  /// - Parameter isOver: no more output follows, so bytes that may start a secret are not held back.
   private func fetch(_ statusReport: StatusReport, isOver: Bool) -> Bool {
     let key = statusReport.key
     var isGrown = false
@@ -855,7 +855,7 @@ extension RunDriver {
     if stream == .output, !raw.starts(with: bytes) { refuseMaskedValue(of: key) }
     var offset = known.offset
     if known.followsGap {
-      // What the gap cut in two would not be known as a secret.
+      // The redactor would not recognise a secret that the gap cut in two, so skip any possible remainder.
       let edge = vault.redactor.mayContinueMatch(raw)
       if edge > 0 {
         skip(key, stream, known, upTo: offset + edge, .limit)
@@ -872,7 +872,7 @@ extension RunDriver {
     return true
   }
 
-  /// Something of what the action printed is masked: later steps would take the stars for the value.
+  /// Fails a printed output that was partly masked: later steps would take the asterisks for the value.
   private func refuseMaskedValue(of key: AttemptKey) {
     guard let attempt = state.attempts[key], attempt.attempt.purpose == .forward,
       state.tasks[attempt.task]?.outputFailure == nil,
@@ -895,7 +895,7 @@ extension RunDriver {
     punch(key, stream, from: known.offset, upTo: end)
   }
 
-  /// Journals what an attempt printed and its host does not have: less than its status says.
+  /// Journals a gap if the host delivered less output than the attempt's final record says was printed.
   private func tellLosses(_ key: AttemptKey, _ end: ExchangeEnd) {
     for (stream, size) in [(OutputStream.output, end.outputSize), (.error, end.errorSize)] {
       guard let known = state.attempts[key]?[stream], known.offset < size else { continue }
@@ -909,8 +909,8 @@ extension RunDriver {
     }
   }
 
-  /// An answer of an attempt that got a secret of which only the present value is known. What the
-  /// code of an output printed stays: a value that took from a secret is never journaled.
+  /// Hides an answer's text because a secret has changed, and its old value can't be masked. The values of
+  /// outputs are kept; that is safe because secret outputs are never journaled.
   private func withheld(_ answer: ProbeAnswer) -> ProbeAnswer {
     var answer = answer
     if answer.stage != .output { answer.text = [] }
@@ -926,15 +926,14 @@ extension RunDriver {
     return answer
   }
 
-  /// - Parameter isCut: the host kept only the beginning, and may have cut a secret in two: what may
-  ///   begin one at the end is masked.
+  /// - Parameter isCut: the host truncated the text, possibly inside a secret. Trailing bytes that may start
+  ///   a secret are then masked too.
   private func redact(_ bytes: [UInt8], isCut: Bool) -> [UInt8] {
     let shown = vault.redactor.redact(bytes, isFinal: !isCut)
     return shown + [UInt8](repeating: Redactor.mask, count: bytes.count - shown.count)
   }
 
-  /// Gives space back to the host in steps of 4 MiB, once the journal holds the bytes or says that
-  /// they are passed over.
+  /// Frees disk space on the host in steps of 4 MiB, once the bytes are journaled or recorded as skipped.
   private func punch(_ key: AttemptKey, _ stream: OutputStream, from start: Int, upTo end: Int) {
     let step = 4 << 20
     guard end / step > start / step, let host = state.attempts[key]?.task.host,
@@ -964,7 +963,7 @@ extension RunDriver {
     }
     let id = attempt.task
     if attempt.output.isCut, !isAccepted(id) {
-      // A part of it may look like a value. Only a person can take it for one.
+      // Incomplete output may look like a valid value. Only a person may accept it.
       return record(.doubtRaised(id, .outputLost))
     }
     for output in step.outputs where output.source == nil {
@@ -987,8 +986,8 @@ extension RunDriver {
   }
 }
 
-/// A file on its way to a host, before the exchange of its attempt is sent. Nothing of it is in the
-/// journal but what the file is: an engine that takes over finds what arrived on the host.
+/// A file transfer that precedes its attempt's exchange. Only the file's digest is journaled; a new owner
+/// asks the host how much has arrived.
 struct Upload {
   enum Stage: Hashable {
     /// The local file is to be read, or is being read, for its checksum.
@@ -1006,11 +1005,11 @@ struct Upload {
   var tries = 0
   /// When the present try began.
   var triedAt: Timestamp
-  /// How many bytes the host was found to have, and when that was more than before.
+  /// The most bytes that the host has reported having. `movedAt` is when that number last grew.
   var arrived = -1
   var movedAt: Timestamp
 
-  /// When to go on with it without another reason.
+  /// When to start or retry the transfer.
   var nextTry: Timestamp? {
     if case .toBring(let time) = stage { time } else { nil }
   }
@@ -1018,24 +1017,24 @@ struct Upload {
 
 /// Tells a transfer whether it is still wanted, and the driver how far it is.
 ///
-/// A class because both sides hold the same one.
+/// A class because the driver and the transfer share one instance.
 final class UploadPermit: Sendable {
   private let state = Mutex((isValid: true, arrived: -1))
 
   var isValid: Bool { state.withLock { $0.isValid } }
-  /// How many bytes the host had of them when it was asked last.
+  /// The number of bytes that the host had when the latest try began.
   var arrived: Int { state.withLock { $0.arrived } }
   func revoke() { state.withLock { $0.isValid = false } }
   func begins(at count: Int) { state.withLock { $0.arrived = count } }
 }
 
-/// `upload`: the file is fixed by its checksum, the host is asked whether it needs the bytes, and
-/// they are brought beside the supervisor's frames; then the attempt is one like any other.
+/// `upload`: the driver pins the file by its checksum, asks the host whether it needs the file, and transfers
+/// it on a separate channel. After that the attempt runs like any other.
 ///
-/// All that comes before the exchange only fills the run's state directory on the host, so that it
-/// can be done again at any time: the action is started once, like that of any other step.
+/// These preparations only write to the run's state directory on the host, so they are safe to repeat. The
+/// action itself starts once, like that of any other step.
 extension RunDriver {
-  /// Begins to bring the file of an `upload`; false where the attempt has none.
+  /// Starts the transfer for an `upload`. Returns false if the attempt has no file to transfer.
   func upload(_ key: AttemptKey, _ attempt: AttemptState) -> Bool {
     guard attempt.attempt.purpose == .forward,
       let path = ExchangeBuilder(state, vault).localPath(of: attempt.task)
@@ -1052,7 +1051,7 @@ extension RunDriver {
     attemptsInFlight[key] = .uploading(upload)
   }
 
-  /// Starts what the uploads wait for.
+  /// Starts the hashing and the transfers that are due.
   private func moveUploads(_ group: inout DiscardingTaskGroup) {
     let now = clock.now()
     for case (let key, .uploading(let upload)) in attemptsInFlight {
@@ -1065,7 +1064,7 @@ extension RunDriver {
   }
 
   private func hash(_ key: AttemptKey, _ path: String, _ group: inout DiscardingTaskGroup) {
-    // Hosts that get the same file at the same time have it read once.
+    // Hash a file only once when several hosts get it at the same time.
     let isUnderWay = attemptsInFlight.values.contains { inFlight in
       guard case .uploading(let upload) = inFlight else { return false }
       return upload.stage == .hashing && upload.path == path
@@ -1117,8 +1116,8 @@ extension RunDriver {
     }
   }
 
-  /// - Parameter verdict: `complete` where the bytes are needed. Anything else the action will come
-  ///   to as well: its content is there, or a guard stands before it.
+  /// - Parameter verdict: `complete` if the host needs the file. Otherwise the attempt is sent without it and
+  ///   finds the same result: the content is already there, or a guard stops the action.
   func asked(_ key: AttemptKey, _ verdict: ExchangeEnd.Verdict) {
     guard case .uploading(let upload)? = attemptsInFlight[key], upload.stage == .asking else {
       return
@@ -1184,8 +1183,8 @@ extension RunDriver {
     case .local(let problem)?: giveUp(key, problem.text)
     case .refused(let reason)?: giveUp(key, "the host can't take the file: \(reason)")
     case .interrupted(let reason)?:
-      // Bytes that left here may lie in a buffer: what the host has more than before is worth going on for. What
-      // this try brought only the next one knows.
+      // Sent bytes may be stuck in a buffer, so only growth that the host reports counts as progress. The
+      // host reports this try's progress at the start of the next try.
       if upload.permit.arrived > upload.arrived {
         upload.arrived = upload.permit.arrived
         upload.movedAt = now
@@ -1202,7 +1201,7 @@ extension RunDriver {
     }
   }
 
-  /// Ends the attempt before anything of it was started.
+  /// Ends the attempt as not started.
   private func giveUp(_ key: AttemptKey, _ reason: String) {
     close(key, ExchangeEnd(verdict: .notStarted(reason)))
   }
@@ -1214,30 +1213,28 @@ extension LocalFileProblem {
 
 /// Renders the document of a `report` declaration.
 package protocol Reporter: Sendable {
-  /// The text of the report; the journal already has everything that it speaks of but the run's
-  /// `last` event, where that is still to come.
+  /// The text of the report. All events are journaled by now, except the final one if it is passed as `last`.
   func render(_ report: ReportDeclaration, of state: RunState, last: Fact?) async -> String?
 }
 
 /// Reports: written whenever the run ends or stops, after any rollback, and never rolled back.
 extension RunDriver {
-  /// Hosts that do not answer keep the engine from ending for so long, all of them together; a second more
-  /// for each host that is asked after that.
+  /// Total milliseconds to wait for silent hosts. Once these are used up, each further host gets one second.
   private static let patience = 20_000
-  /// What one value of an environment can hold.
+  /// The maximum size of a report in bytes: it must fit in one environment variable.
   private static let longest = 90 << 10
 
   private func writeReports(_ end: DriveEnd, last: Fact? = nil) async {
     guard let reporter, !state.plan.reports.isEmpty, state.description != nil else { return }
     switch end {
-    // Another run is at work there: this one has nothing to tell.
+    // Another run holds the lock, or the journal failed: this run has nothing to report.
     case .stopped(.lockHeld), .journalFailed: return
     case .ended, .stopped: break
     }
     func hosts(_ report: ReportDeclaration) -> [String?] {
       report.group.map { state.members(of: $0, at: nil).map(Optional.some) } ?? [nil]
     }
-    // Side by side: each that does not answer takes its time.
+    // Connect concurrently, so that the timeouts of silent hosts do not add up.
     await withTaskGroup(of: Void.self) { group in
       for host in Set(state.plan.reports.flatMap(hosts)) where links[host] == nil {
         group.addTask { await self.connectForReport(host) }
@@ -1284,7 +1281,7 @@ extension RunDriver {
     let reply = try? await inquiry.ask(exchange, within: max(1000, patience))
     let verdict = reply?.end.verdict
     if verdict == nil { patience -= min(patience, clock.now().milliseconds - since.milliseconds) }
-    // A path that is not whole begins in a home directory.
+    // The script prints the absolute path; a relative path starts in the home directory.
     let said = reply?.answers.last.map { String(decoding: $0.text, as: UTF8.self) } ?? ""
     let whole = said.split(separator: "\n").first.map(String.init) ?? ""
     observe(
@@ -1302,7 +1299,7 @@ extension RunDriver {
     }
   }
 
-  /// Makes a link to a host that the run has none to.
+  /// Connects to a host that has no link yet.
   private func connectForReport(_ host: String?) async {
     let handshake = nextGreeting(host)
     let number = linkCount
@@ -1313,13 +1310,13 @@ extension RunDriver {
       ) { mailbox.put(.report(host: host, link: number, $0)) }
       links[host] = Link(link: made.link, number: number, directoryID: made.facts.directoryID)
     } catch {
-      // `write` says so.
+      // `write` reports the missing link.
     }
   }
 
   private func shortened(_ text: String) -> String {
     guard text.utf8.count > Self.longest else { return text }
-    // Whole lines; and where that is in the middle of what a host printed, its fence is closed.
+    // Cut at a line end. If that is inside a fenced block of host output, close the fence.
     let head = text.utf8.prefix(Self.longest)
     var lines = String(decoding: head, as: UTF8.self).split(
       separator: "\n", omittingEmptySubsequences: false
@@ -1342,7 +1339,7 @@ extension RunDriver {
 
 /// Trying to reach a host.
 struct Reconnection {
-  /// When it was reached last, or first wanted.
+  /// When the current series of tries began.
   var since: Timestamp
   var tries = 0
   var isTrying = false
@@ -1353,18 +1350,18 @@ struct Reconnection {
 extension RunDriver {
   /// A host that the run has never reached is given up sooner than one that went away.
   private static let firstContact = 15_000
-  /// Milliseconds that a run that has to stop waits for what other hosts say.
+  /// Milliseconds to wait for pending connections before the run stops, and after a takeover.
   private static let lastWord = 10_000
 
-  /// Hosts are being tried that have not said yet whether they can be reached: whoever has to mend
-  /// one wants to know of all of them.
+  /// Connections are still pending. The run waits for them before it stops, so that the operator learns of
+  /// all unreachable hosts at once.
   var isMeetingHosts: Bool {
     let now = clock.now()
     return connecting.values.contains { $0.isTrying && now < $0.since + Self.lastWord }
   }
 
-  /// A later owner first connects to all hosts that an earlier one met: one of them may know that this
-  /// journal is an old copy. It waits ten seconds for them; a host that does not answer stops nothing.
+  /// A new owner first connects to all hosts that earlier owners reached, because any of them may know that
+  /// this journal is an old copy. It waits ten seconds; a silent host does not block the run.
   private func meetAgain(_ group: inout DiscardingTaskGroup) {
     let met = state.hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp
@@ -1408,7 +1405,7 @@ extension RunDriver {
     connecting[host] = nil
     hostsToMeet.remove(host)
     if state.cancelledBy != nil, hasForgotten(host, facts) {
-      // Nothing is started, and the journal must not take what it finds there for what it knows.
+      // A cancel starts nothing, so skip the host. Its new directory must not be journaled as the known one.
       foreignLinks.append(link)
       record(.hostGivenUp(host: host, reason: Owner.nothingLeft))
       return
@@ -1439,12 +1436,12 @@ extension RunDriver {
     guard var reconnection = connecting[host] else { return }
     reconnection.isTrying = false
     if let detail = error.outdated {
-      // Who ends the run for good wants nothing of that host.
+      // Closing a run needs nothing from this host, so an outdated journal does not stop it.
       if state.closedBy == nil { isOutdated(host, detail) }
       return giveUp(host, error)
     }
     if hostsToMeet.remove(host) != nil {
-      // Where it is needed it is tried again, as long as any other one.
+      // If a task needs the host later, it gets the usual retries.
       connecting[host] = nil
       observe(.notMet(host: host, reason: error.reason))
       return
@@ -1470,27 +1467,27 @@ extension RunDriver {
     observe(.unreachable(host: host, error))
   }
 
-  /// A newer owner has been there, and not by this journal: whoever takes a run over needs its lock,
-  /// which this process holds. What is journaled of it asserts this owner's epoch once more; a
-  /// journal that has gone on without it says so.
+  /// Stops because the host has seen a newer owner. That owner should have used another copy of the journal,
+  /// since this process holds the run's lock. Recording the stop verifies the epoch once more, so if this
+  /// journal does have a newer owner, the append reports that instead.
   func isOutdated(_ host: String?, _ detail: String) {
     let detail = "\(host ?? "this machine") \(detail)"
     stop(.outdated(run: state.description?.id ?? "", detail: detail), detail)
   }
 
-  /// The run goes no further by this journal. That stands in it, so that no standby tries it again and again.
+  /// Stops because this journal is unusable. Records that, so that standbys do not retry the run forever.
   private func stop(_ error: JournalError, _ why: String) {
     if end == nil { record(.ownerLeft(.stateUnusable(why))) }
     end = .journalFailed(error)
   }
 
-  /// Whether this owner meets a host that has nothing left of the run: it was set up anew, or the
-  /// run has ended there, by a newer copy of this journal, and its steps would be started twice.
-  /// What is in flight there is in doubt by itself; a cancelled run starts nothing.
+  /// Whether the host, on this owner's first contact, has no state of the run left. Either it was
+  /// reinstalled, or a newer copy of this journal has ended the run there and steps would start twice. False
+  /// if an action is in flight there: recovery puts that action in doubt anyway.
   private func hasForgotten(_ host: String?, _ facts: HostFacts) -> Bool {
     guard let known = state.hosts[host], state.owner.connections[host] == nil,
       !known.isCleanedUp,
-      // Local steps were another machine's; here begins a directory of its own.
+      // If the previous owner ran on another machine, a new local directory is expected.
       host != nil || known.machine == state.owner.machine,
       let directoryID = known.directoryID, directoryID != facts.directoryID, facts.claims.isEmpty,
       !state.owner.isDriftIgnored
@@ -1502,7 +1499,7 @@ extension RunDriver {
     }
   }
 
-  /// By any owner of the run: one that resumes may meet a host while it starts again.
+  /// Whether any owner of the run has reached the host. A resume may find such a host still rebooting.
   private func isKnown(_ host: String?) -> Bool { state.hosts[host]?.directoryID != nil }
 
   func lost(_ host: String?, _ error: TransportError) {
@@ -1544,7 +1541,7 @@ extension RunDriver {
 }
 
 extension TransportError {
-  /// What the host knows better than the journal.
+  /// Set if the error shows that the journal is outdated: describes what the host knows.
   var outdated: String? {
     switch self {
     case .stale: "knows a newer owner of it"
@@ -1584,7 +1581,7 @@ extension TransportError {
   }
 }
 
-/// What people want of a run: at its terminal, or from other processes.
+/// Operator commands, from the terminal or from other processes.
 extension RunDriver {
   func handle(_ request: OperatorRequest) {
     switch request.kind {
@@ -1625,7 +1622,7 @@ extension RunDriver {
     }
   }
 
-  /// Asks the journal now and then for what other processes want of this run.
+  /// Polls the journal once a second for requests from other processes.
   private func pollRequests(_ group: inout DiscardingTaskGroup) {
     let now = clock.now()
     guard now >= nextRequests else { return }
@@ -1654,8 +1651,8 @@ extension RunDriver {
   }
 }
 
-/// Secrets are read anew when a task that mentions them is about to be sent, and also before what
-/// an earlier attempt printed is fetched: it has to be masked too.
+/// Secrets are read again before a task that mentions them is sent. They are also read before the output of
+/// an earlier attempt is fetched, to mask them in it.
 extension RunDriver {
   func readSecrets(for effects: Set<Effect>, fresh: Set<AttemptKey>) async {
     guard !state.plan.secrets.isEmpty else { return }
@@ -1687,7 +1684,7 @@ extension RunDriver {
     }
   }
 
-  /// No journal has an old value, so nobody can mask it any more.
+  /// Warns about changed secrets. Their old values are not stored, so they can't be masked any more.
   private func tellChangedSecrets() {
     for name in vault.changed(since: state.attempts.values.lazy.compactMap(\.seal)) {
       observe(
@@ -1697,7 +1694,7 @@ extension RunDriver {
     }
   }
 
-  /// What an attempt is about to get; journaled before it is sent.
+  /// Records fingerprints of the attempt's secrets before the attempt is sent.
   func seal(_ key: AttemptKey, _ secrets: Set<SecretID>) {
     let salt = state.secretSalt ?? Int.random(in: 0..<1 << 52)
     guard let seal = vault.seal(secrets, salt: salt), seal != state.attempts[key]?.seal else {
@@ -1706,8 +1703,7 @@ extension RunDriver {
     record(.secretsSealed(key: key, seal))
   }
 
-  /// Answers as they may be journaled. Those that give a secret output leave their value in the
-  /// vault and nothing anywhere else.
+  /// Makes answers safe to journal. The value of a secret output moves to the vault and is kept nowhere else.
   private func conceal(_ answers: [ProbeAnswer], of id: TaskID) -> [ProbeAnswer] {
     guard let step = state.index.step(id.step) else { return answers.map(redact) }
     return answers.map { answer in
@@ -1755,7 +1751,7 @@ extension RunDriver {
     record(.outputHeld(id, name: output.name))
   }
 
-  /// The secret outputs of a task were asked again.
+  /// After a reload, records each secret output of the task that still has no value as lost.
   private func reloadedSecretOutputs(_ id: TaskID, _ end: ExchangeEnd) {
     for output in state.index.step(id.step)?.outputs ?? []
     where state.index.secretFlow.contains(id.step, output.name) {

@@ -6,16 +6,16 @@ package struct RunOpening: Sendable {
   package var facts: [Fact]
   /// Failed tasks that are tried again: the operator is told their names.
   package var reopened: [TaskID] = []
-  /// Steps that the operator said yes to, and that have not asked yet.
+  /// Steps that the operator approved but that the run has not reached yet.
   package var notAsked: [StepPath] = []
 
-  /// Who opens, and when.
+  /// Who takes the run over, and when.
   package struct Opener: Sendable {
     package var process: Int
     /// The owner's epoch, from the journal.
     package var epoch: Int
     package var `operator`: String
-    /// How answers are signed.
+    /// The name recorded with answers to `confirm`.
     package var person: String
     package var now: Timestamp
 
@@ -30,7 +30,7 @@ package struct RunOpening: Sendable {
     }
   }
 
-  /// A run that begins, or is left to a standby.
+  /// Starts a new run, or queues it for a standby.
   package init(
     beginning description: RunDescription, plan: Plan, binding: Binding, isQueued: Bool = false,
     by opener: Opener
@@ -40,7 +40,7 @@ package struct RunOpening: Sendable {
       by: opener)
   }
 
-  /// - Parameter state: one without events.
+  /// - Parameter state: a state to which no event has been applied.
   package init(
     beginning description: RunDescription, in state: RunState, isQueued: Bool = false,
     by opener: Opener
@@ -52,9 +52,9 @@ package struct RunOpening: Sendable {
     if isQueued { record(.ownerLeft(.queued), opener) } else { takeLocks(opener) }
   }
 
-  /// A run that goes on. `state` is the fold over its journal.
+  /// Resumes a run. `state` is the fold over its journal.
   ///
-  /// - Throws: what of the operator's wishes does not fit the run; nothing has happened then.
+  /// - Throws: if the run can't be resumed with these options. Nothing is changed then.
   package init(
     resuming state: RunState, _ resumeOptions: ResumeOptions, by opener: Opener
   ) throws(ResumeProblem) {
@@ -70,17 +70,17 @@ package struct RunOpening: Sendable {
     if let review = resumeOptions.review, !review.isSettled { throw .cannotAdopt }
     if let (name, steps) = resumeOptions.unclear { throw .noOneQuestion(name, steps: steps) }
     let settled = try decisions(resumeOptions)
-    // A run that was left while it failed first reaches the end it would have reached.
+    // A run that was interrupted while failing first finishes failing; nothing is retried yet.
     var triesAgain = state.outcome != nil || state.isTriedAgain
-    // A standby goes on for the person who limited it.
+    // A standby keeps the previous owner's `--limit`.
     let isStandby = opener.operator.hasPrefix(Owner.standby + "@")
     takeOver(opener, only: resumeOptions.only ?? (isStandby ? state.owner.only?.sorted() : nil))
     if let review = resumeOptions.review, !review.difference.isEmpty {
       record(.adopted(review.adoption), opener)
-      // Who edits the runbook of a run that was failing wants it tried again.
+      // An operator who edits the runbook of a failing run wants the failed tasks retried.
       if state.inFlight.isEmpty { triesAgain = true }
     }
-    // A cancel that was not seen through comes to its end first: nothing is tried again in it.
+    // An interrupted cancel is completed first, without retrying anything.
     let isCancelling = self.state.cancelledBy != nil
     let failed = self.state.reopenable.filter {
       !isCancelling && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false)
@@ -89,7 +89,7 @@ package struct RunOpening: Sendable {
     for (name, decision) in settled {
       var id = name
       id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
-      // Its host did not answer: it is looked for there first, and may still be at work.
+      // The host did not answer, so the action may still be running. Request its status before any rerun.
       if decision == .rerun, let task = self.state.tasks[id],
         task.undo == .inFlight || task.undo == .none && task.phase == .inFlight
       {
@@ -109,7 +109,7 @@ package struct RunOpening: Sendable {
     for instance in self.state.leftOut(after: reopened) {
       record(.conditionReopened(instance), opener)
     }
-    // Also in advance, while what comes before the question has still to be checked.
+    // Approval may come in advance, while the checks before the `confirm` are still pending.
     for task in self.state.tasks.values
     where resumeOptions.approved.contains(task.id.step) && self.state.isUnanswered(task) {
       record(.confirmed(task.id, by: opener.person), opener)
@@ -137,7 +137,7 @@ package struct RunOpening: Sendable {
     facts.append(fact)
   }
 
-  /// Every doubt that the operator decides, by name.
+  /// Matches `--accept` and `--rerun` to the tasks in doubt.
   private func decisions(
     _ resumeOptions: ResumeOptions
   ) throws(ResumeProblem) -> [(TaskID, DoubtDecision)] {
@@ -158,7 +158,7 @@ package struct RunOpening: Sendable {
     }
     var result: [(TaskID, DoubtDecision)] = []
     for id in doubts {
-      // `--accept STEP --rerun STEP@HOST`: who names the host means that one.
+      // `--accept STEP --rerun STEP@HOST`: the argument that names the host wins.
       let all = wishes[id] ?? []
       let precise = all.filter { $0.name.host != nil }
       let decisions = Set((precise.isEmpty ? all : precise).map(\.decision))
@@ -169,17 +169,17 @@ package struct RunOpening: Sendable {
   }
 }
 
-/// What the operator says with `resume`.
+/// The options of `reprise resume`.
 package struct ResumeOptions: Sendable {
   package var rerun: [TaskName] = []
   package var accepted: [TaskName] = []
   package var approved: [StepPath] = []
-  /// A name to approve that no step with a question has, or several have.
+  /// A name to approve that matches no `confirm` step, or several.
   package var unclear: (name: String, steps: [StepPath])?
   package var ignoresDrift = false
-  /// Nothing starts on other hosts.
+  /// `--limit`: nothing starts on other hosts.
   package var only: [String]?
-  /// The edited runbook that the run is to go by.
+  /// The edited runbook to adopt.
   package var review: AdoptionReview?
 
   package init() {}
@@ -214,12 +214,12 @@ package struct TaskName: Hashable, Sendable, CustomStringConvertible {
     return true
   }
 
-  /// Whether it means that task: where a step's whole path is that name, no step of the name elsewhere.
+  /// Whether this name refers to the task. A step whose full path matches wins over steps in other scopes.
   package func means(_ id: TaskID, among steps: [StepPath]) -> Bool {
     fits(id) && (id.step == step || !steps.contains(step))
   }
 
-  /// Those that it means: where a step's whole path is that name, no step of the name elsewhere.
+  /// The tasks that this name refers to. A step whose full path matches wins over steps in other scopes.
   package func fitting(_ ids: some Sequence<TaskID>) -> [TaskID] {
     let all = ids.filter(fits)
     let exact = all.filter { $0.step == step }
@@ -236,25 +236,24 @@ package struct TaskName: Hashable, Sendable, CustomStringConvertible {
 package enum ResumeProblem: Error, Hashable, Sendable {
   case isDone
   case isRolledBack
-  /// Somebody ended it for good.
   case isClosed
   case noSuchDoubt(TaskName, doubts: [TaskID])
-  /// Several steps are called so; nothing is decided for one that was not meant.
+  /// Several steps have that name. The engine refuses rather than decide for the wrong one.
   case ambiguous(TaskName, steps: [StepPath])
-  /// It is to be started again and to be taken as done.
+  /// Both `--rerun` and `--accept` name the task.
   case contradiction(TaskID)
-  /// What failed is undone, and nothing after it may begin.
+  /// The failed part was rolled back, and nothing after it may start.
   case isDeadEnd
-  /// No step that asks is called so, or several are.
+  /// The name matches no `confirm` step, or several.
   case noOneQuestion(String, steps: [StepPath])
-  /// Others are to answer that step.
+  /// This person is not allowed to answer the step.
   case mayNotAnswer(StepPath)
   /// The review of the edited runbook says why.
   case cannotAdopt
 }
 
 extension RunState {
-  /// Tasks in doubt, also those whose check is being asked again about it, or whose host.
+  /// Tasks in doubt, including those whose checks or host are being asked again to settle the doubt.
   package var unsettled: [TaskID] {
     tasks.values.filter { task in
       switch task.undo {
@@ -271,12 +270,11 @@ extension RunState {
   }
 }
 
-/// Openings of a process that takes a run over, not to go on with it, but to bring it to an end or to
-/// leave an answer in it.
+/// Taking a run over to end it or to record an answer, rather than to continue it.
 extension RunOpening {
-  /// A person's answer to what a run that nobody drives has asked: in the journal for whoever goes on with it.
+  /// Records the answer to a `confirm` of a run without an owner. The next owner acts on it.
   ///
-  /// - Throws: where the step does not wait for an answer; nothing has happened then.
+  /// - Throws: if the step is not waiting for an answer. Nothing is changed then.
   package init(
     answering question: Instance, isApproved: Bool, comment: String? = nil, in state: RunState,
     by opener: Opener
@@ -297,9 +295,9 @@ extension RunOpening {
     record(.ownerLeft(isApproved ? isAsking ? .waitingForPerson : next : .denied), opener)
   }
 
-  /// A run that is cancelled: what is in flight is ended, nothing starts.
+  /// Cancels a run: attempts in flight are terminated, and nothing new starts.
   ///
-  /// - Throws: where the run has ended; nothing has happened then.
+  /// - Throws: if the run has ended. Nothing is changed then.
   package init(cancelling state: RunState, by opener: Opener) throws(EndedProblem) {
     if let outcome = state.outcome { throw EndedProblem(outcome: outcome) }
     self.state = state
@@ -308,9 +306,9 @@ extension RunOpening {
     record(.cancelRequested(by: opener.operator), opener)
   }
 
-  /// A run that ends for good: what is in flight is ended, what it holds on hosts is given back.
+  /// Closes a run permanently: attempts in flight are terminated, and its locks on hosts are released.
   ///
-  /// - Throws: where nothing is left of it anyway; nothing has happened then.
+  /// - Throws: if the run already has a final outcome. Nothing is changed then.
   package init(closing state: RunState, by opener: Opener) throws(EndedProblem) {
     if let outcome = state.outcome, outcome.isFinal { throw EndedProblem(outcome: outcome) }
     self.state = state
@@ -319,11 +317,11 @@ extension RunOpening {
     record(.closeRequested(by: opener.operator), opener)
   }
 
-  /// A run that is undone as a whole, whatever it came to: also one that is done.
+  /// Rolls back a whole run, whatever its outcome, even a successful one.
   ///
-  /// What is still in flight is waited for first; a rollback that had begun goes on.
+  /// The rollback first waits for attempts in flight. A rollback that had already started continues.
   ///
-  /// - Throws: where it is rolled back already; nothing has happened then.
+  /// - Throws: if the run is already rolled back. Nothing is changed then.
   package init(rollingBack state: RunState, by opener: Opener) throws(EndedProblem) {
     if state.rollbacks[Instance("")] == .succeeded || state.outcome == .rolledBack {
       throw EndedProblem(outcome: .rolledBack)
@@ -341,7 +339,7 @@ extension RunOpening {
 /// The step does not wait for a person.
 package struct NotAskedProblem: Error, Hashable, Sendable {}
 
-/// The run has ended in a way that leaves nothing to be done as asked.
+/// The run has already ended, with an outcome that makes the request pointless.
 package struct EndedProblem: Error, Hashable, Sendable {
   package var outcome: RunOutcome
 }

@@ -1,6 +1,6 @@
-/// Where runs are kept, for all that commands read and write. Any number of processes use it at once.
+/// The storage of runs, used by all commands. Any number of processes may use it at once.
 ///
-/// Who follows a run asks again from the last sequence number or output position that it has.
+/// To follow a run, poll from the last sequence number or output position received.
 package protocol RunStore: Sendable {
   /// Runs, newest first.
   func runs(limit: Int) async throws(JournalError) -> [RunSummary]
@@ -19,13 +19,13 @@ package protocol RunStore: Sendable {
 
   /// The facts of a run after `sequence`, in order, at most `limit`.
   ///
-  /// - Throws: `damaged` with the first event that is not as it was written.
+  /// - Throws: `damaged`, naming the first corrupted event.
   func facts(
     of run: String, after sequence: Int, limit: Int
   ) async throws(JournalError) -> [StoredFact]
 
-  /// What an attempt printed, from a position on, at most `limit` bytes; empty where nothing is there (yet).
-  /// It goes on at the last piece's `end`.
+  /// At most `limit` bytes of an attempt's output from `start` on; empty if there are none (yet). Continue
+  /// reading at the last piece's `end`.
   func output(
     of run: String, key: AttemptKey, _ stream: OutputStream, from start: OutputPosition, limit: Int
   ) async throws(JournalError) -> [OutputPiece]
@@ -33,32 +33,31 @@ package protocol RunStore: Sendable {
   /// Reads a run from its first event to its last, its output too, and compares it with its hashes.
   func verify(_ run: String) async throws(JournalError) -> ChainVerdict
 
-  /// The event that has a hash, of whichever run. A head that was noted outside of the state is found
-  /// again in an intact chain only where everything up to it is what it was then.
+  /// Finds the event with this hash in any run. If a hash noted outside the store is found in an intact
+  /// chain, everything up to that event is unchanged.
   func event(hash: [UInt8]) async throws(JournalError) -> (run: String, sequence: Int)?
 
-  /// Begins a run, which the caller owns. It is there from its first `append` on, which has `runStarted` and
-  /// `ownerTook` with epoch 1.
+  /// Creates a run that the caller owns. The run exists from the first `append` on, which must contain
+  /// `runStarted` and `ownerTook` with epoch 1.
   ///
-  /// - Throws: `owned` where another process uses the id, `other` where a run has it.
+  /// - Throws: `owned` if another process is using the id, `other` if a run with that id exists.
   func createRun(_ source: RunSource) async throws(JournalError) -> any Journal
 
-  /// Takes a run over, by its whole id, and reads it back. The caller's first batch has `ownerTook` with the
-  /// new epoch: an earlier owner can't append any more then.
+  /// Takes a run over by its full id, and loads it. The caller's first batch must contain `ownerTook` with
+  /// the new epoch; from then on earlier owners can't append.
   ///
-  /// - Throws: `owned`, `noSuchRun`, `damaged` with the event that is not as it was written.
+  /// - Throws: `owned`, `noSuchRun`, or `damaged`, naming the corrupted event.
   func takeOver(run: String) async throws(JournalError) -> (journal: any Journal, stored: StoredRun)
 
-  /// Keeps a run that nobody drives for a process that is about to be started; nil where another one was
-  /// faster.
+  /// Reserves a run without an owner for a process that is about to start; nil if another process was faster.
   func reserve(_ run: String) async throws(JournalError) -> Reservation?
 
   /// Copies a run that nobody drives to the state at `place`, byte for byte.
   ///
-  /// - Parameter ownerIsGone: somebody knows that nobody drives it, where this state can't be written and
-  ///   still names an owner.
-  /// - Returns: whether the run says here that it goes on there: false where this state can't be written.
-  /// - Throws: `other` where that has a run of its id already, unless that one was copied here before.
+  /// - Parameter ownerIsGone: the operator vouches that nobody drives the run, although this store is
+  ///   read-only and still names an owner.
+  /// - Returns: whether the original was marked as copied; false if this store is read-only.
+  /// - Throws: `other` if the destination already has a run with this id, unless that run was copied here.
   func copy(
     _ run: String, to place: String, ownerIsGone: Bool
   ) async throws(JournalError) -> Bool
@@ -74,18 +73,18 @@ package protocol RunStore: Sendable {
   /// Takes a request back that no owner has answered.
   func withdraw(_ request: Int) async throws(JournalError)
 
-  /// Receivers (`notify`) that do not know of all events of their runs yet, oldest runs first.
+  /// The `notify` receivers that are behind their run's last event, oldest runs first.
   func untold() async throws(JournalError) -> [ToldReceiver]
 
-  /// Says how far a receiver is now; false where another process was faster.
+  /// Updates a receiver's position. Returns false if another process was faster.
   func move(_ receiver: ToldReceiver, to next: ToldReceiver) async throws(JournalError) -> Bool
 }
 
 extension RunStore {
-  /// The run that a person means by RUN: an id, a unique prefix of one, or the name of a runbook
-  /// for its latest run; left out, the one that was worked on last.
+  /// Resolves a RUN argument: an id, a unique id prefix, or a runbook's name for its latest run. Nil means
+  /// the most recently active run.
   ///
-  /// - Parameter isMeant: by the name of a runbook its latest run of these is meant, where there is one.
+  /// - Parameter isMeant: given a runbook's name, prefer its latest run that passes this test.
   /// - Throws: `ambiguousRun` with the ids where several fit; `noSuchRun` with names that are close (nil
   ///   where none was given).
   package func find(
@@ -93,13 +92,13 @@ extension RunStore {
   ) async throws(JournalError) -> RunSummary {
     let all = try await runs(limit: .max)
     guard let name else {
-      // Of two with the same time the newer one.
+      // On a tie, the newer run wins.
       guard let last = all.max(by: { $0.lastEvent < $1.lastEvent }) else {
         throw .noSuchRun(nil, suggestions: [])
       }
       return last
     }
-    // A runbook's whole name is never taken for the beginning of an id, which is there by chance.
+    // A runbook's name wins over an id that happens to start with it.
     let own = all.filter { $0.runbook == name }
     if let run = all.first(where: { $0.id == name }) ?? own.first(where: isMeant) ?? own.first {
       return run
@@ -137,10 +136,10 @@ extension RunStore {
 
 /// Names of runs: short, to be typed at night.
 enum RunID {
-  /// Digits and lower-case letters without those that look like another one (i, l, o, u).
+  /// Digits and lower-case letters, except the easily confused i, l, o and u.
   private static let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
 
-  /// `length` characters, at least one of them a digit, so that it is no word.
+  /// `length` characters, with at least one digit so that the id never spells a word.
   static func random(length: Int, using source: inout some RandomNumberGenerator) -> String {
     while true {
       let id = String((0..<length).map { _ in alphabet.randomElement(using: &source)! })
@@ -148,7 +147,7 @@ enum RunID {
     }
   }
 
-  /// True for what can be a run's id; everything else (a path, say) never becomes a file's name.
+  /// Whether the text is a valid run id. Anything else, such as a path, must never become a file name.
   static func isValid(_ id: String) -> Bool {
     (1...64).contains(id.utf8.count)
       && id.utf8.allSatisfy {
@@ -157,11 +156,11 @@ enum RunID {
   }
 }
 
-/// A run that is kept for a process: it takes the run over with `word` in the environment variable.
+/// A run reserved for a process. That process takes it over with `word` in the environment `variable`.
 package struct Reservation: Sendable {
   package static let variable = "REPRISE_RESERVED"
   package var word: String
-  /// When that process has ended, whatever it did.
+  /// Call when that process has ended, whatever its result.
   package var giveUp: @Sendable () -> Void
 }
 
@@ -201,7 +200,7 @@ package struct StoredFact: Hashable, Sendable {
 
 /// A place in the output of one stream of an attempt.
 package struct OutputPosition: Hashable, Sendable {
-  /// A new one begins where an action truncated its own output.
+  /// Incremented each time the action truncates its own output.
   package var generation = 0
   /// Bytes from the generation's start, as the action wrote them.
   package var offset = 0
@@ -229,35 +228,35 @@ package enum OutputPiece: Hashable, Sendable {
   }
 }
 
-/// How far a receiver of a run's messages is.
+/// The delivery position of one `notify` receiver of a run.
 package struct ToldReceiver: Hashable, Sendable {
   package var run: String
-  /// Its place among the plan's `receivers`.
+  /// The index in the plan's `receivers`.
   package var number: Int
-  /// The last event that it knows of.
+  /// The receiver is up to date as of this event.
   package var event: Int
-  /// Until then a process is at the next message, or lets it rest.
+  /// Until this time, a process is sending the next message or waiting to retry it.
   package var until: Timestamp
   /// The last event of the run.
   package var last: Int
 }
 
 package enum RequestAnswer: Hashable, Sendable {
-  /// By its sequence number.
+  /// The sequence number of the event that resulted from the request.
   case event(Int)
-  /// No event: nothing of the run waited for it.
+  /// The run was not waiting for this request, so there is no event.
   case refused
 }
 
-/// What a look at every stored byte of a run found.
+/// The result of verifying every stored byte of a run.
 package enum ChainVerdict: Hashable, Sendable {
   /// Everything is as it was written; `head` is the hash of the last event, for a report.
   case intact(events: Int, head: [UInt8])
-  /// The first thing that is not.
+  /// The first corruption found.
   case broken(ChainBreach)
 }
 
-/// What of a run is not as it was written.
+/// The part of a stored run that is corrupted.
 package enum ChainBreach: Error, Hashable, Sendable {
   /// The description, plan, sources or binding that it was started with.
   case source
@@ -265,7 +264,7 @@ package enum ChainBreach: Error, Hashable, Sendable {
   case event(Int)
   /// The row of an event is not there.
   case missing(Int)
-  /// Bytes of output that an event speaks of.
+  /// The output bytes that an event refers to.
   case output(event: Int)
 
   /// For the detail of `JournalError.damaged`.

@@ -6,36 +6,35 @@
 package protocol Transport: Sendable {
   /// Opens a link to `host`; nil is the machine that runs the engine.
   ///
-  /// Returns after the supervisor has answered the greeting: the first report the engine needs is
-  /// the result itself. Every later report goes to `receive`, in order, from any thread.
-  /// After the link is lost `receive` gets one last `.lost` and nothing more.
+  /// Returns once the supervisor has answered the handshake; `facts` is that answer. Every later report goes
+  /// to `receive`, in order, from any thread. When the link is lost, `receive` gets one last `.lost`.
   func connect(
     to host: Host?, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts)
 
-  /// Brings the bytes of an `upload` to a host on a channel of its own, from where an earlier call
-  /// got to. Returns when the host has all of them.
+  /// Transfers the file of an `upload` on a separate channel, continuing where an earlier call stopped.
+  /// Returns when the host has all of it.
   ///
-  /// Two calls for one attempt harm nothing, also where an earlier engine's bytes arrive late: every
-  /// byte has its own place, and what arrived is compared with its checksum by the action.
+  /// Two calls for one attempt are harmless, even if an earlier engine's bytes arrive late: every byte is
+  /// written at its own offset, and the action verifies the checksum.
   func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem)
 
-  /// Closes what is shared by links (threads, sockets). Links are closed before.
+  /// Closes the resources that links share (threads, sockets). Close the links first.
   func shutDown() async
 }
 
 /// A living connection to one host's supervisor loop.
 package protocol HostLink: Sendable {
-  /// Queues a frame; it is written in order, without waiting. Frames to a lost link are dropped:
-  /// the engine learns of the loss by `.lost` and looks at the host before it sends anything again.
+  /// Queues a frame without waiting; frames are written in order. Frames to a lost link are dropped: the
+  /// engine gets `.lost`, and requests an attempt's status before it sends the attempt again.
   func send(_ frame: HostFrame)
-  /// Ends the loop on the host; actions in flight go on. Bounded; no report follows.
+  /// Ends the loop on the host; actions in flight keep running. Returns in bounded time; no report follows.
   func close() async
 }
 
 /// Why no link could be made.
 package enum TransportError: Error, Hashable, Sendable {
-  /// Name look-up, connection, handshake or time-out: may pass by itself.
+  /// Name look-up, connection or handshake failed or timed out. May be temporary.
   case unreachable(String)
   /// The login was refused; trying again the same way is useless.
   case refused(String, remedy: String)
@@ -43,13 +42,13 @@ package enum TransportError: Error, Hashable, Sendable {
   case hostKeyChanged(fingerprint: String, remedy: String)
   /// No POSIX shell, no `setsid`, no writable state directory, no space left.
   case unsuitable(String, remedy: String)
-  /// It says what no supervisor says: nothing more is asked of it, or believed.
+  /// The host violated the supervisor protocol. The engine no longer asks or believes it.
   case distrusted(String)
   /// The host has seen a newer owner of this run: this engine is out of date.
   case stale(knownEpoch: Int)
-  /// Another engine has the run there, by a copy of the same journal.
+  /// Another engine drives the run on this host, from a copy of the same journal.
   case taken
-  /// The run has ended there, which this engine does not know: its journal is an old copy.
+  /// The host knows that the run has ended, so this engine's journal is an old copy.
   case ended
 
   /// Whether waiting and trying again can help.
@@ -71,20 +70,20 @@ package struct Handshake: Hashable, Sendable {
   package var epoch: Int
   /// False on the first contact of a run: only then a state directory may be made anew silently.
   package var isResumed: Bool
-  /// `NUMBER.WORD`, where only one owner of that number may have the run.
+  /// `EPOCH.WORD`, with a random word. The host accepts only the first owner of each epoch.
   package var owner = ""
-  /// What the run leaves on hosts when it ends for good: a host that has it is not greeted. Empty where
-  /// the journal knows of the end, which is undone now.
+  /// The marker that the run leaves on hosts after a final outcome. A host that has it refuses the handshake.
+  /// Empty if the journal knows of that outcome and the run is now being rolled back.
   package var endMark = ""
 
-  /// The name of a host's directory; nil is the machine that runs the engine. A host may be called
-  /// like that one's, and no host has a name with a blank.
+  /// The name of a host's directory; nil is the engine's machine and gets `local`. A host that is itself
+  /// named `local` gets a leading space, which no host name can contain.
   package static func directory(of host: String?) -> String {
     host == "local" ? " local" : host ?? "local"
   }
 
-  /// Of an owner's link, by its number: higher than that of any link of an earlier owner, however
-  /// often it dials.
+  /// The epoch of an owner's link: higher than that of any link of an earlier owner, however
+  /// often that owner reconnects.
   package static func epoch(owner: Int, link: Int) -> Int { owner << 32 | link }
 }
 
@@ -93,9 +92,8 @@ package struct HostFacts: Hashable, Sendable {
   package var bootID: String
   /// Random identifier of the run's state directory on the host, made with it.
   package var directoryID: String
-  /// Bytes free where the state directory lies.
+  /// Free bytes on the filesystem of the state directory.
   package var freeBytes: Int
-  /// Keys of the attempts that have a claim there: one the journal does not know means that the
-  /// journal is older than what happened.
+  /// Keys of the attempts that have a claim on the host. A key unknown to the journal means it is outdated.
   package var claims: [String]
 }
