@@ -11,7 +11,7 @@ package enum SHA256 {
     return digest(&context)
   }
 
-  /// The checksum of bytes that come in pieces, until there is none.
+  /// Hashes the pieces that `next` returns, until it returns nil.
   package static func hash<Failure: Error>(
     pieces next: () throws(Failure) -> [UInt8]?
   ) throws(Failure) -> [UInt8] {

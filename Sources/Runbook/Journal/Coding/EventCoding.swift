@@ -1,4 +1,4 @@
-/// The JSON of an event: what stands in the journal and what `history --events --json` prints.
+/// The JSON of an event, as stored in the journal and printed by `history --events --json`.
 ///
 /// One object for each event. `event` is the name of its case; the other fields are named beside
 /// the cases in `fields(of:)`, and these rules hold for all of them:
@@ -7,8 +7,8 @@
 ///   that is missing is empty; any other optional field is left out where it has no value.
 /// - Times are milliseconds since 1970 in UTC, durations milliseconds, sizes and offsets bytes.
 /// - Bytes that a program printed are a string where they are UTF-8, else `{"base64":"…"}`.
-/// - Fields are only ever added. A reader passes over a field that it does not know; an event, a
-///   state or a reason that it does not know was written by a newer version.
+/// - Fields are only ever added, and a reader ignores unknown ones. An unknown event, state or reason means
+///   that a newer version wrote it.
 ///
 /// Example:
 ///
@@ -24,7 +24,7 @@ package enum EventCoding {
 
   /// The event in `bytes`.
   ///
-  /// - Throws: `unknown` for what only a newer version writes, `malformed` for damaged bytes.
+  /// - Throws: `unknown` if a newer version wrote the event, `malformed` for damaged bytes.
   package static func decode(_ bytes: some Collection<UInt8>) throws(EventCodingError) -> Event {
     let json: JSON
     do {
@@ -210,7 +210,7 @@ extension JSONWriter {
       fields(
         ("event", "outputSkipped"), ("key", key), ("stream", stream), ("generation", generation),
         ("offset", offset), ("length", length),
-        // What the first journals mean without saying it.
+        // `limit` is the default: the oldest journals have no such field.
         ("reason", reason == .limit ? nil : reason))
     case .probeAnswered(let key, let answer, let logOffset):
       fields(("event", "probeAnswered"), ("key", key), ("answer", answer), ("logOffset", logOffset))
@@ -270,7 +270,7 @@ extension EventCoding {
   package static func line(run: String, sequence: Int, _ fact: Fact) -> [UInt8] {
     var json = JSONWriter()
     json.object {
-      // The first event names its run by itself.
+      // `runStarted` already has a `run` field.
       if case .runStarted = fact.event {} else { $0.fields(("run", run)) }
       $0.fields(("sequence", sequence), ("time", fact.time.rfc3339))
       $0.fields(of: fact.event)

@@ -55,7 +55,7 @@ extension Value: JSONPart {
   }
 }
 
-/// `reason`, and what belongs to it, beside the other fields of the event.
+/// Stored inline among the event's fields: `reason`, plus the data of its case.
 extension StopReason {
   init(_ json: Fields) throws(EventCodingError) {
     let name: String = try json("reason")
@@ -124,7 +124,7 @@ extension TaskOutcome: JSONPart {
   }
 }
 
-/// `{"failure":"check","number":2}`: the number as it stands in the event.
+/// `{"failure":"check","number":2}`: `number` is the case's own value, counted from 0.
 extension Failure: JSONPart {
   init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
@@ -267,8 +267,8 @@ extension JSONWriter {
   }
 }
 
-/// An adopted runbook, beside the other fields of the event: plan, hosts and sources as texts of JSON, laid
-/// out as those that a run began with.
+/// Stored inline among the event's fields. Plan, binding and sources are strings that contain JSON, in the
+/// same layout as in `StoredSource`.
 extension Adoption {
   init(_ json: Fields) throws(EventCodingError) {
     let names: [Renaming] = try json("renamed")
@@ -306,7 +306,7 @@ extension JSONWriter {
     do {
       return String(decoding: try StoredSource.encoder.encode(value), as: UTF8.self)
     } catch {
-      // Strings, integers and truths only: nothing that JSON could not say.
+      // The value has only strings, integers and booleans, so encoding can't fail.
       preconditionFailure("adopted: \(error)")
     }
   }

@@ -1,12 +1,12 @@
 import FoundationEssentials
 
-/// What can stand in a field of an event: it is written, and read back.
+/// A value that can be written to a field of an event and read back.
 protocol JSONPart: JSONWritable {
-  /// nil where the value is of another type.
+  /// Returns nil if `json` has the wrong type.
   ///
-  /// - Parameter key: the field's, for errors.
+  /// - Parameter key: the field's name, for error messages.
   init?(_ json: JSON, of key: StaticString) throws(EventCodingError)
-  /// What a field means that is not there; nil where it has to be.
+  /// The value of an absent field; nil if the field is required.
   static var missing: Self? { get }
 }
 

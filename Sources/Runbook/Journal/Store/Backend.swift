@@ -1,51 +1,51 @@
-/// A database that keeps runs, and what it knows of who drives them. It blocks: only threads of the
-/// journal's own use it.
+/// A database that stores runs and tracks their owners. Calls block, so only the journal's own threads make
+/// them.
 protocol Backend: Sendable {
   /// Does `work` on one snapshot.
   func read<Success: Sendable>(
     _ work: @Sendable (any Database) throws -> Success
   ) throws(JournalError) -> Success
 
-  /// Does `work` in one transaction. Where the database went away in the middle of it, `work` is done again:
-  /// also after a commit whose answer was lost.
+  /// Runs `work` in one transaction. If the connection is lost, `work` runs again, even if the commit
+  /// succeeded and only its acknowledgement was lost.
   func write<Success: Sendable>(
     _ work: @Sendable (any Database) throws -> Success
   ) throws(JournalError) -> Success
 
-  /// Makes a run this process's own: a new one, or one that nobody drives.
+  /// Makes this process the owner of a new run, or of one without an owner.
   ///
-  /// - Throws: `owned` where another process does.
+  /// - Throws: `owned` if another process owns the run.
   func own(_ run: String, isNew: Bool) throws(JournalError) -> any Ownership
 
-  /// The same for a process that is about to be started; nil where another one was faster.
+  /// Reserves a run for a process that is about to be started; nil if another process got it first.
   func reserve(_ run: String) throws(JournalError) -> (any Ownership)?
 
   /// The processes that drive these runs now.
   func owners(of runs: [String]) throws(JournalError) -> [String: RunOwner]
 
-  /// The process that may still drive a run, where the state can't be written: it could not say so there.
+  /// The process that may still be driving a run in a read-only database, where it can't renew its lease.
   func holder(of run: String) throws(JournalError) -> RunOwner?
 }
 
-/// That a run belongs to this process, until it is given back.
+/// This process's ownership of a run, until `release`.
 protocol Ownership: Sendable {
-  /// Asserts it, in the transaction of a commit. False: another process has taken the run.
+  /// Checks the ownership inside a commit's transaction. False: another process has taken the run.
   ///
   /// - Parameter number: the run's number in the database.
   func assert(_ number: Int, _ db: any Database) throws -> Bool
 
-  /// By which the process knows itself for which the run is reserved.
+  /// The token with which a child process takes over the run that was reserved for it.
   var word: String { get }
 
-  /// Gives the run back; the last word of this process on it.
+  /// Gives up the run. This process must not write to it afterwards.
   func release()
 
-  /// It was given back, or another process has taken the run, as far as is known.
+  /// The run was released, or another process is known to have taken it.
   var isLost: Bool { get }
 
-  /// The database may come back without the newest commits: it fails over to a copy that lags behind.
+  /// The database may lose its newest commits by failing over to a lagging replica.
   var mayLoseCommits: Bool { get }
 
-  /// Has a person told of what keeps the run from going on.
+  /// Registers a callback that tells the operator when the database holds up the run.
   func tell(_ notice: @escaping @Sendable (String) -> Void)
 }

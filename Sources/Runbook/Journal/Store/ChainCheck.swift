@@ -1,12 +1,12 @@
-/// Where an owner's appends go on: the last event's number and hash.
+/// The end of the chain, where the owner appends: the last event's sequence number and hash.
 struct ChainHead: Sendable {
-  /// The run's number in the file; nil until its first event is there.
+  /// The run's number in the database; nil until its first event is written.
   var number: Int?
   var sequence: Int
   var hash: [UInt8]
 }
 
-/// Follows a run's events and throws at the first that is not as it was written.
+/// Checks a run's events in order, and throws at the first that is missing or altered.
 struct ChainCheck {
   private(set) var sequence = 0
   private(set) var hash: [UInt8]
@@ -21,7 +21,7 @@ struct ChainCheck {
     hash = expected
   }
 
-  /// Compares with what the run's head says.
+  /// Checks that the chain ends where the run's `head` row says.
   func end(at head: StoredHead?) throws(ChainBreach) {
     guard let head, head.events <= sequence else { throw .missing(sequence + 1) }
     guard head.events == sequence, head.hash == hash else { throw .event(sequence) }

@@ -1,8 +1,8 @@
-/// What a new run's first commit writes beside its events.
+/// The data that a new run's first commit writes in addition to its events.
 struct Beginning: Sendable {
   var source: StoredSource
   var hosts: Int
-  /// Of its messages.
+  /// The number of `notify` receivers.
   var receivers: Int
 }
 
@@ -12,9 +12,9 @@ struct ChainWriter: Sendable {
   let epoch: Int
   private(set) var head: ChainHead
   var beginning: Beginning?
-  /// Until this owner's first commit, which raises the run's epoch.
+  /// True until this owner's first commit, which raises the run's epoch.
   var isFirst = true
-  /// What was committed in the last minute, oldest first, where the database may lose it.
+  /// The last minute's commits, oldest first. Kept only if the database may lose commits.
   private var lately: [Batch] = []
 
   init(run: String, epoch: Int, head: ChainHead, beginning: Beginning?) {
@@ -24,8 +24,8 @@ struct ChainWriter: Sendable {
     self.beginning = beginning
   }
 
-  /// - Precondition: an owner's first entries have `ownerTook` with its epoch; bytes come with
-  ///   `outputReceived` alone, as many as it says.
+  /// - Precondition: an owner's first entries include `ownerTook` with its epoch. Only `outputReceived`
+  ///   entries carry bytes, exactly `length` of them.
   func batch(_ entries: [JournalEntry]) -> Batch {
     var rows: [Batch.NewRow] = []
     rows.reserveCapacity(entries.count)
@@ -46,8 +46,8 @@ struct ChainWriter: Sendable {
       before: lately)
   }
 
-  /// - Parameter mayBeLost: a database that goes on from a copy may not have the newest commits. Those of
-  ///   the last minute are kept, up to some size, to be written again.
+  /// - Parameter mayBeLost: a failover to a replica may lose the newest commits. If true, the last minute's
+  ///   commits (up to 16 MiB) are kept so that they can be written again.
   mutating func wrote(_ batch: Batch, _ newHead: ChainHead, mayBeLost: Bool) {
     head = newHead
     beginning = nil
@@ -65,7 +65,7 @@ struct ChainWriter: Sendable {
     if let first { lately.removeSubrange(...first) }
   }
 
-  /// What was committed last, to be written again where the database has lost it; nil where it can't be lost.
+  /// The last commit, for writing again after a failover; nil if none is kept.
   var last: Batch? {
     var last = lately.last
     last?.before = lately.dropLast()
@@ -97,7 +97,7 @@ struct Batch: Sendable {
   var beginning: Beginning?
   var rows: [NewRow]
 
-  /// What the same owner committed lately, oldest first.
+  /// This owner's recent commits, oldest first.
   var before: [Batch]
 
   var time: Int { rows.last?.row.time ?? 0 }
@@ -117,11 +117,11 @@ struct Batch: Sendable {
       throw Damage(detail: "run \(run): head")
     }
     let after = ChainHead(number: number, sequence: last.sequence, hash: last.hash)
-    // It was committed already, and the answer was lost.
+    // A retry: the batch was committed, but the acknowledgement was lost.
     if stored.epoch == epoch, stored.events == after.sequence, stored.hash == after.hash {
       return after
     }
-    // What the database has lost comes first.
+    // First rewrite any earlier batches that the database has lost.
     guard let next = (before + [self]).lastIndex(where: { $0.follows(stored) }) else {
       throw JournalError.superseded(run: run, epoch: epoch)
     }
@@ -129,7 +129,7 @@ struct Batch: Sendable {
     return after
   }
 
-  /// Whether the run is where it was before this batch.
+  /// Whether this batch continues directly from the stored head.
   private func follows(_ stored: StoredHead) -> Bool {
     stored.epoch == (isFirst ? epoch - 1 : epoch) && stored.events == head.sequence
       && stored.hash == head.hash
@@ -161,7 +161,7 @@ struct Batch: Sendable {
       number, row.sequence, row.time, row.body, row.output, row.hash)
   }
 
-  /// The run's own rows, in the transaction of its first event.
+  /// Creates the run's rows, in the transaction of its first event.
   private func begin(_ db: any Database) throws -> Int {
     guard let beginning else { throw Damage(detail: "run \(run) is gone") }
     let source = beginning.source

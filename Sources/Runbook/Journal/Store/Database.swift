@@ -1,23 +1,23 @@
-/// What the tables of runs are written and read with: statements, rows by position, transactions.
+/// A minimal SQL interface: statements, rows with columns by position, transactions.
 ///
-/// The statements are one text for SQLite and PostgreSQL: `?` for a value, the types of `Schema`, and nothing
-/// that only one of them knows.
+/// SQLite and PostgreSQL share the same statements. Use `?` for values and the types of `Schema`, and no
+/// syntax that only one of the two supports.
 ///
 ///     try db.run("DELETE FROM held WHERE run = ?", number)
 ///     let ids = try db.all("SELECT id FROM run WHERE number > ?", 7) { try $0.text(0) }
 protocol Database: AnyObject {
-  /// Runs a statement whose rows nobody wants. What is wrong with it may be thrown by the next statement
-  /// only, at the latest by `commit`.
+  /// Runs a statement and discards its rows. An error may be thrown only by a later statement, at the latest
+  /// by `commit`.
   func perform(_ sql: String, _ values: [(any SQLValue)?]) throws
   /// Hands over each row until `take` returns false.
   func step(_ sql: String, _ values: [(any SQLValue)?], _ take: (Row) throws -> Bool) throws
 
-  /// The same for rows that may be very many: they are fetched as `take` goes on.
+  /// Like `step`, for large results: rows are fetched as `take` consumes them.
   func scan(_ sql: String, _ values: [(any SQLValue)?], _ take: (Row) throws -> Bool) throws
 
   func begin(_ kind: Transaction) throws
   func commit() throws
-  /// Undoes what was done since `begin`, as well as it can.
+  /// Rolls the transaction back, ignoring errors.
   func abandon()
 }
 
@@ -50,7 +50,7 @@ extension Database {
     return all
   }
 
-  /// What `read` makes of the first row; nil where there is none.
+  /// The first row, converted by `read`; nil if there are no rows.
   func first<Value>(
     _ sql: String, _ values: (any SQLValue)?..., read: (Row) throws -> Value
   ) throws -> Value? {
@@ -62,7 +62,7 @@ extension Database {
     return first
   }
 
-  /// Commits what `work` did, or nothing of it where something throws.
+  /// Runs `work` and commits; rolls back if anything throws.
   func transaction<Success>(_ kind: Transaction, _ work: () throws -> Success) throws -> Success {
     try begin(kind)
     do {
@@ -76,7 +76,7 @@ extension Database {
   }
 }
 
-/// What can stand for a `?` of a statement; nil is NULL.
+/// A value that can be bound to a `?` in a statement; nil is NULL.
 protocol SQLValue {
   var sql: SQLArgument { get }
 }
@@ -99,23 +99,23 @@ extension [UInt8]: SQLValue {
   var sql: SQLArgument { .bytes(self) }
 }
 
-/// What is not as this program writes it: it was changed beside us.
+/// The stored data is not what this program writes: something else has changed it.
 struct Damage: Error {
   var detail: String
 }
 
-/// What a database has in a row, until the statement goes on.
+/// The raw columns of the current row; valid until the statement advances.
 protocol Cells {
   func name(_ index: CInt) -> String
   func isNull(_ index: CInt) -> Bool
-  /// nil where it is none.
+  /// Nil if the column is not an integer.
   func integer(_ index: CInt) -> Int?
   func isText(_ index: CInt) -> Bool
-  /// The bytes of a text too; none where it is NULL.
+  /// The bytes of a blob or text; empty for NULL.
   func buffer(_ index: CInt) -> UnsafeRawBufferPointer
 }
 
-/// The row at which a statement stands, until it goes on. Columns are read by their index.
+/// A statement's current row, valid until the statement advances. Columns are read by index.
 struct Row {
   let cells: any Cells
 
@@ -138,13 +138,13 @@ struct Row {
     return String(decoding: buffer(index), as: UTF8.self)
   }
 
-  /// None where the column is NULL.
+  /// Empty for NULL.
   func bytes(_ index: CInt) -> [UInt8] { Array(buffer(index)) }
 
-  /// The same without a copy, until the statement goes on.
+  /// Like `bytes`, without copying; valid until the statement advances.
   func buffer(_ index: CInt) -> UnsafeRawBufferPointer { cells.buffer(index) }
 
-  /// What `read` makes of a column; nil where it is NULL.
+  /// The column, converted by `read`; nil for NULL.
   func optional<Value>(
     _ index: CInt, _ read: (CInt) throws(Damage) -> Value
   ) throws(Damage) -> Value? {

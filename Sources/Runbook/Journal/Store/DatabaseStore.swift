@@ -1,8 +1,8 @@
-/// The runs of a state: of an SQLite file, or of a PostgreSQL database.
+/// Stores runs in an SQLite file or a PostgreSQL database.
 ///
-/// A class because it stands for what is open. Several processes may have it open at once: each writes its
-/// own runs, and none holds a lock on others' while it does anything else. Every look is at one short
-/// snapshot. All is done on a thread of its own.
+/// A class because it owns the connection. Several processes may have the store open at once: each writes its
+/// own runs, and none blocks the others outside a transaction. Every read uses one short snapshot. All
+/// database work runs on a dedicated thread.
 package final class DatabaseStore: RunStore {
   let thread: JournalThread
   let backend: any Backend
@@ -10,9 +10,9 @@ package final class DatabaseStore: RunStore {
   /// Opens the state at `place`: a directory, or the address of a database (`postgres://…`).
   ///
   /// - Parameters:
-  ///   - forWriting: makes what is missing. Without it nothing is changed before something is written, and
-  ///     a directory that can't be written can be read.
-  ///   - busySeconds: how long what other processes have locked is waited for.
+  ///   - forWriting: creates the state if it is missing. If false, write access is needed only at the first
+  ///     write, so a read-only directory can be read.
+  ///   - busySeconds: how long to wait for locks held by other processes.
   /// - Throws: `notFound`, `notWritable` (also where a writer that died left its log in a directory that
   ///   can't be written), `full`, `damaged`, `newerVersion`, `networkFilesystem`, `busy`, `away`.
   package static func open(
@@ -87,8 +87,8 @@ package final class DatabaseStore: RunStore {
     }
   }
 
-  /// A run may be written meanwhile: it is read in short pieces, up to the events that are there when they
-  /// are reached.
+  /// Reads the run in pages, each from its own snapshot, so the owner can keep writing. Events appended
+  /// meanwhile are verified too.
   package func verify(_ run: String) async throws(JournalError) -> ChainVerdict {
     var check: ChainCheck?
     while true {
@@ -138,8 +138,8 @@ package final class DatabaseStore: RunStore {
     }
   }
 
-  /// Should an earlier owner append before the first batch of the new one (which takes a lock file removed by
-  /// hand), that batch throws `superseded`.
+  /// If the previous owner appends before the new owner's first batch, that batch throws `superseded`. This
+  /// can happen if somebody removed the lock file by hand.
   package func takeOver(
     run: String
   ) async throws(JournalError) -> (journal: any Journal, stored: StoredRun) {

@@ -1,8 +1,8 @@
 /// The hash chain of a run: each event's hash covers the one before, so that a stored byte that
 /// changes later is found at the event it belongs to.
 ///
-/// All numbers are eight bytes, most significant first; every part of variable length stands after
-/// its length, so that no two inputs give the same bytes.
+/// Numbers are eight bytes, big-endian. Every variable-length part is prefixed with its length, so that no
+/// two inputs give the same bytes.
 ///
 ///     first  = SHA-256(length ‖ part, for each of: id, description, plan, sources, binding)
 ///     hash n = SHA-256(hash n-1 ‖ n ‖ time ‖ length ‖ event ‖ SHA-256 of its output, if it has one)

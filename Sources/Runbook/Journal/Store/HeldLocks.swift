@@ -1,12 +1,12 @@
 /// The table `held`: which run holds which lock, kept in the transactions of the runs' events.
 ///
-/// A lock is held from `locksTaken` to `runEnded`, whether a process drives the run or not; a run
-/// that leaves because a host refused it one gives all of them back.
+/// A run holds its locks from `locksTaken` to `runEnded`, even while no process drives it. A run that stops
+/// because a host refused it a lock releases all of them.
 enum HeldLocks {
   /// - Throws: `lockHeld` where another run holds one of the names.
   static func apply(_ event: Event, run: Int, _ db: any Database) throws {
     if case .locksTaken(let names) = event {
-      // In one order for all runs: none waits for another that waits for it.
+      // All runs lock in the same order, to avoid deadlocks.
       for name in names.sorted() { try take(name, run: run, db) }
     }
     if releases(event) { try release(run: run, db) }
@@ -15,13 +15,13 @@ enum HeldLocks {
   private static func releases(_ event: Event) -> Bool {
     if case .runEnded = event { return true }
     if case .ownerLeft(.lockHeld) = event { return true }
-    // They went with the run.
+    // The locks have moved to the other state with the run.
     if case .ownerLeft(.copied) = event { return true }
     return false
   }
 
   private static func take(_ name: String, run: Int, _ db: any Database) throws {
-    // In one statement, which keeps the row: between two its holder might give it back.
+    // One statement, which locks the row: between an insert and a select, the holder could release it.
     let holder = try db.first(
       """
       INSERT INTO held (name, run) VALUES (?, ?)

@@ -1,7 +1,7 @@
 extension JournalError {
-  /// Does `work` on the state at `path` and tells what is thrown as ours.
+  /// Runs `work` on the state at `path` and converts any error to a `JournalError`.
   ///
-  /// - Parameter own: what an error of the database itself is; nil for others.
+  /// - Parameter own: converts the database's own errors; returns nil for others.
   static func telling<Success>(
     path: String, _ work: () throws -> Success, own: (any Error) -> JournalError?
   ) throws(JournalError) -> Success {

@@ -1,14 +1,12 @@
 import Dispatch
 
-/// A queue of its own for work that blocks on the disk, so that the cooperative pool never does.
-///
-/// Work is done one piece at a time in the order in which it was given.
+/// A serial queue for work that blocks on the disk, so that the cooperative pool never blocks.
 struct JournalThread: Sendable {
   private let queue: DispatchQueue
 
   init(name: String) { queue = DispatchQueue(label: name) }
 
-  /// Does `work` after what was given before, and returns what it returned.
+  /// Queues `work` and waits for its result.
   func run<Success: Sendable>(
     _ work: @escaping @Sendable () throws(JournalError) -> Success
   ) async throws(JournalError) -> Success {
@@ -18,6 +16,6 @@ struct JournalThread: Sendable {
     return try result.get()
   }
 
-  /// Does `work` after what was given before; does not wait for it.
+  /// Queues `work` without waiting for it.
   func perform(_ work: @escaping @Sendable () -> Void) { queue.async(execute: work) }
 }

@@ -8,12 +8,12 @@ struct OutputName: Sendable {
 
 /// The table `output`.
 enum OutputRows {
-  /// The bytes or the gap that an event speaks of.
+  /// Stores the bytes of an `outputReceived` event, or the gap of an `outputSkipped`.
   static func insert(_ entry: JournalEntry, run: Int, _ db: any Database) throws {
     if case .outputReceived(let key, let stream, let generation, let offset, let length) =
       entry.fact.event, length > 0
     {
-      // Without bytes it only says that a generation began.
+      // An event of length 0 only marks a new generation and needs no row.
       try insert(
         OutputName(run: run, key: key, stream: stream), generation: generation, offset: offset,
         length: length, bytes: entry.output, db)
@@ -86,7 +86,7 @@ extension OutputRows {
     return reader.pieces
   }
 
-  /// The offset at which the piece that holds `position` begins, or that of the position.
+  /// The start offset of the last piece at or before `position`; if there is none, `position.offset`.
   private static func offsetOfPiece(
     at position: OutputPosition, of name: OutputName, _ db: any Database
   ) throws -> Int {
@@ -100,7 +100,7 @@ extension OutputRows {
   }
 }
 
-/// Makes pieces of rows that come in order.
+/// Turns ordered rows into output pieces.
 private struct PieceReader {
   var position: OutputPosition
   /// Bytes that may still be read.

@@ -1,4 +1,4 @@
-/// The table `summary`: one line for each run, kept in the transactions of its events.
+/// The table `summary`: one row per run, updated in the same transaction as the run's events.
 enum Projection {
   static func begin(run: Int, hosts: Int, _ db: any Database) throws {
     try db.run(

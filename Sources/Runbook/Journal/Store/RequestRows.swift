@@ -1,7 +1,7 @@
 /// The table `request`.
 enum RequestRows {
-  /// What `taken` says of a request that no event answers: nothing of the run waits for it, or
-  /// whoever made it has taken it back.
+  /// The value of `taken` for a request that no event answers: the run was not waiting for it, or the sender
+  /// withdrew it.
   static let refused = 0
 
   /// A request that an event has answered stays answered.
@@ -9,8 +9,8 @@ enum RequestRows {
     try db.run("UPDATE request SET taken = ? WHERE id = ? AND taken IS NULL", refused, id)
   }
 
-  /// What was asked of an earlier owner, by somebody who died before they could take it back, is no
-  /// answer to what this one asks.
+  /// Refuses requests left over from an earlier owner, whose senders died before withdrawing them. They must
+  /// not count as answers to the new owner's questions.
   static func refuseAll(run: Int, _ db: any Database) throws {
     try db.run("UPDATE request SET taken = ? WHERE run = ? AND taken IS NULL", refused, run)
   }
@@ -44,7 +44,7 @@ enum RequestRows {
     return Instance(name.step, batch: name.batch ?? [])
   }
 
-  /// Those that no event has answered yet, oldest first.
+  /// The requests that no event has answered yet, oldest first.
   static func waiting(run: Int, _ db: any Database) throws -> [OperatorRequest] {
     try db.all(
       "SELECT id, kind, step, by, comment FROM request WHERE run = ? AND taken IS NULL ORDER BY id",

@@ -1,16 +1,16 @@
-/// A run on its way from one state to another. Its last part makes it a run there: one that was cut off is
-/// begun anew.
+/// Copies a run from one state to another. The run becomes visible in the target only with the last
+/// transaction; an interrupted copy starts over.
 extension DatabaseStore {
   package func copy(
     _ run: String, to place: String, ownerIsGone: Bool
   ) async throws(JournalError) -> Bool {
-    // What is here is no beginning of what goes on elsewhere.
+    // The run was already copied away and continues there, so this copy is stale.
     if case .stopped(.copied(let there)) = try await summary(of: run).state {
       throw .copied(run: run, to: there)
     }
     let target = try await DatabaseStore.open(forWriting: true, at: place)
-    // Nobody may drive it meanwhile. A state that can't be written keeps it from nobody, and is copied all the
-    // same; but there a lease that has run out says nothing of its owner.
+    // Take the run, so that no process drives it during the copy. A read-only state can't grant that, and is
+    // copied anyway; but there an expired lease does not prove that the owner is gone.
     let taken: (any Journal, StoredRun)?
     do throws(JournalError) {
       let (journal, stored) = try await takeOver(run: run)
@@ -32,7 +32,7 @@ extension DatabaseStore {
     do throws(JournalError) {
       try await copyRows(run, to: target, place)
       if let (journal, stored) = taken, stored.facts.last?.event.isFinal != true {
-        // Whoever reads the run sees this: no password stands in it.
+        // Every reader of the run sees this address, so leave out the password.
         try await leave(journal, stored, for: PostgresAddress(place)?.shown ?? place)
       }
     } catch {
@@ -43,7 +43,7 @@ extension DatabaseStore {
     return taken != nil
   }
 
-  /// Says in the run that it goes on elsewhere.
+  /// Records in the journal that the run continues in `place`.
   private func leave(
     _ journal: any Journal, _ stored: StoredRun, for place: String
   ) async throws(JournalError) {
@@ -61,7 +61,7 @@ extension DatabaseStore {
   ) async throws(JournalError) {
     let number = try await read { db in try RunRows(of: run, db).number }
     let copied = try await read { db in try CopiedRows(of: .run, number, db) }
-    // One that was copied from there to here may go back: what is there is the beginning of what is here.
+    // A run may be copied back to where it came from, if the history there is a prefix of this one.
     let left = try await target.read { db in try Self.departure(of: run, db) }
     let isBack = try await read { db in
       try left.map { try Self.event($0.sequence, of: number, db)?.hash == $0.hash } ?? false
@@ -101,20 +101,20 @@ extension DatabaseStore {
     try await target.write { db in
       try HeldLocks.apply(.locksTaken(locks), run: newNumber, db)
       for rows in rest { try rows.insert(newNumber, db) }
-      // Of what was before, its receivers are told from where it was.
+      // Receivers start at the current event: the source state notifies them of earlier ones.
       try ToldRows.begin(run: newNumber, receivers: receivers, db)
     }
   }
 }
 
 extension DatabaseStore {
-  /// The last event of a run before it was copied away, and its head since; nil for every other run.
+  /// For a run that was copied away: its last event before the copy, and its current head. Otherwise nil.
   private static func departure(
     of run: String, _ db: any Database
   ) throws -> (sequence: Int, hash: [UInt8], head: [UInt8])? {
     guard let number = try RunRows.number(of: run, db), let head = try RunRows.head(number, db),
       let last = try event(head.events, of: number, db), case .ownerLeft(.copied) = last.event,
-      // Before it is the `ownerTook` of who copied it.
+      // Skip the two events that the copy appended: `ownerTook` and `ownerLeft`.
       let before = try event(head.events - 2, of: number, db)
     else { return nil }
     return (head.events - 2, before.hash, head.hash)
@@ -135,11 +135,11 @@ extension Event {
   }
 }
 
-/// What of a table goes with a run, beside the run's number, which is another one in each state.
+/// The columns to copy from a table. The run's number is not among them: it differs in each state.
 private struct CopiedTable: Sendable {
   var name: String
   var columns: [String]
-  /// The number of a row where there may be many: they come in pages.
+  /// The column to page by, for tables with many rows per run.
   var order: String?
   var page = 1
 
@@ -187,11 +187,11 @@ private struct CopiedRows: Sendable {
     last = numbers.last
   }
 
-  /// - Parameter run: its number there; nil for the row that gets one.
+  /// - Parameter run: the run's number in the target; nil for the `run` row, which is assigned one.
   func insert(_ run: Int?, _ db: any Database) throws {
     let columns = (run == nil ? [] : ["run"]) + table.columns
     let values = [String](repeating: "?", count: columns.count).joined(separator: ", ")
-    // They may be there already: where the answer to a commit was lost, it is done again.
+    // The rows may exist already: a transaction is retried if its acknowledgement was lost.
     let sql =
       "INSERT INTO \(table.name) (\(columns.joined(separator: ", "))) VALUES (\(values)) "
       + "ON CONFLICT DO NOTHING"
@@ -206,7 +206,7 @@ extension SQLArgument: SQLValue {
 }
 
 extension Row {
-  /// Whatever is there.
+  /// The column's value, whatever its type.
   fileprivate func value(_ index: CInt) -> SQLArgument? {
     if isNull(index) { return nil }
     if let number = cells.integer(index) { return .integer(number) }

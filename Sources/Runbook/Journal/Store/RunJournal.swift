@@ -2,9 +2,8 @@ import Synchronization
 
 /// The journal of a run that this process owns.
 ///
-/// A class because it stands for the ownership, which lasts until the last reference
-/// goes away or `release()` is called. Appends that wait at the same time are committed together,
-/// in the order in which they came, by the store's thread.
+/// A class because it holds the ownership, until `release()` or the last reference goes away. The store's
+/// thread commits waiting appends together, in order of arrival.
 package final class RunJournal: Journal {
   private let run: String
   /// This owner's epoch; every commit asserts that it is still the newest.
@@ -49,7 +48,7 @@ package final class RunJournal: Journal {
         try OutputRows.bytes(of: OutputName(run: number, key: key, stream: stream), limit, db)
       }
       guard ownership.mayLoseCommits else { return try backend.read { try bytes(head, $0) } }
-      // A look may be answered by a copy that lags behind, and the database may have lost the newest commits.
+      // A read could reach a lagging replica, or a primary that lost commits: rewrite those, then read.
       return try backend.write { [ownership] db in
         try bytes(try last?.insert(db, as: ownership).number ?? head, db)
       }
@@ -85,7 +84,7 @@ package final class RunJournal: Journal {
     }
   }
 
-  /// Commits what waits, as much as fits into one transaction; on the store's thread.
+  /// Commits as many waiting appends as fit into one transaction. Runs on the store's thread.
   private func commitNext() {
     let (group, hasMore) = queue.withLock { $0.takeGroup() }
     let result = commit(group)
@@ -125,7 +124,7 @@ struct AppendQueue: Sendable {
   private static let mostEntries = 4096
   private static let mostBytes = 8 << 20
 
-  /// - Returns: true where the caller must have the next commit scheduled.
+  /// - Returns: true if the caller must schedule the next commit.
   mutating func add(_ append: WaitingAppend) -> Bool {
     waiting.append(append)
     defer { isScheduled = true }

@@ -1,6 +1,6 @@
 import Glibc
 
-/// What this machine says of itself and of its processes.
+/// Facts about this machine and its processes.
 extension RunOwner {
   package static let thisMachine: String = {
     var buffer = [CChar](repeating: 0, count: 256)

@@ -16,7 +16,7 @@ struct RunRows {
     try db.first("SELECT number FROM run WHERE id = ?", id) { try $0.int(0) }
   }
 
-  /// What it was started with, and the hash that was stored for that.
+  /// The source that the run was started with, and its stored hash.
   func source() throws -> (StoredSource, start: [UInt8]) {
     let found = try db.first(
       "SELECT description, plan, sources, binding, start FROM run WHERE number = ?", number
@@ -47,7 +47,7 @@ struct RunRows {
     }
   }
 
-  /// All of a run that its owner has taken over: nobody appends to it meanwhile.
+  /// Loads the whole run. The caller must own it, so that no events are appended meanwhile.
   func load() throws -> (StoredRun, ChainHead) {
     try checked {
       let (stored, start) = try source()
@@ -69,7 +69,7 @@ struct RunRows {
 
   /// The facts after `sequence`, each checked against the hash of the one before.
   func facts(after sequence: Int, limit: Int) throws -> [StoredFact] {
-    // What the event after `sequence` is chained to; nil where there is no such event.
+    // The hash that the next event is chained to; nil if event `sequence` does not exist.
     let hash = try db.first(
       sequence == 0
         ? "SELECT start FROM run WHERE number = ? AND ? = 0"
@@ -89,7 +89,7 @@ struct RunRows {
     }
   }
 
-  /// The next thousand events and their output, and whether they are the last.
+  /// Verifies the next thousand events and their output; also returns whether they were the last.
   ///
   /// - Throws: `ChainBreach`.
   func verify(after start: ChainCheck?) throws -> (ChainCheck, isLast: Bool) {
@@ -155,7 +155,7 @@ struct EventRow: Sendable {
   var sequence: Int
   var time: Int
   var body: [UInt8]
-  /// Digest of the bytes that the event speaks of.
+  /// SHA-256 of the output that belongs to the event.
   var output: [UInt8]?
   var hash: [UInt8]
 

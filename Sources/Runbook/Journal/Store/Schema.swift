@@ -1,14 +1,14 @@
-/// The tables, by version, as SQLite has them; `PostgresSQL` translates them. A version is never changed once
-/// it was released: the next one is added below it as a step from the one before.
+/// The tables by version, in SQLite's dialect; `PostgresSQL` translates them. Never change a released
+/// version: add a migration step after it.
 enum Schema {
-  /// The newest one, which this program reads and writes: SQLite's `user_version`.
+  /// The newest version, which this program reads and writes; stored as SQLite's `user_version`.
   static let version = steps.count
   /// "RPRS": tells our file from any other SQLite file.
   static let applicationID = 0x5250_5253
 
   /// Brings the file to the newest version, in one transaction.
   static func migrate(_ db: SQLiteDatabase, path: String) throws {
-    // In one transaction: another process may be making the tables between two questions.
+    // In one transaction: another process could create the tables between two queries.
     if try db.transaction(.reading, { try isCurrent(db, path: path) }) { return }
     try db.transaction(.writing) {
       // Another process may have done it while this one waited for the lock.

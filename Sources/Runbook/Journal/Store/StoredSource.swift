@@ -31,7 +31,7 @@ struct StoredSource: Sendable {
     }
   }
 
-  /// The layout of what is hashed: the same bytes for the same value.
+  /// Encodes deterministically, because the result is hashed.
   static var encoder: JSONEncoder {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

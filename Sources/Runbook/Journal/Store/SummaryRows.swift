@@ -1,4 +1,4 @@
-/// Reads the table `summary`; a run without an owner's last word reads as interrupted.
+/// Reads the table `summary`. A run with neither an outcome nor a stop reason reads as interrupted.
 enum SummaryRows {
   static func newest(_ limit: Int, _ db: any Database) throws -> [RunSummary] {
     try db.all(columns + " ORDER BY summary.run DESC LIMIT ?", limit) {

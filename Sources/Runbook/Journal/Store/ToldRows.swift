@@ -1,6 +1,6 @@
-/// The table `told`: how far each receiver of a run's messages is.
+/// The table `told`: the last event that each `notify` receiver of a run has been notified of.
 enum ToldRows {
-  /// Receivers that are known already stay where they are.
+  /// Adds receivers at the run's current event; existing ones keep their position.
   static func begin(run: Int, receivers: Int, _ db: any Database) throws {
     for receiver in 0..<receivers {
       try db.run(

@@ -1,6 +1,6 @@
 import Glibc
 
-/// PostgreSQL's client library, loaded when a state asks for it: linked, it would make every start slower.
+/// PostgreSQL's client library, loaded on demand: linking it would slow down every start.
 struct LibPQ: Sendable {
   typealias Connection = OpaquePointer
   typealias Text = UnsafePointer<CChar>
@@ -87,11 +87,11 @@ struct LibPQ: Sendable {
   }
 }
 
-/// What the library says of a result.
+/// Values of libpq's `ExecStatusType`.
 enum ResultStatus {
   static let done: CInt = 1
   static let rows: CInt = 2
   static let sync: CInt = 10
-  /// Not done, because of an error before it.
+  /// Skipped because an earlier statement in the pipeline failed.
   static let leftOut: CInt = 11
 }

@@ -2,11 +2,11 @@ import Dispatch
 import Glibc
 import Synchronization
 
-/// Runs in a PostgreSQL database, for any number of machines.
+/// Stores runs in a PostgreSQL database shared by any number of machines.
 ///
-/// A run is owned by a lease, which its owner renews; when it has run out, anybody may take the run. A commit
-/// asserts the owner, the epoch and the last event, so that an owner who was away for too long changes nothing
-/// any more. All of it is single transactions: PgBouncer may share the servers out as it likes.
+/// The owner of a run holds a lease and renews it; once it expires, any process may take the run. Every
+/// commit checks the owner, the epoch and the last event, so a superseded owner can't change anything. No
+/// session state outlives a transaction, so PgBouncer may pool by session or by transaction.
 final class PostgresBackend: Backend {
   private let address: PostgresAddress
   private let connection = Mutex<PostgresDatabase?>(nil)
@@ -15,12 +15,12 @@ final class PostgresBackend: Backend {
   private struct Listeners {
     /// Runs that this process owns.
     var owned = 0
-    /// Told, and not yet taken back.
+    /// An outage has been reported, and its end has not.
     var isAway = false
     var tell: (@Sendable (String) -> Void)?
   }
 
-  /// How long a run stays with an owner that is not heard of any more.
+  /// How long a lease lasts without renewal, in milliseconds.
   static let lease = 15_000
 
   init(_ address: PostgresAddress, forWriting: Bool) throws(JournalError) {
@@ -35,7 +35,7 @@ final class PostgresBackend: Backend {
         try db.transaction(.writing) { try PostgresSchema.migrate(db, address.shown) }
       }
     } catch {
-      // Who only looks, on a copy say, needs nothing that came later.
+      // Migration fails on a replica, for example, but a reader can use the older schema.
       if forWriting || found > Schema.version { throw error }
     }
   }
@@ -52,8 +52,8 @@ final class PostgresBackend: Backend {
     try patiently { db in try db.transaction(.writing) { try work(db) } }
   }
 
-  /// Tries again while the database is away. Who owns a run waits for long: what it has begun on hosts goes on
-  /// meanwhile, nothing new starts without a commit, and nobody else can take the run either.
+  /// Retries while the database is unavailable. The owner of a run can afford to wait long: its actions keep
+  /// running on the hosts, nothing new starts without a commit, and no other process can take the run.
   private func patiently<Success: Sendable>(
     isForWriting: Bool = true, _ work: @Sendable (PostgresDatabase) throws -> Success
   ) throws(JournalError) -> Success {
@@ -61,7 +61,7 @@ final class PostgresBackend: Backend {
     while true {
       do throws(JournalError) {
         let result = try attempt(isForWriting: isForWriting, work)
-        // A copy that can only be read answers all the time.
+        // Only a write proves that the outage is over: a replica answers reads throughout.
         if isForWriting, setAway(false) { tell("the state answers again") }
         return result
       } catch {
@@ -79,7 +79,7 @@ final class PostgresBackend: Backend {
     }
   }
 
-  /// True where that is news.
+  /// Returns true if the value changed.
   private func setAway(_ isAway: Bool) -> Bool {
     listeners.withLock { listeners in
       defer { listeners.isAway = isAway }
@@ -108,7 +108,7 @@ final class PostgresBackend: Backend {
     }
   }
 
-  /// Who only looks can do that on a copy, too.
+  /// Prefers the primary; a reader falls back to a replica.
   private func connect(isForWriting: Bool) throws -> PostgresDatabase {
     do {
       return try PostgresDatabase(address)
@@ -122,7 +122,8 @@ final class PostgresBackend: Backend {
     try own(run, isNew: isNew, drives: true)
   }
 
-  /// - Parameter drives: this process does. Who keeps the run for another one has nothing to wait for.
+  /// - Parameter drives: false if this process only reserves the run for another, and so need not wait out
+  ///   long outages.
   private func own(
     _ run: String, isNew: Bool, drives: Bool
   ) throws(JournalError) -> any Ownership {
@@ -134,7 +135,7 @@ final class PostgresBackend: Backend {
         let owner = try db.first(
           "SELECT head.owner FROM head JOIN run ON run.number = head.run WHERE run.id = ?", run
         ) { try $0.optional(0, $0.text) }
-        // A process of this machine is known to be gone before its lease is.
+        // If the owner ran on this machine and has died, don't wait for its lease to expire.
         let gone = owner.flatMap(\.self).flatMap { LeaseHolder($0).isGone ? $0 : nil }
         return try db.first(
           """
@@ -179,7 +180,7 @@ final class PostgresBackend: Backend {
       .mapValues(\.owner)
   }
 
-  /// Also one whose lease has run out.
+  /// Includes an owner whose lease has expired.
   func holder(of run: String) throws(JournalError) -> RunOwner? {
     let word = try read { db in
       try db.first(
@@ -195,7 +196,7 @@ final class PostgresBackend: Backend {
     listeners.withLock { $0.tell = tell }
   }
 
-  /// Only as long as it has a connection: else the lease runs out by itself.
+  /// Tries only once: if the database is unavailable, the lease simply expires.
   fileprivate func giveBack(_ word: String, drives: Bool) {
     if drives { listeners.withLock { $0.owned -= 1 } }
     _ = try? attempt { db in
@@ -208,7 +209,7 @@ final class PostgresBackend: Backend {
 
 /// A lease on a run, renewed until it is given back.
 private final class LeaseOwnership: Ownership {
-  /// Tells this owner from every other one.
+  /// Identifies this owner uniquely.
   let word = LeaseHolder.next
   private let backend: PostgresBackend
   private let run: String
@@ -239,18 +240,18 @@ private final class LeaseOwnership: Ownership {
     }
   }
 
-  /// A database that went on from a copy may not know this owner any more: it is lost only where another one
-  /// has come.
+  /// After a failover the database may have no record of this owner. So the lease counts as lost only if
+  /// another owner has taken the run.
   private func renew(_ epoch: Int) {
     let isLost = try? backend.write { [run, word] db in
-      // Nothing is lost with it: it need not be on the disk.
+      // Losing a renewal is harmless, so don't wait for the disk.
       try db.run("SELECT set_config('synchronous_commit', 'off', true)")
       try db.run(
         """
         UPDATE head SET lease_until = \(PostgresBackend.leaseEnd)
         WHERE run = (SELECT number FROM run WHERE id = ?) AND owner = ?
         """, run, word)
-      // A new run is not there before its first commit.
+      // No row does not mean lost: a new run has none before its first commit.
       return try db.first(
         """
         SELECT 1 FROM head JOIN run ON run.number = head.run
@@ -283,7 +284,7 @@ private final class LeaseOwnership: Ownership {
   func tell(_ notice: @escaping @Sendable (String) -> Void) { backend.listen(notice) }
 }
 
-/// Who has a lease, as it stands in the database: `PROCESS MACHINE SPACE NUMBER`.
+/// The holder of a lease, stored in the database as `PROCESS MACHINE SPACE NUMBER`.
 private struct LeaseHolder {
   private let process: Int
   private let machine: String
@@ -296,7 +297,7 @@ private struct LeaseHolder {
     isHere = parts.count > 2 && parts[2] == Self.space
   }
 
-  /// Its process was one of this machine, and has ended.
+  /// The holder ran on this machine and has exited.
   var isGone: Bool { isHere && kill(pid_t(truncatingIfNeeded: process), 0) != 0 && errno == ESRCH }
 
   var owner: RunOwner {
@@ -305,12 +306,12 @@ private struct LeaseHolder {
       machine: isHere ? nil : machine)
   }
 
-  /// A new one for this process; nobody else has its number.
+  /// A new token for this process, made unique by a random number.
   static var next: String {
     "\(getpid()) \(RunOwner.thisMachine) \(space) \(UInt64.random(in: .min ... .max))"
   }
 
-  /// Where process numbers mean the same: this boot of this machine, and in it this container.
+  /// The scope in which pids are comparable: this machine's boot id and PID namespace.
   private static let space: String = {
     var link = [CChar](repeating: 0, count: 64)
     readlink("/proc/self/ns/pid", &link, link.count - 1)

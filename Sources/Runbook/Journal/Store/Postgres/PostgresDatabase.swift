@@ -2,10 +2,10 @@ import Glibc
 
 /// A connection to a PostgreSQL server.
 ///
-/// Statements are sent without waiting for the answers of those before, so that a commit takes few turns on a
-/// slow network. Nothing waits longer than `patience`, also for a server that takes bytes and does not answer.
+/// Statements are pipelined, so that a commit takes few round trips on a slow network. No wait exceeds
+/// `patience`, even if the server accepts bytes and never answers.
 ///
-/// A class because it stands for the connection, which is closed with the last reference.
+/// A class because it owns the connection, which is closed with the last reference.
 final class PostgresDatabase: Database {
   private let library: LibPQ
   private let handle: LibPQ.Connection
@@ -14,17 +14,17 @@ final class PostgresDatabase: Database {
   private var cursors = 0
   private var translated: [String: String] = [:]
 
-  /// How long one answer is waited for.
+  /// The timeout for one answer.
   static let patience = Duration.seconds(20)
 
-  /// - Parameter isForWriting: of several servers the one that can be written, else any.
+  /// - Parameter isForWriting: if the address lists several servers, require the writable one.
   init(_ address: PostgresAddress, isForWriting: Bool = true) throws {
     let library = try LibPQ.loaded.get()
     let words = [
       ("fallback_application_name", "reprise"), ("client_encoding", "UTF8"),
       ("connect_timeout", "5"), ("tcp_user_timeout", "10000"),
       ("target_session_attrs", isForWriting ? "read-write" : "any"),
-      // What the address says of these counts.
+      // Last, so that options in the address override the defaults above.
       ("dbname", address.text),
     ]
     let connected = withTexts(words.map(\.0)) { names in
@@ -41,7 +41,7 @@ final class PostgresDatabase: Database {
 
   deinit { library.finish(handle) }
 
-  /// Every transaction sets what it needs itself: behind PgBouncer the next one may have another server.
+  /// Settings are made per transaction: behind PgBouncer, each one may get a different server connection.
   func begin(_ kind: Transaction) throws {
     cursors = 0
     try perform(
@@ -59,7 +59,7 @@ final class PostgresDatabase: Database {
   }
 
   func abandon() {
-    // What was sent before may have failed: that is known, or the connection is.
+    // Drain pending results first. Their errors don't matter: the transaction has already failed.
     _ = try? answer()
     try? perform("ROLLBACK", [])
     _ = try? answer()
@@ -67,7 +67,7 @@ final class PostgresDatabase: Database {
 
   func perform(_ sql: String, _ values: [(any SQLValue)?]) throws {
     try send(sql, values)
-    // The server must never wait for us while we wait for it.
+    // Read results now and then, or both sides could block on full buffers.
     if unread >= 256 { _ = try answer() }
   }
 
@@ -80,7 +80,7 @@ final class PostgresDatabase: Database {
     cursors += 1
     let name = "c\(cursors)"
     try send("DECLARE \(name) NO SCROLL CURSOR FOR " + sql, values)
-    // Rows may be events or megabytes of output: few at first.
+    // A row may be a small event or megabytes of output, so start with a small page.
     var count = 8
     while true {
       try send("FETCH \(count) FROM \(name)", [])
@@ -101,7 +101,7 @@ final class PostgresDatabase: Database {
   }
 
   private func send(_ sql: String, _ values: [(any SQLValue)?]) throws {
-    // The types by which the server reads what comes: int8, text and bytea.
+    // The type OIDs of the parameters: int8, text or bytea.
     var types: [UInt32] = []
     var bytes: [UInt8] = []
     var places: [(start: Int, length: Int)?] = []
@@ -121,7 +121,7 @@ final class PostgresDatabase: Database {
       }
       places.append(value == nil ? nil : (start, bytes.count - start))
     }
-    // So that a value without bytes has an address, too.
+    // Keeps the buffer non-empty, so that an empty value has an address too.
     bytes.append(0)
     let known = translated[sql] ?? PostgresSQL.translated(sql)
     translated[sql] = known
@@ -135,9 +135,9 @@ final class PostgresDatabase: Database {
     unread += 1
   }
 
-  /// Waits until all that was sent is done, and returns the last one's result.
+  /// Waits for all pending statements and returns the result of the last.
   ///
-  /// - Throws: the first error; what was sent after that statement was not done.
+  /// - Throws: the first error; the server skipped the statements after it.
   private func answer() throws -> PostgresResult {
     guard library.pipelineSync(handle) == 1 else { throw lost }
     var last: PostgresResult?
@@ -151,7 +151,7 @@ final class PostgresDatabase: Database {
       case ResultStatus.leftOut: break
       default: problem = problem ?? result.problem
       }
-      // What ends the results of a statement.
+      // libpq ends the results of each statement with nil.
       guard try next() == nil else { throw lost }
     }
     guard try next()?.status == ResultStatus.sync else { throw lost }
@@ -181,14 +181,14 @@ final class PostgresDatabase: Database {
   }
 }
 
-/// By number, as the server has them.
+/// The server's type OIDs.
 enum PostgresType {
   static let bytes: UInt32 = 17
   static let integer: UInt32 = 20
   static let text: UInt32 = 25
 }
 
-/// What a statement gave. A class because the library's memory goes with the last reference.
+/// The result of a statement. A class so that libpq's memory is freed with the last reference.
 final class PostgresResult {
   let library: LibPQ
   let handle: OpaquePointer

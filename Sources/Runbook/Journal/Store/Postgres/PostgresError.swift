@@ -1,12 +1,12 @@
-/// What PostgreSQL or the way to it did instead of answering.
+/// An error from the server or from the connection to it.
 enum PostgresError: Error {
   /// There is no connection any more, or none could be made.
   case lost(String)
   /// The server refused a statement: its SQLSTATE, and why.
   case refused(code: String, String)
 
-  /// Why there is no connection. What no waiting mends is known by the server's words; the rest may pass, such
-  /// as too many clients, or one of several servers that starts.
+  /// Classifies a failure to connect. Permanent errors are recognized by the server's message. All others
+  /// count as transient, such as too many clients, or one of several servers still starting.
   init(connecting text: String) {
     let final = [
       "authentication failed", "password", "pg_hba.conf", "does not exist", "no such database",
@@ -18,8 +18,8 @@ enum PostgresError: Error {
     self = isRefused ? .refused(code: "28000", text) : .lost(text)
   }
 
-  /// Whether it may be done again on a new connection: the server is away, starting, stopping, a copy that
-  /// can only be read, or has too much to do.
+  /// Whether a retry on a new connection may succeed: the server is unreachable, starting, stopping, a
+  /// read-only replica, or overloaded.
   var mayPass: Bool {
     switch self {
     case .lost: true
@@ -35,7 +35,7 @@ enum PostgresError: Error {
     }
   }
 
-  /// The library's words in one line.
+  /// libpq's message as one line.
   static func plain(_ text: String) -> String {
     let lines = text.split(whereSeparator: \.isNewline).map { $0.drop { $0 == "\t" || $0 == " " } }
     return lines.isEmpty ? "the connection was lost" : lines.joined(separator: "; ")
@@ -46,11 +46,11 @@ enum PostgresError: Error {
       return .away(place: place, reason: reason)
     }
     if code == "53100" { return .full(path: place) }
-    // Rights, passwords, a database that is not there.
+    // Missing privileges, failed authentication, or no such database.
     if code == "42501" || ["28", "3D"].contains(code.prefix(2)) {
       return .notWritable(path: place, reason: text)
     }
-    // Our statements and rows fit our schema.
+    // Our statements and rows fit our schema, so these errors mean that the database was altered.
     if ["22", "23", "42", "XX"].contains(code.prefix(2)) {
       return .damaged(path: place, detail: text)
     }
@@ -58,12 +58,12 @@ enum PostgresError: Error {
   }
 }
 
-/// Where the database is, as libpq reads it: `postgres://user@host:port/database?…`, with `PG…` variables and
-/// `~/.pgpass` for what it does not say.
+/// A libpq connection URI: `postgres://user@host:port/database?…`. The `PG…` variables and `~/.pgpass` supply
+/// whatever it omits.
 package struct PostgresAddress: Sendable {
   let text: String
 
-  /// nil for what is no such address.
+  /// Nil if `text` is not a PostgreSQL URI.
   package init?(_ text: String) {
     guard text.hasPrefix("postgres://") || text.hasPrefix("postgresql://") else { return nil }
     self.text = text
@@ -78,21 +78,21 @@ package struct PostgresAddress: Sendable {
     }
   }
 
-  /// Without a password and without what comes after `?`, for everybody to read.
+  /// The address without password and query, safe to display.
   package var shown: String { Self.shown(text) }
 
-  /// The same of what is no such address, but may have been meant as one. A directory stays as it is.
+  /// Like `shown`, for any text that may be a mistyped address. A directory is returned unchanged.
   package static func shown(_ text: String) -> String {
     guard text.contains("://") || text.lowercased().hasPrefix("postgres") else { return text }
     let (scheme, user, place) = parts(text)
-    // What is left of a password that has an `@` or a `/` in it is shown to nobody either.
+    // If the password contains `@` or `/`, part of it ends up in `place`: hide that too.
     let shown = place.prefix { $0 != "?" }.split(separator: "@", omittingEmptySubsequences: false)
     return String(scheme) + user.prefix { $0 != ":" } + (user.isEmpty ? "" : "@")
       + (shown.last ?? "")
   }
 
-  /// As libpq takes it apart: the user and the password end at the first `@` before any `/`, and may have a
-  /// `?` in them.
+  /// Splits the address as libpq does: user and password end at the first `@` before any `/`, and may contain
+  /// `?`.
   private static func parts(
     _ text: String
   ) -> (scheme: Substring, user: Substring, place: Substring) {

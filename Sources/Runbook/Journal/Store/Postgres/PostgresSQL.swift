@@ -1,6 +1,6 @@
-/// The statements of the store in PostgreSQL's words.
+/// Translates the store's statements into PostgreSQL's dialect.
 enum PostgresSQL {
-  /// `?` becomes `$1`, `$2`, …; types and names become what they are called there.
+  /// `?` becomes `$1`, `$2`, …; type names are mapped and reserved words quoted.
   static func translated(_ sql: String) -> String {
     var result = ""
     var word = ""
@@ -36,9 +36,9 @@ enum PostgresSQL {
       .split(separator: ";").map(String.init).filter { $0.contains { !$0.isWhitespace } }
   }
 
-  /// A lease ends by the database's clock, which is one for all machines.
+  /// Leases expire by the database's clock, which all machines share.
   static let now = "CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT)"
 
-  /// Version 1 and what only a shared state has: who drives a run, and until when that is believed.
+  /// The columns that only PostgreSQL adds to version 1: a run's owner, and when its lease expires.
   static let leases = "ALTER TABLE head ADD COLUMN owner TEXT, ADD COLUMN lease_until BIGINT"
 }

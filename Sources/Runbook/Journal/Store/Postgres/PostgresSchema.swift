@@ -1,10 +1,10 @@
-/// The tables in PostgreSQL: those of `Schema`, in a schema of their own, so that a database may have others.
+/// The tables of `Schema` in PostgreSQL. They have their own schema, so the database can hold other data.
 enum PostgresSchema {
-  /// Makes them, or brings them to the newest version, in the transaction of the caller.
+  /// Creates the tables or upgrades them to the newest version, in the caller's transaction.
   ///
   /// - Throws: `newerVersion`.
   static func migrate(_ db: any Database, _ place: String) throws {
-    // Whoever comes second waits here, and finds them made.
+    // A second process waits here, then finds the migration done.
     try db.run("SELECT pg_advisory_xact_lock(\(Schema.applicationID))")
     let found = try version(db)
     if found == Schema.version { return }

@@ -1,10 +1,9 @@
 import Glibc
 
-/// What kind of filesystem a directory is on: SQLite's locks and shared memory do not hold between
-/// the machines that mount one over a network.
+/// Detects network filesystems: SQLite's locks and shared memory do not work across machines.
 enum Filesystem {
-  /// Its name (`nfs4`, `fuse.sshfs`) where it is a network filesystem, else nil; nil too where the
-  /// kernel's table of mounts can't be read.
+  /// The filesystem type (`nfs4`, `fuse.sshfs`) if `directory` is on a network filesystem. Nil otherwise, or
+  /// if the mount table can't be read.
   static func networkKind(of directory: String) -> String? {
     guard let table = contents(of: "/proc/self/mountinfo") else { return nil }
     return kind(of: directory, mounts: table).flatMap { isNetwork($0) ? $0 : nil }
@@ -48,7 +47,7 @@ enum Filesystem {
     point == "/" || directory == point || directory.hasPrefix(point + "/")
   }
 
-  /// A space, tab, newline or backslash in a mount point stands as `\ooo`.
+  /// A space, tab, newline or backslash in a mount point is escaped as `\ooo`.
   private static func unescaped(_ field: Substring) -> String {
     guard field.contains("\\") else { return String(field) }
     var bytes: [UInt8] = []

@@ -7,14 +7,14 @@ extension JournalError {
     switch error.kind {
     case SQLITE_FULL: self = .full(path: path)
     case SQLITE_CORRUPT, SQLITE_NOTADB: self = .damaged(path: path, detail: detail)
-    // Our statements and rows fit our schema: what does not is a file that was changed beside us.
+    // Our statements and rows fit our schema, so these errors mean that the file was altered.
     case SQLITE_ERROR, SQLITE_CONSTRAINT, SQLITE_MISMATCH:
       self = .damaged(path: path, detail: detail)
     case SQLITE_BUSY, SQLITE_LOCKED: self = .busy(path: path, seconds: busySeconds)
     case SQLITE_READONLY, SQLITE_PERM, SQLITE_CANTOPEN, SQLITE_AUTH:
       self = .notWritable(path: path, reason: detail)
     case SQLITE_IOERR:
-      // SQLite says so too where it could not make its shared memory file larger.
+      // SQLite also reports an I/O error when a full disk keeps its shared memory file from growing.
       self =
         hasSpace(path)
         ? .notWritable(path: path, reason: "\(detail) (\(error.code))")
@@ -33,7 +33,7 @@ extension JournalError {
   }
 }
 
-/// False where the filesystem of `path` has less room than one of SQLite's smallest extensions.
+/// False if the filesystem of `path` has too little room for SQLite to grow a file.
 private func hasSpace(_ path: String) -> Bool {
   var facts = statvfs()
   guard statvfs(path, &facts) == 0 else { return true }

@@ -1,12 +1,12 @@
 import Glibc
 import Synchronization
 
-/// The files of an open database: tells whether they are still those that were opened.
+/// Detects that the files of an open database were removed, replaced or truncated.
 ///
-/// SQLite goes on without an error where somebody removed them: what it commits is in no file that
-/// has a name. In one that was cut short it may find its own pages gone, or end the process.
+/// If they are removed, SQLite reports no error and commits to an unlinked file. If one is truncated, SQLite
+/// may lose pages or crash the process.
 ///
-/// A class because its one state belongs to the open connection.
+/// A class because its state belongs to the open connection.
 final class OpenFiles: Sendable {
   private struct Sight {
     var device: UInt
@@ -18,9 +18,9 @@ final class OpenFiles: Sendable {
 
   init(path: String) { self.path = path }
 
-  /// - Throws: `damaged` where a file is gone, another one, or shorter than before.
+  /// - Throws: `damaged` if a file was removed, replaced or truncated.
   func check() throws(JournalError) {
-    // The log is cut back to its limit when it begins anew.
+    // SQLite itself truncates the WAL to `logLimit` when it restarts it.
     for (suffix, shortest) in [
       ("", Int.max), ("-wal", SQLiteConnection.logLimit), ("-shm", Int.max),
     ] {

@@ -2,10 +2,9 @@ import Glibc
 
 /// The ownership of a run: an exclusive lock on a file of its own, with the owner's pid in it.
 ///
-/// A class because it stands for an open file. The lock belongs to the open file description
-/// (`F_OFD_SETLK`), so the kernel drops it with the process, however that ends; the descriptor is
-/// close-on-exec, so no child process keeps it. Another descriptor of the same process meets the
-/// lock as another process does.
+/// A class because it owns an open file. The lock belongs to the open file description (`F_OFD_SETLK`), so
+/// the kernel drops it however the process ends. The descriptor is close-on-exec, so no child keeps the lock.
+/// A second descriptor in the same process is locked out just like another process.
 final class RunLock: Sendable {
   private let descriptor: CInt
   private let path: String
@@ -13,9 +12,9 @@ final class RunLock: Sendable {
   /// Takes the lock of `run`, or throws `owned` where another process has it.
   static func take(_ run: String, in directory: StateDirectory) throws(JournalError) -> RunLock {
     let path = directory.lockFile(of: run)
-    // A file that its owner removed between our opening and locking it is no lock: open again. An
-    // owner that was killed while it started a program leaves a child that has the lock until it
-    // becomes that program: waited for, too, 100 ms each time.
+    // Retry in two cases. The owner removed the file between our open and our lock, which makes the lock
+    // worthless. Or the owner was killed while spawning a child, which holds the lock until its exec; each
+    // turn then waits 100 ms.
     for turn in 0..<100 {
       let descriptor = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
       guard descriptor >= 0 else { throw JournalError(errno: errno, path: path) }
@@ -35,7 +34,7 @@ final class RunLock: Sendable {
     throw .other("\(path): made and removed again and again")
   }
 
-  /// The process that owns `run` now, or nil. Takes nothing, so that a look never refuses an owner.
+  /// The process that owns `run` now, or nil. Only tests the lock, so a reader never keeps an owner out.
   static func owner(of run: String, in directory: StateDirectory) -> RunOwner? {
     let path = directory.lockFile(of: run)
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
@@ -55,7 +54,7 @@ final class RunLock: Sendable {
     self.path = path
   }
 
-  /// The file goes while the lock is still held; who opened it meanwhile notices (`isStill`).
+  /// Removes the file before unlocking it; a process that has already opened it notices (`isStill`).
   deinit {
     unlink(path)
     close(descriptor)
@@ -82,8 +81,7 @@ final class RunLock: Sendable {
       && opened.st_ino == named.st_ino && opened.st_dev == named.st_dev
   }
 
-  /// The pid in the file; a new owner writes it right after it took the lock, which is waited for
-  /// at most 100 ms.
+  /// Reads the pid from the file. Waits up to 100 ms for it, because a new owner locks first and then writes.
   private static func owner(from path: String) -> RunOwner {
     var process = 0
     for _ in 0..<100 {
@@ -98,8 +96,8 @@ final class RunLock: Sendable {
     process != 0 && (kill(pid_t(truncatingIfNeeded: process), 0) == 0 || errno == EPERM)
   }
 
-  // The header's names stand behind a feature macro that the importer does not set; Linux has the
-  // same numbers on every architecture.
+  // The header hides these constants behind a feature macro that Swift's importer does not set. Linux uses
+  // the same numbers on every architecture.
   private static let askLock: CInt = 36  // F_OFD_GETLK
   private static let setLock: CInt = 37  // F_OFD_SETLK
 }

@@ -1,21 +1,21 @@
 import Synchronization
 
-/// Runs in the SQLite file of a state directory. Each is owned by the process that has locked a file of its
-/// own there, so that the kernel gives it free with the process.
+/// Stores runs in the SQLite file of a state directory. A process owns a run by locking the run's lock file
+/// there, so the kernel releases the run when the process ends.
 final class SQLiteBackend: Backend {
-  /// As it was given.
+  /// The directory's path as the caller gave it.
   private let path: String
   private let directory: StateDirectory
   private let busySeconds: Int
-  /// For reading alone until something is written.
+  /// A read-only connection is replaced at the first write.
   private let opened: Mutex<SQLiteConnection>
 
   var connection: SQLiteConnection { opened.withLock(\.self) }
 
   /// Opens `directory/reprise.sqlite`.
   ///
-  /// - Parameter forWriting: makes both where they are missing. Without it nothing is changed before
-  ///   something is written, and a directory that can't be written can be read.
+  /// - Parameter forWriting: creates the directory and the file if they are missing. If false, write access
+  ///   is needed only at the first write, so a read-only directory can be read.
   init(_ path: String, forWriting: Bool, busySeconds: Int) throws(JournalError) {
     self.path = path
     self.busySeconds = busySeconds
@@ -39,7 +39,7 @@ final class SQLiteBackend: Backend {
     return LockOwnership(try RunLock.take(run, in: directory))
   }
 
-  /// The lock of a file can't be handed on: the process takes it itself.
+  /// Only checks that the run is free. The file lock is not passed on: the new process takes it itself.
   func reserve(_ run: String) -> (any Ownership)? {
     RunLock.owner(of: run, in: directory) == nil ? LockOwnership(nil) : nil
   }
@@ -52,7 +52,7 @@ final class SQLiteBackend: Backend {
 
   func holder(of run: String) -> RunOwner? { RunLock.owner(of: run, in: directory) }
 
-  /// The connection, which can write from now on.
+  /// The connection, reopened for writing if it was read-only.
   private func writable() throws(JournalError) -> SQLiteConnection {
     if connection.isReadOnly {
       let new = try SQLiteConnection.writing(.forWriting(path), busySeconds: busySeconds)
@@ -62,13 +62,13 @@ final class SQLiteBackend: Backend {
   }
 }
 
-/// The lock of a run's file. Nothing takes it from a process that lives, so there is nothing to assert.
+/// Ownership by file lock. A living process can't lose the lock, so there is nothing to assert.
 private final class LockOwnership: Ownership {
   private let lock: Mutex<RunLock?>
 
   init(_ lock: RunLock?) { self.lock = Mutex(lock) }
 
-  /// There is nothing to know it by; but an empty variable is none.
+  /// A placeholder: no token is needed, but an empty `Reservation.variable` would count as unset.
   let word = "here"
   func assert(_ number: Int, _ db: any Database) -> Bool { true }
   var mayLoseCommits: Bool { false }

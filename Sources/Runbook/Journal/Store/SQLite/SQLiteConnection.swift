@@ -2,13 +2,13 @@ import CSQLite
 import Glibc
 import Synchronization
 
-/// One connection to the SQLite file. It blocks: only threads of the journal's own use it.
+/// One connection to the SQLite file. Calls block, so only the journal's own threads make them.
 ///
-/// A class because it stands for the open file.
+/// A class because it owns the open file.
 final class SQLiteConnection: Sendable {
   let path: String
   let isReadOnly: Bool
-  /// What a long run leaves of the write-ahead log is cut back to this many bytes.
+  /// A write-ahead log that has grown beyond this many bytes is truncated to it when it restarts.
   static let logLimit = 64 << 20
   private let busySeconds: Int
   private let openFiles: OpenFiles
@@ -35,14 +35,13 @@ final class SQLiteConnection: Sendable {
 
   /// Opens the file for reading while others write.
   ///
-  /// Where the directory can't be written and no writer left a WAL, it is read as a file that
-  /// nobody changes.
+  /// If the directory is read-only and no writer left a WAL, the file is opened as immutable.
   static func reading(
     _ directory: StateDirectory, busySeconds: Int
   ) throws(JournalError) -> SQLiteConnection {
     let path = directory.database
     guard access(path, F_OK) == 0 else { throw JournalError(errno: errno, path: path) }
-    // A new file has its first page before anybody shares it.
+    // A new file gets its first page before its `-shm` exists, so an empty file with one was truncated.
     guard size(of: path) > 0 || access(path + "-shm", F_OK) != 0 else {
       throw .damaged(path: path, detail: "it is empty")
     }
@@ -79,7 +78,7 @@ final class SQLiteConnection: Sendable {
     try use { db in try db.transaction(.reading) { try work(db) } }
   }
 
-  /// Closes the connection; the last one of a file writes the log back and removes it.
+  /// Closes the connection. The last connection to a file checkpoints the WAL and removes it.
   func close() { database.withLock { $0 = nil } }
 
   private func use<Success: Sendable>(
@@ -111,8 +110,8 @@ final class SQLiteConnection: Sendable {
     }
   }
 
-  /// An older file is brought to the newest version by opening it for writing once. Where it can't be written,
-  /// it is read as it is: who only looks needs nothing that came later.
+  /// Upgrades an older file by opening it for writing once. A read-only file is left as it is: a reader can
+  /// use the older schema.
   private func checkVersion(of directory: StateDirectory) throws(JournalError) {
     guard try !read({ try Schema.isCurrent($0, path: path) }) else { return }
     do {
@@ -120,8 +119,8 @@ final class SQLiteConnection: Sendable {
     } catch .notWritable {}
   }
 
-  /// SQLite does not wait for the locks of this switch by itself; two processes may make the file
-  /// at once.
+  /// Retries by hand: two processes may create the file at once, and SQLite does not wait for locks when it
+  /// switches the journal mode.
   private static func setWAL(_ db: SQLiteDatabase, patience seconds: Int) throws {
     let patience = BusyPatience(seconds: seconds)
     for attempt in 0... {
@@ -158,9 +157,9 @@ final class SQLiteConnection: Sendable {
   private static let full = 2
 }
 
-/// How long a busy file is waited for: SQLite asks before each further attempt.
+/// The busy handler: SQLite asks it before each retry on a locked file.
 ///
-/// Short pauses, since another run's commit takes about a millisecond; SQLite's own grow to 100 ms.
+/// Its pauses are short, since another run's commit takes about a millisecond; SQLite's own grow to 100 ms.
 final class BusyPatience: Sendable {
   private let length: Duration
   private let start = Mutex<ContinuousClock.Instant?>(nil)

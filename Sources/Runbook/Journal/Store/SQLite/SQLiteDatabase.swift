@@ -2,8 +2,8 @@ import CSQLite
 
 /// An open SQLite file.
 ///
-/// A class because it stands for the open file, which is closed with the last reference. Every
-/// statement is compiled once, so its text must be one of a few.
+/// A class because it owns the file, which is closed with the last reference. Compiled statements are cached
+/// by their text and never evicted, so use only a small, fixed set of texts.
 final class SQLiteDatabase: Database {
   private let handle: OpaquePointer
   private var statements: [String: OpaquePointer] = [:]
@@ -28,7 +28,7 @@ final class SQLiteDatabase: Database {
     self.patience = patience
     sqlite3_extended_result_codes(handle, 1)
     guard let patience else { return }
-    // The handler goes with the handle, which this object closes before it lets `patience` go.
+    // Unretained is safe: `deinit` closes the handle, and so removes the handler, before `patience` is freed.
     sqlite3_busy_handler(
       handle,
       { patience, attempt in
@@ -48,7 +48,7 @@ final class SQLiteDatabase: Database {
     guard code == SQLITE_OK else { throw SQLiteError(code, handle) }
   }
 
-  /// Who writes takes the write lock at once.
+  /// A writing transaction takes the write lock at once.
   func begin(_ kind: Transaction) throws {
     try run(kind == .writing ? "BEGIN IMMEDIATE" : "BEGIN DEFERRED")
   }
@@ -99,13 +99,13 @@ final class SQLiteDatabase: Database {
   private static func bind(
     _ argument: SQLArgument, to statement: OpaquePointer, at index: CInt
   ) -> CInt {
-    // Has SQLite copy the bytes before the call returns.
+    // `SQLITE_TRANSIENT`: SQLite copies the bytes before the call returns.
     let copied = unsafeBitCast(-1, to: sqlite3_destructor_type.self)
     switch argument {
     case .integer(let number): return sqlite3_bind_int64(statement, index, sqlite3_int64(number))
     case .text(let text):
       return sqlite3_bind_text(statement, index, text, CInt(text.utf8.count), copied)
-    // No bytes have no address, and would become NULL.
+    // An empty array may have no address, which SQLite would bind as NULL.
     case .bytes([]): return sqlite3_bind_zeroblob(statement, index, 0)
     case .bytes(let bytes):
       return sqlite3_bind_blob64(statement, index, bytes, sqlite3_uint64(bytes.count), copied)
@@ -136,12 +136,11 @@ private struct SQLiteCells: Cells {
   }
 }
 
-/// What SQLite said instead of doing it.
 struct SQLiteError: Error {
-  /// With its details: `SQLITE_IOERR_SHMSIZE`, not `SQLITE_IOERR`.
+  /// The extended result code: `SQLITE_IOERR_SHMSIZE`, not `SQLITE_IOERR`.
   var code: CInt
   var message: String
-  /// Without them.
+  /// The primary result code.
   var kind: CInt { code & 0xFF }
 
   init(_ code: CInt, message: String) {

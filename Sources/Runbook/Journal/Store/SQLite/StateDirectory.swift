@@ -12,11 +12,11 @@ struct StateDirectory: Sendable {
 
   func lockFile(of run: String) -> String { path + "/" + run + ".lock" }
 
-  /// The directory for a process that writes; made where it is missing. Its mode becomes 0700 and
-  /// that of the SQLite file 0600, before anything is written: a clone or a copy brings others.
+  /// Opens the directory for writing, creating it if needed. Sets its mode to 0700 and the SQLite file's to
+  /// 0600 before any write, because a clone or a copy may have looser modes.
   ///
-  /// But a directory that is there for other things keeps its mode, `--state /tmp` or a checkout of
-  /// strangers in which `state` is a link to `/etc`: closing it would shut everybody else out.
+  /// A directory with other uses keeps its mode, or other users would be locked out of it. Examples:
+  /// `--state /tmp`, or an untrusted checkout in which `state` is a link to `/etc`.
   static func forWriting(_ path: String) throws(JournalError) -> StateDirectory {
     if Glibc.access(path, F_OK) != 0 { try make(path) }
     let directory = try existing(path)
@@ -26,8 +26,8 @@ struct StateDirectory: Sendable {
     if directory.isForStateAlone(as: path) {
       guard chmod(directory.path, 0o700) == 0 else { throw JournalError(errno: errno, path: path) }
     }
-    // SQLite gives the files beside it the same mode. A file that is there is not opened: closing it
-    // again would drop the locks that another connection of this process holds.
+    // SQLite gives `-wal` and `-shm` the same mode. An existing file is not opened: closing it would drop the
+    // locks that another connection of this process holds.
     let file = open(directory.database, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     if file >= 0 {
       close(file)
@@ -42,7 +42,7 @@ struct StateDirectory: Sendable {
     return directory
   }
 
-  /// No link leads to it, and no other directory is in it.
+  /// True if `name` is not a symbolic link and the directory has no subdirectories.
   private func isForStateAlone(as name: String) -> Bool {
     guard !Self.isLink(name), let entries = opendir(path) else { return false }
     defer { closedir(entries) }
@@ -50,7 +50,7 @@ struct StateDirectory: Sendable {
     while let entry = readdir(entries) {
       if Int(entry.pointee.d_type) == Int(DT_DIR) { directories += 1 }
     }
-    // Itself and the one around it.
+    // `.` and `..`
     return directories <= 2
   }
 
@@ -75,7 +75,7 @@ struct StateDirectory: Sendable {
       throw .networkFilesystem(path: path, kind: kind)
     }
     for file in [directory.path] + ["", "-wal", "-shm"].map({ directory.database + $0 }) {
-      // Of a link both count: itself, and what it leads to.
+      // For a symbolic link, check the owner of both the link and its target.
       for look in [lstat, stat] {
         guard look(file, &facts) == 0, facts.st_uid != geteuid() else { continue }
         throw .foreign(path: file, owner: userName(facts.st_uid))
@@ -88,7 +88,7 @@ struct StateDirectory: Sendable {
     getpwuid(id).map { String(cString: $0.pointee.pw_name) } ?? "user \(id)"
   }
 
-  /// Makes the directory and what is missing above it, and has the entries written to the disk.
+  /// Creates the directory and its missing parents, and syncs the new entries to disk.
   private static func make(_ path: String) throws(JournalError) {
     let parent = parent(of: path)
     if Glibc.access(parent, F_OK) != 0 { try make(parent) }
