@@ -1,21 +1,21 @@
 /// A byte stream to a `/bin/sh` on a host, nothing more.
 ///
-/// The exit status of the far end is not part of it: it reads 0 where none arrived
-/// (libssh2/libssh2#2515), so nobody may look at it.
+/// The remote exit status is deliberately left out: libssh2 reports 0 when none arrived
+/// (libssh2/libssh2#2515), so it can't be trusted.
 package protocol ByteChannel: Sendable {
-  /// How long its host may take to answer, where more is known of that than `LinkTiming` says.
+  /// How long this host may take to answer the handshake, if that is longer than `LinkTiming` allows.
   var patience: Duration { get }
-  /// Queues bytes for the standard input of the far shell; never blocks. Bytes for a closed
-  /// channel are dropped: its `closed` event has told why.
+  /// Queues bytes for the remote shell's standard input; never blocks. A closed channel drops them: its
+  /// `closed` event has already reported the reason.
   func write(_ bytes: [UInt8])
-  /// Returns when at most so many bytes wait for the far end to take them, and when the channel is
-  /// closed: whoever has much to send asks before each piece.
+  /// Returns when at most `limit` bytes are still queued, or the channel is closed. A sender of bulk data
+  /// calls this before each piece.
   func drained(to limit: Int) async
   /// Ends the channel and frees what it holds. Safe to call twice.
   func close()
 }
 
-/// What comes from the far end, in order, from any thread.
+/// An event from the remote end. Events arrive in order, on any thread.
 package enum ByteChannelEvent: Sendable {
   /// The far shell's standard output.
   case output([UInt8])

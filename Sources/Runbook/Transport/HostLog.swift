@@ -1,10 +1,9 @@
 import Logging
 
-/// Tells what goes to one host and comes from it: for `--verbose`.
+/// Logs the traffic to and from one host, for `--verbose`.
 ///
-/// Messages are told by their kind, key and size, so that no value, no secret and nothing that a script
-/// printed is ever in a log. Whoever wants to read them calls `LoggingSystem.bootstrap` first; without
-/// that, swift-log drops them.
+/// Only a message's kind, key and size are logged, never a value, a secret or a script's output. swift-log
+/// drops the lines unless `LoggingSystem.bootstrap` was called first.
 struct HostLog: Sendable {
   private let logger: Logger
 

@@ -1,13 +1,13 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2046
-# Takes the bytes of an upload from its standard input, on a channel of their own, into the state
-# directory: KEY.tu, which the action of that attempt finds on its standard input (supervisor.sh).
+# Receives an upload on a separate channel: copies standard input to KEY.tu in the state directory. The action
+# of that attempt gets the file as its standard input (supervisor.sh).
 #
-# What is there already is not sent again: whole blocks of it. Every byte is written at its own
-# place, so that late bytes of an earlier engine write what stands there anyway.
+# Whole blocks that have already arrived are not sent again. Every byte is written at its own offset, so late
+# bytes from an earlier engine only overwrite identical data.
 
-# _bring NONCE RUN HOST KEY SIZE. Answers: O OFFSET (send from there), then D (all of it is here),
-# F REASON (it can't be taken) or B (it broke off).
+# _bring NONCE RUN HOST KEY SIZE. Answers O OFFSET (send from there), then D (complete), F REASON (refused) or
+# B (interrupted).
 _bring() {
   _N=$1 _f=$4.tu _size=$5
   umask 077

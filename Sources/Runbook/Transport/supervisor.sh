@@ -1,21 +1,20 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2015,SC2016,SC2034,SC2046,SC2086,SC2094,SC2154,SC3013
-# The supervisor: what runs on each host. docs/supervisor.md says how it is spoken with.
+# The supervisor, which runs on each host. docs/supervisor.md describes its protocol and its terms.
 #
-# Rules of this file, which Swift sends without its comments and indentation:
+# Rules for this file, which SupervisorProgram sends without indentation and whole-line comments:
 # - POSIX sh for dash, bash and BusyBox ash. The loop forks only where a comment says so.
 # - Every name of ours begins with an underscore: the others belong to the runbook's values,
 #   which loop and runner keep exported. Nothing of ours is ever exported.
-# - Functions and variables of one or three letters are words of the protocol.
-# - A redirection that may fail never stands on a special builtin: that would end dash.
-# - Word splitting is wanted where a variable stands unquoted: numbers and our own words only.
+# - Names of up to three letters after the underscore may be used by frames; longer ones are shortened.
+# - Never put a redirection that may fail on a special builtin: dash would exit.
+# - Unquoted variables are split on purpose; they hold only numbers and our own words.
 
 # ---- Processes ----------------------------------------------------------------------------------
 
-# _stat PID|self: what the system knows of a process, into _pid _state _parent _group _start. Fails
-# if there is none.
-# A name in /proc/PID/stat may hold anything, also newlines and ")": what counts stands after the
-# last ")" of all lines. There are more only if too few words follow on the first.
+# _stat PID|self: sets _pid _state _parent _group _start for a process. Fails if it does not exist.
+# The command name in /proc/PID/stat may contain anything, even newlines and ")", so the fields start after
+# the last ")" in the file. Further lines are read only if the first has too few fields.
 _stat() {
   if [ "$_proc" ]; then
     IFS= read -r _text 2>/dev/null <"/proc/$1/stat" || return 1
@@ -38,15 +37,15 @@ _stat() {
   fi
 }
 
-# _is_alive PID START: that very process lives. A zombie does not.
+# _is_alive PID START: the process with this pid and start time exists and is not a zombie.
 _is_alive() {
   _stat "$1" || return 1
   [ "$_start" = "$2" ] || return 1
   case $_state in [ZX]*) return 1 ;; esac
 }
 
-# _is_group_alive PGID START: a member of the group that this leader made lives. A process with the
-# leader's number and another start time is a stranger: the number was free, so the group is gone.
+# _is_group_alive PGID START: the group created by this leader has a living member. If the leader's pid now
+# has a different start time, the pid was reused, so the group is gone.
 _is_group_alive() {
   if _stat "$1"; then
     [ "$_start" = "$2" ] || return 1
@@ -58,7 +57,7 @@ _is_group_alive() {
       case $_state in [ZX]*) ;; *) return 0 ;; esac
     done
     [ "$_user" ] && [ ! -r /proc/1/stat ] || return 1
-    # /proc shows our own processes alone (hidepid): that user is asked for the others.
+    # /proc shows only our own processes (hidepid), so check as the action's user.
     _as_user "kill -0 -$1 && { IFS= read -r _l </proc/$1/stat || exit 0; } &&
       set -- \${_l##*\")\"} && [ \"\${20}\" = $2 ]"
     return
@@ -82,7 +81,7 @@ _read_boot() {
   case $_boot in *[!0-9A-Za-z-]* | '') _boot=unknown ;; esac
 }
 
-# _as_user CODE: through the same sudo as the action. It must not read our frames.
+# _as_user CODE: runs CODE through the same sudo as the action. It must not read our frames.
 _as_user() { sudo -n -u "$_user" sh -c "$1" </dev/null >/dev/null 2>&1; }
 
 # _signal NAME PGID. No `--`: BusyBox refuses it after -s, dash after -0; this form is the one that all take.
@@ -107,7 +106,7 @@ _settle() {
   ! _is_group_alive "$1" "$2"
 }
 
-# _finish FILE SECONDS: TERM, then KILL, for the group of the process that wrote FILE as its claim.
+# _finish FILE SECONDS: sends TERM to the process group named in the claim FILE, and KILL after SECONDS.
 _finish() {
   _load "$1" || return 1
   _read_boot
@@ -125,14 +124,14 @@ _read_clock() {
 }
 
 # ---- Records ------------------------------------------------------------------------------------
-# KEY.w belongs to the wrapper, KEY.c (the claim) to the process that runs the action. Both hold a
-# line of blanks, overwritten in place by the status, so that no full disk can refuse it, and a
-# line of identity: pid, start, boot id, user; the claim also its wrapper as PID.START and, where
-# they are not KEY.o and KEY.e, the words of its streams; and a full stop that says it is complete.
+# KEY.w belongs to the wrapper, KEY.c (the claim) to the process that runs the action. Both have two lines.
+# 1. Blanks, which the status overwrites in place, so that writing it works on a full disk.
+# 2. The identity: pid, start time, boot id, user. A claim adds its wrapper as PID.START, and _streams unless
+#    output goes to KEY.o and KEY.e. A final full stop marks the line as complete.
 
-# _load FILE: both lines, into _status and _identity. Fails if the identity is not complete. A shell reads
-# byte by byte, and the status may be written meanwhile: it is whole when it was read twice alike. That comes
-# soon, since each is written a few times at most.
+# _load FILE: reads the two lines into _status and _identity. Fails if the identity is incomplete. A shell
+# reads byte by byte, and the status may change meanwhile, so it is read until two reads agree. That happens
+# soon, since a status is written only a few times.
 _load() {
   _status='' _identity='' _seen=''
   { read -r _status && read -r _identity; } 2>/dev/null <"$1"
@@ -143,14 +142,14 @@ _load() {
   case $_identity in *' .') ;; *) return 1 ;; esac
 }
 
-# _find_output KEY: reads its claim, as _load, and the names of the files with its output and errors
-# into _output_file and _error_file. Where it has printed nothing that is `-`: the file serves others.
+# _find_output KEY: loads the claim like _load, and sets _output_file and _error_file. A name is `-` if the
+# action printed nothing there, because later scripts reuse that file.
 _find_output() {
   _output_file=$1.o _error_file=$1.e
   _load "$1.c" || return 1
   set -- $_identity
   case $# in
-    # Of an action that an earlier version began.
+    # The format of a claim written by an earlier version.
     10) _output_file=$6.o _error_file=$6.e ;;
     11) _output_file=$6 _error_file=$7 ;;
   esac
@@ -180,7 +179,7 @@ _measure() {
   done
 }
 
-# _send FILE OFFSET COUNT: at most so many bytes, and the mark. dd only moves the shared file offset.
+# _send FILE OFFSET COUNT: prints at most COUNT bytes, then the end marker. dd only seeks the shared offset.
 _send() {
   [ "$3" -gt 0 ] || return 0
   {
@@ -191,28 +190,28 @@ _send() {
 }
 
 # ---- Streams of a script ------------------------------------------------------------------------
-# Actions and questions write to two FIFOs, and two `cat` copy them to files. So nothing that a script
-# does can truncate what it printed (`> /dev/stderr` opens the FIFO), and its output is over when all
-# who write to it have ended (`exec > >(tee LOG)`).
+# Actions and probes write to two FIFOs, and two `cat` processes (copiers) copy them to files. So a script
+# can't truncate its own output (`> /dev/stderr` opens the FIFO), and the output ends only when all writers
+# have exited (`exec > >(tee LOG)`).
 #
-# There are two pairs of FIFOs, for one script after the other in turn. A copier is told to read the one, the
-# other, the one, and so on: it is at the next FIFO as soon as nobody writes to the last one any more and
-# all of it is copied. So copiers serve many scripts. Only a file that an action has printed into is its
-# own, and the next script gets another copier for that stream.
+# Successive scripts alternate between two pairs of FIFOs; each script is one turn. A copier's arguments name
+# its two FIFOs alternately, so it opens the next one once the previous one has no writers and is fully
+# copied. One copier thus serves many scripts. But a file that an action has printed to stays with that
+# action, and the next script gets a new copier for that stream.
 #
-# The wrapper has the FIFOs of the present turn open as 6 and 7, for reading and writing. So nobody waits
-# to open them; where the disk is full and a copier gave up, the action is not killed by SIGPIPE: it
-# waits, once the FIFO is full, until a look has found that out (_unblock). And where the wrapper is
-# killed, copiers come to an end: the names that they were given lead through its working directory.
+# The wrapper holds the current FIFOs open for reading and writing, as 6 and 7. So opening them never blocks,
+# and an action gets no SIGPIPE if its copier exits on a full disk: it blocks once the FIFO is full, until a
+# status request notices (_unblock). If the wrapper is killed, the copiers exit, because their paths to the
+# FIFOs lead through the wrapper's /proc/PID/cwd.
 
-# _open_streams FILES: where a script is to write: _pipe names its FIFOs, _printed and _complained the
-# files with its output and errors. Without /proc or FIFOs there is no _pipe, and it writes to FILES.o
-# and FILES.e itself. _streams is what a claim says of all that.
+# _open_streams FILES: prepares the output of a script. _pipe names its FIFOs; _printed and _complained are
+# the files for its output and errors. Without /proc or FIFOs, _pipe is empty and the script writes directly
+# to FILES.o and FILES.e. _streams describes all this for the claim.
 _open_streams() {
   _pipe='' _streams='' _mark='' _printed=$1.o _complained=$1.e
   [ "$_proc" ] || return 0
   [ "$_fifos" ] && [ -p "$_fifos.$_turn.o" ] && [ -p "$_fifos.$_turn.e" ] || _make_fifos || return 0
-  # So many turns, and a few more, are in a copier's arguments.
+  # A copier's arguments last for only a few more turns than this.
   [ "$_turns" -lt 120 ] || _end_copiers
   [ "$_copier_o$_copier_e" ] || _turns=0
   if [ ! "$_copier_o" ]; then
@@ -230,7 +229,7 @@ _open_streams() {
 _make_fifos() {
   _release_fifos
   _count=$((_count + 1)) _fifos=f$_wrapper.$_count _turn=0
-  # Another user than ours may open them as /dev/stderr; only we get into their directory.
+  # A script run as another user may reopen them as /dev/stderr. Only we can enter their directory.
   mkfifo -m 622 "$_fifos.0.o" "$_fifos.0.e" "$_fifos.1.o" "$_fifos.1.e" 2>/dev/null && _take_turn && return
   _fifos=''
   return 1
@@ -239,7 +238,7 @@ _make_fifos() {
 # Opens the FIFOs of _turn, and only then closes those of the last one.
 _take_turn() { { command exec 6<>"$_fifos.$_turn.o" 7<>"$_fifos.$_turn.e"; } 2>/dev/null; }
 
-# Whoever still reads them comes to an end with those who write.
+# Stops our copiers and removes the FIFOs. Any remaining reader exits when the last writer does.
 _release_fifos() {
   _end_copiers
   [ "$_fifos" ] || return 0
@@ -248,9 +247,9 @@ _release_fifos() {
   _fifos=''
 }
 
-# _copy STREAM: a copier to a new file, _copy. It outlives loop, link and wrapper. It has its file and the
-# first FIFO from the beginning: else a look would take it for dead, and a short script would be over
-# before it is there. Later FIFOs become its descriptor 3: whatever else a login shell left open there is closed.
+# _copy STREAM: starts a copier to a new file, named in _copy. It outlives loop, link and wrapper. The file
+# and the first FIFO are opened before the fork: otherwise a status request could take the copier for dead,
+# and a short script could end before it starts. Inherited descriptors are closed, so later FIFOs open as 3.
 _copy() {
   _count=$((_count + 1)) _copy=s$_wrapper.$_count.$1
   _text=/proc/${_wrapper%.*}/cwd/$_fifos
@@ -274,22 +273,22 @@ _turn_streams() {
   _take_turn || exec 6>&- 7>&-
 }
 
-# Waits until all that the script printed is in its files and nobody writes any more, but not longer than
-# two seconds. _mark says what there is to know: `+`, somebody still writes, `-`, some of it is lost.
+# Waits up to two seconds until the script's output has no writers left and is all in its files. Sets _mark to
+# `+` if a process is still writing, or `-` if some output is lost.
 _close_streams() {
   [ "$_pipe" ] || return 0
   _tries=0
   until _has_copied "$_copier_o" o && _has_copied "$_copier_e" e; do
     _tries=$((_tries + 1))
     if [ "$_tries" -lt 20 ]; then
-      # Lets others work, for the price of a fork.
+      # Yields the CPU, at the cost of a fork.
       (:)
       continue
     fi
     _read_clock
     [ "$_tries" != 20 ] || _patience=$((_now + 200))
     if [ "$_now" -ge "$_patience" ]; then
-      # The copiers go on as long as somebody writes.
+      # Leave the copiers running for as long as there are writers.
       _mark=+ _copier_o='' _copier_e=''
       _release_fifos
       return 0
@@ -297,12 +296,12 @@ _close_streams() {
     _nap 0.05
   done
   [ -e "/proc/$_copier_o/exe" ] && [ -e "/proc/$_copier_e/exe" ] && return
-  # Whoever reads in the place of a copier (_unblock) must not get the next script's output.
+  # A copier has died. Its replacement (_unblock) must not swallow the next script's output.
   _mark=-
   _release_fifos
 }
 
-# _has_copied PID STREAM: that copier is at the FIFO of this turn, or has ended.
+# _has_copied PID STREAM: the copier has moved on to this turn's FIFO, or has exited.
 _has_copied() { [ "/proc/$1/fd/3" -ef "$_fifos.$_turn.$2" ] || [ ! -e "/proc/$1/exe" ]; }
 
 # _end_copier PID
@@ -317,13 +316,13 @@ _end_copiers() {
   _copier_o='' _copier_e=''
 }
 
-# _unblock KEY: in the loop, of an action at work. Where the disk is full and a copier gave up, the
-# rest of what it prints goes nowhere.
+# _unblock KEY: called by the loop for a running action. If a copier has exited on a full disk, discards the
+# rest of that stream so that the action can continue.
 _unblock() {
   set -- "$1" $_identity
   [ $# -gt 11 ] && [ "$_unblocked" != "$1" ] || return 0
   [ "/proc/${10}/fd/1" -ef "$7" ] && [ "/proc/${11}/fd/1" -ef "$8" ] && return
-  # It may have come to its end just now, and its copiers with it.
+  # The action may have just ended, and its copiers with it.
   _load "$1.c"
   [ ! "$_status" ] || return 0
   _unblocked=$1
@@ -334,9 +333,9 @@ _unblock() {
 }
 
 # ---- The wrapper: runs an exchange ---------------------------------------------------------------
-# It is the link's runner, or a process that the loop forked for this one. What it says goes to
-# standard error; descriptor 5 is the runner's pipe from the loop. The parts of an exchange stand
-# in one list with `&&`: whatever ends it fails.
+# A wrapper is either the link's runner or a process that the loop forked for one exchange. It reports on
+# standard error; descriptor 5 is the runner's pipe from the loop. The items of an exchange form one `&&`
+# list, so an item ends the exchange by failing.
 
 # Makes this process a wrapper.
 _serve() {
@@ -347,8 +346,8 @@ _serve() {
   _count=0 _turns=0 _fifos='' _copier_o='' _copier_e='' _pipe=''
 }
 
-# _r KEY FREE USER: begins an exchange in a wrapper. In the loop it is given to one: to the runner if
-# the engine knows that it is FREE.
+# _r KEY FREE USER: in a wrapper, begins an exchange. In the loop, passes the frame to a wrapper: to the
+# runner if the engine says that it is FREE.
 _r() {
   if [ ! "$_wrapper" ]; then
     _give "$1" "$2"
@@ -376,9 +375,9 @@ _r() {
   fi
 }
 
-# Takes KEY.w. Done unless the action comes first, where the claim says as much. Whoever finds
-# another one at work, or one that came to an end, touches nothing and says so. Of several that
-# find a dead one, the first to make KEY.t… takes its place.
+# Takes the lock KEY.w; not needed if the action comes first, since the claim then does the same job. If
+# another wrapper is running or has finished, this one changes nothing and reports `y`. If several find a dead
+# wrapper, the first to create KEY.t… replaces it.
 _w() {
   [ ! "$_owns" ] || return 0
   _self="${_wrapper%.*} ${_wrapper#*.} $_boot ${_user:--} ."
@@ -406,9 +405,9 @@ _w() {
   esac
 }
 
-# KEY.w is somebody else's: at work, at an end, or the first of those who found it dead.
+# KEY.w belongs to another wrapper: one that is running, has finished, or won the race to replace a dead one.
 _belongs_to_another() {
-  # Made a moment ago and not written yet, or torn when its maker was killed.
+  # An incomplete file is either about to be written, or torn because its creator was killed.
   _load "$_key.w" || { sleep 1 && _load "$_key.w"; }
   [ ! "$_status" ] || return 0
   set -- $_identity
@@ -420,7 +419,7 @@ _belongs_to_another() {
   [ "$_made" = 1 ]
 }
 
-# Why no file can be made, in the system's words; dash calls a full disk an I/O error.
+# Prints the system's reason why no file can be written. Also asks df: dash calls a full disk an I/O error.
 _why() {
   LC_ALL=C
   _text=$({ printf '%240s' . >"$_key.tw"; } 2>&1) && _text='its files could not be written'
@@ -430,8 +429,8 @@ _why() {
   printf '%s' "${_text##*: }"
 }
 
-# _end VERDICT INDEX REASON: the end of the exchange. The status is written, then announced, on a line
-# of its own whatever else was said before. Fails, and so ends the list.
+# _end VERDICT INDEX REASON: ends the exchange. Writes the status, then announces it on a fresh line. Always
+# fails, which ends the `&&` list.
 _end() {
   _is_over=1
   if [ "$_output_mark" = '!' ]; then
@@ -457,12 +456,12 @@ _end() {
   return 1
 }
 
-# Ends a wrapper that an error ended (dash exits when it can't fork), without a fork. Once the
-# action's own status is written down it is left at that: the engine asks the checks again. So the
-# runner must not go on, or it would seem to be at work on them.
+# The wrapper's EXIT trap. It must not fork, since dash gets here when a fork fails. If the action's exit
+# status is already recorded, no end is written, and the engine runs the checks again. So the runner must
+# exit, or it would appear to be still running them.
 _fail() {
   if [ "$_is_over" ]; then
-    # They would come to an end by themselves, later.
+    # The copiers would exit by themselves, but only later.
     kill -s KILL $_copier_o $_copier_e 2>/dev/null
     return 0
   fi
@@ -471,9 +470,9 @@ _fail() {
   [ "$_claimed" ] || _end n 0 'no process could be started'
 }
 
-# _limit MILLISECONDS FILE MARK: a timer in the background, its pid in _timer. When the time is over
-# it makes the file MARK and ends the group of the process that wrote FILE as its claim.
-# A new child still has our handler for a moment and would swallow a TERM: none is set meanwhile.
+# _limit MILLISECONDS FILE MARK: starts a background timer, its pid in _timer. On expiry it creates the file
+# MARK and kills the process group named in the claim FILE.
+# The TERM trap is unset around the fork: a new child briefly keeps our handler and would swallow a TERM.
 _limit() {
   _timer=''
   [ "$1" != 0 ] || return 0
@@ -481,7 +480,7 @@ _limit() {
   {
     exec 5<&- 6>&- 7>&-
     trap - EXIT
-    # By `$!`, which is there as soon as the process is; until then it is the wrapper's last one.
+    # The trap uses `$!`, which is set as soon as `sleep` is forked; until then it is the wrapper's last job.
     _before=$!
     # KILL: a child that is not `sleep` yet still has our handler and would swallow a TERM.
     trap '[ "$!" = "$_before" ] || kill -s KILL "$!" 2>/dev/null; exit 0' TERM
@@ -504,7 +503,7 @@ _limit() {
   trap : TERM
 }
 
-# Ends the timer. Succeeds if the limit was exceeded; then the timer's own end is waited for.
+# Stops the timer. If it had already expired, waits for it to finish and succeeds.
 _unlimit() {
   [ "$_timer" ] || return 1
   kill "$_timer" 2>/dev/null
@@ -516,12 +515,12 @@ _unlimit() {
   [ "$_timer_code" = 3 ]
 }
 
-# _has CODE: it reached the disk.
+# _has CODE: the script's file was written. Scripts run through sudo need no file.
 _has() { [ "$_user" ] || [ -s "t.$_link.$1" ]; }
 
-# _run CLAIM CODE FILES: the script that `_t CODE` wrote, in a session of its own; its status is _code.
-# `_sec` exports its secrets, `_in` is the command of its `#!` line, `_cd` where it begins, if not at home. `_yo` is what a shell behind
-# sudo is told, which can't read our files. `_input` is its standard input.
+# _run CLAIM CODE FILES: runs the script that `_t CODE` wrote, in a new session; sets _code to its status.
+# `_sec` exports its secrets, `_in` is the command of its `#!` line, `_cd` its directory if not the home,
+# `_input` its standard input. `_yo` is the line piped to a shell behind sudo, which can't read our files.
 _run() {
   _open_streams "$3"
   set -- "$1" "$2" "${_pipe:-$3}"
@@ -546,11 +545,11 @@ _run() {
   _turn_streams
 }
 
-# What the new session's process does before it is the script: the claim, its very last act. It
-# writes pid, start, boot id, user, its wrapper's pid and start, and its streams. KEY.b says that it did,
-# should the claim be lost (a home on a file server). 97: somebody else's
-# claim. 98: no space for the content of ours. 99: it can't be made. 96: no such interpreter. 95: the
-# directory where it begins is gone.
+# The prologue runs in the new session's process and writes the claim just before it becomes the script. The
+# claim holds pid, start time, boot id, user, the wrapper's pid and start time, and the streams. KEY.b is
+# evidence of the claim in case that is lost (a home on a file server).
+# Exit statuses: 95 the start directory is gone; 96 no such interpreter; 97 already claimed; 98 no space to
+# write the claim; 99 the claim can't be created.
 _PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _start=
 if [ "$_cd" ] && [ ! -x "$_cd/." ]; then
   echo "the directory of the runbook is gone: $_cd" >&2
@@ -590,8 +589,8 @@ set --
 [ ! "$_in" ] || eval "exec $_in \"\$_code\""
 . "$_code"'
 
-# _a MILLISECONDS CODE: the action. CODE is a number that `_t` got. What was brought for it before
-# (KEY.tu, see bring.sh) is its standard input, and goes with its end.
+# _a MILLISECONDS CODE: runs the action. CODE is a number given to `_t`. An uploaded file (KEY.tu, see
+# bring.sh) becomes its standard input and is removed when it ends.
 _a() {
   [ ! "$_satisfied" ] || return 0
   if [ -e "$_key.x" ]; then
@@ -609,7 +608,7 @@ _a() {
     _text="1 0 $_boot ${_user:--} $_wrapper$_streams ."
     printf '%-80s\n%s\n' '' "$_text" 2>/dev/null >"$_key.c"
   fi
-  # Only who has made the claim gets as far as to end with 0.
+  # Only the process that made the claim can exit with 0, so there is no need to read the claim then.
   if [ "$_code" = 0 ] && [ -s "$_key.c" ]; then _identity=" $_wrapper "; else _load "$_key.c"; fi
   case $_identity in
     *" $_wrapper "*)
@@ -627,7 +626,7 @@ _a() {
   _unlimit && _timed_out=1
   _close_streams
   if [ ! -e "$_prologue" ]; then
-    # It has removed the state directory, and its claim with it. What it printed went there too.
+    # The action removed the state directory, including its own claim and output.
     _claimed=1 _exit=$_code _output_mark='!'
     if [ "$_exit$_timed_out" = 00 ]; then _end i; else _end a; fi
     return
@@ -648,7 +647,7 @@ _a() {
   esac
 }
 
-# The files that the action has printed into are its own.
+# Reserves the files that the action printed to: stops their copiers, so that no later script writes there.
 _keep_output() {
   _output_mark=$_mark
   if [ -s "$_printed" ]; then
@@ -663,8 +662,8 @@ _keep_output() {
   fi
 }
 
-# _q STAGE INDEX MILLISECONDS NEGATED SAYS CODE: a question. STAGE is r, u, c or o; the answer h, d
-# or c: holds, does not hold, can't tell.
+# _q STAGE INDEX MILLISECONDS NEGATED SAYS CODE: runs a probe. STAGE is r, u, c or o. The answer is h (holds),
+# d (does not hold) or c (can't tell).
 _q() {
   case $_satisfied$1 in 1[uc]) return 0 ;; esac
   if ! _has "$6"; then
@@ -676,7 +675,7 @@ _q() {
     esac
     return
   fi
-  # What it prints may go to files of the action that printed nothing: a look has to know.
+  # The probe may reuse files that the action left empty: record for status requests which are the action's.
   [ ! "$_claimed" ] || printf '%-80.80s' "A $_exit $_output_file $_error_file" 2>/dev/null 1<>"$_key.c"
   _asked=$_key.p$_wrapper.$_question
   _question=$((_question + 1))
@@ -697,7 +696,7 @@ _q() {
   _measure "$_printed" "$_complained"
   [ "$_output_size" -le 65536 ] || _output_size=65536 _cut=1
   [ "$_error_size" -le 4096 ] || _error_size=4096
-  # A verdict stands by itself, a value that did not reach the disk is none.
+  # If the log can't be written, a verdict is still valid, but an `output` has lost its value and fails.
   {
     _text="$1 $2 $_answer $_code $_late $_output_size $_error_size $_cut $((_now - _since))0"
     printf '=R %s\n' "$_text" &&
@@ -709,7 +708,7 @@ _q() {
   if [ "$_mark" = + ]; then
     rm -f -- "$_printed" "$_complained"
   elif [ "$_output_size$_error_size" != 00 ]; then
-    # For the next script. Copiers append: their next byte is the first one again.
+    # Truncate the files for the next script. Copiers append, so they continue at offset 0.
     { true >"$_printed" && true >"$_complained"; } 2>/dev/null
   fi
   case $1$_answer in
@@ -727,9 +726,8 @@ _e() {
 }
 
 # ---- The runner ---------------------------------------------------------------------------------
-# `&` lets children ignore SIGINT and SIGQUIT; members of a pipeline in the foreground are spared.
-# So loop and runner are two such: `_lead | _hatch`. 4 and 6 are the link's standard output and
-# error.
+# Children started with `&` ignore SIGINT and SIGQUIT; members of a foreground pipeline don't. So loop and
+# runner form one: `_lead | _hatch`. Descriptors 4 and 6 are the link's standard output and error.
 
 _lead() {
   exec 3>&1 >&4 2>&6 4>&- 6>&-
@@ -740,8 +738,8 @@ _lead() {
   exit 0
 }
 
-# A shell waits for all of a pipeline. The runner ends its parent, which is the pipeline's member, so
-# that the link ends with its loop, whatever runs.
+# A shell waits for every member of a pipeline. So the runner is a child of the member and kills it: the link
+# then ends with its loop, even while an action is running.
 _hatch() {
   _stat self
   _hatched_by=$_pid
@@ -763,8 +761,8 @@ _runner() {
 
 # ---- The loop: frames ---------------------------------------------------------------------------
 
-# Every frame asserts its epoch: each link made a file named by its own in epochs/, the highest
-# counts. In a directory that was removed nothing can be found or made.
+# Checks the epoch, for every frame. Each link creates a file in epochs/ named by its epoch; the highest wins.
+# Returns 1 if this link is stale, 2 if the state directory was removed (no file can be made there then).
 _guard() {
   set -- epochs/*
   for _text; do :; done
@@ -776,15 +774,15 @@ _guard() {
   return 1
 }
 
-# _t NUMBER CODE: a script for later frames of this link, in a file. It holds no values. An empty
-# file says that there was no space.
+# _t NUMBER CODE: stores a script in a file, for later frames of this link. It contains no values. An empty
+# file means that the disk was full.
 _t() {
   [ ! "$_wrapper" ] || return 0
   printf '%s\n' "$2" 2>/dev/null >"t.$_link.$1" || true 2>/dev/null >"t.$_link.$1"
 }
 
-# _give KEY FREE: passes the frame on. Without a runner that is free and alive a process is forked
-# for it; _forked lists those of this loop as KEY.PID, for looks that come before one has left a trace.
+# _give KEY FREE: passes the frame to the runner, or forks a wrapper if the runner is busy or dead. _forked
+# lists those wrappers as KEY.PID, for status requests that arrive before a wrapper has written a file.
 _give() {
   if [ "$2" ] && [ "$_has_runner" ]; then
     printf '%s\n' "$_line" 2>/dev/null >&3 && return
@@ -808,7 +806,7 @@ _give() {
   set +m
 }
 
-# Forgets what has ended of `_forked`.
+# Removes wrappers that have exited from `_forked`.
 _bury() {
   jobs >/dev/null 2>&1
   _more=''
@@ -818,9 +816,9 @@ _bury() {
   _forked=$_more
 }
 
-# _l KEY OFFSETS(output errors log) LIMIT ALIVE RUNNER: a look. RUNNER: the exchange was given to it
-# and the engine does not know of its end. Who is alive is asked before the status is read, so that
-# "dead, and no status" is never said of one that has just ended well.
+# _l KEY OFFSETS(output errors log) LIMIT ALIVE RUNNER: answers a status request. RUNNER is 1 if the runner
+# got the exchange and the engine has not seen its end. Liveness is checked before the status is read, so an
+# exchange that has just finished is never reported as "dead, and no status".
 _l() {
   _guard
   [ $? != 1 ] || return 0
@@ -842,7 +840,7 @@ _l() {
     set -- $_identity
     [ "$3" != "$_boot" ] || ! _is_alive "$1" "$2" || _wrapper_lives=1
   else
-    # An empty line can be written as long as the runner is there to read.
+    # Writing an empty line succeeds only while the runner is alive.
     [ "$_has_given" = 1 ] && echo 2>/dev/null >&3 && _wrapper_lives=1
     for _more in $_forked; do
       [ "${_more%.*}" = "$_key" ] && _stat "${_more#*.}" || continue
@@ -858,11 +856,11 @@ _l() {
     _load "$_key.w"
     _record=$_status
   fi
-  # The runner lives on.
+  # The runner outlives the exchange, but is no longer its wrapper.
   case $_record in E*) _wrapper_lives=0 ;; esac
   _measure "$_output_file" "$_error_file" "$_key.l"
   if [ "$_output_size$_error_size" != 00 ]; then
-    # A question may have begun to print there, which the action has not.
+    # Check again: the bytes may be from a probe that has just reused a file which the action left empty.
     _find_output "$_key"
     [ "$_output_file" != - ] || _output_size=0
     [ "$_error_file" != - ] || _error_size=0
@@ -881,7 +879,7 @@ _l() {
   _send "$_key.l" "$_log_from" "$_log_count"
 }
 
-# _c KEY SECONDS: ends the action, or the question that is being asked. Recorded before TERM.
+# _c KEY SECONDS: cancels the running action or probe. KEY.x is created before TERM is sent.
 _c() {
   _guard || return 0
   {
@@ -892,8 +890,8 @@ _c() {
       [ "$6" = - ] || _user=$6
     fi
     for _file in "$1".p*.q; do _finish "$_file" "$2"; done
-    # An action that is about to begin has not made its claim yet. What one that is over has left in its group
-    # is a daemon that it started.
+    # Retry, since an action that is about to start has no claim yet. Leave a finished action alone: any
+    # process still in its group is a daemon that it started.
     _tries=30
     until { _load "$1.c" && [ "$_status" ]; } || _finish "$1.c" "$2" || [ "$_tries" = 0 ]; do
       _load "$1.w"
@@ -904,7 +902,7 @@ _c() {
   } </dev/null >/dev/null 2>&1 3>&- &
 }
 
-# _d KEY…: their output may go, claims and status stay.
+# _d KEY…: removes the output of these exchanges; claims and statuses stay.
 _d() {
   _guard || return 0
   {
@@ -917,7 +915,7 @@ _d() {
   } </dev/null >/dev/null 2>&1 3>&- &
 }
 
-# _h KEY.o|KEY.e COUNT: punches a hole from its beginning.
+# _h KEY.o|KEY.e COUNT: frees the first COUNT bytes of the stream's file by punching a hole.
 _h() {
   _guard || return 0
   _find_output "${1%.?}"
@@ -925,8 +923,8 @@ _h() {
   fallocate -p -o 0 -l "$2" "$_file" </dev/null >/dev/null 2>&1 3>&- &
 }
 
-# _b MARK: everything of the run goes. With a MARK a file `ended` stays that has it: by it an old copy
-# of the journal is found out. Without one the last to go takes the directories along that were made for us.
+# _b MARK: removes the run's files. A MARK is left in the file `ended`, to detect an old copy of the journal.
+# Without a MARK, the last run to clean up also removes the parent directories that we created.
 _b() {
   _guard || return 0
   [ ! "${1-}" ] || printf '%s\n' "$1" >"${_dir%/*}/ended"
@@ -934,14 +932,14 @@ _b() {
   rmdir -- "${_dir%/*}"
   set -- "$_base"/*
   [ ! -e "$1" ] || return 0
-  # Two that began at once made different parts of it.
+  # Two links that started at once may each have created part of the path: take the shortest entry.
   _topmost=$_base
   while read -r _text; do
     [ ${#_text} -ge ${#_topmost} ] || _topmost=$_text
   done <"$_base/.made"
   rm -f -- "$_base/.made"
   _text=$_base
-  # Another one that goes at this moment may have been faster.
+  # Test the directory, not rmdir's status: a concurrent clean-up may have removed it first.
   while rmdir -- "$_text"; [ ! -d "$_text" ]; do
     [ "$_text" != "$_topmost" ] || return 0
     _text=${_text%/*}
@@ -953,14 +951,14 @@ _p() {
   [ $? = 1 ] || printf '%s P %s\n' "$_nonce" "$1"
 }
 
-# The engine leaves.
+# The engine is closing the link.
 _x() {
   printf '%s Q\n' "$_nonce"
   trap - EXIT
   exit 0
 }
 
-# A failed fork ends dash: the frame is answered, and the loop goes on once more.
+# The loop's EXIT trap. A failed fork makes dash exit: answer the frame and restart the loop. This works once.
 _survive() {
   [ "$_forking" ] || return 0
   printf '%s X %s no process could be started\n' "$_nonce" "$_forking"
@@ -975,8 +973,8 @@ _unfit() {
   exit 0
 }
 
-# In a session of logind that takes its processes along when it ends (KillUserProcesses), no action
-# would outlive its connection. logind spares root, and whom KillExcludeUsers names. Forks in such sessions only.
+# Succeeds if logind kills this session's processes when it ends (KillUserProcesses), so that no action would
+# outlive its connection. logind spares root and the users in KillExcludeUsers. Forks only in logind sessions.
 _ends_with_session() {
   [ "${REPRISE_CGROUP_FILE-}" ] || [ ! -O / ] || return 1
   _text=''
@@ -994,10 +992,10 @@ _ends_with_session() {
   esac
 }
 
-# _hello NONCE SHELL RUN HOST EPOCH ID OWNER ENDED: the greeting, then the loop. ID is for a new
-# directory. OWNER is NUMBER.WORD: of all that call themselves owner NUMBER, as two copies of one
-# journal do, only the first to get here has the run. ENDED is the mark that the run would have left
-# at its end; empty where the engine knows of that.
+# _hello NONCE SHELL RUN HOST EPOCH ID OWNER ENDED: does the handshake, then runs the loop. ID is the id for a
+# new directory. OWNER is NUMBER.WORD: engines with two copies of one journal use the same NUMBER, and only
+# the first to get here gets the run. ENDED is the mark that the run leaves at its final end; it is empty if
+# the engine already knows of that end.
 _hello() {
   _nonce=$1 _shell=$2 _epoch=$5 _wrapper='' _user='' _sec='' _yo=''
   _forking='' _forked='' _has_runner=1 _knows_env='' _setsid=setsid _unblocked=''
@@ -1039,7 +1037,7 @@ _hello() {
   fi
   true 2>/dev/null >"epochs/$_epoch" || _unfit directory "$_dir"
   _guard || exit 0
-  # Made once with the directory; a torn one (a power loss) means another directory.
+  # The id is written once. A torn id (power loss) is replaced, and the directory then counts as new.
   _id=''
   read -r _id 2>/dev/null <id
   case $_id in

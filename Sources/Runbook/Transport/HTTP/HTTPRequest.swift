@@ -1,17 +1,17 @@
-/// What a browser asks: a request that was read whole and is within its bounds.
+/// A complete request that is within the size limits.
 package struct HTTPRequest: Sendable {
   /// `GET`, `HEAD` or `POST`.
   package var method: String
   /// The names between the slashes of its path, decoded.
   package var path: [String]
-  /// What stands behind the question mark, decoded.
+  /// The parameters of the query string, decoded.
   package var query: [String: String]
-  /// By their names in lower case; the values of one that came several times with commas between them.
+  /// Keyed by lower-case name. The values of a repeated header are joined with commas (cookies: semicolons).
   package var headers: [String: String]
-  /// Those that came several times.
+  /// The names of headers that occurred more than once.
   package var repeated: Set<String> = []
   package var body: [UInt8] = []
-  /// The address that it came from.
+  /// The client's address.
   package var peer = ""
 
   /// The fields of a form that was sent.
@@ -29,25 +29,25 @@ package struct HTTPRequest: Sendable {
   }
 }
 
-/// Reads one request from bytes that come in pieces. What is not plainly right is refused: a lenient reader
-/// and a lenient proxy before it may take the same bytes for different requests.
+/// Parses one request incrementally. It is strict, because a lenient parser and a lenient proxy in front of
+/// it may read the same bytes as different requests.
 struct HTTPReader {
   enum Progress {
     case incomplete
     case request(HTTPRequest)
-    /// With a status of HTTP.
+    /// With the HTTP status to answer.
     case refused(Int)
   }
 
   private static let mostHead = 16 << 10
   private static let mostBody = 64 << 10
-  /// Whose first and whose last counts is what smugglers live on.
+  /// Headers that must not repeat: request smuggling exploits parsers that disagree on which one counts.
   private static let single: Set = [
     "host", "content-length", "transfer-encoding", "authorization", "origin",
   ]
 
   private var bytes: [UInt8] = []
-  /// How far the end of the head was looked for.
+  /// How many bytes have been searched for the end of the head.
   private var scanned = 0
   private var head: (request: HTTPRequest, bodyLength: Int)?
 
@@ -91,14 +91,14 @@ struct HTTPReader {
   private static func parse(
     _ head: ArraySlice<UInt8>
   ) -> Result<(request: HTTPRequest, bodyLength: Int), Refusal> {
-    // No control character anywhere, so none in what is shown, logged or sent back.
+    // Refuse control characters, so that none is ever shown, logged or sent back.
     guard let text = String(validating: head, as: UTF8.self),
       text.unicodeScalars.allSatisfy({
         $0.value >= 0x20 && $0.value != 0x7F || "\r\n\t".unicodeScalars.contains($0)
       })
     else { return .failure(Refusal()) }
     let lines = text.split(separator: "\r\n", omittingEmptySubsequences: false)
-    // A line end that is half of one ends a line for some readers, and for others not.
+    // Refuse a bare CR or LF: only some parsers take it as the end of a line.
     guard !lines.contains(where: { $0.utf8.contains(0x0A) || $0.utf8.contains(0x0D) }) else {
       return .failure(Refusal())
     }
@@ -140,7 +140,7 @@ struct HTTPReader {
     return .success((request, Int(length) ?? .max))
   }
 
-  /// Nil where it is no right encoding of text.
+  /// Percent-decodes `text`; nil if an escape is malformed or the result is not UTF-8.
   fileprivate static func decoded(_ text: Substring, isForm: Bool) -> String? {
     var bytes: [UInt8] = []
     var rest = Array(text.utf8)[...]
@@ -162,7 +162,7 @@ struct HTTPReader {
 }
 
 extension HTTPRequest {
-  /// `a=1&b=2`; of a name that stands twice the last one counts.
+  /// Parses `a=1&b=2`. If a name is repeated, the last value wins.
   fileprivate static func fields(_ text: Substring) -> [String: String]? {
     var fields: [String: String] = [:]
     for pair in text.split(separator: "&") {

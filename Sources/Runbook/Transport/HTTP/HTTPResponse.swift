@@ -1,8 +1,7 @@
-/// What a browser gets.
 package struct HTTPResponse: Sendable {
   package enum Body: Sendable {
     case bytes([UInt8])
-    /// It comes bit by bit, until the closure returns; the browser's connection ends then.
+    /// Streamed until the closure returns; then the connection is closed.
     case stream(@Sendable (HTTPStream) async -> Void)
   }
   package var status: Int
@@ -15,13 +14,13 @@ package struct HTTPResponse: Sendable {
     self.body = body
   }
 
-  /// What stands before the body. Each response ends its connection.
+  /// The status line and headers. Every response closes its connection.
   var head: [UInt8] {
     var text = "HTTP/1.1 \(status) \(Self.reasons[status] ?? "Other")\r\nConnection: close\r\n"
     var headers = headers
     if case .bytes(let bytes) = body { headers["Content-Length"] = String(bytes.count) }
     for (name, value) in headers.sorted(by: { $0.key < $1.key }) {
-      // A line end in it would begin another header.
+      // A line break in the value would inject another header.
       let safe = String(value.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7F })
       text += "\(name): \(safe)\r\n"
     }
@@ -37,12 +36,12 @@ package struct HTTPResponse: Sendable {
   ]
 }
 
-/// The far end of a response that comes bit by bit.
+/// Sends the body of a streamed response.
 package struct HTTPStream: Sendable {
   let channel: IOChannel
 
-  /// Returns when next to nothing waits any more, so that a slow reader makes a slow sender. False: nobody
-  /// reads any more.
+  /// Returns once the queue is nearly empty, so a slow client slows the sender down. False: the client has
+  /// disconnected.
   package func send(_ bytes: [UInt8]) async -> Bool {
     if Task.isCancelled { return false }
     if !bytes.isEmpty { channel.write(bytes) }

@@ -1,14 +1,13 @@
 import Glibc
 import Synchronization
 
-/// A small HTTP/1.1 server for the few who look at runs.
+/// A small HTTP/1.1 server for the few people who watch runs.
 ///
-/// Each connection carries one request. Browsers and proxies open another one for the next, and nothing that
-/// one request leaves behind can be taken for a part of the other. A request has ten seconds to arrive, a
-/// reader who takes nothing for half a minute is let go, and no more than `mostConnections` are served at a
-/// time: others wait until one ends.
+/// Each connection carries one request, so leftover bytes can never be mistaken for part of the next. A
+/// request has ten seconds to arrive, and a client that reads nothing for 30 seconds is disconnected. At most
+/// `mostConnections` are served at a time; the others wait.
 ///
-/// A class because it has a port and an end.
+/// A class because it owns a port until it is stopped.
 package final class HTTPServer: Sendable {
   package typealias Handler = @Sendable (HTTPRequest) async -> HTTPResponse
 
@@ -18,7 +17,7 @@ package final class HTTPServer: Sendable {
 
   private static let mostConnections = 512
 
-  /// Where it listens; the system's choice where 0 was asked for.
+  /// The port it listens on; chosen by the system if 0 was requested.
   package let port: Int
   private let thread: IOThread
 
@@ -45,7 +44,7 @@ package final class HTTPServer: Sendable {
             open.count.subtract(1, ordering: .relaxed)
           }
         }
-        // The thread that builds the member is this one: it finds its channel.
+        // No race: this same thread builds the member later, when the channel is already set.
         link.channel.withLock { $0 = IOChannel(thread: thread, member: member) }
       }
     }
@@ -65,7 +64,7 @@ package final class HTTPServer: Sendable {
     let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
     let descriptor = socket(address.family, type, 0)
     guard descriptor >= 0 else { throw Failure(reason: systemMessage()) }
-    // A server that is started again need not wait until old connections are forgotten.
+    // Lets a restarted server bind while old connections are still in TIME_WAIT.
     TCPConnection.set(descriptor, SOL_SOCKET, SO_REUSEADDR, 1)
     let code = address.bytes.withUnsafeBytes { bytes in
       bind(
@@ -92,12 +91,12 @@ package final class HTTPServer: Sendable {
   }
 }
 
-/// How many there are. A class because members come and go on another thread than the one that begins.
+/// Counts open connections. A class because it is created on one thread and updated on the I/O thread.
 private final class OpenConnections: Sendable {
   let count = Atomic(0)
 }
 
-/// An address as digits.
+/// A socket address as numeric host and port.
 private struct NumericAddress {
   var host: String
   var port: String
@@ -116,7 +115,7 @@ private struct NumericAddress {
   }
 }
 
-/// The socket that connections come from.
+/// The listening socket.
 private final class HTTPListener: IOMember {
   private let descriptor: Int32
   private let isFull: () -> Bool
@@ -147,7 +146,7 @@ private final class HTTPListener: IOMember {
         }
       }
       guard connection >= 0 else {
-        // Without a descriptor for it the next one would be refused at once, again and again.
+        // Out of descriptors: pause, or `accept` would fail in a busy loop.
         if errno == EMFILE || errno == ENFILE { poll(nil, 0, 50) }
         return .open
       }
@@ -163,7 +162,7 @@ private final class HTTPListener: IOMember {
   func dispose() { close(descriptor) }
 }
 
-/// How a connection finds the channel that leads to it. A class because both ends know it.
+/// Passes a connection its own channel. A class because the listener and the connection share it.
 private final class HTTPLink: Sendable {
   let channel = Mutex<IOChannel?>(nil)
 }
@@ -173,11 +172,12 @@ private final class HTTPConnection: IOMember {
   private enum Phase {
     case reading(HTTPReader)
     case answering(Task<Void, Never>?)
-    /// All is sent; what still comes is passed over, since an unread byte would take the response back.
+    /// The response is sent. Input is still drained: closing with unread bytes resets the connection, and the
+    /// client could lose the response.
     case leaving
   }
 
-  /// Bytes behind a request that is being answered: more is sent by nobody who means well.
+  /// The limit on bytes after the request; no legitimate client sends more.
   private static let mostAfterRequest = 1 << 20
   private static let patience = (request: Duration.seconds(10), reader: Duration.seconds(30))
 
@@ -215,9 +215,9 @@ private final class HTTPConnection: IOMember {
     traffic.beginTurn()
     var pieces: [[UInt8]] = []
     let isOpen = traffic.read(descriptor) { pieces.append($0) }
-    // Only now: what is refused is answered at once, by the same traffic.
+    // Parse only after `read` has returned: a refusal queues its response on the same `traffic`.
     for piece in pieces { take(piece) }
-    // Who has closed their end does not read any more either.
+    // A client that has closed its end is assumed to have stopped reading too.
     if !isOpen || wakeAt?.hasPassed ?? false || countAfterRequest > Self.mostAfterRequest {
       return .finished
     }
@@ -240,7 +240,7 @@ private final class HTTPConnection: IOMember {
     return .open
   }
 
-  /// An empty piece is the end.
+  /// An empty piece marks the end of the response.
   func queue(_ bytes: [UInt8]) {
     if bytes.isEmpty { isComplete = true } else { traffic.queue(bytes) }
   }
@@ -256,7 +256,7 @@ private final class HTTPConnection: IOMember {
       countAfterRequest += bytes.count
       return
     }
-    // Not held twice: it would be copied whole for each piece.
+    // Drop the second reference to the reader, or each piece would copy its whole buffer.
     phase = .answering(nil)
     switch reader.take(bytes) {
     case .incomplete: phase = .reading(reader)

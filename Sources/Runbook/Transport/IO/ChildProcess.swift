@@ -1,8 +1,8 @@
 import CSpawn
 import Glibc
 
-/// A program started by us, in a session of its own: the terminal's Ctrl-C does not reach it, and
-/// it can be ended with all that it started.
+/// A child process in its own session: the terminal's Ctrl-C does not reach it, and it can be killed together
+/// with its children.
 package struct ChildProcess: Sendable {
   package enum Failure: Error {
     case system(Int32)
@@ -10,12 +10,12 @@ package struct ChildProcess: Sendable {
 
   let pid: pid_t
 
-  /// Looks `program` up in PATH. Signals have their default dispositions, none is blocked. The
-  /// descriptors stay the caller's; nil means `/dev/null`. `environment` is added to our own, of which the variables `hiding`
-  /// are left out.
+  /// Starts `program`, searching PATH. Signals have their default dispositions and none is blocked. The
+  /// caller still owns the descriptors; a nil `input` means `/dev/null`. The child gets our environment plus
+  /// `environment`, minus the variables in `hiding`.
   ///
-  /// It gets no other descriptor, also none that whoever started us had open without close-on-exec:
-  /// an action that goes on without us would keep their files, locks and pipes.
+  /// All other descriptors are closed, including those we inherited without close-on-exec. Otherwise an
+  /// action that outlives us would keep our parent's files, locks and pipes open.
   package static func spawn(
     _ program: String, _ arguments: [String], input: Int32?, output: Int32, errors: Int32,
     environment: [String: String] = [:], hiding: Set<String> = []
@@ -90,7 +90,7 @@ package struct ChildProcess: Sendable {
     }
   }
 
-  /// How it ended; nil while it goes on. Once.
+  /// The exit status, or nil while the child runs. Reaps the child, so the status is returned only once.
   package var exitStatus: Int32? {
     var status: Int32 = 0
     guard waitpid(pid, &status, WNOHANG) == pid else { return nil }
@@ -102,7 +102,7 @@ package struct ChildProcess: Sendable {
     return waitid(P_PID, id_t(pid), &facts, WEXITED | WNOHANG | WNOWAIT) == 0 && facts.si_signo != 0
   }
 
-  /// Asks it to end.
+  /// Sends SIGTERM.
   package func end() { kill(pid, SIGTERM) }
 
   /// 128 + the signal's number after a signal.
@@ -110,7 +110,7 @@ package struct ChildProcess: Sendable {
     (status & 0x7f) == 0 ? (status >> 8) & 0xff : 128 + (status & 0x7f)
   }
 
-  /// Ends the child with its whole session; does not wait longer than the kernel needs for it.
+  /// Kills the child and its process group, and reaps the child.
   func killAndReap() {
     kill(-pid, SIGKILL)
     kill(pid, SIGKILL)

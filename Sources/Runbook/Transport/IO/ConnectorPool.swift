@@ -1,9 +1,9 @@
 import Synchronization
 
-/// Up to sixteen threads for what blocks: name look-up, connecting, handshakes, agents, processes.
+/// Up to sixteen threads for blocking work: name look-up, connecting, handshakes, agents, processes.
 ///
-/// Threads are started on demand and end when nothing is left to do; jobs beyond the limit wait
-/// in line. A class because the line and the limit are shared by all dialers of a process.
+/// Threads start on demand and exit when idle; jobs beyond the limit are queued. A class because dialers
+/// share the queue and the limit.
 final class ConnectorPool: Sendable {
   private struct State: Sendable {
     var waiting: [@Sendable () -> Void] = []
@@ -13,14 +13,14 @@ final class ConnectorPool: Sendable {
   private let limit: Int
   private let state = Mutex(State())
 
-  /// - Parameter limit: fewer where the process may open few files.
+  /// - Parameter limit: the most threads; lowered if the limit on open files is low.
   init(limit: Int = 16) {
     precondition(limit > 0, "connectors: a limit of \(limit)")
     self.limit = min(limit, ProcessLimits.connectors)
   }
 
-  /// Runs `work` on a connector thread. A cancelled caller gets `cancelled` at once, while the
-  /// work goes on to its own deadline; `discard` gets the result that nobody waits for.
+  /// Runs `work` on a connector thread. If the caller is cancelled, this throws `cancelled` at once; the work
+  /// continues until its own deadline, and its result goes to `discard`.
   func run<Value: Sendable, Failure: Error>(
     cancelled: Failure, discard: @escaping @Sendable (Value) -> Void,
     work: @escaping @Sendable () -> Result<Value, Failure>
@@ -49,7 +49,7 @@ final class ConnectorPool: Sendable {
       return true
     }
     guard needsThread, !OperatingSystemThread.start({ self.drain() }) else { return }
-    // No thread left: another connector takes the job, or it is done here, late but done.
+    // No thread could be started. A running connector will take the job; if there is none, run it here.
     let isAlone = state.withLock { state in
       state.running -= 1
       return state.running == 0
@@ -76,7 +76,7 @@ final class ConnectorPool: Sendable {
   }
 }
 
-/// A continuation that is resumed once, by whoever is first.
+/// A continuation that is resumed once, with the first value given.
 private final class FirstAnswer<Value: Sendable>: Sendable {
   private enum State: Sendable {
     case idle
@@ -104,7 +104,7 @@ private final class FirstAnswer<Value: Sendable>: Sendable {
     if let early { continuation.resume(returning: early) }
   }
 
-  /// False: somebody else was first.
+  /// False: a value was already given.
   func give(_ value: Value) -> Bool {
     let (isFirst, continuation): (Bool, CheckedContinuation<Value, Never>?) = state.withLock {
       state in

@@ -9,10 +9,10 @@ struct Deadline: Sendable {
 
   var hasPassed: Bool { ContinuousClock.now >= instant }
 
-  /// It passed so long ago that this process must have slept: a lid was closed, or it was stopped.
+  /// The deadline passed so long ago that this process must have been stopped, or the machine suspended.
   var wasMissed: Bool { ContinuousClock.now >= instant + .seconds(10) }
 
-  /// What is left, for `poll`: at least 0, rounded up so that a wait never ends just before.
+  /// The remaining time, for `poll`: at least 0, and rounded up so that a wait never ends early.
   var milliseconds: Int32 {
     let left = ContinuousClock.now.duration(to: instant)
     guard left > .zero else { return 0 }
@@ -21,7 +21,7 @@ struct Deadline: Sendable {
     return Int32(clamping: value)
   }
 
-  /// A deadline after the `part`th of what is left, for one of several things to try.
+  /// A deadline after 1/`part` of the remaining time, for one of several tries.
   func share(_ part: Int) -> Deadline {
     let now = ContinuousClock.now
     let left = now.duration(to: instant)

@@ -3,8 +3,8 @@ import Synchronization
 
 /// One thread that moves the bytes of many channels with `poll`.
 ///
-/// It is a class because it is one: an identity that handles refer to. Everything that other
-/// threads touch is in `inbox`; members live on the thread's own stack.
+/// A class because channel handles refer to it. Other threads touch only `inbox`; members live on the
+/// thread's own stack.
 final class IOThread: Sendable {
   struct MemberID: Hashable, Sendable { fileprivate let number: Int }
 
@@ -18,7 +18,7 @@ final class IOThread: Sendable {
     case tell(MemberID, Waiting)
   }
 
-  /// Somebody who waits until at most `limit` bytes of a member are left.
+  /// A sender that waits until a member has at most `limit` bytes queued.
   private struct Waiting: Sendable {
     var limit: Int
     var tell: @Sendable () -> Void
@@ -66,7 +66,7 @@ final class IOThread: Sendable {
 
   func remove(_ member: MemberID) { post(.remove(member)) }
 
-  /// Calls back once, on the thread: when at most `limit` bytes of the member wait, or it is gone.
+  /// Calls back once, when the member has at most `limit` bytes queued or is gone.
   func whenDrained(
     _ member: MemberID, to limit: Int, _ tell: @escaping @Sendable () -> Void
   ) {
@@ -99,7 +99,7 @@ final class IOThread: Sendable {
     }
   }
 
-  /// Called with the inbox locked, so that the descriptor is still the thread's.
+  /// Call with the inbox locked, so that the thread can't close the descriptor meanwhile.
   private func rouse() {
     // A full buffer means that the thread is being woken already.
     _ = send(wake.second, [0], 1, Int32(MSG_NOSIGNAL))
@@ -182,11 +182,11 @@ final class IOThread: Sendable {
       case .remove(let id):
         members.removeValue(forKey: id)?.dispose()
       case .tell(let id, let one):
-        // One channel has one sender; another one that waited is let go.
+        // A channel has one sender; if an earlier one is still waiting, resume it.
         waiting.updateValue(one, forKey: id)?.tell()
       }
     }
-    // Written at once, not after the next `poll`: a frame must not cost a turn.
+    // Write now, so that a frame is not delayed until after the next `poll`.
     for id in touched where members[id] != nil { serve(id, [], &members) }
   }
 
@@ -210,7 +210,7 @@ final class IOThread: Sendable {
     for one in waiting.values { one.tell() }
     for member in members.values { member.dispose() }
     members.removeAll()
-    // A member may have been handed over after the last look: it is built to be disposed of.
+    // A member may have arrived since the inbox was last read: build it, so that it can be disposed of.
     let (commands, callbacks) = inbox.withLock { inbox in
       inbox.hasStopped = true
       defer {

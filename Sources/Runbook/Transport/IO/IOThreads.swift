@@ -2,7 +2,7 @@ import Synchronization
 
 /// At most four I/O threads, started when the first channel needs one.
 ///
-/// A class because channels of several dialers may share it and it has an end.
+/// A class because several dialers may share it, and it has to be shut down.
 final class IOThreads: Sendable {
   private struct State: Sendable {
     var threads: [IOThread] = []
@@ -18,8 +18,7 @@ final class IOThreads: Sendable {
     self.limit = limit
   }
 
-  /// The thread for a new channel, in turn. Nil: the system has no thread left, or all was shut
-  /// down.
+  /// The thread for a new channel, round-robin. Nil if no thread can be started, or after `shutDown`.
   func assign() -> IOThread? {
     state.withLock { state in
       guard !state.isShutDown else { return nil }

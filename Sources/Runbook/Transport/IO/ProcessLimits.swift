@@ -2,20 +2,20 @@ import CSpawn
 import Glibc
 import Synchronization
 
-/// Limits of this process that are not those of whoever started it.
+/// The resource limits that this process changes for itself.
 ///
-/// A core dump would hold secrets and keys, so there is none. Every host takes a descriptor, so as many
-/// may be open as the system allows. Actions that run here get what they would have without us.
+/// Core dumps are disabled, because they would contain secrets and keys. The limit on open files is raised to
+/// the maximum, because every host takes a descriptor. Local actions get the original limits.
 package enum ProcessLimits {
   private static let core = __rlimit_resource_t(RLIMIT_CORE.rawValue)
   private static let files = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
 
-  /// As they were; empty before `adjust`.
+  /// The original limits; empty before `adjust`.
   private static let inherited = Mutex<[(resource: __rlimit_resource_t, limit: rlimit)]>([])
 
   /// Called once, before there is another thread.
   package static func adjust() {
-    // A core dump that a program takes (`|` in core_pattern) asks no limit but this.
+    // A core dump piped to a program (`|` in core_pattern) ignores RLIMIT_CORE; only this prevents it.
     set_dumpable(0)
     for resource in [core, files] {
       var limit = rlimit()
@@ -34,11 +34,11 @@ package enum ProcessLimits {
   /// How many connections may be made at the same time: each needs some more files for a moment.
   static var connectors: Int { min(16, max(1, mostFiles / 64)) }
 
-  /// Why no connection may be opened, where the last files are left for the engine itself: the runtime
-  /// ends a process that has none when it sets a timer or looks at its threads.
+  /// An error message if too few descriptors are left for another connection. The last ones are reserved for
+  /// the engine: the runtime aborts if it can't get one to set a timer or inspect its threads.
   static var lackOfFiles: String? {
     let most = mostFiles
-    // The lowest that is free; all below it are in use.
+    // The lowest free descriptor; all below it are in use.
     let next = fcntl(0, F_DUPFD_CLOEXEC, 0)
     if next >= 0 { close(next) }
     guard next < 0 || Int(next) >= most - 8 - 6 * connectors else { return nil }
@@ -46,7 +46,7 @@ package enum ProcessLimits {
       + "the limit (ulimit -n)"
   }
 
-  /// Gives a child the limits that we were given.
+  /// Restores the original limits in a child.
   static func giveBack(to process: pid_t) {
     for (resource, limit) in inherited.withLock({ $0 }) {
       var limit = limit

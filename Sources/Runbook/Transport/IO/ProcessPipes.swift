@@ -33,7 +33,7 @@ struct ProcessPipes: Sendable {
     }
   }
 
-  /// The process reads the end of its input; it goes on until it leaves by itself.
+  /// Closes the pipes. The process sees end of file and runs until it exits by itself.
   func close() { for descriptor in [input, output, errors] { Glibc.close(descriptor) } }
 }
 
@@ -48,12 +48,12 @@ struct PipeTraffic {
   /// Reading had to stop before the end.
   private(set) var hasBacklog = true
   private var waiting: ArraySlice<[UInt8]> = []
-  /// How far the first of them is written.
+  /// How much of the first waiting chunk has been written.
   private var start = 0
 
   var isWriting: Bool { !waiting.isEmpty }
 
-  /// What is said where the process has taken no input for too long.
+  /// An error message if too much input is queued for the process.
   var overflow: String? {
     waitingCount > Self.queueLimit
       ? "takes no input: \(waitingCount >> 20) MiB are waiting for it" : nil
@@ -75,7 +75,7 @@ struct PipeTraffic {
       }
       if count < 0 && errno == EINTR { continue }
       if count < 0 {
-        // Full; or the process has ended, which its output tells.
+        // The pipe is full, or the process has exited; reading its output detects the exit.
         if errno != EAGAIN { (waiting, start, waitingCount) = ([], 0, 0) }
         return
       }

@@ -1,12 +1,11 @@
 import Glibc
 import Synchronization
 
-/// A program of this machine, run to its end within a bound, its output gathered; blocks its caller's
-/// thread.
+/// Runs a local program to completion, with a timeout, and captures its output. Blocks the calling thread.
 package struct Program {
   package enum Failure: Error {
     case notInstalled
-    /// It was ended with all that it started.
+    /// The program timed out and was killed with its process group.
     case late
     case reason(String)
   }
@@ -23,8 +22,8 @@ package struct Program {
   }
 
   /// - Parameters:
-  ///   - input: what it reads from its standard input.
-  ///   - seconds: after which it is ended with all that it started.
+  ///   - input: the program's standard input.
+  ///   - seconds: the timeout, after which its process group is killed.
   package static func run(
     _ program: String, _ arguments: [String], input: [UInt8] = [], seconds: Int = 10
   ) throws(Failure) -> Program {
@@ -89,7 +88,7 @@ package struct Program {
     return count > 0 ? Array(buffer[..<count]) : nil
   }
 
-  /// A file without a name: what the program reads may be longer than a pipe holds.
+  /// An unlinked temporary file. Used for input, which may be more than a pipe holds.
   static func unnamedFile(_ bytes: [UInt8]) -> Int32? {
     let directory = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
     var path = Array("\(directory)/reprise-XXXXXX".utf8CString)
@@ -112,9 +111,9 @@ package struct Program {
   }
 }
 
-/// A program that goes on without us. Nobody waits for it, and only what it complains of is kept.
+/// A program that may outlive this process. Only its standard error is kept.
 ///
-/// A class because a thread of its own takes notice of its end.
+/// A class because it is shared with the thread that reaps the program.
 package final class DetachedProgram: Sendable {
   package let process: Int
   private let errors: Int32

@@ -1,13 +1,13 @@
 import Dispatch
 import Synchronization
 
-/// Answers that cost a process: asked for once, however many connector threads want the same.
+/// Caches answers that take a child process to get. Each is computed once, however many threads want it.
 ///
 /// A class because the threads share it.
 final class SharedAnswers<Question: Hashable & Sendable, Answer: Sendable>: Sendable {
   private struct State: Sendable {
     var answers: [Question: Answer] = [:]
-    /// Left by whoever asks, when it has an answer or none.
+    /// The asking thread leaves the group when it is done, whether it succeeded or failed.
     var underWay: [Question: DispatchGroup] = [:]
   }
 
@@ -19,8 +19,7 @@ final class SharedAnswers<Question: Hashable & Sendable, Answer: Sendable>: Send
 
   private let state = Mutex(State())
 
-  /// The remembered answer, or what `ask` says. Failures are not remembered: whoever waited asks
-  /// again.
+  /// The cached answer, or the result of `ask`. Failures are not cached: a waiting thread asks again.
   func answer(
     _ question: Question, by deadline: Deadline, ask: () throws(TransportError) -> Answer
   ) throws(TransportError) -> Answer {

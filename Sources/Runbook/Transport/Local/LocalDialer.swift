@@ -9,17 +9,17 @@ package final class LocalDialer: Dialer {
   private let threads = IOThreads(limit: 2)
 
   /// - Parameters:
-  ///   - shell: the words of the shell that plays the login shell.
+  ///   - shell: the command, as words, that takes the place of the login shell.
   ///   - environment: added to our own for the shell.
-  ///   - hiding: variables of our own that it does not get: they hold secrets, and only the code that
-  ///     mentions one gets it.
+  ///   - hiding: variables to remove from the shell's environment. They hold secrets, and a secret is passed
+  ///     only to code that mentions it.
   package init(
     shell: [String] = ["/bin/sh"], environment: [String: String] = [:], hiding: Set<String> = []
   ) {
     precondition(!shell.isEmpty, "local: a shell without words")
     self.shell = shell
     var environment = environment
-    // A service of systemd may have none.
+    // A systemd service may have no HOME.
     if getenv("HOME") == nil, environment["HOME"] == nil {
       environment["HOME"] = OpenSSHConfiguration.home
     }

@@ -42,8 +42,8 @@ final class LocalMember: IOMember {
     return .finished
   }
 
-  /// The loop reads the end of its input and leaves. The shell is reaped on a thread of its own, ended
-  /// first if it does not leave; what it started in the background goes on.
+  /// The supervisor's loop sees end of file and exits. A separate thread reaps the shell, killing it if it
+  /// does not exit in time. Its background processes keep running.
   func dispose() {
     shell.close()
     let process = shell.process

@@ -2,8 +2,8 @@ import Synchronization
 
 /// Opens channels with libssh2, and with the system's `ssh` where libssh2 can't.
 ///
-/// What libssh2 lacks shows in the configuration, in the handshake or in the login; the host is
-/// then given to `ssh` for the rest of the process, and `notice` is told once for each reason.
+/// A feature that libssh2 lacks may turn up in the configuration, the handshake or the login. From then on
+/// this process uses `ssh` for that host. `notice` is called once per reason.
 package final class AutoDialer: Dialer {
   private struct Place: Hashable {
     var address: String
@@ -20,7 +20,7 @@ package final class AutoDialer: Dialer {
   private let notice: @Sendable (String) -> Void
   private let memory = Mutex(Memory())
 
-  /// - Parameter notice: gets a sentence for people, from any thread.
+  /// - Parameter notice: receives a message for the operator, on any thread.
   package init(
     options: SSHOptions = SSHOptions(), notice: @escaping @Sendable (String) -> Void = { _ in }
   ) {
@@ -69,7 +69,6 @@ package final class AutoDialer: Dialer {
 }
 
 extension SSHImplementation {
-  /// The dialer of that kind.
   package func dialer(
     options: SSHOptions, notice: @escaping @Sendable (String) -> Void
   ) -> any Dialer {

@@ -12,7 +12,7 @@ struct HostKeyErrors {
         + "--accept-new-host-keys then records it in \(file)")
   }
 
-  /// Where the host has the key that it showed.
+  /// The file on the host that holds the key it presented.
   private var keyFile: String {
     let type = described.prefix { $0 != " " }.lowercased()
     return "/etc/ssh/ssh_host_\(["ed25519", "rsa", "ecdsa"].contains(type) ? type : "*")_key.pub"
@@ -26,7 +26,7 @@ struct HostKeyErrors {
         + "and give --accept-new-host-keys once")
   }
 
-  /// Known only in a way that libssh2 has no means to verify.
+  /// The host is known only by a key or certificate authority that libssh2 can't verify.
   func unverifiable(_ reason: String) -> TransportError {
     .refused(
       "\(target.place) can't be told from an impostor: libssh2 can't \(reason)",

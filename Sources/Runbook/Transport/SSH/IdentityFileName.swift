@@ -2,7 +2,7 @@ import Glibc
 
 /// An `IdentityFile` of the configuration: `ssh -G` prints it with its tokens unexpanded.
 enum IdentityFileName {
-  /// The path that is meant; nil if it has a token that only OpenSSH itself can expand.
+  /// The expanded path; nil if it has a token that only OpenSSH itself can expand.
   static func expand(_ name: String, for target: SSHTarget) -> String? {
     guard let variables = expandVariables(name) else { return nil }
     var path = ""

@@ -2,7 +2,7 @@
 struct KnownHostKeys: Hashable, Sendable {
   /// Keys recorded for the name that is looked up.
   var keys: Set<HostKey> = []
-  /// Keys recorded without the port: good enough to be accepted, no reason to call a key changed.
+  /// Keys recorded without the port. A match is accepted, but a mismatch does not count as a changed key.
   var keysWithoutPort: Set<HostKey> = []
   var revoked: Set<HostKey> = []
   /// Certificate authorities that may vouch for the host; libssh2 can't ask them.

@@ -3,9 +3,9 @@ import Synchronization
 
 /// Looks host keys up as OpenSSH does: by asking `ssh-keygen -F`.
 ///
-/// libssh2's own reader accepts `@revoked` keys and ignores wildcards. The process that this
-/// costs is saved while the files stay the same; files that don't exist cost nothing. A class
-/// because connector threads share what is remembered and write one file.
+/// libssh2's own reader accepts `@revoked` keys and ignores wildcards. Each look-up costs a process, so
+/// results are cached until the file changes, and missing files are skipped. A class because connector
+/// threads share the cache and write to the same file.
 final class KnownHosts: Sendable {
   private struct Stamp: Hashable {
     var device: UInt, inode: UInt, size: Int, seconds: Int, nanoseconds: Int
@@ -13,7 +13,7 @@ final class KnownHosts: Sendable {
   private struct Question: Hashable {
     var name: String
     var file: String
-    /// A file that was written to is another question.
+    /// Part of the cache key, so that a changed file is read again.
     var stamp: Stamp
   }
 
@@ -75,11 +75,11 @@ final class KnownHosts: Sendable {
 }
 
 extension KnownHosts {
-  /// Records the key of a host that is met for the first time.
+  /// Records a host's key on first contact.
   ///
-  /// Safe for many threads and processes at once: the file is locked, looked up again, and gets
-  /// the line in one write. If somebody recorded another key meanwhile, that one counts and the
-  /// verdict on `key` is returned.
+  /// Safe for concurrent threads and processes: it locks the file, repeats the look-up and appends the line
+  /// in one write. If another key was recorded meanwhile, that one wins, and the result is the verdict on
+  /// `key` against it.
   func record(
     _ key: HostKey, for target: SSHTarget, by deadline: Deadline
   ) throws(TransportError) -> KnownHostKeys.Verdict {

@@ -15,7 +15,7 @@ enum LibSSH2 {
     return session
   }
 
-  /// The far end has said that it disconnects, and was not merely gone.
+  /// Whether the server sent SSH_MSG_DISCONNECT, as opposed to just dropping the connection.
   static func hasSaidGoodbye(_ session: OpaquePointer) -> Bool {
     libssh2_session_abstract(session)?.pointee != nil
   }
@@ -40,7 +40,7 @@ enum LibSSH2 {
 
   /// Ends a session that may be in any state, without waiting for the far end.
   static func dispose(of session: OpaquePointer, socket: Int32) {
-    // One attempt to say goodbye; then the socket goes, so that nothing can be waited for.
+    // Try once to send a disconnect message, then shut the socket down so that nothing can block.
     libssh2_session_disconnect_ex(session, 11, "reprise is done here", "")
     shutdown(socket, Int32(SHUT_RDWR))
     for _ in 0..<16 where libssh2_session_free(session) != LIBSSH2_ERROR_EAGAIN { break }
@@ -48,8 +48,8 @@ enum LibSSH2 {
   }
 }
 
-/// Called by libssh2 when the far end's SSH_MSG_DISCONNECT has come: its reason, a number from 1, is
-/// kept in the session's own slot for its user, which nothing else uses.
+/// Called by libssh2 on the server's SSH_MSG_DISCONNECT. Stores the reason code (at least 1) in the session's
+/// `abstract` pointer, where `hasSaidGoodbye` finds it.
 private let noteDisconnection:
   @convention(c) (
     OpaquePointer?, Int32, UnsafePointer<CChar>?, Int32, UnsafePointer<CChar>?, Int32,

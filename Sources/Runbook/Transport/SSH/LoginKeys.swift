@@ -24,7 +24,7 @@ struct LoginKeys {
 
   /// The connection to the agent, once it was asked.
   private(set) var agent: SSHAgent?
-  /// What libssh2 lacks, if the user's keys come with certificates.
+  /// Why libssh2 can't be used, if one of the user's keys has a certificate.
   private(set) var certificateReason: String?
   /// Keys that were refused.
   var tried: [String] = []
@@ -34,7 +34,7 @@ struct LoginKeys {
   private let target: SSHTarget
   private let deadline: Deadline
   private var candidates: [Candidate] = []
-  /// Offered last of all, because libssh2 can only sign with them as current servers refuse it.
+  /// Offered last: libssh2 signs with RSA keys only using SHA-1, which current servers refuse.
   private var rsaCandidates: [Candidate] = []
   /// Files that only the agent can use.
   private var locked: [PrivateKeyFile] = []
@@ -45,7 +45,7 @@ struct LoginKeys {
   private var exposed: [String] = []
   private var needsOpenSSH: [String] = []
 
-  /// Reads the key files; the agent is asked when they were not enough.
+  /// Reads the key files. The agent is asked later, only if they don't get us in.
   init(target: SSHTarget, deadline: Deadline) {
     self.target = target
     self.deadline = deadline
@@ -90,8 +90,7 @@ struct LoginKeys {
     }
   }
 
-  /// The agent's keys that belong to a file come first; the others as far as the configuration
-  /// lets.
+  /// Adds first the agent's keys that match a key file, then the others unless `IdentitiesOnly` is set.
   private mutating func addAgentKeys() {
     let keys = readAgent()
     for file in locked {
@@ -133,7 +132,7 @@ struct LoginKeys {
     }
   }
 
-  /// Nothing was accepted: what was tried, and what to do.
+  /// The error when no key was accepted: the keys tried, and the remedy.
   var failure: SSHFailure {
     var reason =
       tried.isEmpty
@@ -151,7 +150,7 @@ struct LoginKeys {
     } else if remedies.isEmpty, needsOpenSSH.isEmpty {
       remedies.append("make one with ssh-keygen and take it there with ssh-copy-id")
     }
-    // Where the key is there, nobody has to look for another one.
+    // Don't suggest another key if the only problem is a key file's permissions.
     if exposed.isEmpty || !tried.isEmpty {
       remedies.append("name the right key with --identity KEY")
     }

@@ -1,4 +1,4 @@
-/// What a program says about itself, cut into lines; only the newest are kept.
+/// A program's diagnostic output, split into lines; only the newest are kept.
 struct MessageLines: Sendable {
   private static let limit = 400
   private static let lengthLimit = 4096
@@ -22,6 +22,6 @@ struct MessageLines: Sendable {
     }
   }
 
-  /// The last line that is meant for people.
+  /// The last line that is not debug output.
   var reason: String? { lines.last { !OpenSSHFailure.isDebug($0) } }
 }

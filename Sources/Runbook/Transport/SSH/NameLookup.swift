@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// Why a host could not be reached; may pass by itself.
+/// Why a host could not be reached; the cause may be temporary.
 struct Unreachable: Error {
   var reason: String
   init(_ reason: String) { self.reason = reason }

@@ -13,7 +13,7 @@ enum OpenSSHArguments {
   private static func settings(_ options: SSHOptions) -> [String] {
     let seconds = max(options.connectTimeout.components.seconds, 1)
     var settings = [
-      // Says which key was offered and when the command is under way.
+      // The debug log shows which keys were offered and when the command has started.
       "LogLevel=DEBUG1",
       "BatchMode=yes",
       "StrictHostKeyChecking=\(options.acceptNewHostKeys ? "accept-new" : "yes")",
@@ -25,7 +25,7 @@ enum OpenSSHArguments {
       "ServerAliveInterval=15",
       "ServerAliveCountMax=3",
       "TCPKeepAlive=yes",
-      // What the user set up for sessions at a terminal is of no use here.
+      // Override the user's settings for interactive sessions.
       "ClearAllForwardings=yes",
       "EscapeChar=none",
       "PermitLocalCommand=no",

@@ -1,11 +1,11 @@
 import Glibc
 
-/// A running `ssh` with its log, which says how far it is.
+/// A running `ssh` and its log, which shows its progress.
 struct OpenSSHClient: Sendable {
   let pipes: ProcessPipes
   let log: OpenSSHLogs.Log
 
-  /// Starts `ssh`; takes `log` over, also when it fails.
+  /// Starts `ssh`. Takes ownership of `log`, even on failure.
   static func start(
     _ arguments: [String], log: OpenSSHLogs.Log
   ) -> Result<OpenSSHClient, ChildProcess.Failure> {
@@ -14,7 +14,7 @@ struct OpenSSHClient: Sendable {
     return started.map { OpenSSHClient(pipes: $0, log: log) }
   }
 
-  /// Ends `ssh` with what it started and frees everything.
+  /// Kills `ssh` and its children, and frees everything.
   func dispose() {
     pipes.process.killAndReap()
     pipes.close()
@@ -39,11 +39,11 @@ enum OpenSSHReadiness {
 }
 
 extension OpenSSHClient {
-  /// Waits on a connector thread until the command is under way on the host.
+  /// Waits on a connector thread until the command has started on the host.
   ///
-  /// `ssh` says so on its log at debug level, which is also where it says what went wrong. Its
-  /// standard error carries the server's banner, and later what the host writes: it is read
-  /// before the log, so that what was read before the login is known to be no output of the host.
+  /// `ssh` reports this, and any error, in its debug log. Its standard error carries first the server's
+  /// banner and then the command's own errors. Standard error is read before the log: if the log shows no
+  /// login yet, those bytes can't have come from the command.
   func waitUntilReady(by deadline: Deadline, _ messages: inout MessageLines) -> OpenSSHReadiness {
     var entries = [log.descriptor, pipes.errors].map {
       pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
@@ -75,7 +75,7 @@ extension OpenSSHClient {
         }
         continue
       }
-      // Both are looked at again: the last words may have come after the first look.
+      // Read both again: the final messages may have arrived after the first read.
       _ = Self.gather(log.descriptor) { messages.add($0) }
       _ = Self.gather(pipes.errors) { early += $0 }
       messages.add(early + [0x0a])
@@ -83,7 +83,7 @@ extension OpenSSHClient {
     }
   }
 
-  /// Reads all that is there. False: the end of the file, or nobody has opened it yet.
+  /// Reads all available bytes. False: end of file, or no writer has opened the FIFO yet.
   static func gather(_ descriptor: Int32, _ take: (ArraySlice<UInt8>) -> Void) -> Bool {
     var buffer = [UInt8](repeating: 0, count: 16384)
     while true {

@@ -24,7 +24,7 @@ struct OpenSSHConfiguration: Hashable, Sendable {
 
   func isOn(_ option: String) -> Bool { self[option] == "yes" || self[option] == "true" }
 
-  /// A comma-separated option, such as the ciphers that may be used; nil where it is not said.
+  /// A comma-separated option, such as the allowed ciphers; nil if it is not set.
   func list(_ option: String) -> Set<String>? {
     guard let value = self[option] else { return nil }
     return Set(value.split(separator: ",").map(String.init))

@@ -1,8 +1,7 @@
-/// Asks `ssh -G` what applies to a host, and remembers the answer.
+/// Gets a host's configuration from `ssh -G`, and caches it.
 ///
-/// A process per host is the price of being right. It is saved where the answers can't differ:
-/// when no configuration file distinguishes hosts (`UniformConfiguration`), one answer serves all.
-/// A class because connector threads share what is remembered.
+/// An exact answer costs one process per host. If no configuration file distinguishes hosts
+/// (`UniformConfiguration`), one answer serves all. A class because connector threads share the cache.
 final class OpenSSHConfigurationReader: Sendable {
   private struct Question: Hashable, Sendable {
     var address: String
@@ -23,8 +22,8 @@ final class OpenSSHConfigurationReader: Sendable {
   func configuration(
     for host: Host, by deadline: Deadline
   ) throws(TransportError) -> OpenSSHConfiguration {
-    // What the inventory says goes in as on ssh's own command line, where it wins, and where
-    // `Match user` and the tokens of file names see it.
+    // The inventory's user and port go on ssh's command line. There they override the configuration, and
+    // `Match user` and the tokens in file names see them.
     let asked = Question(address: host.address, user: host.user, port: host.port)
     let key = isUniform ? Question(address: "", user: nil, port: nil) : asked
     return try answers.answer(key, by: deadline) { () throws(TransportError) in
@@ -69,7 +68,7 @@ final class OpenSSHConfigurationReader: Sendable {
 }
 
 extension String {
-  /// The last line that says something, for an error's reason.
+  /// The last non-blank line, for an error's reason.
   var lastLine: String {
     let lines = split(whereSeparator: \.isNewline).map { String($0) }
     return lines.last { $0.contains { !$0.isWhitespace } } ?? "no reason given"

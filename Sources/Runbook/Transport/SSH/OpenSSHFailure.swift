@@ -25,8 +25,8 @@ struct OpenSSHFailure {
     return .unreachable("\(target.place): ssh could not connect\(detail)\(origin)")
   }
 
-  /// The `ssh` to a jump host, or a ProxyCommand, speaks into the same messages: as long as the host itself
-  /// has said nothing, what went wrong is theirs.
+  /// The `ssh` to a jump host, or a ProxyCommand, writes to the same messages. Until the target host has sent
+  /// its version, a failure is the proxy's.
   private var failureOnTheWay: TransportError? {
     guard let proxy = target.proxy, !says("debug1: Remote protocol version") else { return nil }
     let reasons = lines.filter { line in
@@ -43,7 +43,7 @@ struct OpenSSHFailure {
     return isRefused ? .refused(reason, remedy: remedy) : .unreachable("\(reason); \(remedy)")
   }
 
-  /// What ssh says of a way that has ended, whatever the reason.
+  /// Messages that ssh prints whenever the proxy has exited; they don't give the cause.
   private static let consequences = [
     "kex_exchange_identification: ", "Connection closed by UNKNOWN ",
   ]

@@ -2,7 +2,7 @@ import Glibc
 
 /// An `ssh` child process, served by an I/O thread.
 final class OpenSSHMember: IOMember {
-  /// How long the last words of an `ssh` whose output has ended are waited for.
+  /// How long to wait for the final messages of `ssh` after its output has ended.
   private static let lastWords = Duration.seconds(1)
 
   private let client: OpenSSHClient
@@ -54,7 +54,7 @@ final class OpenSSHMember: IOMember {
     isErrorOpen = isErrorOpen && traffic.read(client.pipes.errors) { receive(.error($0)) }
     isLogOpen = isLogOpen && OpenSSHClient.gather(client.log.descriptor) { messages.add($0) }
     guard !isOutputOpen && !hasBacklog else { return .open }
-    // A ProxyCommand may hold standard error open: last words are waited for with a bound.
+    // A ProxyCommand may hold standard error open, so the wait for final messages is bounded.
     if wakeAt == nil { wakeAt = Deadline(after: Self.lastWords) }
     guard !(isErrorOpen || isLogOpen) || wakeAt?.hasPassed == true else { return .open }
     let reason = messages.reason.map { ": \($0)" } ?? ""

@@ -17,7 +17,7 @@ struct PrivateKeyFile: Sendable {
   }
 
   var path: String
-  /// The public key; nil where an encrypted file does not show it and no `.pub` lies beside it.
+  /// The public key; nil if the file does not reveal it and there is no `.pub` next to it.
   var publicKey: HostKey?
   var content: Content
 
@@ -60,7 +60,7 @@ struct PrivateKeyFile: Sendable {
 
   var isRSA: Bool { publicKey?.type == "ssh-rsa" }
   var isSecurityKey: Bool { publicKey?.type.hasPrefix("sk-") ?? false }
-  /// OpenSSH offers a certificate that lies beside the key; libssh2 can't.
+  /// OpenSSH offers a certificate stored next to the key; libssh2 can't.
   var hasCertificate: Bool { SmallFile.exists(path + "-cert.pub") }
 
   private static func publicLine(_ path: String) -> HostKey? {

@@ -1,9 +1,9 @@
 import Glibc
 
-/// Speaks to an SSH agent: which keys it has, and signatures by them.
+/// A client for an SSH agent: lists its keys and requests signatures.
 ///
-/// Not libssh2's own client, because that one waits for the agent without a bound, whatever the
-/// mode of the session is. A connection serves one login and belongs to one thread.
+/// libssh2's own client waits for the agent without a timeout, even in a non-blocking session. A connection
+/// serves one login and belongs to one thread.
 final class SSHAgent {
   struct Key: Sendable {
     var publicKey: HostKey
@@ -38,7 +38,7 @@ final class SSHAgent {
         connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
       }
     }
-    // All is set by now, so that throwing runs `deinit`, which closes.
+    // All properties are initialized, so throwing runs `deinit`, which closes the socket.
     guard code == 0 else { throw Failure("\(path): \(systemMessage().lowercasedFirst)") }
   }
 

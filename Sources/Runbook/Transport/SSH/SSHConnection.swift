@@ -12,7 +12,7 @@ final class SSHConnection {
   let socket: Int32
   private var isHandedOver = false
 
-  /// Takes `socket` over.
+  /// Takes ownership of `socket`.
   init(socket: Int32, target: SSHTarget, deadline: Deadline) throws(SSHFailure) {
     guard let session = LibSSH2.makeSession() else {
       close(socket)
@@ -43,7 +43,7 @@ final class SSHConnection {
     }
   }
 
-  /// The connection is gone, whatever libssh2 made of that: the host died, or its sshd did.
+  /// Whether the socket is closed, whatever error libssh2 reported: the host or its sshd has died.
   var hasEnded: Bool {
     var byte: UInt8 = 0
     let count = recv(socket, &byte, 1, Int32(MSG_PEEK) | Int32(MSG_DONTWAIT))
@@ -93,8 +93,8 @@ final class SSHConnection {
 
 /// A session on its way from the connector thread that made it to the I/O thread that serves it.
 ///
-/// Unchecked, because pointers to C structures are not `Sendable`. It holds: `handOver` is the
-/// connector thread's last use of them, and the I/O thread's inbox, a mutex, lies between.
+/// Unchecked, because pointers to C structures are not `Sendable`. This is safe: the connector thread never
+/// uses them after `handOver`, and they reach the I/O thread through its inbox, under a mutex.
 struct SSHSessionHandover: @unchecked Sendable {
   let session: OpaquePointer
   let channel: OpaquePointer
@@ -199,7 +199,7 @@ extension SSHConnection {
     case .unknown: throw SSHFailure(errors.unknown)
     case .revoked: throw SSHFailure(errors.revoked)
     case .changed:
-      // Known in ways that libssh2 can't verify: OpenSSH may find that nothing has changed.
+      // If libssh2 can't verify the recorded key or authority, OpenSSH may still find a match.
       guard let reason = reasonNotToTrust(known, key) else { throw SSHFailure(errors.changed) }
       throw SSHFailure(errors.unverifiable(reason), beyondLibSSH2: reason)
     }
@@ -254,7 +254,7 @@ extension SSHConnection {
     throw loginKeys.failure
   }
 
-  /// What the host would take instead of a key; nil if nothing, or if it has gone away.
+  /// The login methods that the host offers other than keys; nil if none, or if it has disconnected.
   private func otherMethods() throws(SSHFailure) -> String? {
     var list: UnsafeMutablePointer<CChar>?
     _ = try drive("asking for other ways to log in") {

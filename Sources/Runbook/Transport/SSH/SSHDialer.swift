@@ -35,7 +35,7 @@ package final class SSHDialer: Dialer {
     }
   }
 
-  /// As `dial`, with what `AutoDialer` has to know of a failure.
+  /// Like `dial`, but the error tells `AutoDialer` whether to fall back to `ssh`.
   func open(
     _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(SSHFailure) -> any ByteChannel {

@@ -1,6 +1,6 @@
-/// How hosts are reached over SSH: what the command line says, the same for all hosts.
+/// The SSH options from the command line, the same for all hosts.
 ///
-/// What is not said here comes from the user's OpenSSH configuration, as `ssh -G` reports it.
+/// Everything else comes from the user's OpenSSH configuration, as `ssh -G` reports it.
 package struct SSHOptions: Hashable, Sendable {
   /// Private keys to offer, in this order, before anything else. Named keys replace the default
   /// keys of `~/.ssh`; the agent is still asked.
@@ -8,12 +8,11 @@ package struct SSHOptions: Hashable, Sendable {
   /// Replaces the user's `known_hosts`; the system-wide files still apply, as with
   /// `ssh -o UserKnownHostsFile=F`.
   package var knownHostsFile: String?
-  /// Whether the key of a host that is met for the first time is recorded and accepted. A host
-  /// that is known by any key is never a first contact. `StrictHostKeyChecking` of the host's configuration
-  /// can say so as well.
+  /// Whether to record and accept a host's key on first contact. A host with any recorded key is never a
+  /// first contact. `StrictHostKeyChecking` in the host's configuration can also turn this on.
   package var acceptNewHostKeys: Bool
-  /// Bound for everything from the name look-up to the running command. A longer `ConnectTimeout` of the
-  /// host's configuration counts instead.
+  /// The timeout for everything from the name look-up to the running command. A longer `ConnectTimeout` in
+  /// the host's configuration overrides it, up to ten minutes.
   package var connectTimeout: Duration
   /// Whether the agent at `agentSocket` is asked for keys.
   package var usesAgent: Bool

@@ -3,17 +3,16 @@ import Glibc
 
 /// One SSH session with its channel, served by an I/O thread.
 ///
-/// libssh2 sends through this member, which takes all bytes and keeps what the socket does not.
-/// libssh2 1.10 must not meet a full socket: it forgets where it was when that happens while keys
-/// are exchanged anew (libssh2/libssh2#2110; the same with its NEWKEYS message).
+/// libssh2 sends through this member, which accepts all bytes and buffers those that the socket can't take.
+/// libssh2 1.10 must never see a full socket: during rekeying that corrupts its state (libssh2/libssh2#2110;
+/// likewise with its NEWKEYS message).
 final class SSHSessionMember: IOMember {
   /// A turn ends after this many bytes of output, so that other hosts get theirs.
   private static let turnLimit = 512 << 10
   private static let readSize = 64 << 10
-  /// What the far end may send before we take it: the bound of libssh2's queue. Granted anew when
-  /// half of it is used up.
+  /// The receive window, which bounds libssh2's queue. It is topped up when half of it is used.
   private static let window = 512 << 10
-  /// Bytes that may wait for a host that takes none.
+  /// The most bytes to queue for a host that is not reading.
   private static let queueLimit = 64 << 20
 
   private enum Stream: Int32 {
@@ -27,9 +26,9 @@ final class SSHSessionMember: IOMember {
   private var outgoingStart = 0
   private var outgoingCount = 0
   var waitingCount: Int { outgoingCount }
-  /// Taken from libssh2, not yet by the socket.
+  /// Bytes from libssh2 that the socket has not accepted yet.
   private var unsent: ArraySlice<UInt8> = []
-  /// The grant that has not been sent yet: it has to be repeated with the same number.
+  /// A window adjustment that got EAGAIN: it must be retried with the same size.
   private var grantUnderWay = 0
   private(set) var hasBacklog = true
 
@@ -66,8 +65,8 @@ final class SSHSessionMember: IOMember {
       return finish("the host takes no input: \(outgoingCount >> 20) MiB are waiting for it")
     }
     if let reason = sendRest() ?? flush() ?? readAll() { return finish(reason) }
-    // Reading may have widened the window for what could not be written; writing takes in what
-    // arrives meanwhile, and for that the socket does not wake us again.
+    // Reading may have opened the send window, so write again. Writing may pull incoming data into libssh2's
+    // queue, and `poll` won't wake us for that.
     let queued = queuedCount
     if let reason = flush() { return finish(reason) }
     if queuedCount > queued { hasBacklog = true }
@@ -86,7 +85,7 @@ final class SSHSessionMember: IOMember {
     return .finished
   }
 
-  /// Writes until the far end or the socket takes no more; returns why the connection is lost.
+  /// Writes until the server or the socket takes no more; returns the reason if the connection is lost.
   private func flush() -> String? {
     while unsent.isEmpty, let chunk = outgoing.first {
       let count = chunk.withUnsafeBytes { bytes in
@@ -94,8 +93,8 @@ final class SSHSessionMember: IOMember {
           channel, 0, bytes.baseAddress!.assumingMemoryBound(to: CChar.self) + outgoingStart,
           bytes.count - outgoingStart)
       }
-      // The far end's window is full, or keys are exchanged: both are changed by reading. The
-      // call has to be repeated with the same bytes, which stay the first.
+      // The server's window is full, or rekeying is in progress; reading resolves both. The call must be
+      // retried with the same bytes, so they stay first in the queue.
       if count == Int(LIBSSH2_ERROR_EAGAIN) { return nil }
       guard count >= 0 else { return lostReason(Int32(count)) }
       outgoingStart += count
@@ -109,7 +108,7 @@ final class SSHSessionMember: IOMember {
     return nil
   }
 
-  /// Reads a bounded part of what is there, of both streams; returns why the connection is lost.
+  /// Reads a bounded amount from both streams; returns the reason if the connection is lost.
   private func readAll() -> String? {
     var total = 0
     var isSecondLook = false
@@ -122,7 +121,7 @@ final class SSHSessionMember: IOMember {
         case .success(let count): got += count
         }
       }
-      // Asking for one stream takes in what arrives for the other.
+      // Reading one stream may pull the other's data into libssh2's queue.
       if got == 0 && (queuedCount == 0 || isSecondLook) { return nil }
       isSecondLook = got == 0
       total += got
@@ -131,11 +130,11 @@ final class SSHSessionMember: IOMember {
     return nil
   }
 
-  /// Widens the far end's window when half of it is used up; returns why the connection is lost.
+  /// Tops up the receive window when half of it is used; returns the reason if the connection is lost.
   ///
-  /// `libssh2_channel_read_ex` must never do that itself: when its adjustment meets EAGAIN, as
-  /// while keys are exchanged anew, it sends a second one of a negative size, and the server ends
-  /// the connection. It does not if the buffer fits into the window.
+  /// `libssh2_channel_read_ex` must never do this itself. If its adjustment gets EAGAIN, as during rekeying,
+  /// it sends a second one of negative size, and the server disconnects. It makes no adjustment as long as
+  /// the read buffer fits into the window.
   private func grant() -> String? {
     if grantUnderWay == 0 {
       guard remainingWindow < Self.window / 2 else { return nil }
@@ -147,12 +146,12 @@ final class SSHSessionMember: IOMember {
     return code < 0 ? lostReason(code) : nil
   }
 
-  /// What was granted and has not been read, whether or not it has arrived.
+  /// Bytes granted and not yet read, whether or not they have arrived.
   private var remainingWindow: Int {
     Int(libssh2_channel_window_read_ex(channel, nil, nil))
   }
 
-  /// What has arrived and has not been read, of both streams.
+  /// Bytes that have arrived on either stream and are not yet read.
   private var queuedCount: Int {
     var count: UInt = 0
     libssh2_channel_window_read_ex(channel, &count, nil)
@@ -164,7 +163,7 @@ final class SSHSessionMember: IOMember {
     guard size > 0 else { return .success(0) }
     let (count, bytes) = withUnsafeTemporaryAllocation(of: CChar.self, capacity: size) { buffer in
       let count = libssh2_channel_read_ex(channel, stream.rawValue, buffer.baseAddress, size)
-      // A copy of its own size: whoever keeps it must not keep the whole buffer.
+      // Copy to an array of the exact size, so that the receiver does not retain the whole buffer.
       let taken = UnsafeRawBufferPointer(start: buffer.baseAddress, count: max(count, 0))
       return (count, Array(taken))
     }
@@ -184,7 +183,7 @@ final class SSHSessionMember: IOMember {
     "the connection is lost: \(LibSSH2.lastError(of: session).lowercasedFirst) (libssh2 \(code))"
   }
 
-  /// Sends what the socket did not take before; returns why the connection is lost.
+  /// Sends `unsent`; returns the reason if the connection is lost.
   private func sendRest() -> String? {
     while !unsent.isEmpty {
       let count = unsent.withUnsafeBytes {
@@ -199,7 +198,7 @@ final class SSHSessionMember: IOMember {
     return nil
   }
 
-  /// Takes a packet from libssh2: all of it, or a negative error number.
+  /// Accepts a whole packet from libssh2. Returns its size, or a negative error number.
   fileprivate func take(_ packet: UnsafeRawBufferPointer) -> Int {
     var count = 0
     if unsent.isEmpty {
@@ -214,7 +213,7 @@ final class SSHSessionMember: IOMember {
   }
 }
 
-/// libssh2's own `send`, replaced. The member disposes of the session before it goes itself.
+/// Replaces libssh2's `send`. The member is unretained: it disposes of the session before it is freed.
 private let sendThroughMember:
   @convention(c) (
     Int32, UnsafeRawPointer?, Int, Int32, UnsafeMutablePointer<UnsafeMutableRawPointer?>?

@@ -10,13 +10,13 @@ struct SSHTarget: Sendable {
   var user: String
   var configuration: OpenSSHConfiguration
   var options: SSHOptions
-  /// Whether the port is that of a column `port`, which may be meant for something else.
+  /// Whether the port comes from an inventory column named `port`, which may be meant for another service.
   private let hasPortOfColumn: Bool
 
   /// The inventory's address, user and port win over the configuration.
   init(host: Host, configuration: OpenSSHConfiguration, options: SSHOptions) {
     name = host.name
-    // The configuration's own name may be the one of another host that shares the answer.
+    // A cached configuration may have been read for another host; then its `hostname` does not apply.
     let isAlias = configuration["host"] == host.address
     address = isAlias ? configuration["hostname"] ?? host.address : host.address
     port = host.port ?? configuration["port"].flatMap { Int($0) } ?? 22
@@ -25,10 +25,10 @@ struct SSHTarget: Sendable {
     self.configuration = configuration
     self.options = options
     if let seconds = configuration["connecttimeout"].flatMap({ Int($0) }) {
-      // Ten minutes at most: a run has to say that a host stays away.
+      // Ten minutes at most, so that a run eventually reports an unreachable host.
       self.options.connectTimeout = max(options.connectTimeout, .seconds(min(seconds, 600)))
     }
-    // `ssh -G` says "false" for `no`. That takes changed keys as well, which are refused here always.
+    // `ssh -G` prints `no` as "false". With `no`, OpenSSH accepts changed keys too; we never do.
     if ["accept-new", "no", "off", "false"].contains(configuration["stricthostkeychecking"]) {
       self.options.acceptNewHostKeys = true
     }
@@ -41,10 +41,10 @@ struct SSHTarget: Sendable {
 
   var log: HostLog { HostLog(place: name) }
 
-  /// How errors name the place.
+  /// The target as error messages name it.
   var place: String { "\(user)@\(address) port \(port)" }
 
-  /// What is added where something else than an sshd may answer there.
+  /// A hint to append to an error if the port may belong to a service other than sshd.
   var portOrigin: String {
     hasPortOfColumn
       ? "; port \(port) is from the inventory's column `port`, which is for SSH" : ""
@@ -99,7 +99,7 @@ struct SSHTarget: Sendable {
 }
 
 extension SSHTarget {
-  /// What leads there, and what a person can try of it; nil where it is reached directly.
+  /// The jump host or ProxyCommand, and how the operator can test it; nil for a direct connection.
   var proxy: (name: String, trial: String)? {
     guard let jumps = configuration["proxyjump"] else {
       return configuration["proxycommand"].map { ($0, "that ProxyCommand") }

@@ -2,8 +2,8 @@ import Glibc
 
 /// Connects to a host over TCP, within a deadline.
 enum TCPConnection {
-  /// A connected, non-blocking socket with keep-alive and without Nagle's delay, owned by the
-  /// caller; `sendBuffer` limits what the system takes for the host at a time. Of several addresses each gets its share of the time, in the resolver's order.
+  /// Returns a connected, non-blocking socket with keep-alive and without Nagle's delay; the caller owns it.
+  /// `sendBuffer` sets SO_SNDBUF. Addresses are tried in the resolver's order, each with a share of the time.
   static func open(
     _ name: String, port: Int, sendBuffer: Int32? = nil, by deadline: Deadline
   ) throws(Unreachable) -> Int32 {

@@ -1,9 +1,9 @@
 import Glibc
 
-/// Whether no host can be treated differently from another by the OpenSSH configuration files.
+/// Decides whether the OpenSSH configuration files treat all hosts alike.
 ///
-/// Deliberately simple: anything but comments, `Host *`, files included by their full path and
-/// options without tokens makes it false, which costs processes and nothing else.
+/// Deliberately simple: it accepts only comments, `Host *`, includes by absolute path and options without
+/// tokens. A wrong "no" only costs extra processes.
 enum UniformConfiguration {
   private static let systemFile = "/etc/ssh/ssh_config"
   /// ssh's own bound for nested includes.

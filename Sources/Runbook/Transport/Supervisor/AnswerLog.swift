@@ -4,8 +4,8 @@
 enum AnswerLog {
   /// The complete records of `bytes`, and how many bytes they take.
   ///
-  /// A wrapper that was killed leaves a torn record, after which its successor goes on: it is
-  /// passed over up to the next line that begins one.
+  /// A killed wrapper may leave a torn record, and its successor appends after that. The torn record is
+  /// skipped up to the next line that starts a record.
   static func read(_ bytes: [UInt8]) -> (answers: [ProbeAnswer], length: Int) {
     var answers: [ProbeAnswer] = []
     var position = 0
@@ -33,9 +33,9 @@ enum AnswerLog {
   private static let end = Array("\n.\n".utf8)
   private static let longestHead = 128
   static let longestRecord = longestHead + mostText + ProbeAnswer.mostErrorText + end.count
-  /// Of an exchange that an earlier link was given.
+  /// The size limit for the log of an exchange that was sent on an earlier link.
   static let longest = 16 << 20
-  /// What a wrapper keeps of a question's standard output.
+  /// How many bytes of a probe's standard output a wrapper keeps.
   private static let mostText = 65_536
 
   private static func record(_ bytes: ArraySlice<UInt8>) -> Record {
@@ -54,7 +54,7 @@ enum AnswerLog {
     let error = text + textCount
     let tail = error + errorCount
     guard tail + end.count <= bytes.endIndex else {
-      // A torn record that a later one follows never gets its end.
+      // If another record follows, this one is torn and will never be completed.
       return nextStart(bytes, after: bytes.startIndex) == nil ? .incomplete : .torn
     }
     guard bytes[tail..<tail + end.count].elementsEqual(end) else { return .torn }
@@ -65,7 +65,7 @@ enum AnswerLog {
     return .whole(answer, length: tail + end.count - bytes.startIndex)
   }
 
-  /// Where the next line begins that may begin a record.
+  /// The position of the next line that looks like the start of a record.
   private static func nextStart(_ bytes: ArraySlice<UInt8>, after position: Int) -> Int? {
     var from = position + 1
     while let hit = bytes[from...].firstIndex(of: start[0]) {

@@ -1,21 +1,21 @@
-/// The record that a wrapper leaves and announces:
-/// `VERDICT INDEX STATUS TIMEDOUT CANCELLED OUTPUT ERROR LOG [REASON…]`. `OUTPUT` may end with `+`,
-/// somebody still writes, `-`, some of it is lost, or `!`, the action has removed the state directory.
+/// The record that a wrapper writes and announces at the end of an exchange:
+/// `VERDICT INDEX STATUS TIMEDOUT CANCELLED OUTPUT ERROR LOG [REASON…]`. `OUTPUT` may end with `+` (a process
+/// is still writing), `-` (some output is lost) or `!` (the action removed the state directory).
 struct EndRecord {
   var end: ExchangeEnd
-  /// Nil: the wrapper had no process to ask for the sizes.
+  /// Nil: the wrapper could not fork to measure the files.
   var outputSize: Int?
   var errorSize: Int?
   var logSize: Int?
 
-  /// No exchange has more questions of one stage.
+  /// The most probes that one stage of an exchange can have.
   static let mostQuestions = 9_999
 
-  /// Nil: no wrapper writes that.
+  /// Nil if the record is malformed.
   init?(_ text: Substring) {
     let words = text.split(separator: " ", maxSplits: 8, omittingEmptySubsequences: false)
     guard words.count >= 8 else { return nil }
-    // A mark behind the size says how the output ended; `-` alone is no mark.
+    // A mark after the size says how the output ended; a lone `-` means that the size is unknown.
     let mark = words[5].count > 1 ? words[5].last.flatMap { ExchangeEnd.OutputEnd(mark: $0) } : nil
     let size = mark == nil ? words[5] : words[5].dropLast()
     guard let index = words[1].number(in: 0...Self.mostQuestions),
@@ -50,7 +50,7 @@ struct EndRecord {
   var mayHaveOutput: Bool { (outputSize ?? 1) > 0 || (errorSize ?? 1) > 0 }
   var mayHaveLog: Bool { (logSize ?? 1) > 0 }
 
-  /// `-` stands for a number that nobody knows: `.some(nil)`. Nil: neither that nor a number.
+  /// Parses a number, or `-` for unknown as `.some(nil)`. Returns nil for anything else.
   private static func unless(_ word: Substring, _ number: (Substring) -> Int?) -> Int?? {
     word == "-" ? .some(nil) : number(word).map(Optional.some)
   }
@@ -68,7 +68,7 @@ extension ExchangeEnd.OutputEnd {
 }
 
 extension Substring {
-  /// Status records are padded with blanks to the size they were given.
+  /// Status records are padded with blanks to a fixed size.
   fileprivate var trimmingTrailingSpaces: Substring {
     guard let last = lastIndex(where: { $0 != " " }) else { return "" }
     return self[...last]

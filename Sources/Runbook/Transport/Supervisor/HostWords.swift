@@ -1,9 +1,9 @@
-/// What a host may say where a number or a name is expected. Everything else is a violation.
+/// Parses the numbers and names that a host sends. Anything rejected here is a protocol violation.
 extension Substring {
   /// Sizes and offsets of files: far above any real one, and far from where arithmetic overflows.
   static let largest = 1 << 50
 
-  /// The number that stands here, where it is in `range`.
+  /// The word as a number; nil unless it is in `range`.
   func number(in range: ClosedRange<Int> = 0...largest) -> Int? {
     guard let number = Int(self), range.contains(number) else { return nil }
     return number
@@ -18,7 +18,7 @@ extension Substring {
     }
   }
 
-  /// An identifier as supervisors make them: short, and text on any screen.
+  /// The word as an identifier: 1 to 128 printable ASCII characters, without blanks.
   var identifier: String? {
     let isPlain = utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
     return isPlain && !isEmpty && utf8.count <= 128 ? String(self) : nil

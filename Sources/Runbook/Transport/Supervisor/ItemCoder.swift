@@ -1,7 +1,7 @@
-/// The items of one exchange as parts of the list that its wrapper evaluates, each with `&&`.
+/// Encodes the items of one exchange as the `&&` list that its wrapper evaluates.
 struct ItemCoder {
   let user: String?
-  /// It begins where the prologue went, not in the home of that user.
+  /// Scripts start in the directory that the prologue changed to, not in the home of `user`.
   let staysThere: Bool
   /// Values that the loop does not keep exported.
   let values: [String: [UInt8]]
@@ -51,7 +51,7 @@ struct ItemCoder {
     }
     line += "_c=".utf8
     line += ShellWord.quote(script.text.utf8)
-    // What follows the line is the action's input, where it has one.
+    // The rest of standard input, after this line, is the action's input if it has any.
     if !script.readsInput { line += ";exec </dev/null".utf8 }
     if !staysThere { line += ";cd \"$HOME\" 2>/dev/null||cd /".utf8 }
     line += ";unset OLDPWD _l _n;".utf8

@@ -1,6 +1,6 @@
 import Glibc
 
-/// A link's deadlines, watched by an I/O thread that has nothing to read for it.
+/// Lets an I/O thread watch a link's deadlines. It has no descriptors.
 final class KeepAliveMember: IOMember {
   private weak let link: SupervisorLink?
   private(set) var wakeAt: Deadline?
@@ -10,7 +10,7 @@ final class KeepAliveMember: IOMember {
 
   func addInterests(to entries: inout [pollfd]) {}
 
-  /// Served after every write to it, also an empty one: a deadline was changed.
+  /// The link writes an empty piece when a deadline changes, only to trigger `serve`.
   func queue(_ bytes: [UInt8]) {}
 
   func serve(_ ready: ArraySlice<pollfd>) -> IOProgress {

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Bytes that wait for the end of their line or part. What was searched is not searched again.
+/// Buffers bytes until a line or part is complete, without rescanning them for the terminator.
 struct LineBuffer {
   private var bytes: [UInt8] = []
   private var start = 0

@@ -1,7 +1,7 @@
-/// Keys and names as parts of file names on a host, and back.
+/// Encodes keys and names for use in file names on a host, and decodes them.
 ///
-/// Letters, digits and a `-` that is not the first stand for themselves, `_` for a dot, `=XX` for
-/// any other byte: no name is hidden, an option, a pattern or the beginning of another one's files.
+/// Letters, digits and a non-leading `-` are kept, a dot becomes `_`, any other byte `=XX`. So no name is a
+/// hidden file, an option or a glob pattern, and `NAME.*` never matches another name's files.
 enum StateName {
   /// With the longest suffix a file name still fits in the 255 bytes of every file system.
   static let limit = 180

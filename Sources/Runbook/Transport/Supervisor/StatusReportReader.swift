@@ -1,13 +1,13 @@
-/// The answer to a look while its parts come in.
+/// Assembles a status report as its parts arrive.
 ///
-/// Its line tells how many bytes of each stream follow. A script may shorten its own output file
-/// meanwhile, so a part ends with its mark and not after so many bytes.
+/// The first line says how many bytes of each stream follow. A script may truncate its own output file
+/// meanwhile, so a part ends at its end marker, not after that count.
 struct StatusReportReader {
   private enum Part: Hashable {
     case output, error, log
   }
 
-  /// What a supervisor sends of a log at a time.
+  /// The most bytes of a log that the supervisor sends at a time.
   private static let logLimit = 131_072
 
   private var result: StatusReport
@@ -16,7 +16,7 @@ struct StatusReportReader {
 
   /// The words after the `L`: key, boot id, claim, wrapper, group, offsets, sizes, counts, status.
   ///
-  /// Nil: that is no answer to `question`.
+  /// Nil if they are not a valid answer to `question`.
   init?(_ words: ArraySlice<Substring>, to question: StatusRequest, longestLog: Int) {
     let words = Array(words)
     guard words.count >= 14, StateName.decode(words[0]) == question.key,
@@ -54,7 +54,7 @@ struct StatusReportReader {
     }
   }
 
-  /// Complete when no part is missing.
+  /// The report, once all parts have arrived.
   var statusReport: StatusReport? { waiting.isEmpty ? result : nil }
 
   /// How many bytes the next part has at most.
@@ -66,8 +66,8 @@ struct StatusReportReader {
     case .error: result.error = Self.cut(bytes, question.errorOffset, result.errorSize)
     case .log:
       let (answers, length) = AnswerLog.read(bytes)
-      // A torn record at the end (a full disk, a wrapper that was killed) gets no end from anybody
-      // once nobody is at work.
+      // A full disk or a killed wrapper may leave a torn last record. Skip it once the exchange has ended or
+      // the wrapper is dead: it will never be completed.
       let isOver = result.end != nil || !result.wrapperIsAlive
       let hasAll = result.logOffset + bytes.count >= result.logSize
       result.answers = answers
@@ -75,7 +75,7 @@ struct StatusReportReader {
     }
   }
 
-  /// The status: nothing, `A` and the action's own, or `E` and the final record. False: none of them.
+  /// Parses the status: empty, `A` and the action's exit status, or `E` and the end record. False otherwise.
   private mutating func read(_ words: ArraySlice<Substring>) -> Bool {
     switch words.first {
     case nil, "": return true
@@ -100,7 +100,7 @@ struct StatusReportReader {
     return true
   }
 
-  /// What a daemon of the action appended after the end is not the action's output.
+  /// Drops bytes that a daemon started by the action appended after the action had ended.
   private static func cut(_ bytes: [UInt8], _ offset: Int, _ size: Int) -> [UInt8] {
     offset + bytes.count <= size ? bytes : Array(bytes.prefix(max(0, size - offset)))
   }

@@ -74,19 +74,19 @@ package final class SupervisedTransport: Transport {
   }
 }
 
-/// How long a link waits for what.
+/// The timeouts of a link.
 package struct LinkTiming: Sendable {
-  /// For the greeting's answer, from when the channel is open.
+  /// For the answer to the handshake, counted from the opening of the channel.
   package var handshake = Duration.seconds(10)
-  /// Between two pings.
+  /// From the handshake to the first ping.
   package var ping = Duration.seconds(20)
-  /// For any sign of life after a ping.
+  /// For any sign of life after a ping; also the interval between later pings.
   package var answer = Duration.seconds(20)
-  /// For a whole answer while bytes come, from when the one before was there.
+  /// For the answer to the oldest request, even while bytes keep arriving. Restarts with each answer.
   package var look = Duration.seconds(120)
-  /// For a sign that the bytes of an upload move on; also for its first answer.
+  /// For an upload's first answer, and for each further sign of progress.
   package var uploadData = Duration.seconds(60)
-  /// For the loop to take leave before the channel is closed under it.
+  /// For the loop to confirm its exit, before the channel is closed anyway.
   package var leave = Duration.seconds(3)
 
   package init() {}

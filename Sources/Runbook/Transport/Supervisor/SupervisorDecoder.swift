@@ -1,22 +1,20 @@
-/// Reads all that a host says, from the bytes of its supervisor's two streams.
+/// Decodes the standard output and standard error of a host's supervisor.
 ///
-/// A host is not trusted. It may answer what it was asked on this link and nothing else, so it can't
-/// speak for another host; every number has a range, and whatever waits for its end is bounded. The
-/// first thing that no supervisor says is a violation, and nothing after it is read.
+/// A host is not trusted. It may only answer requests sent on this link, so it can't speak for another host.
+/// Every number has a range and every buffer a bound. The first protocol violation stops the decoding.
 ///
-/// Standard output is the loop's alone: lines that begin with the nonce, and after a look's line
-/// the bytes of files, each part ended by a line of its own. Standard error carries the
-/// announcements of wrappers among whatever the shells themselves say there. Both are taken as
-/// they come, in any pieces.
+/// Only the loop writes to standard output: lines that begin with the nonce and, after the first line of a
+/// status report, file contents, each part ended by a marker line. Standard error carries the announcements
+/// of wrappers, mixed with the shells' own messages. Both streams may arrive in pieces of any size.
 package struct SupervisorDecoder {
   package enum Message: Hashable, Sendable {
     case ready(HostFacts)
-    /// The host can't carry a supervisor: what is missing, and more about it.
+    /// The host can't run the supervisor: a keyword for the problem, and details.
     case unfit(String, detail: String)
     case report(HostReport)
-    /// The loop ends because it was told to.
+    /// The loop is exiting as requested.
     case goodbye
-    /// The host says what no supervisor says. The last message.
+    /// The host broke the protocol. No message follows.
     case violation(String)
   }
 
@@ -24,11 +22,11 @@ package struct SupervisorDecoder {
     var reason: String
   }
 
-  /// Lines before the nonce (banners) are skipped up to here.
+  /// The most bytes of login banner to skip before the nonce.
   private static let bannerLimit = 64 << 10
-  /// Above the longest line of ours (a notice with a key and a reason).
+  /// More than the longest protocol line (an announcement with a key and a reason).
   private static let lineLimit = 8 << 10
-  /// Above what one run ever leaves on a host.
+  /// More claims than one run ever leaves on a host.
   private static let mostClaims = 100_000
   private static let noiseLimit = 4 << 10
 
@@ -40,18 +38,18 @@ package struct SupervisorDecoder {
     case broken
   }
 
-  /// What the loop answers, in the order in which it was asked.
+  /// A request to the loop, which answers them in order.
   private enum Question {
     case look(StatusRequest)
     case ping(Int)
   }
 
   private struct GivenExchange {
-    /// Its end is still to be told.
+    /// The host has not reported the end of the exchange yet.
     var isUnderWay = true
     var longestLog: Int
 
-    /// Each question answers once, or twice where a wrapper was killed and another one took its place.
+    /// Each probe logs one answer, or two if its wrapper was killed and replaced.
     init(_ exchange: Exchange) {
       longestLog = 2 * (exchange.items.count + 1) * AnswerLog.longestRecord
     }
@@ -69,7 +67,7 @@ package struct SupervisorDecoder {
   private var errors = LineBuffer()
   private var facts = HostFacts(bootID: "", directoryID: "", freeBytes: 0, claims: [])
   private var bannerBytes = 0
-  /// The last of what is not ours, on either stream: says why there is no answer.
+  /// The latest non-protocol output on either stream; it may explain a missing answer.
   private(set) var noise: [UInt8] = []
 
   package init(nonce: String) {
@@ -77,7 +75,7 @@ package struct SupervisorDecoder {
     partEnd = Array("\n\(nonce).\n".utf8)
   }
 
-  /// The host has yet to answer something that it was asked.
+  /// A request is still unanswered.
   var isAsked: Bool { !questions.isEmpty }
 
   /// From now on the host may answer this frame.
@@ -98,7 +96,7 @@ package struct SupervisorDecoder {
     }
   }
 
-  /// Takes bytes of standard error. What does not begin like an announcement is only kept as noise.
+  /// Takes bytes of standard error. Lines that don't begin with the nonce are kept as `noise`.
   package mutating func takeErrors(_ bytes: [UInt8]) -> [Message] {
     read { (reader, messages) throws(Violation) in
       reader.errors.append(bytes)
@@ -134,7 +132,7 @@ package struct SupervisorDecoder {
     return messages
   }
 
-  /// Nil: there is no complete one.
+  /// The next message on standard output; nil until one is complete.
   private mutating func nextOfOutput() throws(Violation) -> Message? {
     while true {
       switch phase {
@@ -173,7 +171,7 @@ package struct SupervisorDecoder {
     }
   }
 
-  /// A line of the greeting's answer.
+  /// Parses one line of the answer to the handshake.
   private mutating func handshake(_ line: [UInt8]) throws(Violation) -> Message? {
     let words = try words(of: line)
     switch words[0] {
@@ -181,7 +179,7 @@ package struct SupervisorDecoder {
       guard let bootID = words[1].identifier, let directoryID = words[2].identifier else { break }
       facts.bootID = bootID
       facts.directoryID = directoryID
-      // Unknown where `df` is of another kind: nothing is refused for it.
+      // An unfamiliar `df` leaves the free space unknown; then assume that there is enough.
       facts.freeBytes = words[3].number().map { $0 << 10 } ?? Int.max
       return nil
     case "C" where words.count == 2:
@@ -200,7 +198,7 @@ package struct SupervisorDecoder {
     throw senseless(line)
   }
 
-  /// A line of the loop: nil where the parts of an answer follow.
+  /// Parses one line from the loop; nil if there is nothing to report yet, as when parts follow.
   private mutating func answer(_ line: [UInt8]) throws(Violation) -> Message? {
     let words = try words(of: line)
     switch words[0] {
@@ -231,7 +229,7 @@ package struct SupervisorDecoder {
     throw senseless(line)
   }
 
-  /// What a wrapper says on standard error.
+  /// Parses a line that a wrapper wrote to standard error.
   private mutating func announcement(_ line: [UInt8]) throws(Violation) -> Message? {
     let words = try words(of: line, most: 3)
     // A wrapper found out that a newer owner exists.
@@ -239,9 +237,9 @@ package struct SupervisorDecoder {
     guard words.count == 3, words[0] == "E", let key = Self.key(words[1]),
       let exchange = exchanges[key], let record = EndRecord(words[2])
     else { throw senseless(line) }
-    // One that was sent twice has the first one's end to come.
+    // `alreadyClaimed` means that the exchange was sent twice; the first one's end is still to come.
     exchanges[key]?.isUnderWay = record.end.verdict == .alreadyClaimed
-    // Told again: nobody waits for it any more.
+    // Ignore a repeated announcement.
     guard exchange.isUnderWay else { return nil }
     return .report(
       .ended(
@@ -278,7 +276,7 @@ package struct SupervisorDecoder {
   private mutating func keep(_ line: some Collection<UInt8>) {
     noise += line.suffix(Self.noiseLimit)
     noise.append(UInt8(ascii: "\n"))
-    // Rarely: a host may send very many short lines.
+    // Trim only occasionally: a host may send very many short lines.
     if noise.count > 2 * Self.noiseLimit { noise.removeFirst(noise.count - Self.noiseLimit) }
   }
 

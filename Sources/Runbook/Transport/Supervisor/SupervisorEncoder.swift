@@ -1,10 +1,10 @@
-/// Frames as the lines that a supervisor's loop evaluates.
+/// Encodes frames as the lines that a supervisor's loop evaluates.
 ///
-/// One for each link: loop and runner keep the values of exchanges exported and their code in files,
-/// so only what changed since the last exchange is sent. It knows which exchange the runner is at:
-/// the loop can't ask without waiting.
+/// There is one per link. Loop and runner keep values exported and code in files, so only the changes since
+/// the last exchange are sent. The encoder also tracks whether the runner is busy, which the loop can't find
+/// out without blocking.
 struct SupervisorEncoder {
-  /// Why a frame was not made: what is wrong with it is known without asking the host.
+  /// Why a frame can't be encoded; the host never sees it.
   struct Refusal: Error, Hashable {
     var key: String
     var reason: String
@@ -15,7 +15,7 @@ struct SupervisorEncoder {
   /// All values together: a quarter of the stack limit is what Linux gives to a new program.
   static let environmentLimit = 1 << 20
 
-  /// Code that the host keeps for a link; then it is sent anew.
+  /// How many sent scripts are remembered per link; beyond that, all are forgotten and sent again on use.
   private static let codeLimit = 1000
 
   /// A frame for the runner has to fit into its pipe, or the loop would wait for it.
@@ -27,7 +27,7 @@ struct SupervisorEncoder {
   private var codes: [String: Int] = [:]
   private var codeCount = 0
 
-  /// What the host says of exchanges that it was sent.
+  /// Updates from a report whether the runner is free and which code the host has.
   mutating func note(_ report: HostReport) {
     switch report {
     case .ended(let key, let end, _, _):
@@ -77,7 +77,7 @@ struct SupervisorEncoder {
       throw Refusal(key: exchange.key, reason: "its code holds a NUL byte")
     }
 
-    // The loop's own shell would obey PATH or IFS: such names are set for the scripts alone.
+    // Names like PATH or IFS would affect the loop's own shell, so they are set only for the scripts.
     let kept = exchange.user == nil ? values.filter { Self.isKept($0.key) } : [:]
     let others = values.filter { kept[$0.key] == nil }
     let code = exchange.user == nil ? newCode(exchange.scripts) : []
@@ -106,7 +106,7 @@ struct SupervisorEncoder {
     return line
   }
 
-  /// Files for the code that this link has not sent yet.
+  /// The `_t` commands for scripts that this link has not sent yet.
   private mutating func newCode(_ scripts: [Exchange.Script]) -> [UInt8] {
     if codes.count >= Self.codeLimit { codes = [:] }
     var line: [UInt8] = []
@@ -120,7 +120,7 @@ struct SupervisorEncoder {
     return line
   }
 
-  /// Brings the exported values of one or two shells to `values`.
+  /// The commands that change the exported values of each shell in `olds` to `values`.
   private func delta(
     _ values: [String: [UInt8]], from olds: [[String: [UInt8]]]
   ) -> [UInt8] {
@@ -178,7 +178,7 @@ struct SupervisorEncoder {
 }
 
 extension Exchange {
-  /// Nothing of ours is written before the claim then.
+  /// If so, the wrapper writes no `KEY.w` before the claim.
   fileprivate var beginsWithAction: Bool {
     if case .action? = items.first { true } else { false }
   }

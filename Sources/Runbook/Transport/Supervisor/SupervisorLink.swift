@@ -1,15 +1,15 @@
 import Synchronization
 
-/// A link over one byte channel: greets, encodes frames, decodes reports, pings.
+/// A link over one byte channel: does the handshake, encodes frames, decodes reports, pings.
 ///
-/// A class because it is an identity shared by the engine, the channel's thread and the pulse.
-/// Reports are handed over one at a time and in order, whoever found them.
+/// A class because the engine, the channel's thread and the keep-alive thread (`pulse`) share it. Reports are
+/// delivered one at a time and in order, whichever thread produced them.
 package final class SupervisorLink: HostLink {
   typealias HandshakeAnswer = CheckedContinuation<Result<HostFacts, TransportError>, Never>
 
   enum Phase {
     case handshake(HandshakeAnswer?)
-    /// The greeting's answer came before anybody waited for it.
+    /// The handshake finished before `handshaken()` was called.
     case handshaken(Result<HostFacts, TransportError>)
     case open
     case leaving([CheckedContinuation<Void, Never>])
@@ -25,15 +25,15 @@ package final class SupervisorLink: HostLink {
     var pings = 0
     var isAwaitingAnswer = false
     var deadline: Deadline?
-    /// When the host has to have answered the oldest question.
+    /// The deadline for the answer to the oldest request.
     var patience = Deadline(after: .zero)
     var outbox: [HostReport] = []
     var isDelivering = false
-    /// Reports wait until whoever connected has used the link (or the first ping): what is said
-    /// before `connect` has returned would be taken for a stranger's word and be lost.
+    /// Reports are held back until the first `send` or ping. Before `connect` has returned, the engine does
+    /// not know this link and would drop them.
     var isReleased = false
 
-    /// The frame is being sent.
+    /// Records that `frame` is being sent, so that the host may answer it.
     mutating func expect(_ frame: HostFrame, _ timing: LinkTiming) {
       if !decoder.isAsked { patience = Deadline(after: timing.look) }
       decoder.expect(frame)
@@ -55,7 +55,7 @@ package final class SupervisorLink: HostLink {
     self.receive = receive
   }
 
-  /// Sends the program and the greeting; from here on the deadlines count.
+  /// Sends the supervisor program and the handshake, and starts the deadlines.
   func open(_ channel: any ByteChannel, pulse: IOThread, _ opening: [UInt8]) {
     let member = pulse.adopt { KeepAliveMember(link: self) }
     let isOver = state.withLock { state in
@@ -70,7 +70,7 @@ package final class SupervisorLink: HostLink {
     if isOver { channel.close() }
   }
 
-  /// The answer to the greeting, bounded by its deadline.
+  /// Waits for the answer to the handshake, until its deadline.
   func handshaken() async throws(TransportError) -> HostFacts {
     let result = await withTaskCancellationHandler {
       await withCheckedContinuation { (continuation: HandshakeAnswer) in
@@ -96,7 +96,7 @@ package final class SupervisorLink: HostLink {
       state.isReleased = true
       guard case .open = state.phase else { return nil }
       do throws(SupervisorEncoder.Refusal) {
-        // Written under the lock: the encoder's order is the channel's.
+        // Write under the lock, so that frames are sent in the order in which they were encoded.
         let bytes = try state.encoder.encode(frame)
         log.sent(frame, bytes: bytes.count)
         state.channel?.write(bytes)
@@ -131,9 +131,9 @@ package final class SupervisorLink: HostLink {
   }
 }
 
-/// What comes in, and how a link lives and ends.
+/// Incoming events, keep-alive and shutdown.
 extension SupervisorLink {
-  /// What comes from the channel, on its thread.
+  /// Handles an event of the channel, on the channel's thread.
   func take(_ event: ByteChannelEvent) {
     let (messages, loss): ([SupervisorDecoder.Message], String?) = state.withLock { state in
       state.isAwaitingAnswer = false
@@ -145,7 +145,7 @@ extension SupervisorLink {
       case .output(let bytes): return (state.decoder.takeOutput(bytes), nil)
       case .error(let bytes): return (state.decoder.takeErrors(bytes), nil)
       case .closed(let reason):
-        // Later on, shells may have said there what they were doing, with values in it.
+        // Quote the noise only during the handshake: later, shell messages may contain the runbook's values.
         let words = if case .handshake = state.phase { state.decoder.lastWords } else { "" }
         return ([], words.isEmpty ? reason : "\(reason) (\(words))")
       }
@@ -174,7 +174,7 @@ extension SupervisorLink {
     case idle, over
   }
 
-  /// Called by the pulse when a deadline may have passed: when to be called again.
+  /// Called by the keep-alive thread when a deadline may have passed; returns when to call again.
   func beat() -> Beat {
     enum Act {
       case wait(Beat)
@@ -187,7 +187,7 @@ extension SupervisorLink {
       guard let deadline = state.deadline else { return .wait(.idle) }
       guard deadline.hasPassed else { return .wait(.at(deadline)) }
       if deadline.wasMissed {
-        // What the host said meanwhile is still to be read: it is asked again first.
+        // This process was suspended, and answers may be waiting unread: ping again before giving up.
         state.isAwaitingAnswer = false
         state.patience = Deadline(after: timing.look)
       }
@@ -229,7 +229,7 @@ extension SupervisorLink {
     }
   }
 
-  /// The greeting is answered. False: it was before.
+  /// Completes the handshake. False: it was already complete.
   @discardableResult
   func settle(_ result: Result<HostFacts, TransportError>) -> Bool {
     let (isFirst, waiting): (Bool, HandshakeAnswer?) = state.withLock { state in
@@ -255,7 +255,7 @@ extension SupervisorLink {
     }
   }
 
-  /// The far end is gone: the last report, or the greeting's failure.
+  /// Handles the loss of the link: delivers `lost` as the last report, or fails the handshake.
   private func lose(_ error: TransportError) {
     if settle(.failure(error)) { return }
     let wasOpen = state.withLock { state in
@@ -278,7 +278,7 @@ extension SupervisorLink {
     }
   }
 
-  /// The loop has taken leave, or did not in time.
+  /// Completes `close`: the loop has exited, or the wait for it timed out.
   private func leave() {
     let waiting: [CheckedContinuation<Void, Never>] = state.withLock { state in
       guard case .leaving(let waiting) = state.phase else { return [] }
@@ -288,7 +288,7 @@ extension SupervisorLink {
     for continuation in waiting { continuation.resume() }
   }
 
-  /// Lets go of the channel and the pulse. Reports that wait are still handed over.
+  /// Closes the channel and the keep-alive member. Queued reports are still delivered.
   private func abandon() {
     let (channel, pulse) = state.withLock { state in
       state.phase = .over
@@ -296,7 +296,7 @@ extension SupervisorLink {
       return (state.channel, state.pulse)
     }
     channel?.close()
-    // A lost link's report may still wait for its release by the next pulse.
+    // The `lost` report may still be held back (`isReleased`); then leave the keep-alive member open.
     if state.withLock({ $0.outbox.isEmpty }) { pulse?.close() }
   }
 
@@ -329,7 +329,7 @@ extension SupervisorLink {
 }
 
 extension TransportError {
-  /// The host can't carry a supervisor.
+  /// The error for a host that answers the handshake with `U` (unfit).
   static func unfit(_ what: String, detail: String) -> TransportError {
     switch what {
     case "ended": .ended

@@ -1,16 +1,16 @@
 /// The supervisor as it is sent to a host, and the command that receives it.
 package enum SupervisorProgram {
-  /// What the login shell is asked to run: valid also in csh and fish, and too short for any limit.
+  /// The command for the login shell. It is also valid in csh and fish, and short enough for any limit.
   /// - Parameter shell: the words of a POSIX shell; tests run it under several.
   package static func command(shell: String = "/bin/sh") -> String {
     #"exec \#(shell) -c 'unset TMOUT; IFS= read -r p; eval "$p"'"#
   }
 
-  /// Everything up to the greeting: the program with its call at the end.
+  /// The first bytes sent on a link: the program, followed by the call of `_hello`.
   ///
   /// - Parameters:
   ///   - nonce: begins every line of the host's answers.
-  ///   - directoryID: for the state directory, where it has to be made.
+  ///   - directoryID: the id to give the state directory if it is new.
   static func opening(
     _ handshake: Handshake, run: String, hostName: String, nonce: String, directoryID: String,
     shell: String
@@ -23,7 +23,7 @@ package enum SupervisorProgram {
     return sent(program, nonce)
   }
 
-  /// As `opening`, of the program that takes the bytes of an upload, which follow it.
+  /// Like `opening`, for `bring.sh`, which receives the bytes of an upload.
   static func bringing(
     run: String, hostName: String, key: String, _ size: Int, nonce: String
   ) -> [UInt8] {
@@ -33,8 +33,8 @@ package enum SupervisorProgram {
   static let text = stripped(PackageResources.supervisor_sh)
   private static let bringText = stripped(PackageResources.bring_sh)
 
-  /// A program without comments and indentation, its long names made short: what every host is sent
-  /// and has to parse.
+  /// Removes whole-line comments and indentation and shortens long names, since every host has to receive and
+  /// parse the program.
   private static func stripped(_ program: [UInt8]) -> [UInt8] {
     var result: [UInt8] = []
     for line in program.split(separator: UInt8(ascii: "\n")) {
@@ -48,13 +48,13 @@ package enum SupervisorProgram {
 
   /// Names that frames use have up to this many characters and stay as they are.
   private static let longestFixedName = 4
-  /// How the engine calls the programs.
+  /// The entry points that the engine calls; their names are not shortened.
   private static let calls: Set<ArraySlice<UInt8>> = [
     Array("_hello".utf8)[...], Array("_bring".utf8)[...],
   ]
 
-  /// Gives every long name of ours, which begins with `_`, a short one of two capital letters, of
-  /// which the source has none.
+  /// Replaces every long name that begins with `_` by `_` and two capital letters. The source must not use
+  /// names of that form.
   private static func shortened(_ program: [UInt8]) -> [UInt8] {
     func isWord(_ byte: UInt8) -> Bool {
       byte == UInt8(ascii: "_") || (48...57).contains(byte) || (65...90).contains(byte)
@@ -78,11 +78,11 @@ package enum SupervisorProgram {
     return result
   }
 
-  /// A line that takes a program, so many bytes, and evaluates it, and the program.
+  /// Prefixes the program with a line that reads exactly its bytes and evaluates them.
   ///
-  /// A shell would read it byte by byte and append line to line: `head` costs less than half of
-  /// that. Some read ahead, so nothing may follow before there is an answer. `IFS` begins as blank,
-  /// tab, newline in every shell: the newline of `_n`, without a fork.
+  /// The shell's `read` would go byte by byte and append line to line; `head` costs less than half of that.
+  /// Some versions of `head` read ahead, so nothing more may be sent until the host answers. In every shell
+  /// `IFS` starts as blank, tab, newline, which gives `_n` its newline without a fork.
   private static func sent(_ program: [UInt8], _ nonce: String) -> [UInt8] {
     let reader =
       "command -v head >/dev/null||{ printf '\\n\(nonce) G\\n\(nonce) U head\\n';exit;};"

@@ -1,14 +1,14 @@
 import Synchronization
 
-/// Brings one cargo over one channel: waits to be told from where on, sends pieces as fast as the
-/// host takes them, waits to be told that all of it arrived.
+/// Uploads one file over its own channel: waits for the host to name the start offset, sends pieces as fast
+/// as the host takes them, and waits for its confirmation.
 struct UploadChannel: Sendable {
   let dialer: any Dialer
   let shell: String
   let nonce: String
   let timing: LinkTiming
 
-  /// What is read and sent at a time, and as much again may wait: the memory that a transfer takes.
+  /// Bytes read and sent at a time. As many again may be queued, which bounds the memory of a transfer.
   private static let piece = 256 << 10
 
   func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
@@ -16,7 +16,7 @@ struct UploadChannel: Sendable {
       let name = StateName.encode(uploadData.hostName),
       let key = StateName.encode(uploadData.key)
     else { throw .refused("the names of the run and the host are too long for a directory") }
-    // A supervisor of ours says four short lines; a host that says more is cut off.
+    // `bring.sh` prints only a few short lines; events beyond the buffer are dropped.
     let (events, sender) = AsyncStream.makeStream(
       of: ByteChannelEvent.self, bufferingPolicy: .bufferingOldest(256))
     let channel: any ByteChannel
@@ -47,7 +47,7 @@ struct UploadChannel: Sendable {
     try result.get()
   }
 
-  /// When the host has to have done something; and how far it is.
+  /// The bytes sent so far, and the deadline for further progress.
   private final class Watch: Sendable {
     private let state: Mutex<(deadline: Deadline, sent: Int)>
 
@@ -58,7 +58,7 @@ struct UploadChannel: Sendable {
     func moved(_ sent: Int, next: Deadline) { state.withLock { $0 = (next, sent) } }
   }
 
-  /// Ends a transfer that nobody wants any more, or in which nothing has moved for too long.
+  /// Returns when the transfer is cancelled or has made no progress for too long.
   private func stall(
     _ uploadData: UploadData, _ channel: any ByteChannel, _ watch: Watch
   ) async -> Result<Void, UploadProblem> {
@@ -108,7 +108,7 @@ struct UploadChannel: Sendable {
   }
 }
 
-/// What `bring.sh` says, line by line.
+/// Reads the answers of `bring.sh`, line by line.
 private struct Answers {
   private var events: AsyncStream<ByteChannelEvent>.Iterator
   private let mark: String
@@ -120,7 +120,7 @@ private struct Answers {
     mark = nonce + " "
   }
 
-  /// From where on the host wants the bytes.
+  /// The offset from which the host wants the file.
   mutating func offset(upTo size: Int) async throws(UploadProblem) -> Int {
     let words = try await next().split(separator: " ")
     guard words.count == 2, words[0] == "O", let offset = words[1].number(in: 0...size) else {
@@ -133,7 +133,7 @@ private struct Answers {
     guard try await next() == "D" else { throw .interrupted("the bytes did not all arrive") }
   }
 
-  /// The next line of ours after the greeting; a refusal is thrown.
+  /// The next protocol line other than `G`. Throws on a refusal (`F`).
   private mutating func next() async throws(UploadProblem) -> String {
     var reason = "the channel was closed"
     while true {
