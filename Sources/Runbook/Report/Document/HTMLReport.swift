@@ -1,5 +1,4 @@
-/// A run as one HTML page, in English or French: nothing is fetched from anywhere, and nothing that
-/// a host or a file said is markup in it.
+/// A run as one self-contained HTML page, in English or French. All text from hosts and files is escaped.
 package enum HTMLReport {
   /// - Parameter time: writes a time for people, with its zone.
   package static func render(
@@ -9,7 +8,7 @@ package enum HTMLReport {
     let documentation =
       page.documentation.isEmpty ? "" : "<p class=\"doc\">\(text(page.documentation))</p>\n"
     let head = page.chainHead.map { ", \($0.name) <code>\($0.hash)</code>" } ?? ""
-    // The policy: nothing can be loaded or run, whatever stands in the page.
+    // The Content-Security-Policy forbids loading or running anything, whatever the page contains.
     return """
       <!DOCTYPE html>
       <html lang="\(words.language.rawValue)">
@@ -70,7 +69,7 @@ package enum HTMLReport {
 
   private static func text(_ raw: String) -> String { Markup.escaped(raw) }
 
-  /// How the page looks: on a screen by day and by night, and on paper.
+  /// The style sheet, for light mode, dark mode and print.
   private static let style = """
     :root { color-scheme: light dark; --line: #d0d4da; --back: #f5f6f8; --good: #116329;
       --bad: #b3261e; --doubt: #7d1f8a; --active: #0b5a8a; --attention: #8a5a00; --quiet: #5b6270; }

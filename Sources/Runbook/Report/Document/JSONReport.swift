@@ -1,6 +1,6 @@
 /// A run as one JSON object on one line, its times in RFC 3339 UTC; see `docs/json.md`.
 package enum JSONReport {
-  /// - Parameter words: the language of `text` fields; states and kinds have the same words in all.
+  /// - Parameter words: the language of the `text` fields; states and kinds are never translated.
   package static func render(_ document: RunDocument, _ words: ReportWords) -> String {
     let text = JSONWriter.text {
       $0.fields(

@@ -1,5 +1,4 @@
-/// A run as a Markdown document, in English or French. Nothing that a host or a file said is markup in
-/// it.
+/// A run as a Markdown document, in English or French. Text from hosts and files is escaped.
 package struct MarkdownReport {
   private let colon: String
   private var lines: [String] = []
@@ -46,9 +45,9 @@ package struct MarkdownReport {
     for detail in item.details { write(detail, indent: indent + "  ") }
   }
 
-  /// What hosts printed, as it is. The fence is longer than any in the text, and a blank stands before
-  /// each line (readers of Markdown take it away again): so no line can be taken for the mark that ends
-  /// a report's section in somebody's file.
+  /// Writes a host's output verbatim, in a fence longer than any in the text. Each line is indented by one
+  /// blank, which Markdown renderers remove. So no line can be mistaken for the marker that ends the report's
+  /// section in a user's file.
   private mutating func writeFenced(_ printed: String) {
     var longest = 2
     var count = 0
@@ -64,7 +63,7 @@ package struct MarkdownReport {
     lines += [fence, ""]
   }
 
-  /// Untrusted text on one line, also of a table.
+  /// Escapes untrusted text and puts it on one line, so that it also fits a table cell.
   private func text(_ raw: String) -> String {
     var result = ""
     for character in safe(raw) {
@@ -84,7 +83,7 @@ package struct MarkdownReport {
     return "`" + inner.joined() + "`"
   }
 
-  /// Control characters are shown, never obeyed.
+  /// Replaces control characters with visible symbols.
   private func safe(_ text: String) -> String {
     String(
       String.UnicodeScalarView(

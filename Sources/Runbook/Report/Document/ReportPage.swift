@@ -1,6 +1,6 @@
 /// A piece of a report before any markup: `MarkdownReport` and `HTMLReport` lay it out.
 enum ReportBlock {
-  /// A name with what is known of it, and more of the same about it.
+  /// A name and its value, with nested items as details.
   struct Item {
     var name: String
     var value: String
@@ -27,8 +27,8 @@ enum ReportBlock {
   case printed(String)
 }
 
-/// What a report tells, in which order and in whose language: first how it ended and what failed, then
-/// the tests, then all that was done, then the evidence.
+/// The content of a report, in one language and in order: the outcome and the failures, the tests, all steps,
+/// then the evidence.
 struct ReportPage {
   let title: String
   let status: String
@@ -36,7 +36,7 @@ struct ReportPage {
   private(set) var blocks: [ReportBlock] = []
   /// How many events the report was made of.
   let events: String
-  /// The hash of the last one, and what it is called.
+  /// The hash of the last event, and its label.
   let chainHead: (name: String, hash: String)?
 
   private let document: RunDocument
@@ -89,7 +89,7 @@ struct ReportPage {
     }
   }
 
-  /// A section, where it has something to say.
+  /// Adds a section, unless it is empty.
   private mutating func add(_ title: String, _ block: ReportBlock) {
     switch block {
     case .items(let items) where items.isEmpty: return
@@ -147,7 +147,7 @@ struct ReportPage {
       .map { item(words.name(of: $0), $0.value) }
   }
 
-  /// What each step's `check` said, all hosts on one line; also that it was never asked.
+  /// One row per step with a `check`: its result on all hosts, or that it never ran.
   private var tests: [[ReportBlock.Cell]] {
     steps(where: { $0.isChecked }).map { tasks in
       let step = tasks[0]
@@ -190,7 +190,7 @@ struct ReportPage {
     }
   }
 
-  /// What was asked before actions: `require` and `unless`.
+  /// The results of `require` and `unless`.
   private var conditions: [[ReportBlock.Cell]] {
     let asked = document.checks.filter { $0.stage != .check }
     let same = grouped(asked) { "\($0.task.step) \($0.stage) \($0.text) \($0.answer)" }
@@ -203,7 +203,7 @@ struct ReportPage {
     }
   }
 
-  /// What was not undone, of a run that was.
+  /// After a rollback: the steps that the runbook declares can't be undone.
   private var kept: [ReportBlock.Item] {
     guard document.outcome == .rolledBack || document.rows.contains(where: { $0.undo != nil })
     else { return [] }
@@ -225,7 +225,7 @@ struct ReportPage {
     grouped(document.rows.filter { $0.state != .leftOut && isWanted($0) }) { $0.task.step }
   }
 
-  /// In the order in which each group's first element stands.
+  /// Groups are ordered by their first element.
   private func grouped<Element>(_ all: [Element], by key: (Element) -> String) -> [[Element]] {
     var positions: [String: Int] = [:]
     var groups: [[Element]] = []
@@ -240,7 +240,7 @@ struct ReportPage {
     return groups
   }
 
-  /// The hosts of tasks; of one that ran without a host for several batches, how often.
+  /// The hosts of the tasks; for a local step that ran in several batches, the number of times.
   private func hosts(_ tasks: [TaskID]) -> ReportBlock.Cell {
     let names = grouped(tasks.compactMap(\.host)) { $0 }.map { $0[0] }
     if names.isEmpty { return .init(tasks.count > 1 ? "× \(tasks.count)" : "") }
@@ -251,7 +251,7 @@ struct ReportPage {
         + (rest > 0 ? words(" and \(rest) more", " et \(rest) autres") : ""))
   }
 
-  /// The first line of each answer; what several say stands once.
+  /// The first line of each answer, without duplicates.
   private func found(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {
     let lines = answers.map { String(words.found($0).prefix(120)) }.filter { !$0.isEmpty }
     return .init(grouped(lines) { $0 }.map { $0[0] }.joined(separator: "; "))
@@ -279,7 +279,7 @@ struct ReportPage {
     ReportBlock.Item(name: name, value: value)
   }
 
-  /// Without the date and the zone that the beginning of the run has too.
+  /// The time, without its date and zone if they match those of the run's start.
   private func timeOfDay(_ time: Timestamp) -> String {
     var words = self.time(time).split(separator: " ")
     let first = document.started.map(self.time)?.split(separator: " ") ?? []

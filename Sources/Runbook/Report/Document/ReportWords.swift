@@ -5,10 +5,10 @@ package struct ReportWords: Sendable {
 
   package init(_ language: Language) { self.language = language }
 
-  /// In French a narrow blank stands before it.
+  /// French puts a blank before a colon.
   var colon: String { self(":", " :") }
 
-  /// A run that is only stopped has not ended.
+  /// The label for the end time: a run without an outcome has only stopped.
   func ended(_ document: RunDocument) -> String {
     document.outcome == nil ? self("Stopped", "Arrêt") : self("Ended", "Fin")
   }
@@ -33,7 +33,7 @@ package struct ReportWords: Sendable {
     }
   }
 
-  /// The state of a task with everything that belongs to it.
+  /// The state of a task, including its rollback and any output that was not kept.
   func whole(_ row: RunDocument.TaskRow) -> String {
     var text = state(row.state)
     if let undo = row.undo {
@@ -57,15 +57,15 @@ package struct ReportWords: Sendable {
     return (what + place, failure(row.failure, row.isUnknown))
   }
 
-  /// What the question that failed found; nil where it was none.
+  /// The output of the failed check, or else its exit status; nil if the failure was not a check's.
   func found(_ row: RunDocument.FailureRow) -> String? {
     row.found.isEmpty ? row.status.map { self("status \($0)", "code \($0)") } : row.found
   }
 
-  /// The first line that a check found; where nothing was printed and it does not hold, its status.
+  /// The first line that a check printed; or its exit status, if it printed nothing and does not hold.
   func found(_ check: RunDocument.CheckRow) -> String {
     if let line = check.found.split(separator: "\n").first { return Printable.line(line.utf8) }
-    // A `not` in front of it: the code ended well, and that is why it does not hold.
+    // A negated check fails with status 0, which is not worth showing.
     return check.answer == .holds || check.status == 0
       ? "" : self("status \(check.status)", "code \(check.status)")
   }

@@ -1,4 +1,4 @@
-/// What a report says of a run, before any language or markup: a fold over its events.
+/// The data of a run's report, independent of language and markup: a fold over the run's events.
 package struct RunDocument: Sendable {
   package struct TaskRow: Sendable {
     package var task: TaskID
@@ -21,12 +21,12 @@ package struct RunDocument: Sendable {
 
   package enum RowState: Hashable, Sendable {
     case toCome, running, waiting
-    /// The run ended before.
+    /// The run ended before it reached the task.
     case notReached
     case doubt(Doubt)
     case done, satisfied, byCheck
     case accepted(by: String)
-    /// - Parameter isUnknown: what it asked could not be told, rather than does not hold.
+    /// - Parameter isUnknown: the check answered "can't tell" rather than "does not hold".
     case failed(Failure, isUnknown: Bool)
     case leftOut
   }
@@ -39,7 +39,7 @@ package struct RunDocument: Sendable {
     package var text: String
     package var answer: Answer
     package var status: Int
-    /// The beginning of what was found.
+    /// The beginning of the check's output.
     package var found: String
   }
 
@@ -54,22 +54,21 @@ package struct RunDocument: Sendable {
   package struct Decision: Sendable {
     package enum Kind: Sendable {
       case confirmed, denied, accepted, rerun, reopened, cancelled, closed, adopted, driftIgnored
-      /// Asked for the run to be undone.
+      /// The operator requested a rollback of the run.
       case rolledBack
     }
     package var time: Timestamp
     package var kind: Kind
     package var task: TaskID?
     package var by: String
-    /// What they said beside it.
     package var comment: String?
   }
 
-  /// Folds the facts of a run into what people decided.
+  /// Collects the operators' decisions from the facts of a run.
   package struct Decisions: Sendable {
     package private(set) var all: [Decision] = []
     package private(set) var owners = 0
-    /// Who took the run over just now.
+    /// The operator who has just taken over the run.
     private var cameFor: String?
 
     package init() {}
@@ -80,7 +79,7 @@ package struct RunDocument: Sendable {
       ) {
         all.append(Decision(time: fact.time, kind: kind, task: task, by: by, comment: comment))
       }
-      // Who has just come for a rollback asked for it; else a failure did.
+      // A rollback right after a takeover was requested by that operator; any other follows a failure.
       let by = cameFor
       if case .locksTaken = fact.event {} else { cameFor = nil }
       switch fact.event {
@@ -118,7 +117,7 @@ package struct RunDocument: Sendable {
   package var decisions: [Decision] { decided.all }
   private var decided = Decisions()
   package var failures: [FailureRow] = []
-  /// Nobody drives it, and whoever did said nothing of it.
+  /// The run has no owner, and the last one recorded no reason for stopping.
   package var isInterrupted = false
   /// Hash of the last event, where the caller knows it.
   package var chainHead: String?
@@ -146,7 +145,7 @@ package struct RunDocument: Sendable {
     failures = Self.failures(state)
   }
 
-  /// A step that an adopted runbook does not have any more is told only where it was met.
+  /// A step that an adopted runbook has removed is reported only if the run had reached it.
   private func isTold(_ step: Step, _ state: RunState) -> Bool {
     state.index.step(step.path) != nil || state.steps.keys.contains { $0.path == step.path }
   }
@@ -230,7 +229,7 @@ package struct RunDocument: Sendable {
     }
   }
 
-  /// The last answers to what a task asked.
+  /// The latest results of a task's `require`, `unless` and `check`.
   static func checks(of task: TaskState, _ step: Step) -> [CheckRow] {
     task.lastAnswers.compactMap { answer in
       let list: [Check]
@@ -257,21 +256,21 @@ extension RunDocument {
     package var title: String?
     package var hosts: [String]
     package var failure: Failure
-    /// What it asked could not be told, rather than does not hold.
+    /// The check answered "can't tell" rather than "does not hold".
     package var isUnknown: Bool
     /// Its rollback failed, not the step itself.
     package var isRollback: Bool
-    /// The check that failed, as it stands in the runbook; empty where it was none.
+    /// The failed check, as written in the runbook; empty if the failure was not a check's.
     package var asked: String
-    /// The first line that the check found; empty where it printed none, or none was asked.
+    /// The first line that the check printed; empty if there is none.
     package var found: String
-    /// Its status, where one was asked.
+    /// The check's exit status, if one ran.
     package var status: Int?
     /// What the runbook says to do; it may name the host.
     package var remedies: [String] = []
   }
 
-  /// What failed, in the order of the steps; also what was undone afterwards. What somebody cancelled has not.
+  /// The failures in step order, including tasks that were rolled back later. Cancelled tasks don't count.
   static func failures(_ state: RunState) -> [FailureRow] {
     var rows: [FailureRow] = []
     for step in state.index.steps + state.removedSteps {
@@ -333,7 +332,7 @@ extension RunDocument {
       asked: asking, found: found, status: answer?.status, remedies: remedy.map { [$0] } ?? [])
   }
 
-  /// Hosts that failed alike stand together.
+  /// Merges hosts that failed in the same way into one row.
   private static func add(_ row: FailureRow, to rows: inout [FailureRow]) {
     let like = rows.firstIndex {
       $0.step == row.step && $0.failure == row.failure && $0.isRollback == row.isRollback
@@ -346,7 +345,7 @@ extension RunDocument {
 }
 
 extension RunDocument {
-  /// What was not needed, by the outermost scopes of which nothing was.
+  /// The steps that were left out. A scope that was left out entirely is named instead of its steps.
   package var leftOut: [String] {
     var shown: [String] = []
     for row in rows where row.state == .leftOut {
@@ -364,14 +363,14 @@ extension RunDocument {
     return shown
   }
 
-  /// The state of a step that the run has never come to.
+  /// The state of a step that the run has not reached.
   private static func unmet(_ step: Step, _ state: RunState) -> RowState {
     if state.leftOutScopes.contains(where: { step.path.hasPrefix($0.path + "/") }) {
       return .leftOut
     }
     switch state.outcome {
     case nil: return .toCome
-    // Of a run that succeeded, only alternatives that were not needed are never met.
+    // In a successful run, the only steps not reached are alternatives that were not needed.
     case .succeeded?: return .leftOut
     case .failed?, .cancelled?, .rolledBack?, .rollbackFailed?, .closed?: return .notReached
     }

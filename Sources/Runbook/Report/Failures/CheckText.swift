@@ -1,7 +1,7 @@
-/// The lines that tell of a check: what was asked, what was found, what to do.
+/// The lines that describe a check: what was asked, what was found, what to do.
 struct CheckText {
   let state: RunState
-  /// Where the place of a line and the remarks on an answer begin.
+  /// The column at which source locations and remarks begin.
   static let remarkColumn = 60
 
   func lines(_ check: Check, _ answer: ProbeAnswer?, of task: TaskState) -> [Line] {
@@ -23,9 +23,9 @@ struct CheckText {
     return lines
   }
 
-  /// Many tools say no with a status of their own: systemctl of a stopped unit with 3, pg_isready with 2.
-  /// Only 1 is a no here, as everything else may be a tool that could not look. The line that says
-  /// which one is meant; nil where the code did give an answer, or is no command on one line.
+  /// Suggests a rewritten check that maps its exit status to 1. Only 1 means "no" here, since any other
+  /// status may be a failure of the tool. But many tools have their own: systemctl gives 3 for a stopped
+  /// unit, pg_isready 2. Nil if the check gave an answer, or is not a one-line command.
   private static func translation(_ check: Check, _ answer: ProbeAnswer) -> String? {
     guard answer.answer == .cannotTell, !answer.timedOut, (2...125).contains(answer.status),
       case .code(let code, _) = check.subject, code.isShell, code.interpreter == nil,
@@ -38,7 +38,7 @@ struct CheckText {
     case .check: keyword = "check"
     case .output: return nil
     }
-    // Where a wrong no would let something happen, no other status may become one.
+    // If a false "no" would let an action run, map only this one status to 1.
     let isOpen = answer.stage == .unless || check.isNegated
     let exit = isOpen ? "exit $(($? == \(answer.status) ? 1 : $?))" : "exit 1"
     return keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`"
@@ -57,8 +57,7 @@ struct CheckText {
     return line
   }
 
-  /// The check without the marks of code; a `not` before it is added by the caller where it is not
-  /// part of the text.
+  /// The check's text without backticks and without a leading `not`, which the caller adds.
   private func asked(_ check: Check) -> String {
     var text = check.text.filter { $0 != "`" }
     if check.isNegated, text.hasPrefix("not ") { text.removeFirst(4) }
@@ -79,7 +78,7 @@ struct CheckText {
     var parts = [
       answer.timedOut ? "no answer in time" : FailureWords.statusText(answer.status)
     ]
-    // The server has answered as wanted, but for the text.
+    // The HTTP status was as expected, so the body decided.
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
     if let duration = answer.duration { parts.append(DurationText.of(duration)) }
     if task.pollCount > 0, let last = task.lastPollAt, answer.stage == .check,

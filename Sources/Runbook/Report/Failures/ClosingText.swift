@@ -1,17 +1,17 @@
-/// The last lines of a command that drove a run: how it stands, and the command that goes on.
+/// The last lines that a command prints after driving a run: the run's state, and the command to continue.
 package struct ClosingText {
   private let state: RunState
   private let clock: ClockText
   private let commands: Commands
   private let now: Timestamp
-  /// What only the process knows: last lines of failed actions, lines kept of doubtful ones, what to
-  /// do about hosts that can't be reached.
+  /// Details from the actions' output, which `RunState` lacks: the last lines of failed actions, and the line
+  /// counts of actions in doubt.
   package struct Evidence: Sendable {
     package var tails: [TaskID: [String]] = [:]
-    /// The same of actions that were to undo something.
+    /// Like `tails`, for rollback actions.
     package var undoTails: [TaskID: [String]] = [:]
     package var lineCounts: [TaskID: Int] = [:]
-    /// Failed tasks whose file was written: what failed is their `apply`.
+    /// Tasks that wrote their file and then failed in `apply`.
     package var written: Set<TaskID> = []
     package init() {}
   }
@@ -30,8 +30,7 @@ package struct ClosingText {
   private var run: String { state.runID }
   private var resume: String { commands.resume(state) }
 
-  /// How a run stands that somebody looks at: what it found out, or what stopped it and the command that
-  /// goes on.
+  /// The lines for an observer of the run: its results, or why it stopped and the command to continue.
   package func lines(_ state: RunSummary.State) -> [Line] {
     switch state {
     case .running: asked
@@ -68,7 +67,7 @@ package struct ClosingText {
       guard state.rollbacks[Instance("")] == .underway else {
         return notUndone + owed + last("was cancelled\(by)", ". To go on:  ", resume)
       }
-      // Whoever had it undone by mistake is not to go on with that unawares.
+      // Suggest `rollback`, not `resume`: the operator must not continue a mistaken rollback unknowingly.
       return notUndone + owed
         + last(
           "was cancelled\(by) in its rollback", ". To undo the rest:  ", commands.rollback(run))
@@ -85,9 +84,9 @@ package struct ClosingText {
     }
   }
 
-  /// Of a run that somebody ended for good: which hosts could not be cleaned up, and what is left to do.
+  /// For a closed run: the hosts that could not be cleaned up, and what is left to do.
   private var closed: [Line] {
-    // Hosts that keep, or may keep, what the run has made for itself there.
+    // Hosts that may still have the run's state directory.
     let left = state.hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp
         && state.owner.reason(for: host) != Owner.nothingLeft
@@ -112,10 +111,10 @@ package struct ClosingText {
       with: commands.rollback(run))
   }
 
-  /// What the run found out.
+  /// The run's one-line outputs.
   package var results: [Line] { ResultText(state: state).lines }
 
-  /// What a rollback left as it was, in the runbook's words.
+  /// The steps that a rollback did not undo, with the runbook's reasons.
   private var notUndone: [Line] {
     let kept = state.notUndone
     if kept.isEmpty { return [] }
@@ -130,8 +129,8 @@ package struct ClosingText {
       }
   }
 
-  /// What is still to be done: what lasts as long as the block around it, which has not ended on these hosts, and
-  /// what applies changed files.
+  /// Outstanding work: steps that are undone at the end of a block that has not ended on their hosts, and
+  /// changed files whose `apply` has not run.
   private var owed: [Line] {
     let isClosed = state.closedBy != nil
     let why = isClosed ? "the run was closed before" : "the block around it has not ended"
@@ -201,7 +200,7 @@ package struct ClosingText {
             ". If " + (hosts.count == 1 ? "that is its key:  " : "those are their keys:  "),
             commands.resume(state, " --accept-new-host-keys"))
       }
-      // A cancel that could not reach them has not been seen through.
+      // A cancel that could not reach these hosts is incomplete, so suggest `cancel` again.
       return lines + anew(without: hosts)
         + last(
           "stopped", goingOn(without: hosts),
@@ -230,12 +229,12 @@ package struct ClosingText {
     return [line] + last("stopped", ". When that has ended:  ", resume) + LockText(state).lines
   }
 
-  /// Nothing more could be written; what happened until then is safe.
+  /// For a run that stopped because the journal can't be written; all earlier events are safe.
   ///
-  /// - Parameter lead: when it can go on, such as `When the state can be written again`.
+  /// - Parameter lead: the condition for resuming, such as `When the state can be written again`.
   package func lines(unrecorded lead: String) -> [Line] { last("stopped", ". \(lead):  ", resume) }
 
-  /// The process that drove it died without a word.
+  /// For a run whose owner died without recording a reason.
   package var interrupted: [Line] {
     failures + last("was interrupted", ": its process died. To go on:  ", resume)
   }
@@ -250,7 +249,7 @@ package struct ClosingText {
     return line
   }
 
-  /// What failed before somebody had the run rolled back was told then.
+  /// Whether there is a failure to report now. Tasks that failed under an earlier owner were reported then.
   private var hasFailedNow: Bool {
     let since = state.owner.since?.milliseconds ?? 0
     return state.steps.values.contains { $0.failure != nil }
@@ -268,7 +267,7 @@ package struct ClosingText {
     return lines + satOut + droppedOut + (others.map { [$0] } ?? [])
   }
 
-  /// What `on failure continue` did not go on to, since something before it had failed.
+  /// The tasks that `on failure continue` did not start because of an earlier failure.
   private var satOut: [Line] {
     let steps = state.inWords(state.satOut)
     if steps.isEmpty { return [] }
@@ -279,7 +278,7 @@ package struct ClosingText {
     return [line]
   }
 
-  /// Where a `rolling` went no further, since more hosts had dropped out than it allows.
+  /// The `rolling` blocks that stopped because more hosts dropped out than they allow.
   private var droppedOut: [Line] {
     var state = state
     return state.batches.keys.sorted { $0.path < $1.path }.compactMap { instance in
@@ -319,7 +318,7 @@ package struct ClosingText {
     return line.spans.isEmpty ? nil : line
   }
 
-  /// What a run that is driven asks a person, and how it is answered from here.
+  /// The open questions of a running run, with the commands that answer them.
   package var asked: [Line] { asked(state.questions) }
 
   func asked(_ ids: [TaskID]) -> [Line] {
@@ -338,7 +337,7 @@ package struct ClosingText {
       .sorted { $0[0].description < $1[0].description }
   }
 
-  /// On one line, but where it has other words for each host.
+  /// One line per distinct text: a question may read differently for each host.
   private func question(_ ids: [TaskID]) -> [Line] {
     Dictionary(grouping: ids) { state.questionText($0) ?? "" }
       .sorted { $0.value[0].description < $1.value[0].description }
@@ -394,7 +393,7 @@ package struct ClosingText {
     return UnreachableText.Entry(host: host, reason: reason, remedy: state.owner.remedy(for: host))
   }
 
-  /// A host that refuses will not come round by itself.
+  /// If a host has a remedy, as after a refused login, waiting will not help.
   private func goingOn(without hosts: [String?]) -> String {
     if hosts.contains(where: { state.owner.remedy(for: $0) != nil }) {
       return ". When that is mended:  "
@@ -402,9 +401,9 @@ package struct ClosingText {
     return hosts.count == 1 ? ". When it answers:  " : ". When they answer:  "
   }
 
-  /// For whoever can't wait for a host that does not answer: a new run on the others. One that has locks would
-  /// keep it out. It would do again what has begun to change something, and pass over a step that has no other
-  /// host.
+  /// Suggests a new run on the other hosts, for an operator who can't wait for an unreachable one. Not
+  /// offered if this run's locks would block the new run, if that would repeat changes already begun, or if a
+  /// step would be left without hosts.
   private func anew(without hosts: [String?]) -> [Line] {
     let others = state.binding.hosts.map(\.name).filter { !hosts.contains($0) }
     let groups = Set(state.index.steps.compactMap(\.group))

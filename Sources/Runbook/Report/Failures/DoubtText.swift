@@ -12,7 +12,7 @@ package struct DoubtText {
       + changed(doubts.filter { $0.doubt == .changed }.map(\.task))
   }
 
-  /// What somebody has changed since the run left it: one decision for all of it.
+  /// Tasks whose results were changed by someone else after the run; one decision covers them all.
   private func changed(_ ids: [TaskID]) -> [Line] {
     guard !ids.isEmpty else { return [] }
     var lines: [Line] = []
@@ -70,7 +70,7 @@ package struct DoubtText {
     return lines
   }
 
-  /// What can be decided, by its flags, and what becomes of the task then.
+  /// The operator's choices: the flags of each, and its effect on the task.
   private func choices(
     _ id: TaskID, _ doubt: Doubt, isRollback: Bool
   ) -> [(flags: String, meaning: String)] {
@@ -80,10 +80,10 @@ package struct DoubtText {
     if isRollback {
       (rerun, accept) = ("undo it again", "take it as undone")
     } else if state.isRollingBack(id) {
-      // Nothing starts any more: whatever is decided, what it may have done is undone.
+      // During a rollback the action is not restarted: either choice undoes it.
       (rerun, accept) = ("undo it, whether it ended or not", "take it as done, and undo it")
     }
-    // It may still be at work there: nothing is started again before somebody has looked.
+    // If the action may still be running, suggest asking the host again instead of a rerun.
     let again =
       doubt.mayBeAtWork
       ? ("", "look there again: best, when it answers") : (" --rerun \(name)", rerun)
@@ -121,7 +121,7 @@ package struct DoubtText {
       + (answer.answer == .cannotTell ? "can't tell" : "does not hold")
   }
 
-  /// Its checks hold, and still nobody can know an output that its action was to print.
+  /// Explains a doubt that remains although the checks hold: an output printed by the action is unknown.
   private func unknownOutput(_ task: TaskState, _ step: Step) -> String? {
     let unknown = step.outputs.first {
       $0.defaultValue == nil && !task.outputsSet.contains($0.name)

@@ -9,9 +9,9 @@ package struct FailureText {
   let commands: Commands
   /// The last lines that failed actions printed, where they are known.
   var tails: [TaskID: [String]] = [:]
-  /// The same of actions that were to undo something.
+  /// Like `tails`, for rollback actions.
   var undoTails: [TaskID: [String]] = [:]
-  /// Those whose file was written, and whose `apply` failed.
+  /// Tasks that wrote their file and then failed in `apply`.
   var written: Set<TaskID> = []
   /// More failures than these are only counted.
   private static let most = 12
@@ -47,7 +47,7 @@ package struct FailureText {
     var failure: Failure
     var isRollback: Bool
     var found: [UInt8]
-    /// With the values of its host: hosts that are mended in different ways are not alike.
+    /// With the host's values filled in, so hosts that need different fixes are not grouped.
     var remedy: String
     var isWritten: Bool
     var tail: [String]
@@ -56,7 +56,7 @@ package struct FailureText {
   private func groups() -> [Group] {
     var order: [Likeness] = []
     var found: [Likeness: Group] = [:]
-    // Steps as they failed, the hosts of each as the inventory has them.
+    // Steps in the order in which they failed; within a step, hosts in inventory order.
     var ends: [Instance: Int] = [:]
     for task in state.tasks.values where task.hasFailed {
       ends[task.id.instance] = min(ends[task.id.instance] ?? .max, task.endOrder ?? .max)
@@ -68,11 +68,11 @@ package struct FailureText {
         )
         return first == second ? a.offset < b.offset : first < second
       }.map(\.element)
-    // What failed first, then what could not be undone.
+    // Failed tasks first, then failed rollbacks.
     for isRollback in [false, true] {
       for task in ended {
         guard let failure = failure(of: task, isRollback: isRollback) else { continue }
-        // The hosts that missed steps are told together.
+        // Unreachable hosts are reported together, by `unreachable()`.
         if !isRollback, case .unreachable = failure { continue }
         let answer = failure.answer(among: isRollback ? task.undoAnswers : task.lastAnswers)
         let likeness = Likeness(
@@ -91,7 +91,7 @@ package struct FailureText {
     return order.compactMap { found[$0] }
   }
 
-  /// Why it failed; what was undone afterwards failed all the same.
+  /// The failure of the task or of its rollback. A failed task still counts after it was rolled back.
   private func failure(of task: TaskState, isRollback: Bool) -> Failure? {
     if isRollback {
       guard case .ended(.failed(let failure)) = task.undo else { return nil }
@@ -101,7 +101,7 @@ package struct FailureText {
     return failure
   }
 
-  /// It failed in an alternative, and a later one has begun and not failed.
+  /// Whether the task is in a `first of` in which a later alternative has started and not failed.
   private func isTakenOver(_ id: TaskID) -> Bool {
     var node = state.index.node(of: id.step)
     while let position = node, let parent = state.index[position].parent {
@@ -220,7 +220,7 @@ package struct FailureText {
     return line
   }
 
-  /// Of blocks, too: a `first of` may have no alternative left.
+  /// Includes blocks: a `first of` fails when it has no alternative left.
   private func stepFailures() -> [(StepPath, Failure)] {
     state.steps.compactMap { instance, known in
       guard let failure = known.failure, state.index.node(named: instance.path) != nil else {

@@ -1,6 +1,6 @@
 /// Why something failed or is in doubt, in half a sentence: for headlines, logs and tables.
 package enum FailureWords {
-  /// - Parameter answers: what the task's questions were answered, the one that failed among them.
+  /// - Parameter answers: the answers to the task's probes, including the one that failed.
   package static func of(_ failure: Failure, _ answers: [ProbeAnswer] = []) -> String {
     let cannotTell = failure.answer(among: answers)?.answer == .cannotTell
     switch failure {
@@ -50,7 +50,7 @@ package enum FailureWords {
     }
   }
 
-  /// What a transport says of a lost connection, with its lead only once.
+  /// The message for a lost connection, without repeating the transport's own prefix.
   package static func lost(_ reason: String) -> String {
     let lead = "the connection is lost: "
     return "connection lost: "
@@ -87,7 +87,7 @@ package enum FailureWords {
 }
 
 extension Failure {
-  /// The answer to the question that failed; nil where it was none, or is not among them.
+  /// The answer of the failed probe; nil if the failure was not a probe's, or `answers` lacks it.
   func answer(among answers: [ProbeAnswer]) -> ProbeAnswer? {
     let (stage, position): (ProbeStage, Int)
     switch self {

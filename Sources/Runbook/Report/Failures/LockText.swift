@@ -1,4 +1,4 @@
-/// Locks that a run has left on hosts: whom they will keep out, and how they are removed.
+/// The locks that a run has left on hosts, and how to remove them.
 struct LockText {
   private let state: RunState
 
@@ -21,8 +21,8 @@ struct LockText {
     return [line, CheckText.line("do", "on \(host):  " + removal)]
   }
 
-  /// The files whose first line is the run's, as `lock.sh` writes them. A pipe in their place is not
-  /// read.
+  /// A command that removes the lock files which name this run, in the format of `lock.sh`. `-type f` keeps
+  /// it from reading a FIFO.
   private var removal: String {
     let holder = "\(state.runID) \(state.startedAt?.milliseconds ?? 0)"
     return "find /var/tmp/reprise-lock* -type f -exec grep -lxF '\(holder)' {} + | xargs rm -f"

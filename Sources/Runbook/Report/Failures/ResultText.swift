@@ -1,4 +1,4 @@
-/// What a run found out, in a line each: outputs of one line that only one place has given.
+/// A run's results, one per line: the single-line outputs that have a value on exactly one host.
 struct ResultText {
   let state: RunState
 

@@ -1,4 +1,4 @@
-/// Hosts that can't be reached, folded where the same is to be said of them.
+/// Unreachable hosts, grouped if their messages are the same.
 ///
 ///     ✗ db-2 and db-3 can't be reached: connection refused
 ///         missed  gather/facts and gather/logs
@@ -54,8 +54,8 @@ struct UnreachableText {
     return lines
   }
 
-  /// The reason and the remedy without what is only of this host: its address, which the inventory
-  /// has. A command in the remedy keeps it.
+  /// The grouping key: reason and remedy without the host's address, which the inventory has anyway. A remedy
+  /// that contains a command keeps the address.
   private func likeness(_ entry: Entry) -> Likeness {
     let likeness = Likeness(reason: entry.reason, remedy: entry.remedy, missed: entry.missed)
     guard let address = entry.host.flatMap({ state.binding.host($0) })?.address else {
@@ -81,7 +81,7 @@ extension RunState {
     return rest.hasPrefix(": ") ? String(rest.dropFirst(2)) : "the host" + rest
   }
 
-  /// Sorted as the inventory has their hosts; what is of this machine comes first.
+  /// Sorts by the inventory's order of hosts; the local machine comes first.
   func inInventoryOrder<Element>(
     _ elements: [Element], by host: (Element) -> String?
   ) -> [Element] {

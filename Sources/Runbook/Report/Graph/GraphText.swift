@@ -46,7 +46,7 @@ extension PlanGraph {
     return "\"" + lines.joined(separator: "\\n") + "\""
   }
 
-  /// For what draws Mermaid: wikis, code hosts.
+  /// For Mermaid, which wikis and code hosts render.
   package var mermaid: String {
     var text = "flowchart TD\n"
     for box in boxes { text += mermaid(box, indent: "  ") }

@@ -4,9 +4,9 @@ package struct PlanGraph: Sendable {
     var id: Int
     var title: String
     var isStep: Bool
-    /// Second line: where it runs, or how its block goes on.
+    /// The second line: where a step runs, or how a block proceeds.
     var detail: String
-    /// What it waits for, which a drawing shows as arrows.
+    /// The branches that this one waits for; a drawing shows them as arrows.
     var after: [String] = []
     var children: [Box] = []
   }
@@ -14,7 +14,7 @@ package struct PlanGraph: Sendable {
   struct Edge: Hashable, Sendable {
     var from: Int
     var to: Int
-    /// Only where the one before it fails.
+    /// The edge is taken only if the previous alternative fails.
     var isAlternative = false
   }
 

@@ -1,4 +1,4 @@
-/// What a screen knows of a run beside its facts: gone when the process ends.
+/// Progress that is displayed but not in the journal, so it is lost when the process ends.
 package struct LiveProgress: Sendable {
   /// A connection that is being made.
   package struct Connecting: Hashable, Sendable {
@@ -35,7 +35,7 @@ package struct LiveProgress: Sendable {
     connecting[host] = known
   }
 
-  /// Nothing needs it just now.
+  /// Stops showing the host as connecting: no task needs it at the moment.
   package mutating func notMet(_ host: String?) { connecting[host] = nil }
 
   package mutating func brought(_ task: TaskID, _ count: Int, of size: Int) {
@@ -43,16 +43,16 @@ package struct LiveProgress: Sendable {
   }
 
   package mutating func printed(_ task: TaskID, _ bytes: [UInt8]) {
-    // Only the end of it can be the last line that is shown.
+    // Only the last line is shown, so the end of the bytes is enough.
     let lines = bytes.suffix(2048).split { $0 == 0x0A || $0 == 0x0D }
     guard let last = lines.last(where: { $0.contains { $0 > 0x20 } }) else { return }
     lastLines[task] = Printable.line(last.prefix(400))
   }
 
-  /// Stands where the last line would: nothing is fetched meanwhile.
+  /// Shows `words` instead of the last line, while output is being skipped.
   package mutating func skipped(_ task: TaskID, _ words: String) { lastLines[task] = words }
 
-  /// Forgets what a fact has settled.
+  /// Drops the progress that `event` makes obsolete.
   package mutating func take(_ event: Event) {
     switch event {
     case .hostGreeted(let host, _, _, _), .hostGivenUp(let host, _, _, _): connecting[host] = nil

@@ -1,6 +1,6 @@
-/// The middle of the live view: the runbook as a tree, with what is quiet folded.
+/// The middle of the live view: the runbook as a tree, with inactive parts collapsed.
 struct LiveTree {
-  /// How much is told; less where the screen is too small.
+  /// The level of detail; it is lowered until the tree fits the screen.
   enum Detail: CaseIterable {
     /// Every step of a scope that is underway, and what its hosts print.
     case full
@@ -8,7 +8,7 @@ struct LiveTree {
     case brief
     /// Steps only, those that ended folded.
     case folded
-    /// Only what a person must look at.
+    /// Renders the same as `folded`.
     case active
   }
 
@@ -130,7 +130,7 @@ struct LiveTree {
     return lines + details(own.tasks, step, text, indent: indent + 4, isNamed: true)
   }
 
-  /// What the hosts of a step that runs are at: their last line, or what is asked of them.
+  /// One line per host of a running step: its last line of output, or the check being polled.
   private func details(
     _ tasks: [TaskState], _ step: Step, _ text: TaskText, indent: Int, isNamed: Bool
   ) -> [Line] {

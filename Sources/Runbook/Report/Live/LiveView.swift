@@ -1,4 +1,4 @@
-/// The screen of a run that is driven: a fold over its facts and a frame of lines for any moment.
+/// The live screen of a run: folds the run's facts, and renders a frame for any moment.
 ///
 ///     var view = LiveView(state: state, commands: Commands())
 ///     view.take(facts)
@@ -7,11 +7,11 @@ package struct LiveView: Sendable {
   package private(set) var state: RunState
   package var liveProgress: LiveProgress
   private let commands: Commands
-  /// Ctrl-C was pressed: what is still to be written is written.
+  /// Ctrl-C was pressed, and the engine is writing its last events.
   package var isDetaching = false
-  /// What was typed is no answer.
+  /// The operator typed something other than yes or no.
   package var isUnclear = false
-  /// The run is not driven any more: nothing is to be asked or told for later.
+  /// The engine has stopped driving the run: show no more questions or hints.
   package var isOver = false
 
   package init(state: RunState, commands: Commands, liveProgress: LiveProgress = LiveProgress()) {
@@ -78,10 +78,10 @@ package struct LiveView: Sendable {
     return lines
   }
 
-  /// The first `confirm` that waits for its person.
+  /// The first `confirm` that is waiting for an answer.
   package var question: TaskID? { state.question }
 
-  /// All of its text, on as many lines as it takes: who answers must have read it.
+  /// The question, wrapped and never truncated: the operator must be able to read all of it.
   private func waitingQuestion(width: Int) -> [Line]? {
     guard let id = question, var question = state.questionText(id) else { return nil }
     if let who = state.answerersText(id.step) { question += " (\(who))" }

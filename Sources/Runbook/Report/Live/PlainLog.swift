@@ -1,19 +1,19 @@
-/// A run that is driven without a terminal: lines with a time, only ever added to.
+/// The display of a run without a terminal: an append-only log of timestamped lines.
 package struct PlainLog: Sendable {
   package private(set) var state: RunState
   private let clock: ClockText
   private let commands: Commands
-  /// Lines of each task's output that were told.
+  /// How many lines of each task's output have been logged.
   private var told: [TaskID: Int] = [:]
   private var lastAsking: [TaskID: Timestamp] = [:]
   private var lastBringing: [TaskID: Timestamp] = [:]
   private var lastReason: [String?: String] = [:]
-  /// Doubts that were told: a check that could not resolve one raises it again.
+  /// Doubts already logged. A check that can't resolve a doubt raises it again.
   private var toldDoubts: [TaskID: Doubt] = [:]
-  /// What was told of each attempt's output that is not kept.
+  /// The last message logged about each attempt's skipped output.
   private var toldSkips: [AttemptKey: (length: Int, reason: SkipReason, text: String)] = [:]
 
-  /// Lines of one task's output; the rest is in `logs`.
+  /// The most lines of output to log per task; `reprise logs` has the rest.
   private static let mostLines = 20
   /// Milliseconds between two lines about a check that is polled.
   private static let askingPause = 10_000
@@ -24,21 +24,21 @@ package struct PlainLog: Sendable {
     self.commands = commands
   }
 
-  /// Tasks of a step that ended alike in one commit: told in one line.
+  /// Tasks of a step that ended the same way in one commit; they share one line.
   private struct Ends {
     var instance: Instance
     var shown: ShownState
-    /// Their hosts can't be reached: why was told when they were given up.
+    /// Their hosts are unreachable; the reason was logged when the engine gave up on them.
     var isAway: Bool
     var tasks: [TaskID]
     var time: Timestamp
   }
 
-  /// Applies facts of one commit and tells what is worth a line.
+  /// Applies the facts of one commit and returns the lines to log.
   package mutating func take(_ facts: [Fact]) -> [Line] {
     var lines: [Line] = []
     var ended: [Ends] = []
-    // Who takes a run over to end it does not go on with it.
+    // Don't log a takeover as a resume if its purpose is to cancel or close the run.
     let isEnding = facts.contains {
       switch $0.event {
       case .cancelRequested, .closeRequested: true
@@ -109,7 +109,7 @@ package struct PlainLog: Sendable {
     return [stamped(Line("  \(id.step)\(self.state.place([id])) \(words)", .quiet), now)]
   }
 
-  /// How far an upload is, now and then; nothing of one that is soon done.
+  /// Logs an upload's progress at intervals; a short upload logs nothing.
   package mutating func brought(
     _ id: TaskID, _ count: Int, of size: Int, at now: Timestamp
   ) -> [Line] {
@@ -127,7 +127,7 @@ package struct PlainLog: Sendable {
     return [stamped(Line("no connection to \(Words.host(host)): \(reason); trying again"), now)]
   }
 
-  /// What a person is asked, for one who is there.
+  /// The prompt for a question, when the operator can type the answer here.
   package func question(_ id: TaskID, at now: Timestamp) -> [Line] {
     guard let text = state.questionText(id) else { return [] }
     var line = Line()
@@ -139,7 +139,7 @@ package struct PlainLog: Sendable {
     return [stamped(line, now)]
   }
 
-  /// The same where nobody sits here: how it is answered from elsewhere.
+  /// The questions of an unattended run, with the commands that answer them from elsewhere.
   package func asked(_ ids: [TaskID], at now: Timestamp) -> [Line] {
     ClosingText(state, clock: clock, commands: commands, now: now, evidence: .init()).asked(ids)
   }
@@ -243,7 +243,7 @@ package struct PlainLog: Sendable {
     case .driftIgnored(let by): line.append("drift ignored by \(by)")
     case .adopted(let adoption): line.append("the edited runbook is adopted by \(adoption.by)")
     case .outputSkipped(let key, _, _, _, _, let reason):
-      // A runaway output is told each time it has doubled.
+      // Log runaway output only each time its size has doubled.
       return skipped(key, reason, atLeast: 2 * (toldSkips[key]?.length ?? 0), fact.time)
     case .attemptStarted(let id, _):
       toldDoubts[id] = nil
@@ -262,7 +262,7 @@ package struct PlainLog: Sendable {
     return stamped(line, fact.time)
   }
 
-  /// What an attempt printed beyond what is kept, once it is at least so much.
+  /// The line about an attempt's skipped output, once that has reached `least` bytes.
   private mutating func skipped(
     _ key: AttemptKey, _ reason: SkipReason, atLeast least: Int, _ time: Timestamp
   ) -> Line? {

@@ -1,4 +1,4 @@
-/// What one task is at, in a few words.
+/// A task's progress, in a few words.
 struct TaskText {
   let state: RunState
   let liveProgress: LiveProgress
@@ -43,7 +43,7 @@ struct TaskText {
     }
   }
 
-  /// `asks findmnt … says "xfs", 3 times so far, until 22:10:05 (9s): ext4`
+  /// `asks findmnt … says "xfs", 3 times, for 9s more: ext4`
   private func asking(
     _ task: TaskState, _ step: Step, since: Timestamp, _ polling: TaskState.Polling
   ) -> String {
@@ -78,7 +78,7 @@ struct TaskText {
   }
 }
 
-/// The hosts that are not connected, folded where the same is to be said of them.
+/// The hosts that are not connected, grouped by reason.
 struct ConnectionLines {
   private(set) var lines: [Line] = []
 
@@ -102,7 +102,7 @@ struct ConnectionLines {
         guard let time, time > now else { return nil }
         return DurationText.elapsed(time.milliseconds - now.milliseconds + 999)
       }
-      // What moves comes first: a narrow screen cuts the reason.
+      // The countdowns come first, so that a narrow screen cuts only the reason.
       var line = Line("no connection to \(names): ", .attention)
       line.append(
         left(hosts.compactMap(\.known.nextTry).min()).map { "next try in " + $0 } ?? "trying",

@@ -1,9 +1,9 @@
-/// One message about a run for those who are not there.
+/// One notification about a run, for people who are not watching it.
 package struct Notice: Hashable, Sendable {
   package enum Kind: String, Hashable, Sendable {
     case begins, asks, fails, stops, ends
   }
-  /// The number of the event that it tells, so that who gets it twice knows.
+  /// The number of the event reported, so that a receiver can detect duplicates.
   package var event: Int
   package var kind: Kind
   package var time: Timestamp
@@ -11,27 +11,27 @@ package struct Notice: Hashable, Sendable {
   package var text: String
 }
 
-/// Folds the events of a run into what its receivers (`notify`) are told.
+/// Folds the events of a run into the notifications for its receivers (`notify`).
 package struct Notices: Sendable {
   package private(set) var all: [Notice] = []
   package private(set) var state: RunState
-  /// How many events it knows.
+  /// The number of events taken so far.
   package private(set) var event = 0
   private var asked: Set<TaskID> = []
   /// The event with which the last process took the run over.
   private var took = 0
-  /// A process has just taken the run over: what it begins, a person wants.
+  /// A process has just taken over the run, so a rollback that starts now is the operator's request.
   private var hasJustOpened = false
-  /// Nothing came since but answers: it was there to leave them.
+  /// Only answers have followed the takeover: the process took the run just to record them.
   private var onlyAnswers = false
 
   package init(plan: Plan, binding: Binding) { state = RunState(plan: plan, binding: binding) }
 
-  /// Whoever drove the run has stopped or come to its end.
+  /// The run has stopped or ended.
   package var isLeft: Bool { state.outcome != nil || state.owner.stopReason != nil }
 
-  /// What is told where whoever drove the run has died without a word. It stands at the last event, as no own one
-  /// tells it.
+  /// The notice for an owner that died without recording a reason. No event reports that, so the notice uses
+  /// the number and time of the last event.
   package var death: Notice {
     notice(
       .stops, ReportWords(.en).status(nil, isInterrupted: true),
@@ -51,7 +51,7 @@ package struct Notices: Sendable {
       hasJustOpened = true
       onlyAnswers = true
       took = event
-      // After a no it is asked again.
+      // A denied question is asked again on resume.
       if let denied {
         asked = asked.filter { $0.instance != denied.instance }
         ask(denied.step, fact)
@@ -72,7 +72,7 @@ package struct Notices: Sendable {
       }
     case .ownerLeft(let reason):
       switch reason {
-      // What it asks was told; and it goes on.
+      // No notice: the question was already sent, or the run continues in another process.
       case .waitingForPerson, .queued, .superseded: break
       case .detached where onlyAnswered: break
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
@@ -94,7 +94,7 @@ package struct Notices: Sendable {
     }
   }
 
-  /// A question that stands from this event on: once everything that is checked before it holds.
+  /// Announces a question that opens with this event, that is, once all checks before it hold.
   private mutating func ask(_ path: StepPath, _ fact: Fact) {
     guard let step = state.index.step(path), step.question != nil else { return }
     let new = state.questions.filter { $0.step == path && !asked.contains($0) }
@@ -104,7 +104,7 @@ package struct Notices: Sendable {
     tell(.asks, "❓ " + (state.questionText(first) ?? "") + who, fact)
   }
 
-  /// The new owner has come with the answer, or for something else: it says so in the same moment.
+  /// Drops the question repeated at a takeover if the new owner answers, cancels, closes or rolls back.
   private mutating func withdrawQuestion(_ fact: Fact) {
     all.removeAll { $0.event == took && $0.kind == .asks && $0.time == fact.time }
   }
@@ -123,7 +123,7 @@ package struct Notices: Sendable {
   private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp) -> Notice {
     let text = [state.plan.title ?? state.plan.name, "run \(state.runID)", words]
       .joined(separator: " · ")
-    // What hosts say may stand in it: that is to call nobody.
+    // The text may include a host's output, which must not trigger mentions in a chat.
     let calls = ["<!", "<@", "<#", "@channel", "@here", "@all", "@everyone"]
     let quiet = calls.reduce(Printable.text(text)) { text, call in
       text.replacing(call, with: "\(call.prefix(1))\u{2060}\(call.dropFirst())")
@@ -133,7 +133,7 @@ package struct Notices: Sendable {
 }
 
 extension Notice {
-  /// What is sent: `text` is all that a chat wants.
+  /// The payload to send; a chat needs only `text`.
   ///
   /// - Parameter link: the run's page, where one is known.
   package func json(of state: RunState, link: String?) -> String {

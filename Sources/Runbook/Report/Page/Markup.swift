@@ -1,5 +1,5 @@
-/// A piece of HTML. Text gets into one only escaped, and so nothing that a host, a file or a person said can
-/// be markup:
+/// A piece of HTML. Interpolated strings are always escaped, so text from a host, a file or a person can
+/// never become markup:
 ///
 ///     let cell: Markup = "<td>\(host.name)</td>"
 package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
@@ -33,11 +33,11 @@ package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
     package mutating func appendInterpolation(_ all: [Markup]) {
       for markup in all { text += markup.text }
     }
-    /// Something that may be missing.
+    /// Nil adds nothing.
     package mutating func appendInterpolation(_ markup: Markup?) { text += markup?.text ?? "" }
   }
 
-  /// Text without markup and without control characters but the ends of lines.
+  /// Escapes HTML and makes control characters visible, except newlines.
   static func escaped(_ raw: String) -> String {
     raw.split(separator: "\n", omittingEmptySubsequences: false).map { line in
       let line = Printable.text(line)
@@ -58,7 +58,7 @@ package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
 }
 
 extension Markup {
-  /// A place in an address, as `reprise serve` reads it again.
+  /// A percent-encoded path and query, as `reprise serve` parses them.
   package static func address(_ path: String..., query: [(String, String)] = []) -> String {
     address(path, query)
   }
@@ -88,7 +88,7 @@ extension Markup {
       + query.map { encoded($0.0) + "=" + encoded($0.1) }.joined(separator: "&")
   }
 
-  /// A sign with its colour, and its word for whoever hears the page.
+  /// A state's coloured sign, with a label for screen readers.
   static func sign(_ shown: ShownState, _ words: ReportWords) -> Markup {
     let glyph = shown.glyph
     return """

@@ -1,6 +1,6 @@
-/// What a task asked and printed, in a browser: the part of it that is in view.
+/// The browser page with a task's checks and one section of its output.
 package struct OutputPage {
-  /// One stream of one attempt, and where in it to look.
+  /// Identifies one stream of one attempt.
   package struct Place: Hashable, Sendable {
     package var run: String
     package var task: TaskID
@@ -14,7 +14,7 @@ package struct OutputPage {
       self.stream = stream
     }
 
-    /// - Parameter position: `GENERATION.OFFSET`; the end where there is none.
+    /// - Parameter position: `GENERATION.OFFSET`; empty means the end.
     func address(
       _ name: String = "output", at position: String = "", find text: String = "",
       isMore: Bool = false
@@ -28,26 +28,26 @@ package struct OutputPage {
     }
   }
 
-  /// Something that was printed, or that is not there.
+  /// A piece of output, or a gap.
   package enum Piece: Sendable {
     case text([UInt8])
     case missing(Int)
-    /// It is a click away.
+    /// Output that is not shown here, only linked.
     case passedOver(from: String)
   }
 
   package var place: Place
   package var pieces: [Piece] = []
-  /// What was looked for; empty: nothing.
+  /// The search text; empty if there is no search.
   package var wanted = ""
   /// Positions as `GENERATION.OFFSET`; nil where there is nothing more.
   package var earlier: String?
   package var later: String?
-  /// From where the script asks for what is printed next; nil: the task has ended.
+  /// The position from which `page.js` fetches new output; nil if the task has ended.
   package var next: String?
   /// Where the next search begins; nil: it was not found.
   package var afterFound: String?
-  /// It was looked for behind the place where it was found last.
+  /// The search continued after an earlier match.
   package var isNextSearch = false
 
   private let state: RunState
@@ -149,7 +149,7 @@ package struct OutputPage {
       """
   }
 
-  /// With what was looked for marked.
+  /// The text with search matches highlighted.
   private func marked(_ bytes: [UInt8]) -> Markup {
     var markup: Markup = ""
     var rest = bytes[...]
@@ -167,7 +167,7 @@ package struct OutputPage {
   }
 }
 
-/// Finds text in bytes; capitals of ASCII count as small letters.
+/// Finds text in bytes, ignoring ASCII case.
 package enum TextSearch {
   package static func first(_ wanted: [UInt8], in bytes: ArraySlice<UInt8>) -> Int? {
     guard let head = wanted.first.map(small), bytes.count >= wanted.count else { return nil }

@@ -1,14 +1,14 @@
-/// What all pages have around them.
+/// The HTML frame that all pages share.
 package struct PageFrame {
-  /// Who looks, by name; empty for a stranger.
+  /// The viewer's name; empty if not authenticated.
   package var person = ""
   package var language: ReportWords.Language
   package var title: String
-  /// Where this page is, to come back to.
+  /// This page's address, to return to after a change of language.
   package var place = "/"
   package var now: Timestamp
   package var clock: ClockText
-  /// Where what changes on the page comes from, and the event up to which the page knows.
+  /// The address of the live updates, and the last event that the page already reflects.
   package var stream: (address: String, event: Int)?
 
   package init(
@@ -52,7 +52,7 @@ package enum PageAssets {
   package static let style = PackageResources.page_css
   package static let script = PackageResources.page_js
 
-  /// Another one for every change of them: browsers keep what they have of the old ones.
+  /// A hash of both files, so that browsers don't use cached copies after a change.
   package static let version: String = {
     var hash: UInt64 = 0xCBF2_9CE4_8422_2325
     for byte in style + script { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }

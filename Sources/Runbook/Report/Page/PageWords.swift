@@ -73,7 +73,7 @@ extension ReportWords {
     }
   }
 
-  /// What becomes of a run by a command that a screen tells to type.
+  /// Describes the effect of a suggested command.
   func meaning(of command: String) -> String {
     let meanings = [
       (" --rerun ", self("start it again", "le relancer")),

@@ -1,8 +1,8 @@
-/// What those see who watch a run in a browser: the parts of its page that change while it goes on.
+/// The browser page of a run: the parts that change as the run proceeds.
 ///
-/// It says what the terminal says, from the same values; only how it is laid out is its own.
+/// It shows the same information as the terminal, from the same values; only the layout differs.
 package struct RunPage {
-  /// What there is to know beside the state of the run.
+  /// The page's inputs other than the run's state.
   package struct Circumstances: Sendable {
     package var summary: RunSummary
     package var decisions: [RunDocument.Decision] = []
@@ -18,7 +18,7 @@ package struct RunPage {
     }
   }
 
-  /// Who looks.
+  /// The viewer of the page.
   package struct Reader: Hashable, Sendable {
     package var language: ReportWords.Language
     package var mayWrite: Bool
@@ -29,7 +29,7 @@ package struct RunPage {
     }
   }
 
-  /// Stands where the reader's own token goes. No text can look like it: it would be escaped.
+  /// A placeholder for the reader's token. Text can't imitate it, because `<` would be escaped.
   package static let token: Markup = "<token>"
 
   private let state: RunState
@@ -38,14 +38,14 @@ package struct RunPage {
   private let failures: [RunDocument.FailureRow]
   private let words: ReportWords
   private let mayWrite: Bool
-  /// The page's script shows times that run; without it they stand here as they are now.
+  /// `page.js` fills in the running timers. If false, they are rendered with their current values.
   private let hasClocks: Bool
 
   package init(
     _ state: RunState, _ known: Circumstances, for reader: Reader, hasClocks: Bool
   ) {
     var state = state
-    // Its process had no time to say so.
+    // The owner died before it could record that it left.
     if known.summary.state == .interrupted {
       state.apply(Fact(time: known.summary.lastEvent, event: .ownerLeft(.detached)))
     }
@@ -64,7 +64,7 @@ package struct RunPage {
     self.hasClocks = hasClocks
   }
 
-  /// By the ids of the elements that they fill.
+  /// The parts, with the ids of the elements that they fill.
   package var parts: [(id: String, markup: Markup)] {
     [
       ("now", headline), ("question", questions), ("trouble", trouble), ("said", decisions),
@@ -74,7 +74,7 @@ package struct RunPage {
 
   /// The whole body of a run's page.
   ///
-  /// - Parameter note: what became of an answer that was given here, where that is not to be seen.
+  /// - Parameter note: the key of a message that explains why the reader's answer shows no effect.
   package static func body(
     _ parts: [String: Markup], of run: String, title: String, note: String,
     language: ReportWords.Language
@@ -103,7 +103,7 @@ package struct RunPage {
 
   private var run: String { known.summary.id }
 
-  /// A time that runs since then.
+  /// A timer that counts up from `start`.
   private func ticking(since start: Timestamp, isClock: Bool = false) -> Markup {
     let length = known.now.milliseconds - start.milliseconds
     let text = isClock ? DurationText.clock(length) : DurationText.elapsed(length)
@@ -118,7 +118,7 @@ package struct RunPage {
 extension RunPage {
   private struct Present {
     var shown: ShownState
-    /// What is to be seen from across the room.
+    /// The banner's colour, meant to be visible from across the room.
     var alarm: Tone
     var sentence: String
     var since: Timestamp?
@@ -149,7 +149,7 @@ extension RunPage {
       """
   }
 
-  /// What failed first.
+  /// The first failure.
   private var failed: String {
     failures.first.map { words.colon + " " + told($0).what } ?? ""
   }
@@ -183,7 +183,7 @@ extension RunPage {
       return Present(
         shown: summary.shown,
         alarm: isBad ? .bad : summary.shown == .done ? .good : .attention,
-        // The sign stands before it already.
+        // Drop the status text's own sign: the headline already shows one.
         sentence: (status.split(separator: " ", maxSplits: 1).last.map(String.init) ?? status)
           + (summary.shown == .failed ? failed : ""),
         since: summary.isOver ? nil : summary.lastEvent)
@@ -212,7 +212,7 @@ extension RunPage {
   }
 }
 
-/// What is asked, and what speaks for a yes and for a no.
+/// Open questions, with the context needed to answer them.
 extension RunPage {
   private var questions: Markup {
     guard state.question != nil else { return "" }
@@ -246,7 +246,7 @@ extension RunPage {
       """
   }
 
-  /// What was checked last, newest first.
+  /// The most recent checks, newest first.
   private func lastChecks(before step: Step) -> Markup {
     let steps = state.index.steps
     guard let position = steps.firstIndex(where: { $0.path == step.path }) else { return "" }
@@ -273,7 +273,7 @@ extension RunPage {
       "<h3>\(words("Checked last", "Derniers contrôles"))</h3><ul class=\"checks\">\(rows)</ul>"
   }
 
-  /// What a yes begins, up to the next question, and what of it can't be undone.
+  /// The steps that a yes starts, up to the next question, and which of them can't be undone.
   private func whatFollows(_ step: Step) -> Markup {
     let steps = state.index.steps
     guard let position = steps.firstIndex(where: { $0.path == step.path }) else { return "" }
@@ -302,7 +302,7 @@ extension RunPage {
   }
 }
 
-/// What failed or can't be known, and what to do.
+/// Failures, doubts, and the commands to run next.
 extension RunPage {
   private var trouble: Markup {
     let failures = failures.prefix(20).map(failure)
@@ -322,7 +322,7 @@ extension RunPage {
     return markup
   }
 
-  /// A command with what it is for; the one that goes on can be given here.
+  /// A command and its purpose; a plain `resume` also gets a button.
   private func step(_ command: String) -> Markup {
     let resume: Markup? =
       mayWrite && known.summary.isResumable && command == known.commands.resume(run)
@@ -336,7 +336,8 @@ extension RunPage {
       """
   }
 
-  /// The commands of the last lines on a terminal; a question is answered here, and the output is a click away.
+  /// The commands that `ClosingText` suggests, except `logs`, since the page links to the output. Empty while
+  /// the run has an owner: questions are answered on the page.
   private var next: [String] {
     if known.summary.owner != nil { return [] }
     let text = ClosingText(
@@ -353,7 +354,7 @@ extension RunPage {
     return commands
   }
 
-  /// Of five hundred hosts the first few stand for all.
+  /// The headline of a failure, with a long list of hosts shortened.
   private func told(_ row: RunDocument.FailureRow) -> (what: String, why: String) {
     var row = row
     if row.hosts.count > 6 { row.hosts = [words.list(row.hosts, most: 6)] }
@@ -391,7 +392,7 @@ extension RunPage {
     return "<a href=\"\(place)\">\(words("its output", "sa sortie"))</a>"
   }
 
-  /// A command, and a button that takes it along where there is a script.
+  /// A command with a copy button, which is hidden unless `page.js` runs.
   private func copyable(_ command: String) -> Markup {
     "<code>\(command)</code><button type=\"button\" class=\"copy\" hidden>\(words("Copy", "Copier"))</button>"
   }
@@ -498,6 +499,6 @@ extension RunPage {
 }
 
 extension StateGlyph {
-  /// The sign alone, where words stand beside it.
+  /// The sign without a label, for use next to text.
   var markup: Markup { "<span class=\"sign \(tone.name)\" aria-hidden=\"true\">\(sign)</span>" }
 }

@@ -1,6 +1,6 @@
-/// The list of runs in a browser: what is open first, then the newest.
+/// The list of runs in a browser: open runs first, then the others, newest first.
 package struct RunsPage {
-  /// What is looked for; empty: all.
+  /// An empty field matches every run.
   package struct Filter: Hashable, Sendable {
     package var runbook = ""
     package var host = ""
@@ -14,7 +14,7 @@ package struct RunsPage {
       state = fields["state"] ?? ""
     }
 
-    /// All but the host, which a summary does not tell.
+    /// Tests every field but `host`, since a summary does not list hosts.
     package func fits(_ run: RunSummary) -> Bool {
       (runbook.isEmpty || run.runbook == runbook) && (person.isEmpty || run.operator == person)
         && (state.isEmpty || state == Self.state(of: run))
@@ -32,12 +32,12 @@ package struct RunsPage {
     }
   }
 
-  /// A page of so many is enough; the filter finds the others.
+  /// The most runs to list; the filter finds the others.
   package static let most = 200
 
   /// - Parameters:
-  ///   - runs: those that fit, newest first.
-  ///   - all: those to choose from.
+  ///   - runs: the runs that match the filter, newest first.
+  ///   - all: the runs from which the filter's options are built.
   package static func markup(
     _ runs: [RunSummary], of all: [RunSummary], _ filter: Filter,
     for reader: RunPage.Reader, now: Timestamp, clock: ClockText

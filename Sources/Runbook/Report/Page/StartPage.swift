@@ -14,12 +14,12 @@ package enum StartPage {
       """
   }
 
-  /// Another one in each form: sent twice, it begins one run.
+  /// A new nonce for each form, so that submitting a form twice starts only one run.
   package static var once: String { String(UInt64.random(in: .min ... .max), radix: 36) }
 
   /// - Parameters:
-  ///   - given: what was filled in, by the names of inputs.
-  ///   - found: what `plan` found for that; nil: it was not asked yet.
+  ///   - given: the submitted values, by field name.
+  ///   - found: the output of `plan` for these values; nil if it has not run yet.
   package static func form(
     _ plan: Plan, given: [String: String], found: String?, language: ReportWords.Language
   ) -> Markup {
@@ -78,7 +78,7 @@ package enum StartPage {
       """
   }
 
-  /// As a person would write it behind `--input`.
+  /// The value as it is written after `--input`.
   package static func text(_ value: Value) -> String {
     switch value {
     case .duration(let milliseconds): DurationText.written(milliseconds)
@@ -88,7 +88,7 @@ package enum StartPage {
 }
 
 extension Markup {
-  /// What one of our commands wrote for a terminal, with its colours.
+  /// Converts the terminal output of one of our commands to HTML, keeping its colours.
   static func terminal(_ text: String) -> Markup {
     var markup: Markup = ""
     for (position, piece) in text.split(separator: "\u{1B}[", omittingEmptySubsequences: false)

@@ -1,7 +1,6 @@
-/// The pages about a run that do not change by themselves: a step on all of its hosts, what happened, the
-/// graph.
+/// The pages of a run that have no live updates: a step on all its hosts, the history, the graph.
 package enum StepPage {
-  /// A step on each of its hosts, what needs a look first.
+  /// A step on each of its hosts; tasks that need attention come first.
   package static func body(
     _ path: StepPath, _ state: RunState, language: ReportWords.Language, now: Timestamp
   ) -> Markup? {
@@ -39,7 +38,7 @@ package enum StepPage {
       """
   }
 
-  /// What happened, newest first; as many rows as a page can bear.
+  /// The history, newest first, limited to 1000 rows.
   package static func history(
     _ rows: [HistoryRow], _ state: RunState, language: ReportWords.Language, clock: ClockText
   ) -> Markup {
@@ -71,7 +70,7 @@ package enum StepPage {
       """
   }
 
-  /// - Parameter isDrawn: the server can draw it.
+  /// - Parameter isDrawn: the server can render the graph as SVG.
   package static func graph(
     _ state: RunState, isDrawn: Bool, language: ReportWords.Language
   ) -> Markup {

@@ -1,5 +1,5 @@
 "use strict";
-// The page is whole without this. With it, what changes comes by itself, times run, commands can be copied.
+// The page works without this script. It adds live updates, running timers and copy buttons.
 (() => {
   const page = document.body.dataset;
   let ahead = Number(page.now) - Date.now();
@@ -22,9 +22,10 @@
     }
   };
 
-  // Makes `old` like `next` and leaves alone what is the same: the focus, the selection, what is heard.
+  // Patches `old` to match `next`. Unchanged nodes stay, so focus, selection and screen readers are
+  // undisturbed.
   const change = (old, next) => {
-    // A part that a person has opened or closed stays so.
+    // A section that the user has opened or closed stays that way.
     const isTheirs = name => name === "open" && old.wasClicked;
     for (const { name } of [...old.attributes])
       if (!next.hasAttribute(name) && !isTheirs(name)) old.removeAttribute(name);
@@ -34,7 +35,7 @@
     after.forEach((node, position) => {
       const known = before[position];
       if (!known) old.append(node);
-      // Another question is another element: no comment that was typed for the last one goes with it.
+      // A new question replaces the element, so that a comment typed for the previous one is dropped.
       else if (known.nodeName !== node.nodeName || known.dataset?.key !== node.dataset?.key)
         known.replaceWith(node);
       else if (node.nodeType === Node.ELEMENT_NODE) change(known, node);
@@ -69,10 +70,10 @@
   const link = document.getElementById("link");
   const say = text => { if (link.textContent !== text) link.textContent = text; };
   let asOf = page.asof;
-  // Who is silent for so long is not there any more: a connection that leads nowhere need not end.
+  // After this much silence the server counts as lost: a dead connection may never close by itself.
   const patience = 15000;
 
-  // A run that is watched. Each message says what has changed, and the event up to which it knows.
+  // Live updates of a run. Each message has the changed parts and the last event that they reflect.
   let stream, again, heard = 0, last = page.event;
   const hear = event => {
     heard = Date.now();
@@ -98,8 +99,7 @@
     stream.onerror = lose;
   };
 
-  // A page that is asked for again. The next one is asked for when this one is there, or was given up: what
-  // comes twice would stand there twice.
+  // Polls a page, one request at a time: overlapping requests would append the same output twice.
   let isAsking = false;
   const ask = async (address, take) => {
     if (isAsking) return;
@@ -117,7 +117,7 @@
   };
   const reload = next => change(document.getElementById("list"), next.getElementById("list"));
 
-  // What an action prints: only what is new is fetched.
+  // Follows an action's output, fetching only the new part.
   const output = document.getElementById("output");
   const follow = next => {
     const isAtEnd = output.scrollHeight - output.scrollTop - output.clientHeight < 40;
@@ -126,7 +126,7 @@
     if (more.dataset.more) output.dataset.more = more.dataset.more;
     else delete output.dataset.more;
     if (isAtEnd) output.scrollTop = output.scrollHeight;
-    // How the task is now, and what else it has printed.
+    // Also update the task's state and its list of streams.
     for (const part of ["h1", "h1 + p", "ul.filter"])
       change(document.querySelector(part), next.querySelector(part));
   };
@@ -141,7 +141,7 @@
     if (output?.dataset.more) ask(output.dataset.more, follow);
   }, 1000);
   if (page.stream) {
-    // A browser has six connections for a server: a page that nobody sees keeps none.
+    // A browser allows six connections per server, so a hidden page closes its stream.
     document.addEventListener("visibilitychange", () => document.hidden ? leave() : watch());
     if (!document.hidden) watch();
   }

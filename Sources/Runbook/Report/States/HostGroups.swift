@@ -1,15 +1,15 @@
-/// The tasks of one step as pieces of a line: hosts that agree are folded, hosts that differ are
-/// named; of many, those that fail come first, then the slowest.
+/// The tasks of one step as pieces of a line. Hosts in the same state are counted, hosts that differ are
+/// named. With many hosts, the failed ones come first, and the slowest running one is named.
 struct HostGroups {
   let state: RunState
   let now: Timestamp
-  /// Up to so many hosts stand with their names.
+  /// Up to this many hosts are shown by name.
   static let named = 4
 
-  /// Tasks that are told as one.
+  /// Tasks that are shown together.
   enum Group {
     case single(TaskState)
-    /// So many that each is worth its name.
+    /// Tasks that need attention, so their hosts are named.
     case named(ShownState, [TaskState])
     case folded(ShownState, [TaskState])
   }

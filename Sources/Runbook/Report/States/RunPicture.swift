@@ -1,4 +1,4 @@
-/// What is to be seen of one node of the plan: a step with its tasks, or a scope with its steps.
+/// The display state of one node of the plan: a step with its tasks, or a scope with its steps.
 struct NodePicture {
   var state: ShownState
   /// From the first start to the last end, or to now; nil where nothing started.
@@ -15,7 +15,7 @@ struct NodePicture {
   var isQuiet: Bool {
     switch state {
     case .done, .satisfied, .leftOut, .rolledBack: true
-    // A scope that stands still in the middle has something to show.
+    // A scope that stopped halfway has something to show.
     case .toCome: steps.keys.allSatisfy { [.toCome, .leftOut].contains($0) }
     case .running, .unwatched, .waiting, .inDoubt, .failed: false
     }
@@ -78,7 +78,7 @@ struct RunPicture {
       isDecided = node.children.contains { [.done, .satisfied].contains(nodes[$0].state) }
     }
     if isLeftOut || isDecided {
-      // What is not needed any more will never come.
+      // Children that are no longer needed will never run.
       for child in node.children where nodes[child].state == .toCome { leaveOut(child) }
     }
     let children = node.children.map { nodes[$0] }
@@ -99,7 +99,7 @@ struct RunPicture {
     for child in state.index[id].children { leaveOut(child) }
   }
 
-  /// The state of something made of parts: the one that a person must know of first.
+  /// The combined state of several parts: the most urgent one wins.
   func combined(_ states: [ShownState]) -> ShownState {
     let all = Set(states)
     for state in [ShownState.inDoubt, .failed, .waiting, .running, .unwatched]
@@ -107,7 +107,7 @@ struct RunPicture {
       return state
     }
     let began = all.subtracting([.toCome, .leftOut])
-    // Between two steps: of a run that nobody drives, nothing is at work.
+    // Between two steps, a scope counts as running only if a process is driving the run.
     if all.contains(.toCome) {
       return began.isEmpty || !self.state.isDriven ? .toCome : .running
     }

@@ -7,7 +7,7 @@ extension RunState {
     case .inDoubt: return .inDoubt
     case .ended(let outcome):
       guard outcome.isGood else { return .failed }
-      // What lasted as long as its block is as done as the block.
+      // A step that is undone at the end of its block by design shows as done, not as rolled back.
       let isOver = index.step(task.id.step)?.isUndoneAtEnd ?? false && !isUndone(task.id)
       if !isOver { return .rolledBack }
     }
@@ -22,17 +22,17 @@ extension RunState {
     }
   }
 
-  /// A process is at it.
+  /// A process is driving the run.
   var isDriven: Bool { outcome == nil && owner.stopReason == nil }
 
-  /// Of something that was begun: once its owner has left, nobody watches it.
+  /// The state of work in progress: running, or unwatched once the owner has left.
   var atWork: ShownState { isDriven ? .running : .unwatched }
 
-  /// The first task whose person is waited for, while an answer lets the run go on.
+  /// The first task that is waiting for an answer; nil once the run has ended.
   package var question: TaskID? { outcome == nil ? questions.first : nil }
 
-  /// What a `confirm` asks, with its values. Of hundreds of hosts the first few stand for all: nobody reads
-  /// them, and what is asked has to be read.
+  /// The text of a `confirm`, with its values filled in. A long list of hosts is shortened, so that it does
+  /// not bury the question.
   package func questionText(_ id: TaskID) -> String? {
     guard let step = index.step(id.step), let text = step.question else { return nil }
     return text.pieces.map { piece in
@@ -41,13 +41,13 @@ extension RunState {
         case .group? = plan.environments[step.environment].meanings[name]
       else { return value }
       let hosts = value.split(separator: " ")
-      // In the language of the question, whichever that is.
+      // No words here, since the question may be in any language.
       return hosts.count > 20
         ? hosts.prefix(3).joined(separator: " ") + " … (\(hosts.count))" : value
     }.joined()
   }
 
-  /// Who may answer that, in a sentence; nil for everybody.
+  /// A sentence that says who may answer the step's question; nil if anyone may.
   package func answerersText(_ step: StepPath, _ words: ReportWords = ReportWords(.en)) -> String? {
     guard let answerers = index.step(step)?.answerers else { return nil }
     let starter = description?.operator ?? ""
@@ -65,19 +65,19 @@ extension RunState {
   /// How long a task took, in milliseconds: its last attempt from start to end, or to `now`. While it
   /// is being undone: how long that takes.
   ///
-  /// Every screen, table and document tells this number.
+  /// Every screen, table and document shows this number.
   package func length(of task: TaskState, now: Timestamp) -> Int? {
     if atWork(undoing: task), let undoing = task.attempts.last.flatMap({ attempts[$0] }) {
       return max(0, now.milliseconds - undoing.startedAt.milliseconds)
     }
-    // When somebody said so tells nothing of the action.
+    // The time at which an operator accepted the task says nothing about the action's duration.
     if task.outcome?.isAccepted ?? false { return nil }
     guard let last = forwardAttempts(of: task).last else { return nil }
     let end = task.outcome == nil ? now : task.endedAt ?? now
     return max(0, end.milliseconds - last.startedAt.milliseconds)
   }
 
-  /// How long it took to undo a task that is rolled back, which says nothing of what it took to do.
+  /// How long the rollback of a task took, excluding the task itself.
   func undoLength(of task: TaskState) -> Int? {
     guard let undo = task.attempts.last.flatMap({ attempts[$0] }),
       undo.attempt.purpose == .rollback, let end = undo.endedAt
@@ -85,13 +85,13 @@ extension RunState {
     return max(0, end.milliseconds - undo.startedAt.milliseconds)
   }
 
-  /// Hosts that the `rolling` around a step has not brought to it yet.
+  /// How many hosts of the enclosing `rolling` have not reached this step yet.
   func hostsToCome(_ step: Step) -> Int {
     guard outcome == nil, var id = index.node(of: step.path) else { return 0 }
     while let parent = index[id].parent {
       id = parent
       guard case .rolling(let group, _, _, _) = index[id].kind else { continue }
-      // Of another group it is not known which of its hosts will come.
+      // If the step runs on a different group, its future hosts are unknown.
       guard group == step.group else { return 0 }
       return batches.filter { $0.key.path == index[id].name }.reduce(0) { count, block in
         count
@@ -104,7 +104,7 @@ extension RunState {
     return 0
   }
 
-  /// How often the action of a task was tried; undoing it is no attempt of it.
+  /// How often the task's action was tried, not counting rollback attempts.
   package func attemptCount(of task: TaskState) -> Int { forwardAttempts(of: task).count }
 
   func forwardAttempts(of task: TaskState) -> [AttemptState] {
@@ -118,7 +118,7 @@ extension RunState {
     }
   }
 
-  /// Something it changed stands and can be undone.
+  /// The run made a change that is still in effect and can be undone.
   package var hasSomethingToUndo: Bool {
     tasks.values.contains { task in
       guard task.isTouched, !isUndone(task.id), let step = index.step(task.id.step) else {
@@ -138,10 +138,10 @@ extension RunState {
     }
   }
 
-  /// Something of the run is being undone.
+  /// A rollback is in progress.
   package var isRollingBack: Bool { outcome == nil && rollbacks.values.contains(.underway) }
 
-  /// A rollback that is underway undoes the task too.
+  /// Whether a rollback in progress covers this task.
   func isRollingBack(_ id: TaskID) -> Bool {
     guard isRollingBack, let step = index.node(of: id.step) else { return false }
     return rollbacks.contains { scope, rollback in
@@ -150,8 +150,8 @@ extension RunState {
     }
   }
 
-  /// How a person names the task in a command: `STEP`, or `STEP@HOST` where the step has several,
-  /// with as much of the path as is needed to tell it from other steps.
+  /// The task's name in a command: `STEP`, or `STEP@HOST` if the step has several tasks. `STEP` is the full
+  /// path only if the step's name is ambiguous.
   package func commandName(of id: TaskID) -> String {
     let name = index.step(id.step)?.name ?? id.step
     let isUnique = index.steps.filter { $0.name == name }.count < 2
@@ -164,12 +164,11 @@ extension RunState {
   /// The id that `resume` and the others are called with.
   package var runID: String { description?.id ?? "" }
 
-  /// The hosts that the run knows by name.
   package var hostCount: Int { binding.hosts.count }
 }
 
 extension PlanIndex {
-  /// A node's own name, without its path; a block without a name by what it is.
+  /// A node's name without its path; for an unnamed block, its kind.
   package func shortName(of id: Int) -> String {
     let node = self[id]
     let last = node.name.split(separator: "/").last.map(String.init) ?? node.name
@@ -192,15 +191,15 @@ extension TaskOutcome {
 }
 
 extension RunState {
-  /// Where tasks of one step ran: ` on db-1`. A step without hosts runs once for each batch around it,
-  /// and then it is said for whom: ` for db-1`.
+  /// Where tasks of one step ran: ` on db-1`. A local step runs once per enclosing batch, and then the
+  /// batch's hosts are named: ` for db-1`.
   func place(_ ids: [TaskID]) -> String {
     let text = Words.place(ids.map(\.host))
     guard text.isEmpty, let names = batchNames(ids) else { return text }
     return " for " + names
   }
 
-  /// Tasks for a person, those of one step together: `install on db-1 and db-2`.
+  /// Describes tasks, grouping consecutive ones of the same step: `install on db-1 and db-2`.
   package func inWords(_ ids: [TaskID]) -> [String] {
     var steps: [[TaskID]] = []
     for id in ids {

@@ -1,7 +1,7 @@
 /// The state of a task, step or scope as every screen shows it.
 package enum ShownState: String, CaseIterable, Hashable, Sendable {
   case done, satisfied, running
-  /// Begun, and no process of ours watches it: what it started goes on by itself.
+  /// Started, but no engine is watching; the action keeps running on its host.
   case unwatched
   case waiting, inDoubt, failed, rolledBack, leftOut, toCome
 

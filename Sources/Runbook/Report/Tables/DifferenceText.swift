@@ -4,7 +4,7 @@ package struct DifferenceText {
   private let state: RunState
   private let after: PlanIndex
   private let commands: Commands
-  /// Lines of a longer text that are shown.
+  /// The most changed lines to show for one text.
   private static let mostLines = 12
 
   /// - Parameter plan: the edited one.
@@ -41,7 +41,7 @@ package struct DifferenceText {
     return lines
   }
 
-  /// A step that ran and is not what it was: how a person decides.
+  /// The operator's choices for a step that has run and was then edited or removed.
   ///
   /// - Parameter wish: options that are given already: ` --adopt --accept other`.
   package func undecided(
@@ -76,7 +76,7 @@ package struct DifferenceText {
     return line
   }
 
-  /// Whether something that stands behind it in the edited runbook has run already.
+  /// Whether a later step of the edited runbook has already run.
   private func isEarly(_ step: StepPath) -> Bool {
     let order = after.steps.map(\.path)
     guard let position = order.firstIndex(of: step) else { return false }

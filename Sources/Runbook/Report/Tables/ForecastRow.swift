@@ -2,7 +2,7 @@
 package struct ForecastRow: Hashable, Sendable {
   package enum Verdict: Hashable, Sendable {
     case wouldRun, wouldAsk, holds, leftOut
-    /// `unless` number N holds now; one more than there are: its file is as it should be.
+    /// `unless` number N holds now. An index past the last `unless` means that the step's file is up to date.
     case satisfied(Int)
     case stops(ProbeStage, Int, Answer)
     /// This machine can't do its part, and why.
@@ -13,11 +13,11 @@ package struct ForecastRow: Hashable, Sendable {
   }
   package var task: TaskID
   package var verdict: Verdict
-  /// What decided it.
+  /// The answer that decided the verdict.
   package var found: ProbeAnswer?
   /// What it would change in its file.
   package var change: FileChange?
-  /// Where the run would stop here, the next alternative would be tried.
+  /// A failure here would not stop the run: the next alternative would be tried.
   package var isTakenOver: Bool
 
   package init(

@@ -7,7 +7,7 @@ package struct ForecastText {
   /// Hosts that can't be reached.
   private let away: [UnreachableText.Entry]
   private let isFull: Bool
-  /// Lines of a file's difference, and differences of one step, that are shown unless all are wanted.
+  /// Without `--full`: the most lines per diff, and the most distinct diffs per step.
   private static let (mostLines, mostChanges) = (40, 5)
 
   private var hosts: [Host] { binding.hosts }
@@ -53,7 +53,7 @@ package struct ForecastText {
   /// One object for each task; see `docs/json.md`.
   package var json: [String] { rows.map(json) }
 
-  /// Neighbours of one step with the same verdict.
+  /// The rows, grouped by step and verdict.
   private var groups: [[ForecastRow]] {
     var groups: [[ForecastRow]] = []
     for var row in rows {
@@ -80,7 +80,7 @@ package struct ForecastText {
     return groups
   }
 
-  /// The same is to be said of both. Why a host can't be reached is said at the end.
+  /// Whether two rows read the same. Unreachable hosts always do: their reasons are listed at the end.
   private func isAlike(_ one: ForecastRow, _ other: ForecastRow) -> Bool {
     if isAway(one), isAway(other) { return true }
     return one.verdict == other.verdict && one.change == other.change && said(one) == said(other)
@@ -161,7 +161,7 @@ package struct ForecastText {
     return lines
   }
 
-  /// What it would do, in one line; paths with their values.
+  /// The task's action in one line, with values filled into its paths.
   private func action(_ task: TaskID) -> String? {
     guard let step = index.step(task.step) else { return nil }
     let state = RunState(plan: plan, binding: binding)
@@ -248,7 +248,7 @@ package struct ForecastText {
     guard case .stops(let stage, let position, _) = row.verdict, let found = row.found else {
       return nil
     }
-    // Of a file it is told first how it is.
+    // A file probe first prints the file's state, so its error is taken from standard error.
     let isError = found.text.isEmpty || check(row.task, stage, position) == nil
     let text = Printable.firstLine(isError ? found.errorText : found.text).text
     return text.isEmpty ? "exit status \(found.status)" : text

@@ -22,7 +22,7 @@ package struct HistoryRow: Hashable, Sendable {
   /// In words: why, or what was decided.
   package var note = ""
   package var by: String?
-  /// What they said beside it.
+  /// The operator's comment on a decision.
   package var comment: String?
 
   init(_ time: Timestamp, _ kind: Kind, note: String = "", by: String? = nil) {
@@ -213,7 +213,7 @@ package struct HistoryRows {
     case .doneByCheck: close(id, .done, at: time, note(outcome, id))
     case .accepted:
       close(id, .done, at: time, note(outcome, id))
-      // When somebody said so tells nothing of the action.
+      // The time at which an operator accepted the task says nothing about the action's duration.
       rows[rows.count - 1].duration = nil
     }
   }
@@ -275,7 +275,7 @@ package struct HistoryRows {
       row.attempt = flight.attempt.number
       row.status = flight.end?.status
       if state != .running {
-        // A clock that was set back gives no time that is less than nothing.
+        // Never negative, even if the clock was set back.
         row.duration = max(0, time.milliseconds - flight.started.milliseconds)
       }
     }

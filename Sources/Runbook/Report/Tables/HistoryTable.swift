@@ -26,7 +26,7 @@ package enum HistoryTable {
     if let comment = row.comment { note.append(": " + Printable.text(comment)) }
     let batch = row.batch.isEmpty ? "" : "#" + row.batch.map(String.init).joined(separator: ".")
     let step = Line((row.step ?? "") + batch)
-    // What a person decided, or befell the run, has no state: its words stand where there is room.
+    // Decisions and run events have no state, so their note starts in the first free column.
     if row.state == nil, row.duration == nil, row.attempt == nil, row.status == nil {
       let place = row.host.map { [step, Line($0)] } ?? (row.step == nil ? [] : [step])
       return [Line(clock.time(row.time), .quiet)] + place + [note]

@@ -63,7 +63,7 @@ package enum RunsTable {
     return table.lines
   }
 
-  /// Runs that a person may mean, each with the command that goes on with it.
+  /// The runs that the operator may have meant, each with its `resume` command.
   package static func choices(
     _ rows: [RunSummary], clock: ClockText, commands: Commands
   ) -> [Line] {

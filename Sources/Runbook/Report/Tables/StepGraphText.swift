@@ -30,7 +30,7 @@ package struct StepGraphText {
       $0.fields(
         ("run", state.runID), ("step", step.path), ("host", task?.id.host),
         ("batch", task?.id.batch.unlessEmpty),
-        // Whether somebody watches it is the run's business: `runs --json` says so.
+        // Being unwatched is a property of the run, which `runs --json` reports.
         ("state", (shown == .unwatched ? .running : shown).rawValue),
         ("attempts", task.map(state.attemptCount)),
         ("durationMilliseconds", task.flatMap { state.length(of: $0, now: now) }),
@@ -61,7 +61,7 @@ package struct StepGraphText {
     line.append(own.state.glyph)
     line.append(" " + state.index.shortName(of: id), .strong)
     if let title = state.index[id].title { line.append("  " + title, .quiet) }
-    // Of an alternative that was not needed, nothing is worth a line.
+    // Don't list the steps of a scope that was left out.
     return own.state == .leftOut ? [line] : [line] + children(of: id, indent: indent + 2)
   }
 

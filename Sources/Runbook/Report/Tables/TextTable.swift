@@ -1,7 +1,7 @@
-/// Rows whose columns stand below each other, two blanks apart.
+/// Rows with aligned columns, two blanks apart.
 package struct TextTable {
   private var rows: [[Line]] = []
-  /// Columns that stand at the right, such as durations.
+  /// The indexes of right-aligned columns, such as durations.
   let rightAligned: Set<Int>
 
   package init(header: [String] = [], rightAligned: Set<Int> = []) {
@@ -15,7 +15,7 @@ package struct TextTable {
     let count = rows.map(\.count).max() ?? 0
     let widths = (0..<count).map { column in
       rows.map { row in
-        // The last cell of a row that is shorter than others runs over what they have there.
+        // The last cell of a short row spans the remaining columns, so it does not widen its own.
         let isMeasured = row.count == count || column + 1 < row.count
         return column < row.count && isMeasured ? row[column].width : 0
       }.max() ?? 0

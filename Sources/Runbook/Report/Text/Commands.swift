@@ -1,16 +1,16 @@
-/// The commands that screens tell a person to type, with the options that this one was given, so
-/// that they can be copied as they are.
+/// The commands that screens suggest. They repeat the options of the current command, so that they can be
+/// copied as they are.
 package struct Commands: Hashable, Sendable {
   /// ` --state /var/lib/reprise`, or nothing.
   private let stateFlags: String
-  /// The same for what reaches hosts: ` --identity key`.
+  /// Options for commands that connect to hosts: ` --identity key`.
   private let hostFlags: String
-  /// The same for a run that begins: it does not know yet what another one keeps.
+  /// Options for a new run, which lacks the connection settings that an existing run has stored.
   private let runFlags: String
   /// The whole path of the directory in which `reprise run NAME` looks; nil where that is not known.
   private let runbooks: String?
 
-  /// - Parameters: words of options, each as a person would give it, not quoted yet.
+  /// The flags are command-line words, not yet quoted.
   package init(
     stateFlags: [String] = [], hostFlags: [String] = [], runFlags: [String]? = nil,
     runbooks: String? = nil
@@ -21,9 +21,9 @@ package struct Commands: Hashable, Sendable {
     self.runFlags = (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
   }
 
-  /// Another run of the same runbook, of what the other one was given.
+  /// The command for a new run of the same runbook, with the same inputs and options.
   ///
-  /// - Parameter hosts: it is limited to these instead.
+  /// - Parameter hosts: replaces the old run's `--limit`.
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
     var words = [file(of: state)]
     for input in state.plan.inputs {
@@ -35,7 +35,7 @@ package struct Commands: Hashable, Sendable {
     if let inventory = state.description?.inventory { words += ["--inventory", inventory] }
     let limit = hosts.map { [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
     words += limit.flatMap { ["--limit", $0] }
-    // Where this process was told nothing of how hosts are reached, the run knows.
+    // If this process got no connection options, use those stored with the run.
     if runFlags.isEmpty { words += state.description?.connection ?? [] }
     return "reprise run" + words.map { " " + Self.quoted($0) }.joined() + stateFlags + runFlags
   }
@@ -46,7 +46,7 @@ package struct Commands: Hashable, Sendable {
     return value.environmentText
   }
 
-  /// Its name where that is enough; else its whole path, which is right from everywhere.
+  /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.
   private func file(of state: RunState) -> String {
     let file = state.plan.origin.file
     guard let directory = state.description?.directory,
@@ -61,8 +61,8 @@ package struct Commands: Hashable, Sendable {
     "reprise resume \(run)" + wish + stateFlags + hostFlags
   }
 
-  /// The same, limited as the last owner of the run was: what that put off is not begun by a command
-  /// that somebody copies.
+  /// The `resume` command with the last owner's `--limit`, so that copying it does not start work on hosts
+  /// that were postponed.
   package func resume(_ state: RunState, _ wish: String = "") -> String {
     resume(state.runID, wish + Self.limit(state.limitWords))
   }
@@ -100,7 +100,7 @@ package struct Commands: Hashable, Sendable {
   package func history(_ run: String) -> String { "reprise history \(run)" + stateFlags }
   package func runs() -> String { "reprise runs" + stateFlags }
 
-  /// A word as a shell takes it back.
+  /// Quotes a word for the shell, if needed.
   package static func quoted(_ word: String) -> String {
     let isPlain = word.utf8.allSatisfy { byte in
       switch byte {

@@ -1,4 +1,4 @@
-/// What `--limit` leaves of the groups of a run.
+/// Describes which hosts of each group remain under `--limit`.
 package enum LimitText {
   /// `Only on db-1: 1 of the 3 hosts of db, none of control`; nothing where nothing was limited.
   package static func lines(_ plan: Plan, _ binding: Binding) -> [Line] {
@@ -16,7 +16,7 @@ package enum LimitText {
     ]
   }
 
-  /// ` only on db-1`, after what it says that of.
+  /// ` only on db-1`, to append to a sentence; empty without a limit.
   static func only(_ words: [String]) -> String {
     words.isEmpty ? "" : " only on " + Words.list(words)
   }

@@ -4,7 +4,7 @@ package struct Line: Hashable, Sendable, ExpressibleByStringLiteral {
   package struct Span: Hashable, Sendable {
     package var text: String
     package var tone: Tone?
-    /// The same in every locale.
+    /// Never converted to ASCII, whatever the locale.
     var isExact = false
   }
   package private(set) var spans: [Span] = []
@@ -13,7 +13,7 @@ package struct Line: Hashable, Sendable, ExpressibleByStringLiteral {
   package init(_ text: String, _ tone: Tone? = nil) { append(text, tone) }
   package init(stringLiteral text: String) { append(text) }
 
-  /// Adds text. What a host or a file says is shown with its control characters made visible.
+  /// Adds text with its control characters made visible, since it may come from a host or a file.
   package mutating func append(_ text: String, _ tone: Tone? = nil) {
     spans.append(Span(text: Printable.text(text), tone: tone))
   }
@@ -63,7 +63,7 @@ extension [Line] {
 }
 
 extension Line {
-  /// The title of a run and what is known of it. A long title is cut, not what follows it.
+  /// A run's title followed by `facts`. If the line is too long, the title is cut rather than the facts.
   package init(title: String, _ facts: Line, width: Int?) {
     let width = width ?? .max
     let room = max(8, min(24, width / 3), width - facts.width)
@@ -72,10 +72,10 @@ extension Line {
     append(facts)
   }
 
-  /// Columns of a screen that is not asked for its size.
+  /// The screen width to assume when the real one is not known.
   private static let usualWidth = 80
 
-  /// With a command to be copied at its end, or below it where both do not fit on one line.
+  /// Appends a command to copy, or puts it on a second line if it does not fit.
   package func ending(with command: String) -> [Line] {
     var line = self
     if width + Printable.width(command) < Self.usualWidth {

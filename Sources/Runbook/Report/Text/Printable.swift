@@ -1,7 +1,7 @@
-/// Makes text fit to be shown: whatever a host printed, nothing of it is obeyed by a terminal.
+/// Makes text safe to display, so that a host's output can't control the terminal.
 package enum Printable {
-  /// Control characters in caret notation (`^[`), those that change the direction of writing by
-  /// their numbers; a tab becomes a blank.
+  /// Shows control characters in caret notation (`^[`) and bidirectional controls as code points. A tab
+  /// becomes a blank.
   package static func text(_ text: some StringProtocol) -> String {
     guard text.unicodeScalars.contains(where: isUnfit) else { return String(text) }
     var result = ""
@@ -26,8 +26,8 @@ package enum Printable {
     text(String(decoding: bytes, as: UTF8.self))
   }
 
-  /// A line that an action printed. Where a shell complains, it begins with files that hold the step's code
-  /// on the host, and lines of them: nobody else knows these, so they are left out.
+  /// A line that an action printed. A shell's error message starts with the supervisor's internal file names
+  /// and line numbers. They mean nothing to the operator, so they are removed.
   ///
   ///     ./run.0000000004294967297.8612: 5: /…/t.0000000004294967297.8612.1: psql: not found
   package static func line(_ bytes: some Collection<UInt8>) -> String {
@@ -53,7 +53,7 @@ package enum Printable {
     (text.hasPrefix("line ") ? text.dropFirst(5) : text).allSatisfy(\.isNumber)
   }
 
-  /// The first line that says something, and whether there are more such lines.
+  /// The first non-blank line, and whether there are more.
   package static func firstLine(_ bytes: [UInt8]) -> (text: String, hasMore: Bool) {
     let lines = String(decoding: bytes, as: UTF8.self)
       .split(whereSeparator: \.isNewline)
@@ -92,14 +92,14 @@ package enum Printable {
     return result
   }
 
-  /// Every character outside ASCII replaced, for a terminal that would take its bytes one by one:
-  /// `Vérification` as `Verification`. Each takes as many columns as before.
+  /// Replaces non-ASCII characters one for one, for a terminal without UTF-8: `Vérification` becomes
+  /// `Verification`.
   static func ascii(_ text: String) -> String {
     if text.utf8.allSatisfy({ $0 < 0x80 }) { return text }
     return String(text.map { $0.isASCII ? $0 : likenesses[$0] ?? "?" })
   }
 
-  /// Signs of our own, and letters of Latin scripts, that have a likeness in ASCII.
+  /// ASCII look-alikes for our own signs and for accented Latin letters.
   private static let likenesses: [Character: Character] = {
     var result: [Character: Character] = [
       "✓": "+", "▶": ">", "▷": ")", "✗": "x", "↩": "<", "·": ".", "→": ">", "…": "~", "–": "-",

@@ -1,6 +1,6 @@
 /// How long something took or takes.
 package enum DurationText {
-  /// `45ms`, `3.1s`, `12s`, `2m 05s`, `1h 04m`, `2d 3h`: of something that is over.
+  /// A final duration: `45ms`, `3.1s`, `12s`, `2m 05s`, `1h 04m`, `2d 3h`.
   package static func of(_ milliseconds: Int) -> String {
     let ms = max(0, milliseconds)
     if ms < 100 { return "\(ms)ms" }
@@ -8,7 +8,7 @@ package enum DurationText {
     return elapsed(ms + 500)
   }
 
-  /// Whole seconds: of something that goes on, so that only the last digit moves.
+  /// A running duration, in whole seconds so that only the last digit changes.
   package static func elapsed(_ milliseconds: Int) -> String {
     let seconds = max(0, milliseconds) / 1000
     if seconds < 100 { return "\(seconds)s" }
@@ -35,7 +35,7 @@ package enum DurationText {
   }
 }
 
-/// Times of day where the reader is.
+/// Formats times in the reader's time zone.
 package struct ClockText: Sendable {
   /// Milliseconds that the reader's clock is ahead of UTC at a time.
   package var offset: @Sendable (Timestamp) -> Int

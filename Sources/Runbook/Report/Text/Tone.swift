@@ -1,4 +1,4 @@
-/// What a piece of text says by its colour; never by its colour alone.
+/// The meaning that a colour gives to text. Colour must never be the only signal.
 package enum Tone: String, Hashable, Sendable {
   case good = "32"
   case active = "36"
@@ -10,14 +10,14 @@ package enum Tone: String, Hashable, Sendable {
 }
 
 extension Tone {
-  /// `good`: what a page's style calls it.
+  /// The CSS class, such as `good`.
   package var name: String { "\(self)" }
 }
 
-/// What the place that shows a text can show.
+/// The capabilities of the terminal or other output.
 package struct Style: Hashable, Sendable {
-  /// False where the locale isn't UTF-8: an ASCII set of signs, and `?` for every other character. Commands and
-  /// what actions printed stay as they are.
+  /// False if the locale isn't UTF-8: characters become ASCII look-alikes or `?`. Commands and the output of
+  /// actions stay as they are.
   package var isUnicode: Bool
   package var isColored: Bool
 

@@ -5,7 +5,7 @@ package enum Words {
     number == 1 ? "1 \(noun)" : "\(number) \(noun)s"
   }
 
-  /// `db-1, db-2 and db-3`; of more than `most` the first ones and how many others.
+  /// `db-1, db-2 and db-3`; with more than `most` names, the first few and a count of the others.
   package static func list(_ names: [String], most: Int = 5) -> String {
     if names.count > most {
       return names.prefix(most - 1).joined(separator: ", ")
@@ -34,7 +34,7 @@ package enum Words {
     }.joined(separator: "\n")
   }
 
-  /// How a host is called where one must be called something.
+  /// The host's name, or "this machine" for nil.
   package static func host(_ name: String?) -> String { name ?? "this machine" }
 
   /// ` on db-1`; nothing for the machine that runs the engine.
@@ -43,7 +43,7 @@ package enum Words {
     return names.isEmpty ? "" : " on " + list(names)
   }
 
-  /// What of an action's output is not in the journal, and why.
+  /// Says how much of an action's output is not in the journal, and why.
   package static func skipped(_ length: Int, _ reason: SkipReason) -> String {
     switch reason {
     case .limit: "\(size(length)) of its output not kept (--output-limit)"
