@@ -1,17 +1,17 @@
-/// Text to plan: the entrance of this module.
+/// Compiles text to a plan: the entry point of `Language`.
 ///
 ///     let result = Compiler.compile(file: runbook, site: site) { name in readPart(name) }
 ///     print(DiagnosticRenderer.render(result.diagnostics))
 ///
-/// Reading goes in three passes, each a folder of this module: `Syntax` turns text into a tree,
-/// `Analysis` gives its names a meaning and lowers it into the plan, and `Inventory` later binds the
-/// plan to hosts and inputs. None of them reads a file: the caller hands texts in.
+/// There are three passes, each in its own folder: `Syntax` turns text into a tree, `Analysis` resolves names
+/// and lowers the tree into the plan, and `Inventory` later binds the plan to hosts and inputs. None of them
+/// reads a file: the caller supplies the text.
 package enum Compiler {
   package struct Result: Sendable {
     /// nil where there are errors, and for parts and site files, which are only checked.
     package var plan: Plan?
-    /// What could be made of a runbook in spite of errors, for `Binder.examine`; nil where not even
-    /// its inventory is known.
+    /// The plan as far as it could be built despite errors, for `Binder.examine`; nil if not even the
+    /// inventory declaration is known.
     package var draft: Plan?
     /// In reading order, each mistake once.
     package var diagnostics: [Diagnostic]

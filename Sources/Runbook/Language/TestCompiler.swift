@@ -1,4 +1,4 @@
-/// Text of tests to what they mean for one runbook: names of steps, hosts and outputs are looked up in its plan.
+/// Compiles the tests of one runbook, resolving the names of steps, hosts and outputs against its plan.
 package struct TestCompiler {
   private let file: SourceFile
   private let plan: Plan
@@ -7,12 +7,12 @@ package struct TestCompiler {
   private var paths: [StepPath] = []
   private var diagnostics = DiagnosticList()
 
-  /// The path that a file of tests gives for an inventory, as seen from its directory.
+  /// The inventory path that a test file declares, relative to that file's directory.
   package static func inventory(of file: SourceFile) -> String? {
     Parser.parseTests(file).tree.inventory?.text
   }
 
-  /// - Parameter hosts: the names of the inventory.
+  /// - Parameter hosts: the host names in the inventory.
   package static func compile(
     _ file: SourceFile, for plan: Plan, hosts: [String]
   ) -> (tests: [TestCase], diagnostics: [Diagnostic]) {
@@ -126,7 +126,7 @@ package struct TestCompiler {
     return nil
   }
 
-  /// By its whole path, or by its name where no other step has it.
+  /// Finds a step by its full path, or by its name if that is unique.
   private mutating func step(_ name: Name) -> Step? {
     if let step = steps[name.text] { return step }
     let found = paths.filter { $0.hasSuffix("/" + name.text) }

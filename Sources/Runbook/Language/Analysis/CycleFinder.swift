@@ -1,14 +1,14 @@
-/// Circles in a graph that is given by the edges of each node.
+/// Finds cycles in a directed graph, given as the outgoing edges of each node.
 struct CycleFinder {
   private var edges: [[Int]]
-  /// Circles told of one block; who mends them sees the next.
+  /// The most cycles reported for one block. Further ones appear once these are fixed.
   private static let limit = 10
 
   init(_ edges: [[Int]]) {
     self.edges = edges
   }
 
-  /// Each circle once, from its first node on, in the order of its edges.
+  /// Returns each cycle once, starting at its lowest node and following its edges.
   func cycles() -> [[Int]] {
     var finder = self
     var found: [[Int]] = []
@@ -19,8 +19,8 @@ struct CycleFinder {
     return found.sorted { ($0.first ?? 0) < ($1.first ?? 0) }
   }
 
-  /// Takes away what waits for nothing until only circles and what hangs on them are left, then
-  /// follows the edges; nothing here recurses, since a chain may be as long as the file.
+  /// Finds one cycle. Removes nodes without dependencies until only cycles and their dependents remain, then
+  /// follows the edges. Avoids recursion, since a chain may be as long as the file.
   private func first() -> [Int]? {
     var waitingFor = edges.map(\.count)
     var dependents = [[Int]](repeating: [], count: edges.count)

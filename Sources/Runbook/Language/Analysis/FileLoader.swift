@@ -1,4 +1,4 @@
-/// Parses each file once, however often it is used, and gathers what is wrong with it.
+/// Parses each file once, however often it is used, and collects its diagnostics.
 struct FileLoader {
   let partNames: [String]
   private let parts: (String) -> SourceFile?
@@ -23,7 +23,7 @@ struct FileLoader {
     return file
   }
 
-  /// The file with its tree and outline; nil where not even its first words make sense.
+  /// Parses a file and builds its outline. Returns nil if not even its header can be parsed.
   mutating func load(_ file: SourceFile, isSite: Bool) -> LoadedFile? {
     if !sources.contains(where: { $0.name == file.name }) { sources.append(file) }
     let (tree, parser) = Parser.parse(file, isSite: isSite)
@@ -35,7 +35,8 @@ struct FileLoader {
     return LoadedFile(file: file, tree: tree, outline: builder.outline)
   }
 
-  /// A part by its name. `isMissing`: there is no such file; else nil means that it was reported.
+  /// Loads a part by name. `isMissing` means that there is no such file; any other failure is
+  /// already reported.
   mutating func part(_ name: String) -> (loaded: LoadedFile?, isMissing: Bool) {
     if let known = loadedParts[name] { return (known, false) }
     guard let file = parts(name) else { return (nil, true) }
@@ -52,8 +53,8 @@ struct FileLoader {
     return (loaded, false)
   }
 
-  /// Parts lie in `parts/`, where `use` looks for them, and nothing else does. A file that is given
-  /// without its directory may lie anywhere.
+  /// Checks that parts, and only parts, are in `parts/`, where `use` looks for them. Skips the check if the
+  /// file was given without its directory.
   mutating func checkPlace(of main: LoadedFile) {
     let (tree, file) = (main.tree, main.file)
     let path = file.name.split(separator: "/")
@@ -75,8 +76,8 @@ struct FileLoader {
   }
 
   private mutating func checkName(of tree: FileSyntax, in file: SourceFile) {
-    // A name that can't be one is reported already, with the one that it ought to be. Standard input,
-    // `-`, has none.
+    // The parser has already reported an invalid name, with a suggestion. Standard input, `-`, has no file
+    // name to compare with.
     guard tree.kind != .site, tree.name.text != file.stem, file.stem != "-",
       tree.name.text.utf8.allSatisfy({ isLowerLetter($0) || isDigit($0) || $0 == UInt8(ascii: "-") }
       )

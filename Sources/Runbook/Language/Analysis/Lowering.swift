@@ -1,40 +1,40 @@
-/// Gives every name a meaning and turns trees into the plan, with parts put in their place.
+/// Resolves names and turns syntax trees into the plan, inlining the parts that are used.
 ///
-/// It goes through the files in the order of execution and reports whatever is wrong on the way;
-/// what it makes of a file with errors is thrown away by the compiler.
+/// It walks the files in execution order and reports every mistake on the way. If there are errors, the
+/// compiler does not return the result as a plan.
 struct Lowering {
   var loader: FileLoader
   var plan: Plan
-  /// The file at hand; that of a part while its use is lowered.
+  /// The scope of the current file. While a `use` is lowered, that is the part's file.
   var scope: FileScope
   private let main: LoadedFile
   private let site: LoadedFile?
-  /// What the site declares, by name, for every file.
+  /// The site's declarations by name, visible in every file.
   private var siteValues: [String: Symbol] = [:]
   private var siteWords = WordTable()
-  /// The scope of the site file, whose `shell` stands before all other code.
+  /// The scope of the site file, whose `shell` code is prepended to all other shell code.
   private var siteScope: FileScope?
   /// The parts whose uses are being lowered, outermost first.
   var activeParts: [String] = []
-  /// Where each of them is used; a part that is checked by itself is used nowhere.
+  /// The `use` of each active part; nil for a part that is checked on its own.
   var activeUses: [Place?] = []
-  /// Groups by their identifiers; those that something uses go into the plan.
+  /// All declared groups. Only those that are used go into the plan.
   var groups: [GroupID: GroupDeclaration] = [:]
   var usedGroups: Set<GroupID> = []
-  /// Parts that are nowhere: told once each.
+  /// Parts already reported as missing, so that each is reported once.
   var missingParts: Set<String> = []
   var secretCandidates = SecretCandidates()
-  /// Inputs that stand for a number or duration of some form.
+  /// Inputs that are used as a count or duration, for example in `retry` or `timeout`.
   var amounts: Set<String> = []
-  /// Whether the inventory could not be understood, so that nothing can be said about groups.
+  /// Whether the `inventory` declaration was lost to a syntax error, so that groups can't be checked.
   var hasLostInventory = false
-  /// `as "USER"` of the innermost block that says it: for its steps on hosts.
+  /// The `as "USER"` of the innermost block that has one. It applies to the block's steps on hosts.
   private var user: Template?
   private var statementCount = 0
-  /// Where the last origin was: the next one is near.
+  /// A hint for the line lookup: the next origin is usually near the previous one.
   private var lastLine = 0
 
-  /// Steps in one plan: beyond this, parts use parts without end in sight.
+  /// The most statements in one plan. Stops nested parts from multiplying without bound.
   private static let statementLimit = 200_000
 
   init(_ loader: FileLoader, site: LoadedFile?, main: LoadedFile) {
@@ -50,7 +50,7 @@ struct Lowering {
 
   mutating func run() -> Plan? {
     plan.environments = [NameTable()]
-    // A runbook may be called like a part that it uses.
+    // Only a part can be in a cycle: a runbook may have the same name as a part that it uses.
     if main.tree.kind == .part {
       activeParts = [main.tree.name.text]
       activeUses = [nil]
@@ -83,7 +83,7 @@ struct Lowering {
 
   // MARK: - Scopes
 
-  /// Begins a file: the site's names and its own parameters are known.
+  /// Starts the scope of a file, with the site's names and the file's parameters declared.
   mutating func open(
     _ loaded: LoadedFile, prefix: String, environment: Int, parameters: [String: Symbol]
   ) {
@@ -105,7 +105,7 @@ struct Lowering {
     }
   }
 
-  /// What the parameters of a part mean while it is checked by itself.
+  /// Placeholder symbols for the parameters of a part that is checked on its own.
   private func standIns(for loaded: LoadedFile) -> [String: Symbol] {
     var symbols: [String: Symbol] = [:]
     for parameter in loaded.tree.parameters where !parameter.isDamaged {
@@ -116,7 +116,7 @@ struct Lowering {
       case .value(let type): (kind, meaning) = (.value(type), .input(name))
       case .secret: (kind, meaning) = (.secret, .secret(name))
       case .hosts:
-        // It may turn out to be one host, so that nothing is said about outputs by host.
+        // The argument may be a single host. Assume so, to avoid false errors about per-host outputs.
         kind = .group(.init(id: name, isOneByName: true, foundIn: nil))
         meaning = .group(name)
       }
@@ -127,7 +127,7 @@ struct Lowering {
     return symbols
   }
 
-  /// The name table of the file at hand: every value, and the groups and secrets it uses.
+  /// The name table of the current file: every value, and the groups and secrets it uses.
   private func nameTable() -> NameTable {
     var table = NameTable(shell: scope.shell)
     table.meanings.reserveCapacity(scope.values.count)
@@ -169,10 +169,10 @@ struct Lowering {
 
   /// Inputs that parts read through parameters or by the site's names.
   var usedInputs: Set<String> = []
-  /// Those that the site's groups are selected by: used where the group is.
+  /// The inputs in the `where` of each site group. They count as used only if the group is used.
   private var groupInputs: [GroupID: Set<String>] = [:]
 
-  /// Leaves out of the plan what the site declares and nothing uses.
+  /// Removes the site's unused declarations from the plan.
   private mutating func collect() {
     let siteName = site?.file.name
     usedInputs.formUnion(scope.used)
@@ -186,7 +186,7 @@ struct Lowering {
       receiver.secrets = plan.secrets.filter { receiver.address.names.contains($0.id) }
       return receiver
     }
-    // What only a receiver's address takes is no reason not to begin where it can't be read.
+    // Secrets used only by `notify` are removed too: a run must start even if they can't be read.
     plan.secrets.removeAll {
       ($0.origin.file == siteName || told.contains($0.id)) && !usedSecrets.contains($0.id)
     }
@@ -225,7 +225,7 @@ struct Lowering {
     return statementCount <= Self.statementLimit
   }
 
-  /// Whatever is declared in this file and never used.
+  /// Reports names that this file declares and never uses.
   private mutating func checkUnused() {
     if scope.loaded.tree.lacksSomething { return }
     let told = Set((plan.receivers ?? []).flatMap(\.address.names))
@@ -239,7 +239,8 @@ struct Lowering {
   }
 }
 
-/// The declarations of a file: first their names, so that any may refer to any, then their content.
+/// The declarations of a file. All names are declared before any content is lowered, so order
+/// does not matter.
 extension Lowering {
   // MARK: - Names
 
@@ -324,7 +325,7 @@ extension Lowering {
 
   // MARK: - Content
 
-  /// Lowers what stands behind the names.
+  /// Lowers the content of the declarations, once all names are known.
   private mutating func lowerDeclarations() {
     let declarations = scope.loaded.tree.body.declarations
     for case .shell(let code, _) in declarations { addShell(code) }
@@ -399,7 +400,7 @@ extension Lowering {
       selection = .condition(condition)
     case .names(let names):
       let texts = names.compactMap { plainText($0) }
-      // Of one without its quotes nothing is known.
+      // "?" is the parser's placeholder for a string that it could not read.
       if texts.contains("?") { return }
       selection = .names(texts)
     case .found, .damaged: return
@@ -438,7 +439,7 @@ extension Lowering {
         environment: scope.environment, origin: origin(syntax.keyword)))
   }
 
-  /// `notify "URL"`: the one string in which secrets can stand, since nothing shows it.
+  /// `notify "URL"`: the only string that may contain secrets, since it is never shown.
   private mutating func notify(_ address: StringSyntax, _ keyword: SourceRange) {
     checkText(address, "the address")
     let pieces = address.pieces.map { piece -> Template.Piece in
@@ -467,7 +468,7 @@ extension Lowering {
       ]
   }
 
-  /// Messages are also sent by processes that nobody has told anything.
+  /// Rejects a `prompt` secret: notifications are also sent by processes that have prompted nobody.
   private mutating func checkReceiverSecret(_ name: String, _ range: SourceRange) {
     let trees = [scope.loaded.tree, site?.tree].compactMap(\.self)
     for case .secret(let secret) in trees.flatMap(\.body.declarations)
@@ -480,7 +481,7 @@ extension Lowering {
   }
 }
 
-/// Uses of parts: their steps put in place, their parameters given a meaning.
+/// Uses of parts: inlining their steps and binding their parameters.
 extension Lowering {
   mutating func lower(_ use: UseSyntax) -> Scope? {
     let when = use.when.flatMap { condition($0, .init(place: .statement)) }
@@ -517,7 +518,7 @@ extension Lowering {
     let name = use.part.text
     if let start = activeParts.firstIndex(of: name) {
       let way = (activeParts[start...] + [name]).map { "`\($0)`" }
-      // The circle begins where the part leaves for the next one.
+      // Report the cycle at the `use` that leads from this part to the next one.
       let first = start + 1 < activeUses.count ? activeUses[start + 1] : nil
       loader.diagnostics.report(
         Diagnostic(
@@ -543,7 +544,7 @@ extension Lowering {
     return loaded
   }
 
-  /// What the parameters of a part mean in one use of it.
+  /// Binds the parameters of a part to the arguments of one `use`.
   private mutating func bind(_ use: UseSyntax, _ part: LoadedFile) -> [String: Symbol] {
     let parameters = part.tree.parameters
     var symbols: [String: Symbol] = [:]
@@ -589,7 +590,7 @@ extension Lowering {
           : "it takes \(names.map { "`\($0)`" }.joined(separator: ", "))"))
   }
 
-  /// nil where it does not fit, which has been reported.
+  /// The symbol for an argument. Returns nil, after reporting why, if it does not fit the parameter.
   private mutating func symbol(
     of argument: UseSyntax.Argument, for parameter: ParameterSyntax, _ part: LoadedFile
   ) -> Symbol? {
@@ -668,7 +669,7 @@ extension Lowering {
 
 /// Declaring names and looking them up.
 extension Lowering {
-  /// Gives a name its meaning; one that already has another is reported and keeps it.
+  /// Declares a name. A duplicate is reported, and the name keeps its first meaning.
   mutating func declare(_ name: Name, _ symbol: Symbol) {
     let text = name.text
     if text == "host" || text.hasPrefix("host_") || text.hasPrefix("reprise_") {
@@ -699,7 +700,7 @@ extension Lowering {
     scope.values[name] = known
     let new = symbol.with(place: Place(scope.file, range), mustBeUsed: symbol.mustBeUsed)
     var (first, second) = (known, new)
-    // Names of one kind are declared before those of the next: the later in the text is reported.
+    // Names are declared by kind, not in source order. Report the one that comes later in the file.
     if known.place.file === scope.file, range.start < known.place.range.start {
       (first, second) = (second, first)
     }
@@ -717,7 +718,7 @@ extension Lowering {
   /// The symbol of a name, marked as used.
   mutating func use(_ name: String) -> Symbol? {
     guard let symbol = scope.values[name] else { return nil }
-    // Names are read far more often than there are names.
+    // Fast path: most reads are of a name that is already marked.
     guard scope.used.insert(name).inserted else { return symbol }
     switch symbol.kind {
     case .addresses(let base), .byHost(let base): scope.used.insert(base)
@@ -732,15 +733,15 @@ extension Lowering {
     return symbol
   }
 
-  /// "Did you mean", or nil; what was meant counts as used, so that a misspelling is one mistake.
+  /// The name for "did you mean", or nil. That name counts as used, so that a typo causes only one error.
   private mutating func suggestion(for word: String, among names: [String]) -> String? {
     guard let near = Suggestion.nearest(to: word, among: names) else {
-      // It is declared nowhere: one mistake, wherever else it is read.
+      // Report an undeclared name once, however often it is read.
       scope.lostWords.insert(word)
       return nil
     }
     _ = use(near)
-    // Where the declaration is misspelt, every other place is right.
+    // The typo may be in the declaration, so don't report the other reads of this word.
     scope.lostWords.insert(word)
     return near
   }
@@ -756,7 +757,7 @@ extension Lowering {
 
   // MARK: - Groups
 
-  /// The group that a form names, or nil with a report.
+  /// Resolves the name of a group, or reports an error and returns nil.
   mutating func group(_ name: Name, hasFound: Bool = true) -> Symbol.Group? {
     guard let symbol = use(name.text) else {
       if !scope.isDoubtful(name.text) {
@@ -789,15 +790,15 @@ extension Lowering {
     return group
   }
 
-  /// How to declare what somebody wrote as a group.
+  /// Help text that shows how to declare an unknown group.
   private func declaration(ofGroup name: String) -> String {
     if name == "all" { return "declare it: `hosts all where name != \"\"` has every host" }
-    // No group can be called `web-1`.
+    // A name like `web-1` is not valid for a group, so it is probably a host.
     if name.contains("-"), let help = Parser.help(forHost: name) { return help }
     return "declare it: `hosts \(name) where …` or `hosts \(name) is \"…\"`"
   }
 
-  /// Using a group that is found while running reads its output there.
+  /// Using a `from output` group counts as reading that output.
   private mutating func readFound(_ output: Name, of group: Name) {
     guard case .output(let found)? = scope.values[output.text]?.kind,
       !scope.brokenGroups.contains(group.text)
@@ -807,7 +808,7 @@ extension Lowering {
 
   // MARK: - Outputs
 
-  /// Reading an output: it must be sure to have a value, and one for the host that reads it.
+  /// Checks a read of an output: it must be certain to have a value, and one for the host that reads it.
   ///
   /// - Parameters:
   ///   - group: the hosts of the step that reads it; nil where there is no host.
@@ -864,7 +865,7 @@ extension Lowering {
 
 /// Phases, uses and blocks.
 extension Lowering {
-  /// The statements of a sequence, the chain standing at its block.
+  /// Lowers the statements of a block. The last link of `scope.chain` must be that block.
   mutating func statements(of block: BlockSyntax) -> [Statement] {
     let outer = user
     defer { user = outer }
@@ -874,7 +875,7 @@ extension Lowering {
     }
     let statements = block.statements
     var result: [Statement] = []
-    // Statements are large to move.
+    // Statements are large values, so avoid reallocation.
     result.reserveCapacity(statements.count)
     let last = scope.chain.links.count - 1
     for (index, syntax) in statements.enumerated() {
@@ -885,7 +886,7 @@ extension Lowering {
     return result
   }
 
-  /// Lowers what stands inside of a block.
+  /// Runs `body` with a link for the block pushed onto `scope.chain`.
   private mutating func within<Result>(
     _ keyword: SourceRange, _ kind: Chain.Kind, prefix: String? = nil,
     _ body: (inout Lowering) -> Result
@@ -932,7 +933,7 @@ extension Lowering {
     return result
   }
 
-  /// The last step of a phase with `apply`: on the hosts, and as the user, of the steps that change files.
+  /// Turns a phase's `apply` into its last step, with the hosts and the user of the steps that change files.
   private mutating func step(
     of apply: ApplySyntax, after body: [Statement], in phase: BlockSyntax
   ) -> Step? {
@@ -984,7 +985,7 @@ extension Lowering {
     return step
   }
 
-  /// What the names in `as "$who"` mean: each use of a part has its own `who`.
+  /// Resolves the names in `as "$who"`. Equal text is not enough: each use of a part has its own `who`.
   private func userMeanings(of step: Step) -> [NameTable.Meaning?] {
     (step.user?.names ?? []).map { name in
       step.environment == scope.environment
@@ -1001,7 +1002,7 @@ extension Lowering {
   private mutating func parallel(_ block: BlockSyntax, _ keyword: SourceRange) -> Statement {
     let edges = scope.loaded.outline.edges[keyword.start] ?? []
     var branches: [Parallel.Branch] = []
-    // A statement that could not be lowered leaves a hole that edges must not shift into.
+    // Maps statement index to branch index. They differ after a statement that could not be lowered.
     var places: [Int?] = []
     within(keyword, .parallel) { lowering in
       let last = lowering.scope.chain.links.count - 1
@@ -1105,7 +1106,7 @@ extension Lowering {
     let origin = origin(syntax.name.range)
     let title = syntax.title.flatMap { plainText($0) }
     let when = syntax.when.flatMap { condition($0, .init(place: .statement)) }
-    // A group that could not be resolved must not make `$host` an error on top.
+    // Keep the name of an unknown group, so that `$host` does not cause a second error.
     let group = syntax.group.map { self.group($0)?.id ?? $0.text }
     scope.chain.links.append(
       .init(
@@ -1154,7 +1155,7 @@ extension Lowering {
         .emptyBlock, "step `\(step.name.text)` does nothing", step.name.range,
         help: "write `run` with its code, or a `check`")
     }
-    // What follows may stand in code without its end.
+    // Unterminated code may have swallowed the `rollback`.
     if case .run(let code, let keyword)? = step.action, step.rollback == nil, !code.isDamaged {
       report(
         .missingRollback, "step `\(step.name.text)` does not say how it is undone", keyword,
@@ -1191,13 +1192,14 @@ extension Lowering {
     }
   }
 
-  /// A person is asked on no host, for as long as it takes, and once.
+  /// Rejects `timeout`, `retry` and `as` with `confirm`: the question has no time limit, is asked once and
+  /// runs on no host.
   private mutating func checkConfirm(_ step: StepSyntax) {
     let isAlone =
       step.requires.isEmpty && step.unless.isEmpty && step.checks.isEmpty && step.outputs.isEmpty
     var forms: [(String, SourceRange)] = []
     if let timeout = step.timeout { forms.append(("timeout", timeout.keyword)) }
-    // What is asked beside it is asked again, and as that user.
+    // If the step also has checks or outputs, `retry` and `as` apply to those.
     if isAlone, let retry = step.retry { forms.append(("retry", retry.keyword)) }
     if isAlone, let user = step.user { forms.append(("as", user.range)) }
     for (form, range) in forms {
@@ -1346,8 +1348,8 @@ extension Lowering {
       owner: owner(of: write))
   }
 
-  /// The text of a file beside the runbook as it is now, in which `$NAME` and `${NAME}` are replaced for
-  /// these names alone: configuration files are full of other dollars.
+  /// Reads a file beside the runbook into a template. `$NAME` and `${NAME}` are replaced only for `names`,
+  /// because configuration files are full of other dollar signs.
   private mutating func text(
     of path: StringSyntax, _ names: [Name], _ context: ReadingContext
   ) -> Template {
@@ -1364,7 +1366,7 @@ extension Lowering {
         help: "save it as UTF-8, or copy it as it is: `upload \"\(name)\" to \"…\"`")
       return Template(text: "")
     }
-    // It reaches the host as a variable.
+    // The content reaches the host in a variable, which limits its size and can't hold NUL.
     if file.bytes.count > 96 << 10 || file.bytes.contains(0) {
       report(
         .tooLarge,
@@ -1447,14 +1449,14 @@ extension Lowering {
   }
 }
 
-/// Checks, and the paths and addresses that can be judged before the run.
+/// Checks, and the paths and addresses that can be validated before the run.
 extension Lowering {
   mutating func lower(
     _ syntax: [CheckSyntax], role: CodeContext.Role, _ context: ReadingContext
   ) -> [Check] {
     if syntax.isEmpty { return [] }
     var checks: [Check] = []
-    // Checks are large to move.
+    // Checks are large values, so avoid reallocation.
     checks.reserveCapacity(syntax.count)
     for check in syntax {
       if let lowered = lower(check, role: role, context) { checks.append(lowered) }
@@ -1496,7 +1498,7 @@ extension Lowering {
       origin: origin(syntax.range))
   }
 
-  /// Whether it can hold `for` so long `within` that time, as far as both are written out.
+  /// Reports a `for` on an expression, or one that is longer than `within`. Only literals are checked.
   private mutating func checkLength(_ check: CheckSyntax) {
     guard case .literal(let length)? = check.length else { return }
     if case .expression = check.subject {
@@ -1512,7 +1514,7 @@ extension Lowering {
       help: "`within` counts all of it: write the longer duration there")
   }
 
-  /// The check as it is written, on one line; of longer code its first line.
+  /// The source text of the check on one line. Multi-line code is cut to its first line.
   private func text(of check: CheckSyntax) -> String {
     guard case .code(let code, let says) = check.subject else { return check.words }
     let isPlain = !check.isNegated && says == nil && !code.text.hasByte { $0 < 0x20 }
@@ -1545,7 +1547,7 @@ extension Lowering {
     return status
   }
 
-  /// `host:port`, as far as it is written out.
+  /// Validates `host:port`, if the address is a literal.
   private mutating func checkAddress(_ address: StringSyntax) {
     guard let text = address.literal, text != "?" else { return }
     let parts = text.split(separator: ":", omittingEmptySubsequences: false)
@@ -1575,17 +1577,17 @@ extension Lowering {
 
   // MARK: - Paths
 
-  /// What `stash` leaves alone, as its script on the host does: nothing in here is moved …
+  /// `stash` moves nothing in these directories. Its script on the host enforces the same rule.
   private static let systemDirectories: Set<String> = [
     "bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "proc", "run", "sbin", "sys",
     "usr",
   ]
-  /// … and of these not everything at once.
+  /// In these directories `stash` refuses a pattern that matches everything.
   private static let sharedDirectories: Set<String> = [
     "home", "media", "mnt", "opt", "root", "srv", "tmp", "var/lib", "var/tmp",
   ]
 
-  /// A path on a host is absolute; what is moved aside is no directory of the system.
+  /// Checks that a path on a host is absolute and has no `..`. `isMoved` adds the rules of `stash`.
   private mutating func checkPath(_ path: StringSyntax, isMoved: Bool) {
     guard let first = path.pieces.first else {
       return report(
@@ -1607,7 +1609,7 @@ extension Lowering {
     }
   }
 
-  /// Whether one of its parts is `..`.
+  /// Whether a component of the path is `..`.
   private func climbs(_ path: String) -> Bool {
     var length = 0
     var dots = 0
@@ -1623,7 +1625,7 @@ extension Lowering {
     return length == 2 && dots == 2
   }
 
-  /// What is written is a file, not a directory.
+  /// Checks that a destination names a file, not a directory.
   private mutating func checkFile(_ path: StringSyntax) {
     guard case .text(let end)? = path.pieces.last?.content, end.hasSuffix("/") else { return }
     report(
@@ -1631,7 +1633,7 @@ extension Lowering {
       help: "write the file's name after the last `/`")
   }
 
-  /// A name may stand for anything: then only what is written out before it is judged.
+  /// Checks a path for `stash`. A `$name` can have any value, so only the text before it is checked.
   private mutating func checkMoved(_ path: StringSyntax) {
     guard case .text(let start)? = path.pieces.first?.content, start != "?" else { return }
     var parts = start.utf8.split(separator: UInt8(ascii: "/")).map { Substring($0) }
@@ -1654,7 +1656,7 @@ extension Lowering {
         .dangerousPath, "moving this aside would take the system apart", path.range,
         help: "name the files or the directory of the one service")
     }
-    // The shell would look for what is in it, or follow a link: what is meant has to be said.
+    // A trailing `/` is ambiguous: the shell would look inside the directory, or follow a link.
     guard case .text(let end)? = path.pieces.last?.content, end.hasSuffix("/") else { return }
     report(
       .dangerousPath, "a path to move aside does not end with `/`", path.range,
@@ -1663,15 +1665,15 @@ extension Lowering {
   }
 }
 
-/// Outputs as the names of a file: its own, and those that the parts it uses give it.
+/// Declaring outputs.
 extension Lowering {
-  /// The outputs that this file writes, and those that the parts it uses give it.
+  /// Declares the outputs of this file's steps and of the parts it uses.
   private mutating func declareOutputs() {
     let outline = scope.loaded.outline
     scope.values.reserveCapacity(scope.values.count + 2 * outline.writers.count)
     var all = outline.writers.map { ownWriter($0) }
     for use in outline.uses { all += givenWriters(use) }
-    // Nearly every output has one writer: only for the others is there more to look at.
+    // Nearly every output has one writer, so only additional writers get a list.
     var order: [Int] = []
     var first: [String: Int] = [:]
     var others: [Int: [Writer]] = [:]
@@ -1687,8 +1689,7 @@ extension Lowering {
     for index in order { declareOutput(all[index], others[index] ?? []) }
   }
 
-  /// One step that writes an output, as the file at hand sees it. A class: it is large, and only
-  /// passed on.
+  /// A step that writes an output, as seen from the current file. A class, to avoid copying a large value.
   private final class Writer {
     let name: Name
     let place: Place
@@ -1696,7 +1697,7 @@ extension Lowering {
     let chain: Chain
     let group: GroupID?
     let isUntyped: Bool
-    /// The use that gives it, where it is not the file's own.
+    /// The name of the `use` that provides the output; nil for a step of this file.
     let use: String?
 
     init(
@@ -1755,7 +1756,7 @@ extension Lowering {
     }
   }
 
-  /// What a group's name within a part means for this use of it.
+  /// Resolves a group name inside a part, for one use of that part.
   private func usedGroup(
     _ name: String, in part: LoadedFile, _ use: Outline.Use
   ) -> Symbol.Group? {
@@ -1779,8 +1780,8 @@ extension Lowering {
     return group
   }
 
-  /// Several writers are right only as alternatives of one `first of`; two uses that give one name
-  /// are an error only where it is read.
+  /// Declares an output. Several writers are allowed only as alternatives of one `first of`. If two uses
+  /// provide the same name, only reading that name is an error.
   private mutating func declareOutput(_ first: Writer, _ others: [Writer]) {
     let name = first.name.text
     var output = Symbol.Output(
@@ -1833,16 +1834,16 @@ extension Lowering {
   }
 }
 
-/// What a piece of code is for, which says what it sees and how its status is read.
+/// The purpose of a piece of code. It decides which names the code sees and what its exit status means.
 struct CodeContext {
   enum Role {
-    /// Its status is the outcome.
+    /// The exit status means success or failure.
     case action
-    /// A question whose answer "no" lets nothing happen that should not.
+    /// A check that fails safe: a wrong "does not hold" starts nothing.
     case check
     /// `unless`, or under `not`: a wrong "does not hold" would let the action run.
     case openGuard
-    /// A declaration, put before all code in reach.
+    /// A `shell` declaration, which is prepended to all shell code in its scope.
     case shell
     /// The command of a secret: it runs before anything of the runbook has a value.
     case secret
@@ -1885,7 +1886,7 @@ extension Lowering {
 
   // MARK: - Names
 
-  /// Whatever stands in code as a word counts as used there.
+  /// Marks every declared name that appears in the code as a word as used.
   private mutating func useWords(of text: String, isShell: Bool, _ role: CodeContext.Role) {
     var takesSecret = isShell && scope.shellTakesSecret
     var unused: [String] = []
@@ -1931,8 +1932,8 @@ extension Lowering {
     }
   }
 
-  /// Whether `shell` sets a variable: one that has a value without it only where the code leads to the
-  /// function that does.
+  /// Whether `shell` sets this variable. If it is also the name of an output, that counts only when `code`
+  /// reaches the part of `shell` that mentions it.
   private func isSetByShell(_ name: String, for code: String) -> Bool {
     guard scope.shellAssigned.contains(name) else { return false }
     guard case .output? = scope.values[name]?.kind else { return true }
@@ -1984,7 +1985,7 @@ extension Lowering {
     read(base, output, at: range, group: context.group, isList: isList)
   }
 
-  /// Where in the file a variable stands, its `$` included; in `$((…))` it has none.
+  /// The source range of a variable, including its `$`. Inside `$((…))` there may be no `$`.
   func range(of read: ShellCode.Read, in code: CodeSyntax) -> SourceRange {
     let start = CodeText.sourceOffset(scope.file, code: code.range, of: read.offset)
     let signs = scope.file.bytes[min(start, scope.file.bytes.count)...].prefix(2)
@@ -1994,14 +1995,14 @@ extension Lowering {
   }
 }
 
-/// Where something is read, which says what it can see.
+/// Where a name is read. It decides which names are visible.
 struct ReadingContext {
   enum Place {
     /// `where`: columns, inputs.
     case inventory
     /// Locks and reports: inputs and groups, no outputs.
     case beforeRun
-    /// `when` and what else is asked before a statement: no host.
+    /// `when`, which is evaluated before its statement: no host.
     case statement
     /// `on GROUP where`: columns, and whatever a step on that host can read.
     case hosts
@@ -2015,7 +2016,7 @@ struct ReadingContext {
 
 /// Strings and amounts.
 extension Lowering {
-  /// The text of a string in which no name can stand.
+  /// The text of a string that must be a literal. Reports an error if it contains a `$name`.
   private mutating func plainText(_ string: StringSyntax) -> String? {
     if let literal = string.literal { return literal }
     for case .name(let name) in string.pieces.map(\.content) { _ = use(name) }
@@ -2025,7 +2026,7 @@ extension Lowering {
     return nil
   }
 
-  /// A text that must say something.
+  /// Reports a string that is empty or only whitespace.
   private mutating func checkText(_ string: StringSyntax?, _ what: String) {
     guard let string, let text = string.literal else { return }
     if let first = text.utf8.first, first > 0x20, first < 0x80 { return }
@@ -2033,7 +2034,7 @@ extension Lowering {
     report(.outOfRange, "\(what) is empty", string.range, help: "write it between the quotes")
   }
 
-  /// A string whose names have been checked.
+  /// Checks the names in a string and turns it into a template.
   mutating func template(_ string: StringSyntax, _ context: ReadingContext) -> Template {
     var pieces: [Template.Piece] = []
     for piece in string.pieces {
@@ -2047,7 +2048,7 @@ extension Lowering {
     return Template(pieces)
   }
 
-  /// A name in a string or expression, read there; its type, or nil with a report.
+  /// Checks a name that a string or expression reads. Returns its type, or nil after an error.
   @discardableResult
   mutating func check(name: Name, _ context: ReadingContext) -> ValueType? {
     let text = name.text
@@ -2098,7 +2099,7 @@ extension Lowering {
     read(name, output, at: range, group: context.group, isList: isList)
   }
 
-  /// A reading of an output that must not have taken from a secret.
+  /// Records a read that would expose the output's value. It is an error if the output proves to be a secret.
   private mutating func noteShown(_ name: String, _ output: Symbol.Output, _ range: SourceRange) {
     secretCandidates.readings.append(
       .init(name: name, reference: output.reference, place: Place(scope.file, range)))
@@ -2112,7 +2113,8 @@ extension Lowering {
     return names + given
   }
 
-  /// `host…` and `reprise_…`; nil where the name is none of them.
+  /// The type of a built-in `host…` or `reprise_…` name. nil: not such a name. `.some(nil)`: not
+  /// allowed here.
   private mutating func engineName(
     _ text: String, _ context: ReadingContext, at range: SourceRange
   ) -> ValueType?? {
@@ -2149,8 +2151,8 @@ extension Lowering {
       help: "`host` and `host_…` stand in steps on a group: `step … on GROUP`")
   }
 
-  /// `host_COLUMN` beyond what every host has: the inventory is asked when the plan is bound. Users and
-  /// ports may be left to ssh.
+  /// Has the binder check that the inventory has the column for `host_COLUMN`. Every host has a name and an
+  /// address, but user and port may be left to ssh, so they need a column too.
   private mutating func askColumn(_ name: String, at origin: Origin) {
     guard !["host", "host_address"].contains(name) else { return }
     plan.questions.append(.column(String(name.dropFirst("host_".count)), origin))
@@ -2163,7 +2165,7 @@ extension Lowering {
     checked(amount, .int, help: "write 1 or more")
   }
 
-  /// A duration longer than nothing.
+  /// A duration greater than zero.
   mutating func time(_ amount: AmountSyntax) -> Amount {
     checked(amount, .duration, help: "write a duration longer than nothing, as `30s`")
   }
@@ -2207,13 +2209,13 @@ extension Lowering {
     }
   }
 
-  /// What is given for it is known now, or asked when the run starts.
+  /// Checks that an amount is positive: a literal or default now, an input's value when the run starts.
   private mutating func checkValue(of symbol: Symbol, _ name: Name, help: String) {
     var value: Value?
     switch symbol.meaning {
     case .literal(let given): value = given
     case .input(let input):
-      // Told and asked once, however often it stands for an amount.
+      // Check each input once, however often it is used as an amount.
       guard amounts.insert(input).inserted else { return }
       value = plan.inputs.first { $0.name == input }?.defaultValue
       plan.questions.append(.amount(input))
@@ -2230,7 +2232,7 @@ extension Lowering {
 
 /// Expressions with their types.
 extension Lowering {
-  /// An expression that must be true or false; nil with a report.
+  /// Lowers an expression that must be true or false. Returns nil after an error.
   mutating func condition(_ syntax: ExpressionSyntax, _ context: ReadingContext) -> Expression? {
     guard let (expression, type) = lower(syntax, context) else { return nil }
     return isTruth(type, syntax) ? expression : nil
@@ -2283,12 +2285,12 @@ extension Lowering {
     guard context.place == .inventory || isColumn else {
       return check(name: name, context).map { (.name(name.text), $0) }
     }
-    // In `where` a name is an input or a column; which columns there are, the inventory says.
+    // In `where` a name is an input or a column. The columns are not known until the inventory is read.
     if let symbol = scope.values[name.text], case .value(let type) = symbol.kind {
       _ = use(name.text)
       return symbol.isUntyped ? nil : (.name(name.text), type)
     }
-    // It may be the input that could not be understood.
+    // It may be an input whose declaration could not be parsed.
     if scope.isDoubtful(name.text) { return nil }
     let cleaned = Inventory.cleaned(name.text)
     if cleaned != name.text {
@@ -2301,7 +2303,7 @@ extension Lowering {
     return (.column(name.text), .string)
   }
 
-  /// Whether an operation takes what stands on its two sides; what does not fit is reported.
+  /// Whether the operand types suit the operator. Reports a mismatch.
   private mutating func fits(
     _ operation: ExpressionSyntax.Operator, _ left: ExpressionSyntax, _ first: ValueType,
     _ right: ExpressionSyntax, _ second: ValueType
@@ -2389,8 +2391,8 @@ extension Lowering {
   }
 }
 
-/// Outputs that took from a secret: known when every file has been gone through, since parts pass
-/// values on.
+/// Collects the reads and writes of outputs that may derive from a secret. Which ones do is known only after
+/// all files are lowered, since parts pass values on.
 struct SecretCandidates {
   struct Reading {
     var name: String
@@ -2407,12 +2409,12 @@ struct SecretCandidates {
   /// Outputs that are read where their values would be journaled or shown.
   var readings: [Reading] = []
   var writings: [Writing] = []
-  /// Whether any code that can give an output mentions a secret; else none took from one.
+  /// Whether any code that can produce an output mentions a secret. If not, no output is a secret.
   var hasTaker = false
 }
 
 extension Lowering {
-  /// The command of a secret is run by itself: what it can't have is told before the run.
+  /// The command of a secret runs in isolation. Reports `#!` lines, names and functions that it can't use.
   private mutating func checkAlone(_ code: Code, _ syntax: CodeSyntax) {
     let help = "the command of a secret runs in `/bin/sh` and gets nothing of the runbook"
     if code.interpreter != nil {
@@ -2427,7 +2429,7 @@ extension Lowering {
       && seen.insert(read.name).inserted && !scope.isDoubtful(read.name)
     {
       let what = scope.values[read.name].map { "is \(article($0.what))" } ?? "has no value"
-      // Told here, so that it is not also an unused one.
+      // Mark the name as used, so that it is not also reported as unused.
       _ = use(read.name)
       report(
         .wrongKind, "`\(read.name)` \(what), and the command of a secret can't read it",
@@ -2481,9 +2483,9 @@ extension Lowering {
   }
 }
 
-/// `shell`, and what its functions bring with them where they are called.
+/// `shell` declarations, and the checks on calls of their functions.
 extension Lowering {
-  /// `shell` reads inputs and groups freely, an output only where it has a default.
+  /// Adds a `shell` declaration. It may read any input or group, but only outputs that have a default.
   private mutating func addShell(_ code: CodeSyntax) {
     guard !code.isDamaged else { return }
     scope.shell += (scope.shell.isEmpty ? "" : "\n") + code.text
@@ -2496,14 +2498,14 @@ extension Lowering {
     _ = lower(code, .init(role: .shell))
   }
 
-  /// Where each word of `shell` stands, so that only code that calls a function gets what it mentions.
+  /// Records which functions mention each word, so that a secret or output reaches only their callers.
   private mutating func addWords(of shell: ShellCode, _ text: String) {
     var outside = Array(text.utf8)
     for function in shell.functions {
       let body = String(
         decoding: text.utf8.dropFirst(function.range.lowerBound).prefix(function.range.count),
         as: UTF8.self)
-      // A name that is no word can't be looked for as one: whoever might call it counts as a caller.
+      // Calls are found by word. If the function's name is not a single word, all code counts as a caller.
       let isWord = SecretFlow.words(of: function.name) == [function.name]
       for word in SecretFlow.words(of: body) where word != function.name {
         scope.shellWords[word, default: []].append(isWord ? function.name : "")
@@ -2515,7 +2517,7 @@ extension Lowering {
     }
   }
 
-  /// The functions of `shell` that lead to a word, also through others; "" where all code does.
+  /// The `shell` functions that mention a word, directly or through calls. `[""]` means that all code does.
   func shellCallers(of word: String) -> [String] {
     var found: Set<String> = []
     var waiting = scope.shellWords[word] ?? []
@@ -2535,7 +2537,8 @@ extension Lowering {
     "]]",
   ]
 
-  /// Commands that would run before each piece of code, and print into its output: one for a line.
+  /// Reports commands outside functions, at most one per line. They would run before every piece of code and
+  /// print into its output.
   private mutating func checkOutside(_ shell: ShellCode, _ code: CodeSyntax) {
     let bytes = Array(code.text.utf8)
     var last: Int?
@@ -2573,7 +2576,7 @@ extension Lowering {
       function.range.contains($0.offset) && $0.name.hasPrefix("host_")
         && !shell.assigned.contains($0.name) && seen.insert($0.name).inserted
     }
-    // The later of two of one name is the one that is called.
+    // As in the shell, a later function replaces an earlier one of the same name.
     scope.shellFunctions[function.name] = ShellFunction(
       negation: first(shell.negations), pipeline: first(shell.pipelines),
       host: host.map {
@@ -2587,7 +2590,7 @@ extension Lowering {
 
   private mutating func checkCalls(_ shell: ShellCode, _ code: CodeSyntax, _ context: CodeContext) {
     let own = Set(shell.functions.map(\.name))
-    // Of several calls that lead to one place the first tells of it.
+    // Report each finding once, even if several calls lead to it.
     var told: Set<Int> = []
     for command in Set(shell.commands.map(\.name)).subtracting(own).sorted() {
       guard let function = scope.shellReach[command] else { continue }
@@ -2618,7 +2621,7 @@ extension Lowering {
     }
   }
 
-  /// The columns that a function reads, and those that it calls, are asked for once in a file.
+  /// Has the binder check the columns read by a function and by the functions it calls, once per file.
   private mutating func askColumns(of command: String) {
     var waiting = [command]
     while let name = waiting.popLast() {

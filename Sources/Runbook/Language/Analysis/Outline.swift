@@ -1,7 +1,7 @@
-/// The shape of one file: where its steps stand, which outputs they write, what it uses.
+/// The structure of one file: where its steps are, which outputs they write, which parts it uses.
 ///
-/// It is made once for a file, whatever uses it, and says where in the order of execution a
-/// statement stands, so that a reading of an output can be compared with its writers.
+/// It is built once per file, however often the file is used. It gives the position of each statement in
+/// execution order, so that a read of an output can be compared with the output's writers.
 struct Outline: Sendable {
   struct Writer: Sendable {
     var output: OutputSyntax
@@ -20,17 +20,17 @@ struct Outline: Sendable {
   var writers: [Writer] = []
   var uses: [Use] = []
   var found: [HostsSyntax] = []
-  /// The edges of `after` of each `parallel` block, by its place.
+  /// The `after` edges of each `parallel` block, keyed by the block's offset.
   var edges: [Int: [[Int]]] = [:]
 }
 
-/// The way from the file's block to a statement, and which child is taken at each block.
+/// The path from the file's top block to a statement: which child is taken in each block.
 struct Chain: Sendable {
   enum Kind: Hashable, Sendable {
     case sequence(continues: Bool)
     case parallel
     case alternatives(Int)
-    /// `continues`: what stands beside it runs although the step has failed.
+    /// `continues`: sibling statements still run if the step fails.
     case step(continues: Bool)
   }
   struct Link: Sendable {
@@ -38,7 +38,7 @@ struct Chain: Sendable {
     var node: Int
     var kind: Kind
     var child: Int
-    /// Whether it may be left out although everything before it went well.
+    /// Whether it may be skipped even if everything before it succeeded.
     var isConditional: Bool
   }
   var links: [Link] = []
@@ -57,7 +57,7 @@ enum MissingReason {
 }
 
 extension Outline {
-  /// Why none of the writers is sure to have written before the reader; nil where one is.
+  /// Why the output may be unwritten when the reader runs; nil if a writer is certain to have run.
   func reasonMissing(_ writers: [Chain], before reader: Chain) -> MissingReason? {
     var reason = MissingReason.writtenLater
     for writer in writers {
@@ -69,7 +69,8 @@ extension Outline {
     return reason
   }
 
-  /// The first level at which the two take different ways; nil where the reader ends before.
+  /// The first depth at which the chains diverge, or that of the writer's step; nil if the reader
+  /// ends earlier.
   private func divergence(_ writer: Chain, _ reader: Chain) -> Int? {
     for depth in 0..<min(writer.links.count, reader.links.count) {
       if case .step = writer.links[depth].kind { return depth }
@@ -104,13 +105,13 @@ extension Outline {
     return reasonLeftOut(companions, at: depth + 1)
   }
 
-  /// Whether it is a step whose failure does not keep what stands beside it from running: `parallel` only
-  /// hands that on.
+  /// Whether the writer is a step with `on failure continue`, either directly in the block at `depth` or
+  /// nested in `parallel` blocks only.
   private func mayHaveFailed(_ writer: Chain, below depth: Int) -> Bool {
     writer.links[(depth + 1)...].first { $0.kind != .parallel }?.kind == .step(continues: true)
   }
 
-  /// Why the writers, which share the way so far, may be left out from there on.
+  /// Why these writers, whose chains agree above `depth`, may all be skipped; nil if one always runs.
   private func reasonLeftOut(_ writers: [Chain], at depth: Int) -> MissingReason? {
     guard let link = writers.first?.links[depth] else { return .condition }
     if link.isConditional { return .condition }
@@ -127,7 +128,7 @@ extension Outline {
     }
   }
 
-  /// Whether `after` leads from one branch back to another.
+  /// Whether branch `start` waits for `target` through `after`, directly or indirectly.
   private func isReachable(_ target: Int, from start: Int, in edges: [[Int]]) -> Bool {
     guard start < edges.count else { return false }
     var seen: Set<Int> = []

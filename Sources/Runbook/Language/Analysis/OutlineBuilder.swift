@@ -1,5 +1,5 @@
-/// Walks a file once for its outline and reports what is wrong with its shape: two statements of one
-/// name, `after` that leads nowhere or in a circle, empty blocks.
+/// Builds the outline of a file and reports structural mistakes: duplicate statement names, an `after` that
+/// is unknown or forms a cycle, empty blocks.
 struct OutlineBuilder {
   let file: SourceFile
   private let tree: FileSyntax
@@ -111,7 +111,7 @@ struct OutlineBuilder {
     }
   }
 
-  /// Names of statements are unique within the path they make.
+  /// Reports a duplicate name: the path of each statement must be unique.
   private mutating func claim(_ name: Name, in names: inout [String: Name]) {
     if let first = names.updateValue(name, forKey: name.text) {
       names[name.text] = first
@@ -152,7 +152,7 @@ struct OutlineBuilder {
         help: "elsewhere the order of reading is the order of execution; remove `after`"))
   }
 
-  /// Which branches each one waits for; a circle is reported at its first statement.
+  /// The branches that each branch waits for. A cycle is reported at its first statement.
   private mutating func edges(of block: BlockSyntax) -> [[Int]] {
     var branches: [String: Int] = [:]
     for (index, statement) in block.statements.enumerated() {

@@ -3,7 +3,8 @@ struct ShellBuiltin {
   private enum Kind {
     /// Every argument, with or without `=value`.
     case declaration
-    /// `read`, `readarray`: arguments that are no options.
+    /// `read`, `readarray`: every argument that is not an option. `valued` lists the options that
+    /// take a value.
     case reading(valued: String)
     /// `getopts SPEC NAME`
     case options
@@ -30,7 +31,7 @@ struct ShellBuiltin {
     }
   }
 
-  /// The name that an argument sets, if it does.
+  /// The variable that this argument sets, if any.
   mutating func assigned(by argument: String) -> String? {
     defer { position += 1 }
     if takesNext {

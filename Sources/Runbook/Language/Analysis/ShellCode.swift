@@ -1,7 +1,7 @@
-/// What a piece of shell code reads and sets, and how its status may lie.
+/// The variables that shell code reads and sets, and the constructs that can hide a failing exit status.
 ///
-/// The scan is approximate where the shell is: it follows quotes, expansions, here-documents and
-/// command substitution, not the meaning of commands. Offsets are bytes of the code's text.
+/// The scan is approximate: it follows quotes, expansions, here-documents and command substitution, but not
+/// the meaning of commands. Offsets are in bytes of the code's text.
 package struct ShellCode: Sendable {
   struct Read: Sendable {
     var name: String
@@ -9,9 +9,9 @@ package struct ShellCode: Sendable {
   }
   /// `$name` and `${name}` outside of single quotes; not `${name:-…}` and its like.
   var reads: [Read] = []
-  /// Names that the code gives a value itself.
+  /// Variables that the code itself assigns.
   var assigned: [String] = []
-  /// `!` before a command, but for conditions of `if` and loops.
+  /// `!` before a command, except in the condition of an `if` or a loop.
   var negations: [Int] = []
   /// `|` between commands.
   var pipelines: [Int] = []
@@ -19,13 +19,14 @@ package struct ShellCode: Sendable {
   var setsAnything = false
   /// The functions that it declares, inner ones before those around them.
   var functions: [Function] = []
-  /// The first words of its commands, where they are asked for.
+  /// The first word of each command. Collected only with `wantsCommands`.
   var commands: [Command] = []
 
   struct Command: Sendable {
     var name: String
     var offset: Int
-    /// Whether it runs wherever the code stands, and prints there: in no function or substitution.
+    /// Whether it is outside all functions and substitutions, so that it runs and prints with the
+    /// code itself.
     var isOutside: Bool
   }
 
@@ -42,7 +43,7 @@ package struct ShellCode: Sendable {
     self = scanner.found
   }
 
-  /// Whether code reads anything or has a status that may lie: without these signs it does not.
+  /// Whether the code needs a scan. Without `$`, `!` or `|` it reads no variable and hides no exit status.
   static func mattersAlone(_ text: String) -> Bool {
     text.hasByte {
       $0 == UInt8(ascii: "$") || $0 == UInt8(ascii: "!") || $0 == UInt8(ascii: "|")
@@ -57,7 +58,8 @@ package struct ShellCode: Sendable {
     "SHELL", "TERM", "TMPDIR", "UID", "USER",
   ]
 
-  /// Variables in capitals that the code reads and does not set: those of somebody's own shell.
+  /// Non-standard upper-case variables that the code reads but does not set. They come from the
+  /// author's shell.
   package static func foreignVariables(_ text: String) -> [String] {
     let code = ShellCode(text)
     if code.setsAnything { return [] }
@@ -87,12 +89,12 @@ package struct ShellCode: Sendable {
     return (words.joined(separator: " "), shells.contains(program))
   }
 
-  /// Where a `#!` is the first text and not the first line, where nothing heeds it.
+  /// The offset of a `#!` that has only whitespace before it, which makes it ineffective.
   static func lateInterpreter(of text: String) -> Int? {
     guard let first = text.utf8.first, first <= 0x20 else { return nil }
     let blanks = text.utf8.prefix { $0 <= 0x20 }.count
     let rest = text.utf8.dropFirst(blanks)
-    // `sh` is what runs it anyway.
+    // An ignored `#!/bin/sh` is harmless: `sh` is the default.
     return rest.starts(with: "#!".utf8) && !rest.starts(with: "#!/bin/sh".utf8) ? blanks : nil
   }
 
@@ -102,7 +104,7 @@ package struct ShellCode: Sendable {
 }
 
 extension String {
-  /// Whether one of its bytes fulfils the condition; a long text is searched in its storage.
+  /// Whether any byte satisfies the condition. Searches the string's storage directly if it can, for speed.
   func hasByte(_ condition: (UInt8) -> Bool) -> Bool {
     utf8.withContiguousStorageIfAvailable { $0.contains(where: condition) }
       ?? utf8.contains(where: condition)

@@ -1,13 +1,13 @@
-/// What is to be known about a function of `shell` where it is called.
+/// The facts about a `shell` function that are needed to check calls of it.
 struct ShellFunction: Sendable {
-  /// What makes a call wrong in some places, and the function in whose body it stands.
+  /// A construct that makes a call an error in some contexts, and the function that contains it.
   struct Finding: Sendable {
     var function: String
     var place: Place
 
     var start: Int { place.range.start }
 
-    /// How it is spoken of where `command` is called.
+    /// Names the function in a diagnostic about a call of `command`.
     func shown(from command: String) -> String {
       function == command ? "`\(command)`" : "`\(function)`, which `\(command)` calls,"
     }
@@ -17,15 +17,15 @@ struct ShellFunction: Sendable {
   var negation: Finding?
   /// Where its body has a pipeline.
   var pipeline: Finding?
-  /// Where its body reads `$host` or its like.
+  /// Where its body reads `$host` or `$host_…`.
   var host: Finding?
   /// The columns of the host that its body reads, each once.
   var columns: [(name: String, place: Place)] = []
   /// The first words of the commands in its body.
   var calls: Set<String> = []
 
-  /// Functions about which there is something to know, each with what those have that it calls,
-  /// however many calls lie between: a function that hides a mistake takes nothing from it.
+  /// Propagates findings to all direct and indirect callers, and returns the functions that then have any.
+  /// Wrapping a mistake in another function must not hide it.
   static func reach(of functions: [String: ShellFunction]) -> [String: ShellFunction] {
     var callers: [String: [String]] = [:]
     for (name, function) in functions.sorted(by: { $0.key < $1.key }) {
@@ -36,7 +36,7 @@ struct ShellFunction: Sendable {
     var reach = functions
     let aspects: [WritableKeyPath<ShellFunction, Finding?>] = [\.negation, \.pipeline, \.host]
     for aspect in aspects {
-      // Nearest first, so that the shortest way is the one that is told.
+      // Breadth first, so that the nearest finding is reported.
       var waiting = functions.keys.filter { functions[$0]?[keyPath: aspect] != nil }.sorted()
       var next = 0
       while next < waiting.count {
@@ -55,7 +55,7 @@ struct ShellFunction: Sendable {
 }
 
 extension ShellCode {
-  /// The commands that stand in a part of the code; they are in the order of the text.
+  /// The commands within a range of the code. Binary search works because `commands` is in source order.
   func commands(in range: Range<Int>) -> Set<String> {
     var low = 0
     var high = commands.count

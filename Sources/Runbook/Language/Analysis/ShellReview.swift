@@ -1,15 +1,14 @@
-/// What the shells of a machine, and shellcheck, say of the shell code in runbooks.
+/// Checks the shell code in runbooks with this machine's shells and with shellcheck.
 ///
-/// A typing error in code that undoes something would else show when it is needed. Programs are run by
-/// the caller; code is only parsed by them, never executed.
+/// Otherwise a typo in rollback code would show only when the rollback is needed. The caller runs the
+/// programs; they only parse the code and never execute it.
 package struct ShellReview {
-  /// What a program printed, both streams, and its exit status; nil where there is no such program or
-  /// it took too long.
+  /// Runs a program and returns its exit status and both output streams; nil if it is missing or timed out.
   package typealias Run = (
     _ program: String, _ arguments: [String], _ input: [UInt8]
   ) -> (status: Int32, text: String)?
 
-  /// Code that stands at one or more places.
+  /// A piece of code and every place where it occurs.
   private struct Piece {
     var text: String
     var places: [(file: SourceFile, code: SourceRange)]
@@ -21,9 +20,9 @@ package struct ShellReview {
   private var diagnostics = DiagnosticList()
   private var unchecked = 0
 
-  /// The mistakes of code that does not parse, and shellcheck's findings as warnings.
+  /// Reports syntax errors, and shellcheck's findings as warnings.
   ///
-  /// - Returns: also how many bytes of code are too much for shellcheck.
+  /// - Returns: also the number of bytes that shellcheck skipped because there was too much code.
   package static func diagnostics(
     of files: [SourceFile], run: Run
   ) -> (found: [Diagnostic], unchecked: Int) {
@@ -38,7 +37,7 @@ package struct ShellReview {
 
   private init(run: @escaping Run) { self.run = run }
 
-  /// The code of each shell, by the shell's name: any path to it is taken for the one that is here.
+  /// Groups the code by shell name. The directory in a `#!` line is ignored: the local shell is used.
   private mutating func pieces(of files: [SourceFile]) -> [String: [Piece]] {
     var pieces: [String: [Piece]] = [:]
     var known: [String: [String: Int]] = [:]
@@ -74,7 +73,7 @@ package struct ShellReview {
     return Array(script.utf8)
   }
 
-  /// What code tells shellcheck before its first command holds for all of it, as in a file.
+  /// A shellcheck directive before the first command. It applies to the whole piece, as it would in a file.
   private static func directive(of text: String) -> Substring {
     text.split(separator: "\n").prefix { $0.hasPrefix("#") }
       .first { $0.hasPrefix("# shellcheck ") } ?? ":"
@@ -91,7 +90,7 @@ package struct ShellReview {
         waiting += [middle..<range.upperBound, range.lowerBound..<middle]
         continue
       }
-      // Alone and as it is sent: the end of a function does not suit all code.
+      // Parse it again unwrapped, as it is sent: some valid code does not parse as a function body.
       let piece = pieces[range.lowerBound]
       guard let alone = run(shell, ["-n"], Array(piece.text.utf8)), alone.status != 0 else {
         continue
@@ -110,10 +109,10 @@ package struct ShellReview {
     check(pieces.indices.filter { !broken.contains($0) }.map { pieces[$0] }[...], shell)
   }
 
-  /// More mistakes than anybody mends in one go.
+  /// Stop after this many broken pieces: nobody fixes more in one go.
   private static let mostBroken = 50
 
-  /// `sh: 2: Syntax error: "fi" unexpected`, or with `line 2`, as its line and the rest.
+  /// Splits `sh: 2: Syntax error: "fi" unexpected` (or `line 2`) into line number and message.
   private static func complaint(_ text: String, _ shell: String) -> (line: Int, message: String) {
     let first = text.split(separator: "\n").first.map(String.init) ?? "it does not say why"
     var parts = first.split(separator: ":").map { $0.drop { $0 == " " } }
@@ -146,13 +145,13 @@ package struct ShellReview {
 
   // MARK: - shellcheck
 
-  /// About what the engine puts around code: variables of the environment, functions that others call.
-  /// About typographic quotes, which are right in texts for people, and single ones around the code
-  /// of another program. And about where in its surroundings a mistake stands that is told anyway.
+  /// Findings to ignore. Some are about context that the engine adds: environment variables, functions called
+  /// from other code. Some are about typographic quotes in messages, or single quotes around another
+  /// program's code. One only points to the surroundings of an error that is reported anyway.
   private static let excluded = [
     1009, 1090, 1091, 1110, 1111, 1112, 1128, 2016, 2034, 2119, 2120, 2153, 2154, 2317, 2329,
   ]
-  /// More code than this would take it many seconds.
+  /// In bytes. Shellcheck would take many seconds for more.
   private static let mostChecked = 200_000
 
   private mutating func check(_ pieces: ArraySlice<Piece>, _ shell: String) {
@@ -162,14 +161,14 @@ package struct ShellReview {
       unchecked += script.count
       return
     }
-    // What a `#!` line calls `sh` may be any: of those that are usual on hosts dash knows the least.
+    // `sh` on a host may be any shell. Assume dash, which has the fewest features of the common ones.
     let dialect = shell == "bash" || shell == "ksh" ? shell : "dash"
     let arguments = [
       "--shell=" + dialect, "--format=gcc", "--severity=info",
       "--exclude=" + Self.excluded.map { "SC\($0)" }.joined(separator: ","), "-",
     ]
     guard let found = run("shellcheck", arguments, script)?.text else { return }
-    // What it can't parse keeps it from looking at the rest, and may seem to stand in another piece.
+    // A parse error stops shellcheck and may be blamed on the wrong piece, so check each half separately.
     if pieces.count > 1, found.contains("[SC1072]") {
       let middle = pieces.startIndex + pieces.count / 2
       check(pieces[..<middle], shell)
@@ -186,7 +185,7 @@ package struct ShellReview {
       guard let finding = Finding(finding),
         let index = starts.lastIndex(where: { $0 <= finding.line })
       else { continue }
-      // That it gave up says nothing where it says what it could not parse.
+      // SC1072 (gave up) adds nothing to SC1073 (names the construct that does not parse).
       if finding.code == "SC1072", found.contains("[SC1073]") { continue }
       let (piece, own) = (pieces[pieces.startIndex + index], finding.line - starts[index] + 1)
       if finding.code == "SC2086", splitsList(piece.text, line: own, column: finding.column) {
@@ -225,7 +224,7 @@ package struct ShellReview {
     }
   }
 
-  /// Whether an unquoted variable is a list of the engine.
+  /// Whether an unquoted variable is a list that the engine provides, and so is meant to be split.
   private func splitsList(_ text: String, line: Int, column: Int) -> Bool {
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     guard lines.indices.contains(line - 1) else { return false }

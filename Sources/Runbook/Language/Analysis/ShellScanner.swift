@@ -1,4 +1,4 @@
-/// Walks shell code once, from left to right; commands first, words in `ShellScanner+Words`.
+/// Scans shell code once, from left to right. Commands are handled here, words in an extension below.
 struct ShellScanner {
   enum End {
     case text, parenthesis, backtick, caseItem
@@ -10,27 +10,27 @@ struct ShellScanner {
   }
 
   let bytes: [UInt8]
-  /// Where the text ends; nearer while a here-document is scanned.
+  /// Where scanning stops: the end of the text, or of the here-document being scanned.
   var limit: Int
   var index = 0
   var depth = 0
   var found = ShellCode()
   var hereDocuments: [HereDocument] = []
   var wantsCommands = false
-  /// Functions whose body is being read, outermost first, with the braces around the body.
+  /// Functions whose body is being read, outermost first, each with the brace depth of its body.
   var openFunctions: [(name: String, start: Int, braces: Int)] = []
   /// A function whose body comes next.
   var announced: (name: String, start: Int)?
   var braces = 0
-  /// Substitutions and bodies of functions around the commands at hand: what those print goes
-  /// elsewhere, or they do not run where they stand.
+  /// How many substitutions and `( … )` function bodies enclose the current command. Such a command prints
+  /// elsewhere, or runs only when called.
   var enclosures = 0
-  /// A backtick then ends a substitution rather than beginning one.
+  /// Inside backticks, the next backtick ends the substitution instead of starting one.
   var isInBackticks = false
-  /// Between `if`, `while` or their like and `then` or `do`, where `!` only chooses.
+  /// Inside the condition of an `if` or a loop, where `!` only selects a branch.
   private var isInCondition = false
 
-  /// Nothing that a person writes is deeper; the rest is then left unread.
+  /// Hand-written code is never nested deeper. At this depth the scanner skips the rest.
   static let depthLimit = 40
 
   init(_ bytes: [UInt8]) {
@@ -45,7 +45,7 @@ struct ShellScanner {
     }
   }
 
-  /// What a list of commands knows about where it stands.
+  /// The scanner's state within the current command.
   private struct Position {
     var isCommand = true
     var builtin: ShellBuiltin?
@@ -130,7 +130,7 @@ struct ShellScanner {
       arithmetic(isValue: false)
     } else {
       index += 1
-      // Where no command can begin it is an array.
+      // Outside command position, `(` starts an array.
       if function == nil, position.isCommand {
         commands(until: .parenthesis)
       } else {
@@ -143,7 +143,7 @@ struct ShellScanner {
     position = Position()
   }
 
-  /// One word and what it means for the words after it; true where it ends the list.
+  /// Scans one word and updates `position` for the next. Returns true if the word ends the command list.
   private mutating func word(_ position: inout Position, until end: End) -> Bool {
     let start = index
     if position.isCommand, let name = assignmentName() {
@@ -256,9 +256,9 @@ struct ShellScanner {
 /// A letter or underscore: what begins the name of a shell variable.
 func isNameStart(_ byte: UInt8) -> Bool { byte < 0x80 && isWordStart(byte) }
 
-/// Functions, `case`, and what else is known by the sign behind a word.
+/// Functions, `case`, and other constructs that are recognized by the character after a word.
 extension ShellScanner {
-  /// Commands that print elsewhere, or do not run where they stand.
+  /// Scans the commands of a substitution or function body; see `enclosures`.
   private mutating func enclosedCommands(until end: End) {
     enclosures += 1
     commands(until: end)
@@ -275,7 +275,7 @@ extension ShellScanner {
     return peek(offset) == UInt8(ascii: ")")
   }
 
-  /// A function's name, with the scanner behind its parentheses; its body comes next.
+  /// Records a function's name and skips its `()`. The body comes next.
   private mutating func announce(_ name: String, from start: Int) {
     if isFollowedByParentheses {
       skip { $0 != UInt8(ascii: ")") }
@@ -307,7 +307,7 @@ extension ShellScanner {
     return plainName(String(text.dropFirst().dropLast()))
   }
 
-  /// `case WORD in a|b) … ;; esac`: its bars are no pipelines.
+  /// `case WORD in a|b) … ;; esac`: a `|` in a pattern is not a pipeline.
   private mutating func caseCommand() {
     skipBlanks()
     _ = scanWord()
@@ -337,7 +337,7 @@ extension ShellScanner {
     }
   }
 
-  /// The text where it is the name of a variable.
+  /// Returns the text if it is a valid variable name.
   private func plainName(_ text: String?) -> String? {
     guard let text, let first = text.utf8.first, isNameStart(first),
       text.utf8.allSatisfy({ isNameStart($0) || isDigit($0) })
@@ -421,7 +421,6 @@ extension ShellScanner {
 
 /// Words, quotes and expansions.
 extension ShellScanner {
-  /// Whether a byte ends a word.
   private func endsWord(_ byte: UInt8) -> Bool {
     switch byte {
     case 0x20, 0x09, 0x0D, 0x0A, UInt8(ascii: ";"), UInt8(ascii: "&"), UInt8(ascii: "|"),
@@ -431,7 +430,7 @@ extension ShellScanner {
     }
   }
 
-  /// One word; its text where nothing in it is quoted or expanded.
+  /// Scans one word. Returns its text if it is short and nothing in it is quoted or expanded.
   private mutating func scanWord() -> String? {
     let start = index
     var isPlain = true
@@ -478,7 +477,7 @@ extension ShellScanner {
     }
   }
 
-  /// One byte of a text in which `$` and backticks count and quotes do not.
+  /// Advances in text where `$` and backticks expand but quotes have no meaning.
   private mutating func expandable(_ byte: UInt8) {
     switch byte {
     case UInt8(ascii: "\\"): index = min(index + 2, limit)
@@ -536,7 +535,8 @@ extension ShellScanner {
     return String(decoding: bytes[start..<index], as: UTF8.self)
   }
 
-  /// `${…}`, from behind the brace; with `-`, `=`, `?` or `+` it minds that the name may be unset.
+  /// Scans `${…}`, starting after the brace. With `-`, `=`, `?` or `+` the code handles an unset variable, so
+  /// it does not count as a read.
   private mutating func braces(from start: Int, isQuoted: Bool) {
     guard depth < Self.depthLimit else {
       index = limit
@@ -566,16 +566,16 @@ extension ShellScanner {
       }
     }
     index = min(index + 1, limit)
-    // `${port:+-p $port}` reads it only where it is set.
+    // `${port:+-p $port}` reads `port` only if it is set.
     if let set {
       let others = found.reads[before...].filter { $0.name != set }
       found.reads.replaceSubrange(before..., with: others)
     }
   }
 
-  /// `$((…))` and `((…))`, from behind the parentheses.
+  /// Scans `$((…))` or `((…))`, starting after the opening parentheses.
   ///
-  /// - Parameter isValue: whether a `$` stands before them; `((` may also begin two subshells.
+  /// - Parameter isValue: whether a `$` precedes them. A bare `((` may also start two subshells.
   mutating func arithmetic(isValue: Bool) {
     guard depth < Self.depthLimit else {
       index = limit
@@ -608,7 +608,7 @@ extension ShellScanner {
       default: expandable(byte)
       }
     }
-    // Else it was a subshell in `$(…)`, and these are commands.
+    // Without a closing `))` this was a subshell in `$(…)`, and the names were commands.
     if isValue, bytes[..<index].suffix(2).elementsEqual("))".utf8) { found.reads += reads }
   }
 
@@ -625,7 +625,7 @@ extension ShellScanner {
 
   // MARK: - Assignments
 
-  /// The name of an assignment that begins here (`x=`, `x+=`, `x[i]=`), with the scanner behind it.
+  /// If an assignment starts here (`x=`, `x+=`, `x[i]=`), moves past the `=` and returns the variable's name.
   private mutating func assignmentName() -> String? {
     guard let first = peek(), isNameStart(first) else { return nil }
     var end = index

@@ -1,5 +1,5 @@
-/// What one name of a file means to whoever reads it. A class, since a symbol is passed on wherever
-/// its name is read, and never changes.
+/// The meaning of one name in a file. A class, since a symbol never changes and is passed around on every
+/// read of its name.
 final class Symbol: Sendable {
   enum Kind: Sendable {
     /// An input, or a parameter that stands for a value known before the run.
@@ -16,27 +16,27 @@ final class Symbol: Sendable {
     var id: GroupID
     /// Declared as `is "one name"`: outputs of its steps are one value.
     var isOneByName: Bool
-    /// The output in which its hosts are found while running.
+    /// For a `from output` group: the output that lists its hosts at run time.
     var foundIn: Name?
   }
   struct Output: Sendable {
     var reference: OutputReference
-    /// Where its writers stand; empty for a parameter, which was checked where it was given.
+    /// The positions of its writers. Empty for a parameter, whose argument was checked at the `use`.
     var chains: [Chain] = []
     /// The groups whose hosts write it.
     var groups: [GroupID] = []
-    /// The uses that give an output of this name, where there are several.
+    /// The uses that provide an output of this name, if there are several.
     var rivals: [String] = []
   }
 
   let kind: Kind
   let meaning: NameTable.Meaning
-  /// As it is spoken of: `input`, `parameter`, `group`.
+  /// The noun for diagnostics: `input`, `parameter`, `group`.
   let what: String
   let place: Place
-  /// Declared in the file at hand, so that it must be used there.
+  /// Whether it is declared in the current file, which must then use it.
   let mustBeUsed: Bool
-  /// Whether what is wrong with its type has been told where it is declared.
+  /// Whether its declaration has a type error. That is already reported, so reads skip the type check.
   let isUntyped: Bool
 
   init(
@@ -51,7 +51,7 @@ final class Symbol: Sendable {
     self.isUntyped = isUntyped
   }
 
-  /// The same but for what is given.
+  /// A copy with the given fields replaced.
   func with(
     kind: Kind? = nil, what: String? = nil, place: Place? = nil, mustBeUsed: Bool
   ) -> Symbol {
@@ -71,49 +71,49 @@ final class Symbol: Sendable {
   }
 }
 
-/// A file with all that was found out about it before it is used.
+/// A file with its syntax tree and outline.
 struct LoadedFile {
   var file: SourceFile
   var tree: FileSyntax
   var outline: Outline
 }
 
-/// The names of one file in one use, and where in it the lowering stands.
+/// The names visible in one use of a file, and the current position of the lowering in it.
 struct FileScope {
   var loaded: LoadedFile
-  /// What comes before the names of its groups, secrets and steps: `precheck/`.
+  /// The prefix for the names of its groups, secrets and steps: `precheck/`.
   let filePrefix: String
-  /// The same with the phases around the statement at hand.
+  /// `filePrefix` plus the phases around the current statement.
   var prefix: String
   /// The index of its name table in the plan.
   var environment: Int
-  /// Declared by `declare` and by nothing else.
+  /// Add names only through `declare`.
   var values: [String: Symbol] = [:]
-  /// The names of the values, for words in code: 1 for secrets, 0 for all others.
+  /// The keys of `values`, for finding them in code. Secrets map to 1, all others to 0.
   var words = WordTable()
-  /// Whether the functions before its code mention a secret.
+  /// Whether the `shell` code in scope mentions a secret.
   var shellTakesSecret = false
   var used: Set<String> = []
-  /// Names about which nothing can be said, since something that may declare them is lost.
+  /// Names that get no further errors: they were reported, or their declaration may not have been parsed.
   var lostWords: Set<String> = []
-  /// Whether a part it uses or a declaration's name is missing, which may have given any name.
+  /// Whether a used part or the name of a declaration is missing. Any unknown name might come from there.
   var isIncomplete = false
-  /// What `shell` declares in reach, the site's first.
+  /// All `shell` code in scope, the site's first.
   var shell = ""
   var shellAssigned: Set<String> = []
-  /// The functions among it, by name.
+  /// The functions of `shell`, by name.
   var shellFunctions: [String: ShellFunction] = [:]
-  /// Those of them that can't be called everywhere, with what they call.
+  /// The functions that can't be called everywhere, including findings from the functions they call.
   var shellReach: [String: ShellFunction] = [:]
-  /// Those whose columns the inventory is asked for.
+  /// The functions that `askColumns` has already handled.
   var askedFunctions: Set<String> = []
-  /// The functions in which a word stands; "" where it stands outside of them.
+  /// For each word, the functions that mention it; "" for a mention outside all functions.
   var shellWords: [String: [String]] = [:]
-  /// Whether it takes names from elsewhere, by `eval` or `.`.
+  /// Whether `shell` may set any variable, through `eval`, `source` or `.`.
   var shellSetsAnything = false
-  /// Groups found while running whose output may be missing, which has been told.
+  /// `from output` groups whose output was already reported as possibly missing.
   var brokenGroups: Set<String> = []
-  /// Where the statement at hand stands.
+  /// The position of the current statement.
   var chain: Chain
 
   init(_ loaded: LoadedFile, prefix: String, environment: Int) {
@@ -131,7 +131,7 @@ struct FileScope {
 
   var file: SourceFile { loaded.file }
 
-  /// Begins with what another file declared by `shell`.
+  /// Inherits the `shell` declarations of another file.
   mutating func takeShell(of other: FileScope) {
     shell = other.shell
     shellAssigned = other.shellAssigned
@@ -143,6 +143,6 @@ struct FileScope {
     used.formUnion(other.used)
   }
 
-  /// Whether a mistake about the name may only follow from another one.
+  /// Whether an error about this name might only be a consequence of an earlier error.
   func isDoubtful(_ name: String) -> Bool { isIncomplete || lostWords.contains(name) }
 }

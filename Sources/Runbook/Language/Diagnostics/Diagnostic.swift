@@ -1,4 +1,4 @@
-/// One mistake, or one warning, with the place it stands and what to do about it.
+/// One error or warning, with its location and remedy.
 ///
 /// A mistake of the user is always one of these, never a thrown error. It carries the file it is
 /// about, so that it can be rendered without anything else at hand.
@@ -55,9 +55,9 @@ package struct Place: Sendable {
   }
 }
 
-/// The diagnostics of one compilation: each mistake once, in reading order, and not without end.
+/// The diagnostics of one compilation, without duplicates and limited in number.
 struct DiagnosticList {
-  /// More mistakes than anybody mends in one go; the rest is found after those are mended.
+  /// Nobody fixes more mistakes in one go. The rest appear once these are fixed.
   static let limit = 200
 
   private struct Key: Hashable {
@@ -70,7 +70,7 @@ struct DiagnosticList {
   private(set) var all: [Diagnostic] = []
   private var seen: Set<Key> = []
 
-  /// A part that is used twice is checked twice, its mistakes are told once.
+  /// Ignores duplicates, which occur because a part is checked once for each use.
   mutating func report(_ diagnostic: Diagnostic) {
     guard all.count < Self.limit else { return }
     let key = Key(

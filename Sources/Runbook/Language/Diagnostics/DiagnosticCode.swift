@@ -85,21 +85,21 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case badInput = "R503"
 }
 
-/// What `reprise check --explain CODE` tells beyond the diagnostic itself.
+/// The texts of `reprise check --explain CODE`.
 extension DiagnosticCode {
-  /// The code as it is shown, or as a person types it: `r101` means `R101`.
+  /// Looks up a code, ignoring case: `r101` means `R101`.
   package static func named(_ text: String) -> DiagnosticCode? {
     DiagnosticCode(rawValue: text.uppercased())
   }
 
-  /// Why it is a mistake and what to write instead. A test holds that every code has one.
+  /// Why it is a mistake and what to write instead. A test checks that every code has an explanation.
   package var explanation: String { Self.explanations[self] ?? "" }
 
   private static let explanations = [writing, names, steps, inventory]
     .reduce(into: [:]) { $0.merge($1) { first, _ in first } }
 }
 
-/// What `--explain` tells of mistakes about the inventory and the inputs of a run.
+/// Explanations of mistakes in the inventory and the inputs of a run.
 extension DiagnosticCode {
   static let inventory: [DiagnosticCode: String] = [
     .inventoryHeader:
@@ -175,7 +175,7 @@ extension DiagnosticCode {
   ]
 }
 
-/// What `--explain` tells of mistakes about names and types.
+/// Explanations of mistakes in names and types.
 extension DiagnosticCode {
   static let names: [DiagnosticCode: String] = [
     .unknownName:
@@ -276,7 +276,7 @@ extension DiagnosticCode {
   ]
 }
 
-/// What `--explain` tells of mistakes about what steps and blocks do.
+/// Explanations of mistakes in steps and blocks.
 extension DiagnosticCode {
   static let steps: [DiagnosticCode: String] = [
     .severalActions:
@@ -383,7 +383,7 @@ extension DiagnosticCode {
   ]
 }
 
-/// What `--explain` tells of mistakes about how a file is written.
+/// Explanations of syntax errors.
 extension DiagnosticCode {
   static let writing: [DiagnosticCode: String] = [
     .notUTF8:

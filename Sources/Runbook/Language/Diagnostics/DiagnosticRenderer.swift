@@ -7,9 +7,9 @@
 ///        |                   ^^
 ///        = help: did you mean `db`?
 package enum DiagnosticRenderer {
-  /// Columns of source text shown of one line; a longer line is cut around the caret.
+  /// The most columns shown of a source line. A longer line is cut around the caret.
   private static let window = 100
-  /// Bytes looked at on each side of a mark, so that a file of one endless line costs nothing.
+  /// The most bytes read on each side of a mark, so that a huge line is cheap to render.
   private static let reach = 800
 
   /// The diagnostics one after the other, with an empty line between them.
@@ -69,7 +69,7 @@ package enum DiagnosticRenderer {
     return text
   }
 
-  /// Keeps a long line within the window: where the mark begins, how wide it is, what is shown.
+  /// Cuts a long line to fit the window. Returns the mark's column and width, and the text to show.
   private static func cut(
     _ before: [Character], _ marked: [Character], _ after: [Character]
   ) -> (left: Int, width: Int, source: String) {
@@ -96,7 +96,7 @@ package enum DiagnosticRenderer {
     return (left, columns(marked), String(source[..<end]))
   }
 
-  /// Tabs become blanks and control characters visible, so that the caret stands where it should.
+  /// Expands tabs and makes control characters visible, so that the caret lines up.
   private static func printable(_ text: String) -> [Character] {
     var result: [Character] = []
     for character in text {
@@ -114,7 +114,7 @@ package enum DiagnosticRenderer {
 
   private static func shown(_ text: String) -> String { String(printable(text)) }
 
-  /// Characters of East Asian scripts and pictures take two columns of a terminal.
+  /// The width in a terminal. East Asian characters and emoji take two columns.
   private static func columns(_ text: some Sequence<Character>) -> Int {
     text.reduce(0) { sum, character in
       switch character.unicodeScalars.first?.value ?? 0 {

@@ -1,4 +1,4 @@
-/// What an editor shows of each form. Its other words are completed from how it is written.
+/// The help that an editor shows for each keyword. Completion takes the words that may follow from `form`.
 extension Keyword {
   var help: (form: String, text: String) {
     switch self {

@@ -1,30 +1,30 @@
-/// A name at a place of a file, with what it is the name of.
+/// One occurrence of a name in a file, and what it refers to.
 struct Mention: Sendable {
   enum Subject: Hashable, Sendable {
-    /// An input, secret, group, output or parameter: within a file one name never means two of them.
+    /// An input, secret, group, output or parameter. They share one namespace per file.
     case value(String)
     /// A column of the inventory: `$host_role`.
     case column(String)
-    /// In `where`: an input where there is one of that name, else a column.
+    /// A name in `where`: the input of that name if there is one, otherwise a column.
     case valueOrColumn(String)
     /// A step, phase or use, by its path in the file.
     case statement(String)
     case part(String)
     case parameter(String, part: String)
-    /// One that `shell` declares.
+    /// A function that `shell` declares.
     case function(String)
-    /// A file of this machine, as seen from the runbook.
+    /// A local file, by its path relative to the runbook.
     case file(String)
   }
-  /// What a declaration makes of a name.
+  /// The kind of thing that a declaration declares.
   enum Kind: String, Sendable {
     case input, secret, group, parameter, output, step, phase, use, part, function
   }
   enum Role: Hashable, Sendable {
     case reading
-    /// Where it gets its meaning, with the `///` lines before it.
+    /// The declaration of the name, with its `///` documentation.
     case declaration(Kind, String)
-    /// `use part(db)` for `use part(db: db)`: one word that is the name of two things.
+    /// `use part(db)` for `use part(db: db)`: one word names both the parameter and the argument.
     case shorthand
   }
   var subject: Subject
@@ -66,7 +66,7 @@ struct MentionFinder {
       Mention(subject: subject, range: name.range, role: .declaration(kind, documentation)))
   }
 
-  /// A value that is read, perhaps as a column: `host_COLUMN`.
+  /// Records a read of a value, or of a column if the name is `host_COLUMN`.
   private mutating func read(_ name: Name, isSelection: Bool = false) {
     let own = ["host_address", "host_user", "host_port"]
     if name.text.hasPrefix("host_"), !own.contains(name.text) {
@@ -261,10 +261,10 @@ struct MentionFinder {
     mentions.append(Mention(subject: .file(path), range: string.range))
   }
 
-  /// What stands before the quote and the name where other languages read the environment.
+  /// How other languages read the environment: the text before the quoted variable name.
   private static let readers = ["ENVIRON[", "environ[", "environ.get(", "getenv("]
 
-  /// `$name` and `${name…` wherever they stand, in quotes too: they may be for another shell.
+  /// Records every `$name` and `${name…`, even in single quotes: they may be meant for another shell.
   private mutating func take(_ code: CodeSyntax?) {
     guard let code else { return }
     let isShell = ShellCode.interpreter(of: code.text).isShell

@@ -1,9 +1,8 @@
-/// What the names in a directory of runbooks mean, for an editor: where they come from, where they are
-/// read, what may be written next.
+/// Resolves the names in a directory of runbooks for an editor: definitions, references, completions.
 ///
-/// Each file is gone through by its syntax alone. The compiler stays the only judge of what is right.
+/// It uses only the syntax of each file. The compiler alone decides what is valid.
 package struct RunbookNames {
-  /// What a name stands for, wherever it is read.
+  /// The thing that a name refers to; equal for all mentions of it.
   private struct Target: Equatable {
     var file: SourceFile
     var subject: Mention.Subject
@@ -68,8 +67,8 @@ package struct RunbookNames {
     }
   }
 
-  /// A name of the file, of a part that it uses, or of the site; else what it is made from:
-  /// `db_addresses` comes from `db`.
+  /// Looks up a name in the file, then in the parts it uses, then in the site. A derived name resolves to its
+  /// base: `db_addresses` to `db`.
   private mutating func value(_ name: String, in names: Names) -> Target? {
     let subject = Mention.Subject.value(name)
     if names.declarations[subject] != nil { return Target(file: names.file, subject: subject) }
@@ -93,13 +92,13 @@ package struct RunbookNames {
 
   // MARK: - Looking
 
-  /// What is to be known about what stands at a place.
+  /// The hover information for a position.
   package struct Description {
     package var range: SourceRange
-    /// As it is written: the line of its declaration, or the form.
+    /// The source line of the declaration, or the syntax of the keyword.
     package var form: String
     package var text: String
-    /// Of a group, and of a column, which the inventory knows more about.
+    /// Set for a group or a column, so that the caller can add details from the inventory.
     package var group: String?
     package var column: String?
   }
@@ -150,10 +149,10 @@ package struct RunbookNames {
 
   private static func givenByTheEngine(_ name: String) -> String? { engineNames[name] }
 
-  /// Where something comes from.
+  /// The target of "go to definition".
   package enum Origin {
     case places([Place])
-    /// A file of this machine, as seen from the runbook.
+    /// A local file, by its path relative to the runbook.
     case file(String)
     case column(String)
   }
@@ -173,7 +172,7 @@ package struct RunbookNames {
     }
   }
 
-  /// Every place at which the same thing is named.
+  /// All references to the thing that is named at `offset`.
   package mutating func mentions(
     at offset: Int, in file: SourceFile, among files: [SourceFile]
   ) -> [Place] {
@@ -220,7 +219,7 @@ package struct RunbookNames {
     package var reason: String
   }
 
-  /// The name at a place that can be given another one.
+  /// The range of the name at `offset`. Throws if it can't be renamed.
   package mutating func renameable(
     at offset: Int, in file: SourceFile
   ) throws(Refusal) -> SourceRange {
@@ -245,8 +244,7 @@ package struct RunbookNames {
     }
   }
 
-  /// What has to be written where. Code is the danger: a variable that it sets itself would be taken for
-  /// the value, or the other way round.
+  /// The edits for a rename. Refuses if a variable that code sets itself could be confused with the value.
   package mutating func rename(
     at offset: Int, in file: SourceFile, to name: String, among files: [SourceFile]
   ) throws(Refusal) -> [Edit] {
@@ -305,10 +303,10 @@ package struct RunbookNames {
     }
   }
 
-  /// In another language a word may be the key of something else, or read the value in a way that nobody
-  /// knows here.
+  /// Refuses if the name appears elsewhere in non-shell code. There it may be an unrelated word, or a read of
+  /// the value that is not recognized here.
   ///
-  /// - Parameter places: where the name is surely read.
+  /// - Parameter places: the known reads of the name.
   private func refuseOtherWords(
     _ name: String, in file: SourceFile, but places: [Int]
   ) throws(Refusal) {
@@ -342,11 +340,11 @@ package struct RunbookNames {
     package var documentation = ""
   }
 
-  /// What can stand at a place, and the beginning of it that stands there already.
+  /// The completions at `offset`, and the range of the prefix already typed.
   ///
   /// - Parameters:
-  ///   - columns: those of the inventory.
-  ///   - parts: the names of the parts there are.
+  ///   - columns: the inventory's columns.
+  ///   - parts: the names of all parts.
   package mutating func completions(
     at offset: Int, in file: SourceFile, columns: [String], parts: [String]
   ) -> (range: SourceRange, items: [Completion]) {
@@ -422,7 +420,7 @@ package struct RunbookNames {
     return found.filter { seen.insert($0.name).inserted }
   }
 
-  /// What a file sees: its own names, the outputs of the parts that it uses, the site's.
+  /// The names visible in a file: its own, the outputs of the parts it uses, and the site's.
   private mutating func values(
     _ names: Names, _ isWanted: (Mention.Kind) -> Bool
   ) -> [Completion] {

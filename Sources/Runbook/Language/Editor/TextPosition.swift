@@ -18,7 +18,7 @@ extension SourceFile {
     return TextPosition(line: line - 1, column: column)
   }
 
-  /// What lies behind the end of a line, or of the file, is taken for that end.
+  /// A position past the end of its line, or of the file, is clamped to that end.
   package func offset(of position: TextPosition, isUTF16: Bool) -> Int {
     guard position.line < lineStarts.count else { return bytes.count }
     let range = range(ofLine: max(0, position.line) + 1)
@@ -31,7 +31,7 @@ extension SourceFile {
     return offset
   }
 
-  /// How many units of UTF-16 the character has that this byte begins.
+  /// The UTF-16 length of the character that starts with this byte; 0 for a continuation byte.
   private static func units(_ byte: UInt8) -> Int {
     byte & 0xC0 == 0x80 ? 0 : byte >= 0xF0 ? 2 : 1
   }

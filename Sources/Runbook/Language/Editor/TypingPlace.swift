@@ -1,4 +1,4 @@
-/// Where in a file somebody types, by its tokens alone: what stands there is seldom whole.
+/// The context of the cursor. It is derived from tokens, because text being typed seldom parses.
 struct TypingPlace {
   enum Inside {
     case words, string, code, comment
@@ -6,18 +6,18 @@ struct TypingPlace {
   private(set) var inside = Inside.words
   /// The word that is being typed; empty where none is.
   private(set) var word: SourceRange
-  /// Whether the word is that of a variable: `$na`, `${na`.
+  /// Whether the word is a variable name: `$na`, `${na`.
   private(set) var isVariable = false
   /// The innermost block; nil where none is open.
   private(set) var block: BlockKind?
-  /// The form at hand: the last one that began in that block.
+  /// The current form: the last one that began in that block.
   private(set) var form: Keyword?
   /// Whether a new form may begin here.
   private(set) var mayBegin = true
   /// The token before the word, and the last word before it.
   private(set) var previous: Token?
   private(set) var lastWord = ""
-  /// The part of the `use` at hand.
+  /// The part that the current `use` names.
   private(set) var part: String?
   /// The statements before this one in its block.
   private(set) var siblings: [String] = []
@@ -34,7 +34,7 @@ struct TypingPlace {
     word = SourceRange(offset, offset)
     let tokens = parser.tokens
     if let token = tokens.first(where: { $0.end >= offset && $0.start < offset }) {
-      // Behind the closing quote nothing is typed into it.
+      // A cursor after the closing quote is outside the token.
       let isOpen = offset < token.end || token.isDamaged
       switch token.kind {
       case .string where isOpen: inside = .string

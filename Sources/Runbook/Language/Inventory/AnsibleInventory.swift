@@ -30,7 +30,7 @@ enum AnsibleInventory {
     var alike: Set<String> = []
     for name in names.sorted() {
       var values: [String: String] = [:]
-      // Of `Role` and `role` the one that is spelt like the column comes last, and is kept.
+      // If both `Role` and `role` exist, `role` sorts last and wins.
       for (key, value) in (variables[name]?.members ?? [:]).sorted(by: { $0.key < $1.key }) {
         guard let text = value.text else { continue }
         let column = Inventory.cleaned(key)
@@ -48,7 +48,7 @@ enum AnsibleInventory {
       var host = Host(name: ownName, address: address, columns: values)
       host.user = values[declaration.userColumn ?? "ansible_user"]
       host.port = HostRules.port(port)
-      // The file has no line for a host; its beginning stands for it.
+      // The JSON has no line per host, so diagnostics point to the start of the file.
       let range = SourceRange(0, 0)
       let problem = rules.problem(host, port: port, at: range)
       inventory.rows.append(.init(host: host, range: range, problem: problem))
@@ -75,7 +75,7 @@ enum AnsibleInventory {
     return (inventory, diagnostics)
   }
 
-  /// The groups of each host; those of children belong to their parents too.
+  /// The groups of each host. A host in a child group also belongs to the parent groups.
   private static func membership(_ groups: [String: JSON]) -> [String: Set<String>] {
     var result: [String: Set<String>] = [:]
     for group in groups.keys where group != "_meta" {

@@ -1,4 +1,4 @@
-/// Gives a plan its hosts and inputs: everything that is known before a run and not in its text.
+/// Binds a plan to its hosts and inputs: the data that is known before a run but is not in the runbook.
 package struct Binder {
   let plan: Plan
   let inventory: Inventory?
@@ -10,7 +10,7 @@ package struct Binder {
   var members: [GroupID: [String]] = [:]
   /// Whether inputs may still be unknown.
   var isExamining = false
-  /// Whether the plan has all groups: else a row that none selects is no news.
+  /// Whether the plan has all its groups. If not, the warning about unselected rows could be false.
   var isWhole = true
 
   private init(_ plan: Plan, _ inventory: Inventory?, _ sources: [SourceFile]) {
@@ -41,8 +41,8 @@ package struct Binder {
     return (binding, found)
   }
 
-  /// What can be said about a runbook and its inventory before anybody gives inputs, also where
-  /// the runbook has errors: for `check`.
+  /// Checks a runbook against its inventory, for `check`. Needs no inputs, and works on a runbook
+  /// with errors.
   package static func examine(
     _ result: Compiler.Result, inventory: Inventory?
   ) -> [Diagnostic] {
@@ -55,8 +55,8 @@ package struct Binder {
     return binder.diagnostics.inReadingOrder()
   }
 
-  /// Files that `upload` names and that are not there, as warnings: an earlier run may make them. Where a
-  /// step of this machine runs something before, it may be what makes them, and nothing is said.
+  /// Warns about missing `upload` files. They are not errors, because another run may create them first.
+  /// Stops at the first local `run` step, which may create them too.
   ///
   /// - Parameter exists: whether there is a file at a path as the runbook writes it.
   package static func missingFiles(
@@ -111,7 +111,7 @@ package struct Binder {
     }
   }
 
-  /// An input that counts something or is waited for is more than nothing.
+  /// Checks that inputs used as a count or duration are positive.
   private mutating func checkAmounts() {
     for case .amount(let name) in plan.questions {
       guard let input = plan.inputs.first(where: { $0.name == name }) else { continue }
@@ -131,7 +131,7 @@ package struct Binder {
     }
   }
 
-  /// The value that a text of the command line stands for.
+  /// Parses an input value from the command line.
   private static func value(_ text: String, _ type: ValueType) -> Value? {
     switch type {
     case .string: return text.utf8.contains(0) ? nil : .string(text)
@@ -156,7 +156,7 @@ package struct Binder {
 
   // MARK: - Reports
 
-  /// - Parameter text: what to mark, where it stands behind the origin.
+  /// - Parameter text: the token to mark, if it occurs after `origin`.
   mutating func report(
     _ code: DiagnosticCode, _ summary: String, at origin: Origin?, mentioning text: String? = nil,
     help: String, severity: Diagnostic.Severity = .error
@@ -172,11 +172,10 @@ package struct Binder {
 }
 
 extension SourceFile {
-  /// Bytes looked at behind an origin: no declaration is longer.
+  /// How many bytes are searched after an origin. No declaration is longer.
   private static let reach = 10_000
 
-  /// The first token behind an offset that is that text, but for the word that begins there; the
-  /// word itself where there is none.
+  /// The first token equal to `text` after the word at `start`. Falls back to that word.
   fileprivate func range(of text: String?, from start: Int) -> SourceRange {
     let piece = SourceFile(
       name: name, bytes: Array(bytes[start..<min(bytes.count, start + Self.reach)]))
@@ -195,7 +194,7 @@ extension SourceFile {
   }
 }
 
-/// Which rows of the inventory each group selects, and what only they can answer.
+/// Selecting the rows of each group, and the checks that need the inventory.
 extension Binder {
   private mutating func resolveGroups() {
     guard let inventory else {
@@ -294,7 +293,7 @@ extension Binder {
     return rows.isEmpty ? nil : Array(Set(rows)).sorted()
   }
 
-  /// The members of a group, unless one of its rows is no usable host.
+  /// Records the members of a group, and reports each selected row that is not a usable host.
   private mutating func settle(_ group: GroupDeclaration, _ rows: [Int], _ inventory: Inventory) {
     selected.formUnion(rows)
     for row in rows {
@@ -323,7 +322,7 @@ extension Binder {
       help: "no row of `\(inventory.file.name)` satisfies its condition")
   }
 
-  /// Who calls a group and its role `db` has not misspelt `lb`.
+  /// A "did you mean" hint. If the group and its role are both `db`, that is not a typo for `lb`.
   private func misspelling(
     of text: String, in group: GroupDeclaration, among values: [String]
   ) -> String? {
@@ -331,7 +330,7 @@ extension Binder {
       ? nil : Suggestion.nearest(to: text, among: values).map { "did you mean \"\($0)\"?" }
   }
 
-  /// For a site that has no such hosts.
+  /// Advice for a site that has no such hosts.
   private func wayWithout(_ group: GroupDeclaration) -> String {
     guard let step = PlanIndex(plan).steps.first(where: { $0.group == group.id }) else { return "" }
     return "; if you have no such hosts, remove what needs them, such as `\(step.path)`"
@@ -379,7 +378,7 @@ extension Binder {
     }
   }
 
-  /// One warning for all rows that nothing selects and that are wrong.
+  /// Gives one warning for all invalid rows that no group selects.
   private mutating func warnAboutRest(_ inventory: Inventory) {
     let wrong = inventory.rows.enumerated().compactMap { index, row in
       selected.contains(index) ? nil : row.problem
@@ -394,7 +393,7 @@ extension Binder {
 }
 
 extension Expression {
-  /// Every column that stands in it.
+  /// Every column in the expression.
   fileprivate var columns: [String] {
     switch self {
     case .literal, .name: []

@@ -1,7 +1,6 @@
 /// The hosts of a site as its inventory file lists them, mistakes included.
 ///
-/// A row that makes no usable host is kept with what is wrong with it: it is an error only where a
-/// group selects it.
+/// An invalid row is kept together with its diagnostic. It becomes an error only if a group selects it.
 package struct Inventory: Sendable {
   package struct Row: Sendable {
     package var host: Host
@@ -17,14 +16,13 @@ package struct Inventory: Sendable {
   /// False where the header has mistakes, so that no row can be read.
   var knowsHosts = true
 
-  /// Reads a file: JSON as `ansible-inventory --list` prints it where it begins with `{`, CSV where
-  /// its name ends in `.csv`, else TSV.
+  /// Parses an inventory: as the JSON of `ansible-inventory --list` if it begins with `{`, as CSV if its name
+  /// ends in `.csv`, otherwise as TSV.
   ///
-  /// The diagnostics are those that make the whole file unusable; those of single rows stay with
-  /// the rows.
+  /// Returns the diagnostics about the whole file. Those about a single row are stored in the row.
   ///
-  /// - Parameter sources: the files of the runbook, so that a column that the inventory has not is
-  ///   marked where the runbook names it.
+  /// - Parameter sources: the runbook's files, so that an unknown column is marked where the
+  ///   runbook names it.
   package static func parse(
     _ file: SourceFile, declaration: InventoryDeclaration, sources: [SourceFile] = []
   ) -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
@@ -61,7 +59,7 @@ package struct Inventory: Sendable {
 
   private static func firstInvalidByte(_ bytes: [UInt8]) -> Int? {
     if String(validating: bytes, as: UTF8.self) != nil { return nil }
-    // The longest valid beginning, found by halving.
+    // Binary search for the longest valid prefix.
     var low = 0
     var high = bytes.count
     while high - low > 4 {
@@ -79,10 +77,10 @@ package struct Inventory: Sendable {
   }
 }
 
-/// What makes a host usable, whatever file it comes from.
+/// Validates hosts, for all inventory formats.
 struct HostRules {
   let file: SourceFile
-  /// False where a line holds more than one host.
+  /// Whether diagnostics may quote the source line. False if one line can hold several hosts.
   let isQuoted: Bool
   private var seen: [String: SourceRange] = [:]
 
@@ -91,7 +89,7 @@ struct HostRules {
     self.isQuoted = isQuoted
   }
 
-  /// What is wrong with a host, nil where nothing is.
+  /// The diagnostic for an invalid host; nil for a valid one.
   mutating func problem(_ host: Host, port: String, at range: SourceRange) -> Diagnostic? {
     let place = Place(file, range, isQuoted: isQuoted)
     guard isUsable(host.name) else {

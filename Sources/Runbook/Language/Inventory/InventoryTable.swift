@@ -12,7 +12,7 @@ struct InventoryTable {
   private let separator: UInt8
   private var offset: Int
   private var diagnostics: [Diagnostic] = []
-  /// What is wrong with the quotes of the row at hand.
+  /// A quoting error in the current row.
   private var quoteProblem: Diagnostic?
 
   init(
@@ -68,13 +68,13 @@ struct InventoryTable {
         ?? rules.problem(host, port: value(port), at: range)
       inventory.rows.append(.init(host: host, range: range, problem: problem))
     }
-    // An open quote has taken rows in: which hosts there are is not known.
+    // An unclosed quote has swallowed rows, so the set of hosts is unknown.
     if !diagnostics.isEmpty { (inventory.rows, inventory.knowsHosts) = ([], false) }
     return (inventory, diagnostics)
   }
 
-  /// Whether the first line can name columns, so that a message may quote it. A runbook may name any
-  /// file as its inventory, also one with secrets: of what is no table nothing is shown.
+  /// Whether the first line looks like a header. Only then may a diagnostic quote the file: a runbook can
+  /// name any file as its inventory, even one that holds secrets.
   private func isTable(_ header: [Field]) -> Bool {
     (header.count > 1
       || header.first.map { Inventory.cleaned($0.text) } == declaration.nameColumn ?? "name")
@@ -133,7 +133,7 @@ struct InventoryTable {
     return nil
   }
 
-  /// Where the runbook names a column: behind the path of the inventory and the column's role.
+  /// Finds a column's name in the runbook's `inventory` declaration, after the word for its role.
   private func declarationPlace(of column: String, after role: String) -> Place? {
     guard let source = sources.first(where: { $0.name == declaration.origin.file }),
       let start = source.offset(of: declaration.origin)
@@ -151,7 +151,7 @@ struct InventoryTable {
     return nil
   }
 
-  /// Addresses, users and ports need no column, but one that is named must be there.
+  /// The address, user and port columns are optional, but a declared one must exist.
   private mutating func optional(
     _ declared: String?, or usual: String, _ columns: [String], _ header: [Field]
   ) -> Int? {

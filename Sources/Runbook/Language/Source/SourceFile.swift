@@ -1,10 +1,10 @@
-/// The text of one file under the name by which a person knows it.
+/// The text of one file, with the name that is shown to the user.
 ///
-/// Everything in this module speaks of places as byte offsets into `bytes`; lines and columns are
-/// worked out only where a person or the plan needs them. It is a class because every symbol and
-/// diagnostic points to its file: one reference to copy, and the text never changes.
+/// All positions in `Language` are byte offsets into `bytes`; lines and columns are computed only for
+/// diagnostics and the plan. A class, because every symbol and diagnostic points to its file: there is one
+/// reference to copy, and the text never changes.
 package final class SourceFile: Sendable {
-  /// As it is shown: a path relative to where the person works.
+  /// The path to show, relative to the user's working directory.
   package let name: String
   package let bytes: [UInt8]
   /// The offset at which each line begins.
@@ -30,10 +30,10 @@ package final class SourceFile: Sendable {
     return base.hasSuffix(".runbook") ? String(base.dropLast(".runbook".count)) : base
   }
 
-  /// What all runbooks of a directory share stands in a file of this name.
+  /// Whether this is `site.runbook`, which holds the declarations shared by all runbooks of a directory.
   var isSite: Bool { name.split(separator: "/").last == "site.runbook" }
 
-  /// The text between two offsets; what is not UTF-8 is replaced.
+  /// The text of a range. Invalid UTF-8 is replaced.
   func text(_ range: SourceRange) -> String {
     String(decoding: bytes[range.start..<range.end], as: UTF8.self)
   }
@@ -49,9 +49,9 @@ package final class SourceFile: Sendable {
     return low + 1
   }
 
-  /// The same where offsets are asked in nearly rising order.
+  /// Like `line(at:)`, but faster for offsets in nearly ascending order.
   ///
-  /// - Parameter near: the line of the last one, from 0.
+  /// - Parameter near: the line of the previous lookup, counted from 0.
   func line(at offset: Int, near: inout Int) -> Int {
     if near < lineStarts.count, lineStarts[near] <= offset {
       for line in near..<min(near + 8, lineStarts.count)
@@ -86,7 +86,7 @@ package final class SourceFile: Sendable {
     return Origin(file: name, line: line, column: column)
   }
 
-  /// The offset of an origin of this file, where it still names one.
+  /// The offset of an origin; nil if this file has no such line and column.
   func offset(of origin: Origin) -> Int? {
     guard origin.line >= 1, origin.line <= lineStarts.count else { return nil }
     let range = range(ofLine: origin.line)

@@ -1,4 +1,4 @@
-/// The text of code between its backticks: what is sent to a host, and where in the file it stands.
+/// Extracts the code between backticks as it is sent to a host, and maps its offsets back to the file.
 enum CodeText {
   /// The text of a token of code: carriage returns and a fence's common indentation are removed,
   /// and a fence's text ends without a line break.
@@ -23,12 +23,12 @@ enum CodeText {
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  /// Where in the file a byte of the text stands.
+  /// Maps an offset in the code's text to an offset in the file.
   static func sourceOffset(_ file: SourceFile, code: SourceRange, of textOffset: Int) -> Int {
     sourceOffsets(file, code: code, of: [textOffset])[0]
   }
 
-  /// The same for many bytes, in rising order.
+  /// The same for many offsets, which must be in ascending order.
   static func sourceOffsets(
     _ file: SourceFile, code: SourceRange, of textOffsets: [Int]
   ) -> [Int] {
@@ -75,7 +75,7 @@ enum CodeText {
     return (SourceRange(start, max(start, end)), true)
   }
 
-  /// How many blanks begin every line that is not blank; only equal ones count, tabs as tabs.
+  /// The length of the whitespace prefix that all non-blank lines share. A tab matches only a tab.
   private static func indentation(_ file: SourceFile, _ range: SourceRange) -> Int {
     let bytes = file.bytes
     var common: SourceRange?

@@ -1,9 +1,9 @@
-/// Writes a file the one way that everybody writes it.
+/// Formats a file in the one standard style.
 ///
-/// Two blanks for each block, one form on a line, at most one empty line between forms, lines of at
-/// most 100 columns broken before an option or after a comma. Comments and code keep every byte but
-/// their indentation. A block that stands on one line stays there while it fits. What is formatted
-/// compiles to the same plan, and formatting it again changes nothing.
+/// It indents blocks by two spaces, puts one form on a line and at most one empty line between forms, and
+/// wraps at 100 columns, before an option or after a comma. In comments and code only the indentation
+/// changes. A one-line block stays on one line if it fits. The result compiles to the same plan, and
+/// formatting it again changes nothing.
 package struct Formatter {
   package static let width = 100
 
@@ -18,9 +18,9 @@ package struct Formatter {
   private var index = 0
   private var commentIndex = 0
 
-  /// The formatted text; nil with the mistakes where the file can't be parsed.
+  /// The formatted text, or nil and the diagnostics if the file can't be parsed.
   ///
-  /// - Parameter hasName: false where the name does not tell what is in it.
+  /// - Parameter hasName: false if the name says nothing; the content then decides whether it is a site file.
   package static func format(
     _ file: SourceFile, hasName: Bool = true
   ) -> (text: String?, diagnostics: [Diagnostic]) {
@@ -124,7 +124,7 @@ package struct Formatter {
     index = closing + 1
   }
 
-  /// A block is kept on one line where it stands on one, and one without forms always is.
+  /// Whether a block may go on one line: it was written so or has no forms, and has no comment or fence.
   private func isOnOneLine(_ open: Int, _ closing: Int) -> Bool {
     let inner = open + 1...closing
     guard !comments.contains(in: inner), !inner.contains(where: { tokens[$0].kind == .fence })
@@ -178,7 +178,7 @@ package struct Formatter {
     }
   }
 
-  /// Whether what stands between here and the next place for a break fits on the line.
+  /// Whether the tokens up to the next possible break fit on the line.
   private func fits(segment start: Int) -> Bool {
     var end = column + gap(before: start).count
     var index = start
@@ -198,7 +198,7 @@ package struct Formatter {
 
   // MARK: - Comments
 
-  /// The comment that stands before the token at hand and is not written yet.
+  /// The next unwritten comment before the current token.
   private var nextComment: Comment? {
     guard commentIndex < comments.count, comments[commentIndex].nextToken <= index else {
       return nil
@@ -213,7 +213,7 @@ package struct Formatter {
 
   // MARK: - Lines
 
-  /// A new line for a form or comment, after an empty one where the source has one.
+  /// Starts the line of a form or comment, keeping one empty line before it if the source has any.
   private mutating func startLine(_ indentation: Int, isFirst: Bool, before offset: Int) {
     guard !text.isEmpty else { return }
     if !isFirst, hasEmptyLine(before: offset) { text += "\n" }
@@ -246,7 +246,7 @@ package struct Formatter {
 }
 
 extension [Comment] {
-  /// Whether one of them stands before any of the tokens; they are in order.
+  /// Whether a comment directly precedes any of the tokens. The comments must be in source order.
   fileprivate func contains(in tokens: ClosedRange<Int>) -> Bool {
     var low = 0
     var high = count

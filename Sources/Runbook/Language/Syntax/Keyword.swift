@@ -1,5 +1,5 @@
-/// The first words of everything that can stand in a block. A number, since every word at the
-/// beginning of a line is looked up and its form is asked for by every block around it.
+/// The first word of each form, that is, of each construct that a block can contain. An integer for speed:
+/// the lexer looks up every word, and the parser tests the result often.
 enum Keyword: UInt8, CaseIterable, Sendable {
   case inventory, input, secret, hosts, shell, lock, report, notify
   case step, phase, use, parallel, rolling, first
@@ -50,7 +50,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
     }
   }
 
-  /// By first letter and length, which hardly two forms share.
+  /// A lookup table by first letter and length, which few keywords share.
   private static let places: [[Keyword]] = {
     var places: [[Keyword]] = Array(repeating: [], count: 26 * 16)
     for form in allCases {
@@ -78,7 +78,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
     return nil
   }
 
-  /// How the form is spoken of.
+  /// The name of the form in diagnostics.
   var shown: String {
     if self == .on { return "`on failure`" }
     if self == .first { return "`first of`" }
@@ -92,7 +92,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
 }
 
 extension StaticString {
-  /// Whether its bytes stand at an offset, which the text has room for.
+  /// Whether this string occurs in `bytes` at `start`. The caller must ensure that enough bytes follow.
   func stands(in bytes: [UInt8], at start: Int) -> Bool {
     withUTF8Buffer { letters in
       for offset in 0..<letters.count where bytes[start + offset] != letters[offset] {
@@ -103,7 +103,7 @@ extension StaticString {
   }
 }
 
-/// Several forms, asked whether they hold one by a single bit.
+/// A set of keywords, stored as a bit mask.
 struct KeywordSet: Sendable {
   private var bits: UInt64 = 0
 
@@ -113,7 +113,7 @@ struct KeywordSet: Sendable {
 
   func contains(_ form: Keyword) -> Bool { bits & Self.bit(form) != 0 }
 
-  /// False where it was in already.
+  /// Returns false if the keyword was already in the set.
   mutating func insert(_ form: Keyword) -> Bool {
     let isNew = !contains(form)
     bits |= Self.bit(form)
@@ -123,7 +123,7 @@ struct KeywordSet: Sendable {
   private static func bit(_ form: Keyword) -> UInt64 { 1 << UInt64(form.rawValue) }
 }
 
-/// What kind of block it is, which says what may stand in it.
+/// The kind of a block, which decides the forms allowed in it.
 enum BlockKind: Int, CaseIterable, Sendable {
   case runbook, part, site, phase, rolling, parallel, alternatives, step, rollback, write, upload
 
@@ -166,7 +166,7 @@ enum BlockKind: Int, CaseIterable, Sendable {
 
   func allows(_ form: Keyword) -> Bool { Self.sets[rawValue].contains(form) }
 
-  /// How a block of the kind is spoken of.
+  /// The name of the block in diagnostics.
   var shown: String {
     switch self {
     case .runbook: "a runbook"

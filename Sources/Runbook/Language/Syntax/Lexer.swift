@@ -1,22 +1,22 @@
-/// Splits a file into tokens and comments; what is wrong is reported and taken as it was meant.
+/// Splits a file into tokens and comments. After a mistake it continues with the most likely meaning.
 struct Lexer {
   let file: SourceFile
-  /// Those of the file, within reach.
+  /// `file.bytes`, kept here for fast access.
   let bytes: [UInt8]
   private(set) var tokens: [Token] = []
   private(set) var comments: [Comment] = []
   var diagnostics: [Diagnostic] = []
-  /// Whether a string or code without an end took a brace with it or the rest of the file, so that
-  /// a block that seems to be open or closed too early is no news.
+  /// Whether an unterminated string or piece of code swallowed a brace or the rest of the file. The parser
+  /// then does not report unbalanced blocks.
   private(set) var hasOpenEnd = false
   /// Lines on which a quote is missing, perhaps further to the left than it seems.
   private(set) var brokenLines: Set<Int> = []
 
   var offset = 0
   private var isFirstOnLine = true
-  /// Whether a `/*` without its end has been met.
+  /// Whether an unterminated `/*` has been seen.
   var hasOpenComment = false
-  /// What follows a stray character is where that leads to, not a mistake of its own.
+  /// Whether the next token follows a stray character. It is then marked damaged, to avoid a second error.
   var followsStray = false
 
   /// Offsets are kept in 32 bits, and no runbook is near this.
@@ -112,7 +112,7 @@ struct Lexer {
     append(.word, SourceRange(start, end), form: Keyword.named(bytes, from: start, to: end))
   }
 
-  /// Digits, with a unit for a duration; what the unit means is the parser's business.
+  /// Reads digits, and a unit if it is a duration. The parser interprets the unit.
   private mutating func number() {
     let start = offset
     offset += 1
@@ -178,7 +178,7 @@ struct Lexer {
 
   private mutating func markOpenEnd() { hasOpenEnd = true }
 
-  /// A quote is missing on this line: what seems to be stray there may stand in a string.
+  /// Records a missing quote and drops this line's stray-character errors: they may belong to a string.
   private mutating func markBrokenLine() {
     let line = file.line(at: offset - 1)
     brokenLines.insert(line)
@@ -189,7 +189,7 @@ struct Lexer {
     }
   }
 
-  /// What runs to the end of its line may have been meant to end before a brace.
+  /// Records whether an unterminated token swallowed an unbalanced brace.
   private mutating func markLostBrace(from start: Int) {
     let depth = bytes[start..<offset].reduce(0) { depth, byte in
       byte == UInt8(ascii: "{") ? depth + 1 : byte == UInt8(ascii: "}") ? depth - 1 : depth
@@ -213,7 +213,7 @@ func isLowerLetter(_ byte: UInt8) -> Bool {
   (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
 }
 
-/// Letters of every script: a name with an accent is one wrong word, not three mistakes.
+/// Accepts all non-ASCII bytes, so that a name with an accent is one invalid word and not three mistakes.
 func isWordStart(_ byte: UInt8) -> Bool {
   isLowerLetter(byte) || (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
     || byte == UInt8(ascii: "_") || byte >= 0x80
@@ -307,7 +307,7 @@ extension Lexer {
     return nil
   }
 
-  /// Where three backticks begin a line, blanks aside.
+  /// The offset of three backticks at the start of a line, ignoring indentation.
   private func fenceStart(in line: SourceRange) -> Int? {
     var index = line.start
     while index < line.end, [0x20, 0x09].contains(bytes[index]) { index += 1 }
@@ -321,7 +321,7 @@ extension Lexer {
     }
   }
 
-  /// What stands between two offsets, without the blanks around it.
+  /// The range between two offsets, without surrounding whitespace.
   private func rest(_ start: Int, _ end: Int) -> SourceRange {
     var range = SourceRange(start, end)
     while range.start < range.end, [0x20, 0x09].contains(bytes[range.start]) {
@@ -373,12 +373,12 @@ extension Lexer {
     }
   }
 
-  /// `/* … */`, to its end where it has one, else to that of its line.
+  /// Reports and skips `/* … */`. If it is unterminated, skips to the end of the line.
   private mutating func foreignComment() {
     let start = offset
     let end = Array("*/".utf8)
     var index = offset + 2
-    // Where one has no end, none behind it has: the file is searched once.
+    // After one unterminated comment all later ones are unterminated too, so don't search again.
     while !hasOpenComment, index + 1 < bytes.count,
       bytes[index] != end[0] || bytes[index + 1] != end[1]
     {
@@ -395,7 +395,7 @@ extension Lexer {
       help: "a comment begins with `//` and ends with its line")
   }
 
-  /// A string in quotes of another kind is taken as a string, so that it is one mistake.
+  /// Reads text in the wrong kind of quotes as a string, so that it causes only one error.
   private mutating func foreignString() {
     let start = offset
     offset += width(at: offset)
@@ -455,7 +455,7 @@ extension Lexer {
     return end - index
   }
 
-  /// Reports the first byte that is not UTF-8, once: the rest of a Latin-1 file is no news.
+  /// Reports only the first byte that is not UTF-8: one error is enough for a Latin-1 file.
   private mutating func checkEncoding() {
     var index = 0
     while index < bytes.count {
@@ -475,7 +475,7 @@ extension Lexer {
     }
   }
 
-  /// Where the next byte stands that is not ASCII; eight are looked at in one.
+  /// The offset of the next non-ASCII byte. Tests eight bytes at a time.
   private func endOfASCII(from start: Int) -> Int {
     bytes.withUnsafeBytes { raw in
       var index = start

@@ -1,28 +1,28 @@
-/// Turns the tokens of a file into its syntax tree; mistakes are reported and parsing goes on.
+/// Turns the tokens of a file into a syntax tree. It reports mistakes and keeps parsing.
 ///
-/// Each mistake is reported once. What could not be understood is left out of the tree, its block
-/// marked as damaged and its words kept, so that nothing is said about what may have stood there.
+/// Each mistake is reported once. Text that can't be parsed is left out of the tree, its block is marked as
+/// damaged and its words go into `lostWords`, so that later passes can suppress follow-up errors.
 struct Parser {
   let file: SourceFile
-  /// Those of the file, within reach.
+  /// `file.bytes`, kept here for fast access.
   let bytes: [UInt8]
   let tokens: [Token]
   let comments: [Comment]
   var index = 0
   var diagnostics: [Diagnostic] = []
   var lostWords: Set<String> = []
-  /// Whether something was expected and missing, which may have used any name.
+  /// Whether expected syntax was missing. It might have used any name, so none is reported as unused.
   var lacksSomething = false
-  /// Whether the name of something is missing, so that any unknown name may be meant for it.
+  /// Whether a declaration lacks its name. Any unknown name might refer to it.
   var lacksName = false
   /// What the formatter needs to know about each token.
   var layout: [Layout]
   var openBlocks: [OpenBlock] = []
-  /// The first block whose closing brace stands further left than its opening line.
+  /// The first block whose `}` is indented less than its opening line. It is blamed if a `}` is missing.
   var suspect: OpenBlock?
   /// Whether the end of the file has been reported as unexpected.
   var hasReportedEnd: Bool
-  /// Lines whose quotes are the mistake, whatever else seems wrong there.
+  /// Lines with a missing quote. No other error is reported on them.
   let brokenLines: Set<Int>
 
   static let depthLimit = 64
@@ -33,7 +33,7 @@ struct Parser {
     var shown: String { title.shown }
   }
 
-  /// How a block is spoken of, put together only where it is.
+  /// The name of a block in diagnostics. The string is built only when it is needed.
   struct BlockTitle: ExpressibleByStringInterpolation {
     var what: String
     var name: String?
@@ -73,14 +73,14 @@ struct Parser {
     layout = Array(repeating: [], count: lexer.tokens.count)
   }
 
-  /// The tree of a whole file, nil where not even its first word makes sense.
+  /// Parses a whole file. The tree is nil if not even the file's header can be parsed.
   static func parse(_ file: SourceFile, isSite: Bool) -> (tree: FileSyntax?, parser: Parser) {
     var parser = Parser(file)
     let tree = isSite ? parser.site() : parser.definition()
     return (tree, parser)
   }
 
-  /// Whether a text that has no name is a site's: it begins with a declaration, and no block is around that.
+  /// Whether text without a file name is a site file: it begins with an unindented declaration.
   static func isSite(_ text: SourceFile) -> Bool {
     let first = Parser(text).current
     return first.form.map(BlockKind.site.allows) ?? false
@@ -118,7 +118,7 @@ struct Parser {
     return tree
   }
 
-  /// What is not in the tree, so that nothing is said about what may have stood there.
+  /// Records in the tree what could not be parsed, so that later passes can suppress follow-up errors.
   private func note(in tree: inout FileSyntax) {
     tree.lostWords = lostWords
     tree.lacksSomething = lacksSomething
@@ -203,7 +203,7 @@ struct Parser {
     return type(alsoAllowed: ["hosts", "secret"]).map { .value($0) }
   }
 
-  /// What stands after the one thing that a file holds.
+  /// Reports text that follows the end of the file's definition.
   private mutating func trailing(after shown: String) {
     if !hasReportedEnd {
       let isBrace = current.kind == .rightBrace
@@ -219,7 +219,7 @@ struct Parser {
   }
 }
 
-/// Looking at tokens and stepping over them.
+/// Inspecting and skipping tokens.
 extension Parser {
   var current: Token { tokens[index] }
 
@@ -254,11 +254,11 @@ extension Parser {
   /// The form that the current word begins, whatever block it belongs to.
   var currentForm: Keyword? { current.form }
 
-  /// Whether a new form seems to begin here: good enough where something is being stepped over.
+  /// Whether a new form seems to begin here. A heuristic that is good enough for error recovery.
   var beginsForm: Bool { current.isFirstOnLine && currentForm != nil }
 
-  /// Whether a name stands here, and not a form where a name was forgotten: line breaks mean
-  /// nothing, so of a word that could be both, what follows it decides.
+  /// Whether the current word is a name, and not the next form after a forgotten name. Line breaks have no
+  /// meaning, so if the word could be either, the next token decides.
   ///
   /// - Parameter beforeBlock: whether a block can follow the name.
   func isName(beforeBlock: Bool = false) -> Bool {
@@ -285,7 +285,7 @@ extension Parser {
     }
   }
 
-  /// Whether a word can be what its form is about, rather than what follows a name.
+  /// Whether this token looks like the argument of a keyword, and not like an option that follows a name.
   private func goesOn(_ token: Token) -> Bool {
     let following: [StaticString] = [
       "and", "or", "in", "on", "after", "when", "as", "by", "from", "for", "within", "every", "up",
@@ -295,8 +295,8 @@ extension Parser {
       && !following.contains { isWord($0, token) }
   }
 
-  /// Whether the name that should stand here was forgotten, and one of the words that come after it
-  /// stands in its place. Alone, such a word is a name.
+  /// Whether the name was forgotten, and the current word is one of the options that should follow it. An
+  /// option word without an argument counts as a name.
   ///
   /// - Parameter following: what else can follow the name.
   private func isForgotten(
@@ -331,8 +331,7 @@ extension Parser {
       Diagnostic(code, summary, at: Place(file, range), help: help, notes: notes))
   }
 
-  /// Something is missing: told where it should stand, which is the end of the line before where
-  /// the next token has a line of its own.
+  /// Reports missing syntax. If the current token starts a new line, the error points to the previous token.
   mutating func expected(_ what: String, help: String? = nil) {
     lacksSomething = true
     if current.kind == .end {
@@ -343,7 +342,7 @@ extension Parser {
     let help = help ?? "write \(what) here"
     if current.isFirstOnLine, index > 0 {
       let previous = tokens[index - 1]
-      // What should follow may stand in what has no end.
+      // An unterminated token may have swallowed the expected text.
       if previous.isDamaged { return }
       report(
         .unexpectedToken, "expected \(what) after \(shown(previous))", previous.range, help: help)
@@ -353,7 +352,7 @@ extension Parser {
     }
   }
 
-  /// The file ends too early: the block that was never closed is the mistake.
+  /// Reports that the file ends too early, pointing to the unclosed block if there is one.
   private mutating func reportEnd(expecting what: String) {
     guard !hasReportedEnd else { return }
     hasReportedEnd = true
@@ -369,8 +368,7 @@ extension Parser {
 
   // MARK: - What is lost
 
-  /// Steps over what can't be understood to where the next form begins or the block ends, and keeps
-  /// its words.
+  /// Skips to the next form or the end of the block, and adds the skipped words to `lostWords`.
   mutating func recover() {
     var depth = 0
     while current.kind != .end {
@@ -388,7 +386,7 @@ extension Parser {
     index = tokens.count - 1
   }
 
-  /// Steps over the rest of a list in parentheses, or to where a form or block begins.
+  /// Skips the rest of a list in parentheses. Stops early at a form or a brace.
   mutating func lose(untilClosing: Bool) {
     while current.kind != .end, current.kind != .leftBrace, current.kind != .rightBrace,
       !beginsForm
@@ -464,9 +462,9 @@ struct CodeWords: Sequence, IteratorProtocol {
 extension Parser {
   private static let reserved: [StaticString] = ["and", "or", "not", "in", "true", "false"]
 
-  /// `[a-z][a-z0-9_]*`: a value or a group, which become variables.
+  /// `[a-z][a-z0-9_]*`: the name of a value or group. These names become variables.
   ///
-  /// - Parameter options: the words that come after it.
+  /// - Parameter options: the option words that may follow the name.
   mutating func valueName(
     _ what: String, before options: StaticString..., following: [Token.Kind] = []
   ) -> Name? {
@@ -479,7 +477,7 @@ extension Parser {
     name(what, separator: UInt8(ascii: "-"), isForgotten: isForgotten(before: options))
   }
 
-  /// A name that is only referred to: whether it is well formed shows when it is looked up.
+  /// Parses a reference to a name. The spelling is not checked here: a bad one fails the lookup.
   mutating func reference(
     _ what: String, before options: StaticString..., beforeBlock: Bool = false,
     help: String? = nil
@@ -541,7 +539,7 @@ extension Parser {
     return String(cleaned.drop { !("a"..."z").contains($0) })
   }
 
-  /// What to write where a host stands in the place of a group; nil where no host is called so.
+  /// Help for a host name written in place of a group; nil if the text can't be a host name.
   static func help(forHost name: String) -> String? {
     let group = wellFormed(name, separator: UInt8(ascii: "_"))
     guard !group.isEmpty, !name.contains(where: { " \"\\$".contains($0) }) else { return nil }
@@ -569,7 +567,7 @@ extension Parser {
     return nearest.flatMap(ValueType.init(rawValue:))
   }
 
-  /// `[: TYPE] [= DEFAULT]`; where something in it has been reported, the type is not known.
+  /// `[: TYPE] [= DEFAULT]`. `isUntyped` means that an error left the type unknown.
   private mutating func typeAndDefault(
     _ name: Name
   ) -> (type: ValueType?, value: LiteralSyntax?, isUntyped: Bool) {
@@ -617,7 +615,8 @@ extension Parser {
 
 /// Strings, numbers and durations.
 extension Parser {
-  /// A string with the names in it, or nil with a report.
+  /// Parses a string, or reports an error. A wrong literal or a bare word yields the placeholder "?", which
+  /// later checks skip. Anything else yields nil.
   private mutating func requiredString(_ what: String) -> StringSyntax? {
     guard current.kind == .string else {
       expected(what, help: help(forTextIn: current))
@@ -638,7 +637,7 @@ extension Parser {
     return "text stands in double quotes: `\"\(text(token))\"`"
   }
 
-  /// A literal of another kind stands for what was meant: what follows it is no news.
+  /// Skips a literal of the wrong kind as if it were the expected one, to avoid follow-up errors.
   private mutating func stepsOverLiteral() -> Bool {
     switch current.kind {
     case .string, .code, .fence, .integer, .duration:
@@ -652,13 +651,13 @@ extension Parser {
     }
   }
 
-  /// Words that follow a string in some form, and show that it was forgotten.
+  /// Words that can follow a string. Finding one in its place means that the string was forgotten.
   private static let followers: [StaticString] = [
     "to", "is", "says", "key", "section", "language", "from", "else", "lasting", "after", "when",
     "as",
   ]
 
-  /// A word without its quotes is the text that was meant.
+  /// Skips a word that was probably meant as a string but has no quotes.
   private mutating func stepsOverBareWord() -> Bool {
     guard current.kind == .word, !current.isFirstOnLine, currentForm == nil, !beginsOption,
       !Self.followers.contains(where: { isWord($0) })
@@ -749,7 +748,7 @@ extension Parser {
   private enum Dollar {
     case sign
     case name(String, SourceRange)
-    /// Reported; where the text goes on.
+    /// Invalid and already reported. Holds the offset at which the text continues.
     case damaged(Int)
   }
 
@@ -788,7 +787,7 @@ extension Parser {
 
   // MARK: - Values
 
-  /// A literal of any type, or nil (and nothing reported) where none stands here.
+  /// Parses a literal of any type. Returns nil, without an error, if there is none.
   mutating func literal() -> LiteralSyntax? {
     let token = current
     switch token.kind {
@@ -821,7 +820,7 @@ extension Parser {
     }
   }
 
-  /// Whether a literal stands here, as `literal` takes one.
+  /// Whether `literal()` would accept the current token.
   var beginsLiteral: Bool {
     [.string, .integer, .duration].contains(current.kind) || isWord("true") || isWord("false")
   }
@@ -852,12 +851,12 @@ extension Parser {
   }
 }
 
-/// Expressions, loosest first: `or`, `and`, `not`, comparisons, operands.
+/// Expressions, from lowest to highest precedence: `or`, `and`, `not`, comparisons, operands.
 extension Parser {
-  /// Operators and parentheses in one expression: it is read by people and walked recursively.
+  /// The most operators and parentheses in one expression. Keeps it readable and bounds recursion.
   private static let sizeLimit = 100
 
-  /// An expression; where none stands it is reported and `damaged` returned.
+  /// Parses an expression. If there is none, reports that and returns `damaged`.
   mutating func expression() -> ExpressionSyntax {
     var size = 0
     let start = current.range
@@ -894,7 +893,7 @@ extension Parser {
     return left
   }
 
-  /// Beyond the limit nothing grows, so that neither the tree nor its walks get deep.
+  /// Builds a binary node. Over the size limit it drops the right side, so that the tree stays shallow.
   private func join(
     _ operation: ExpressionSyntax.Operator, _ left: ExpressionSyntax, _ right: ExpressionSyntax,
     _ range: SourceRange, _ size: Int
@@ -910,11 +909,11 @@ extension Parser {
     return range
   }
 
-  /// Whether the expression goes on without `and` or `or`, or with one that is misspelt.
+  /// Whether the expression continues with a missing or misspelt `and` or `or`.
   private var lacksConnective: Bool {
     guard !current.isFirstOnLine else { return false }
     switch current.kind {
-    // A string before a block is a title that stands too late.
+    // A string before a block is a misplaced title.
     case .string: return next.kind != .leftBrace
     case .integer, .duration, .leftParenthesis: return true
     case .word:
@@ -926,7 +925,7 @@ extension Parser {
     }
   }
 
-  /// A word between two operands; options and forms may follow an expression too.
+  /// Whether the current word is a misspelt `and` or `or`, and not an option or form after the expression.
   private var isMisspeltConnective: Bool {
     let word = text(current)
     guard currentForm == nil, !beginsOption, !isWord("after"), next.kind != .leftBrace else {
@@ -936,7 +935,7 @@ extension Parser {
       && [.word, .string, .integer, .duration, .leftParenthesis].contains(next.kind)
   }
 
-  /// What follows is parsed for its own mistakes and left out.
+  /// Reports a missing `and` or `or`, then skips the next condition without further errors.
   private mutating func reportConnective(_ size: inout Int) {
     let isMisspelt = isMisspeltConnective
     let near = isMisspelt ? Suggestion.nearest(to: text(current), among: ["and", "or"]) : nil
@@ -970,7 +969,7 @@ extension Parser {
     return .not(operand, range.through(operand.range))
   }
 
-  /// A word before an operand.
+  /// Whether the current word is a misspelt `not` before an operand.
   private var isMisspeltNot: Bool {
     guard current.kind == .word, !next.isFirstOnLine, !isWord("in", next), !isWord("not", next),
       next.kind == .leftParenthesis || next.kind == .word && !isOption(at: index + 1),
@@ -993,7 +992,7 @@ extension Parser {
         "a comparison", help: "write `==`, `!=`, `<`, `<=`, `>`, `>=` or `in` before it")
       size += 1
       var range = left.range.through(operand(&size).range)
-      // What the two were to be compared with belongs to the same mistake.
+      // Skip the comparisons that follow: they are part of the same mistake.
       while size <= Self.sizeLimit, comparisonOperator(current) != nil {
         size += 1
         advance()
@@ -1021,14 +1020,14 @@ extension Parser {
     return left
   }
 
-  /// Whether another operand follows, where a comparison has to stand between the two.
+  /// Whether a second operand follows without a comparison operator.
   private var lacksComparison: Bool {
     guard !current.isFirstOnLine else { return false }
     if [.string, .integer, .duration].contains(current.kind) { return true }
     return current.kind == .word && isAfterArithmetic
   }
 
-  /// Whether the sign of a calculation stands before the current token, which has been told.
+  /// Whether an arithmetic operator precedes the current token. The lexer has already reported it.
   private var isAfterArithmetic: Bool {
     guard current.isDamaged, index > 0 else { return false }
     return bytes[tokens[index - 1].end..<current.start].contains { "+-*%".utf8.contains($0) }
@@ -1207,7 +1206,7 @@ extension Parser {
     return secret
   }
 
-  /// The name is declared even where its source makes no sense.
+  /// Recovers from an invalid source. The secret is kept, so that its name is still declared.
   private mutating func lost(_ secret: SecretSyntax) -> SecretSyntax {
     lostWords.insert(secret.name.text)
     recover()
@@ -1321,7 +1320,7 @@ extension Parser {
   }
 }
 
-/// Uses of parts, and what stands too late or nowhere in a header.
+/// Uses of parts, and options that are misplaced in a header.
 extension Parser {
   /// `use PART [(a: value, b)] [as NAME] [when EXPR]`
   mutating func use() -> UseSyntax? {
@@ -1349,7 +1348,7 @@ extension Parser {
     return use
   }
 
-  /// `on GROUP` where no step has it, with its group; false where none stands here.
+  /// Reports and skips `on GROUP` on something that is not a step. Returns false if there is none.
   private mutating func skipOn(_ what: String, help: String = "write it on its steps") -> Bool {
     guard isWord("on"), !isWord("failure", next), !current.isFirstOnLine else { return false }
     report(.misplacedForm, "\(what) has no `on`", current.range, help: help)
@@ -1369,7 +1368,7 @@ extension Parser {
     return string()
   }
 
-  /// `after` where no step has it.
+  /// Reports and skips `after` on something that is not a step.
   private mutating func skipAfter(_ what: String) {
     guard isWord("after"), !current.isFirstOnLine else { return }
     report(
@@ -1408,7 +1407,7 @@ extension Parser {
     advance()
   }
 
-  /// Whether a list in parentheses has no end, which is reported where it opened.
+  /// Whether a list has ended without its `)`. Reports that at the opening parenthesis.
   private mutating func isUnclosed(_ open: Token) -> Bool {
     guard open.kind == .leftParenthesis, leavesList else { return false }
     lacksSomething = true
@@ -1417,7 +1416,7 @@ extension Parser {
     return true
   }
 
-  /// Whether what stands here can't be in parentheses.
+  /// Whether the current token can't be part of a list in parentheses.
   private var leavesList: Bool {
     switch current.kind {
     case .leftBrace, .rightBrace: true
@@ -1449,7 +1448,7 @@ extension Parser {
   }
 }
 
-/// Braces and where one is missing.
+/// Braces, and recovery from missing ones.
 extension Parser {
   /// A block of declarations and statements with its braces.
   mutating func block(_ kind: BlockKind, title: BlockTitle) -> BlockSyntax {
@@ -1462,20 +1461,20 @@ extension Parser {
     return block
   }
 
-  /// The braces around what `content` parses, and their range; nil where the block is not whole.
+  /// Parses `{`, `content` and `}`. Returns their range, or nil if the block is incomplete.
   mutating func braces(
     _ kind: BlockKind, title: BlockTitle, content: (inout Parser) -> Void
   ) -> SourceRange? {
     if kind == .parallel || kind == .rolling || kind == .alternatives { _ = skipOn(title.shown) }
     guard openBrace(title) else { return nil }
-    // Without its brace the block is marked by the token before it.
+    // If `{` is missing, diagnostics point to the token before it.
     let hasBrace = current.kind == .leftBrace
     let open = hasBrace ? current : tokens[max(0, index - 1)]
     if hasBrace {
       layout[index].insert(.blockOpen)
       advance()
     }
-    // What follows on the line, without a brace for it there, was meant to need none.
+    // A one-line `write` with neither brace: don't consume the `}` of the enclosing block.
     let lacksBoth = kind == .write && !hasBrace && !current.isFirstOnLine && !lacksBraceOnLine
     openBlocks.append(OpenBlock(brace: open.range, title: title))
     defer { openBlocks.removeLast() }
@@ -1490,7 +1489,7 @@ extension Parser {
     return lacksBoth ? nil : closeBrace(open: open)
   }
 
-  /// Whether a block begins here; a forgotten brace is reported and taken as written.
+  /// Whether a block begins here. A missing `{` is reported and then assumed.
   private mutating func openBrace(_ title: BlockTitle) -> Bool {
     if current.kind == .leftBrace { return true }
     if currentForm == nil, current.kind != .end, !current.isFirstOnLine {
@@ -1508,7 +1507,7 @@ extension Parser {
     return currentForm != nil
   }
 
-  /// Whether a word stands where the title does, right behind the name.
+  /// Whether an unquoted word is in the place of the title, right after the name.
   private var isBareTitle: Bool {
     let titled: [StaticString] = ["runbook", "part", "phase", "step"]
     return current.kind == .word && index > 1
@@ -1520,7 +1519,7 @@ extension Parser {
   private mutating func closeBrace(open: Token) -> SourceRange? {
     guard current.kind == .rightBrace else {
       guard current.kind == .end else { return open.range }
-      // Who has forgotten both braces is told of the first one.
+      // If both braces are missing, report only the opening one.
       if open.kind != .leftBrace { hasReportedEnd = true }
       reportEnd(expecting: "`}`")
       return nil
@@ -1536,13 +1535,13 @@ extension Parser {
     return open.range.through(close)
   }
 
-  /// Whether more braces close on the rest of this line than open on it, those before included.
+  /// Whether the rest of this line closes more braces than the whole line opens.
   var lacksBraceOnLine: Bool {
     guard !current.isFirstOnLine else { return false }
     let line = file.line(at: current.start)
     var depth = openBlocks.reduce(0) { $0 + (file.line(at: $1.brace.start) == line ? 1 : 0) }
     var place = index
-    // No line that people write has more.
+    // Bound the search: no hand-written line has more tokens.
     while place < min(tokens.count, index + 200), !tokens[place].isFirstOnLine {
       if tokens[place].kind == .leftBrace { depth += 1 }
       if tokens[place].kind == .rightBrace { depth -= 1 }
@@ -1551,7 +1550,7 @@ extension Parser {
     return depth < 0
   }
 
-  /// Steps over a block that is not looked at, without recursion.
+  /// Skips a block without parsing it, and without recursion.
   private mutating func skipBlock() {
     var depth = 0
     while current.kind != .end {
@@ -1566,7 +1565,7 @@ extension Parser {
     hasReportedEnd = true
   }
 
-  /// How many blanks begin the line of an offset.
+  /// The indentation of the line that contains an offset.
   private func indentation(at start: Int) -> Int {
     var lineStart = start
     while lineStart > 0, bytes[lineStart - 1] != 0x0A { lineStart -= 1 }
@@ -1577,7 +1576,7 @@ extension Parser {
     return offset - lineStart
   }
 
-  /// A statement within a step that stands no deeper than the step: the step was never closed.
+  /// Reports the open block as unclosed if the current line is not indented deeper than its opening line.
   private mutating func isUnclosed() -> Bool {
     guard let open = openBlocks.last, current.isFirstOnLine else { return false }
     guard indentation(at: current.start) <= indentation(at: open.brace.start) else { return false }
@@ -1591,9 +1590,9 @@ extension Parser {
   }
 }
 
-/// Steps, phases, uses and blocks; the bodies of steps have a file of their own.
+/// Steps, phases, uses and blocks. The bodies of steps are parsed in the next extension.
 extension Parser {
-  /// One declaration or statement, put into `block`, which is marked where it makes no sense.
+  /// Parses one declaration or statement into `block`. Marks the block as damaged if that fails.
   private mutating func parseItem(
     _ form: Keyword, of kind: BlockKind, into block: inout BlockSyntax
   ) {
@@ -1674,7 +1673,7 @@ extension Parser {
     if let statement { block.statements.append(statement) } else { block.isDamaged = true }
   }
 
-  /// Hosts that are found while running are a statement, all others are declared for the file.
+  /// A `from output` group is a statement. Every other group is a declaration of the file.
   private mutating func declareHosts(in block: inout BlockSyntax, of kind: BlockKind) {
     let keyword = current.range
     guard let hosts = hosts() else {
@@ -1723,7 +1722,7 @@ extension Parser {
     return phase
   }
 
-  /// The block of something whose name is missing is parsed for its own mistakes, then left out.
+  /// Parses the block of a nameless statement to report the mistakes in it, then discards it.
   mutating func nameless<Lost>(block kind: BlockKind, _ title: BlockTitle) -> Lost? {
     while current.kind != .leftBrace, current.kind != .rightBrace, current.kind != .end,
       !beginsForm
@@ -1812,7 +1811,7 @@ extension Parser {
     }
   }
 
-  /// One that is missing is taken as given, so that nothing is said about hosts on top.
+  /// Parses the group after `on`. A missing one becomes a placeholder, to avoid "no host" errors as well.
   private mutating func groupOfStep() -> Name {
     let quoted = current.kind == .string ? String(text(current).dropFirst().dropLast()) : nil
     if let group = reference(
@@ -1855,7 +1854,7 @@ extension Parser {
           for token in parser.tokens[start..<parser.index] { parser.lose(token) }
           continue
         }
-        // Of some several are read in order.
+        // Only the forms in `repeatable` may occur more than once.
         if !Self.repeatable.contains(form), !seen.insert(form) {
           parser.reportRepeated(form, parser.current.range, in: "this step")
         }
@@ -1872,7 +1871,7 @@ extension Parser {
 
   private static let repeatable = KeywordSet([.require, .unless, .check, .output])
 
-  /// A form of another block is parsed to know where it ends, and forgotten.
+  /// Parses a misplaced form only to find its end, then discards it.
   mutating func skip(_ form: Keyword) {
     if form == .content || form == .mode || form == .owner { return skipStepForm(form) }
     var lost = BlockSyntax()
@@ -1884,7 +1883,7 @@ extension Parser {
     if lost.isDamaged { recover() }
   }
 
-  /// A form of a step in another place.
+  /// Skips a form that belongs in a step or a `write` block but is elsewhere.
   private mutating func skipStepForm(_ form: Keyword) {
     if form == .content || form == .mode || form == .owner {
       advance()
@@ -1895,7 +1894,7 @@ extension Parser {
     if !stepForm(form, into: lost) { recover() }
   }
 
-  /// One form; false where it makes no sense and the rest of it is to be stepped over.
+  /// Parses one form of a step. Returns false if it is invalid; the caller must then skip the rest.
   private mutating func stepForm(_ form: Keyword, into step: StepSyntax) -> Bool {
     let keyword = current.range
     switch form {
@@ -1953,7 +1952,7 @@ extension Parser {
     advance()
     var rollback = RollbackSyntax.damaged
     if form == .no {
-      // Written as one word it has been told, and is taken as both.
+      // `norollback` is already reported, and counts as both words.
       guard formWord(keyword) != "no" || require("rollback"),
         let reason = requiredString("why there is none")
       else {
@@ -1992,7 +1991,7 @@ extension Parser {
     return true
   }
 
-  /// `at end` behind `rollback`.
+  /// `at end` after `rollback`.
   private mutating func atEnd(of step: StepSyntax) -> Bool {
     let start = current.range
     advance()
@@ -2065,7 +2064,7 @@ extension Parser {
       switch option.name {
       case "every":
         retry.every = time("a duration")
-        // Without its first word, `up to` is told apart from nothing else.
+        // A bare `to` can only mean `up to`.
         if isWord("to"), !current.isFirstOnLine {
           expected("`up to`")
           advance()
@@ -2086,7 +2085,7 @@ extension Parser {
   }
 }
 
-/// Questions with three answers.
+/// Checks: the argument of `require`, `unless` and `check`.
 extension Parser {
   /// `[not] SUBJECT [for D] [within D] [every D] [lasting] [else "what to do"]`; options that the form
   /// does not take are reported and left out.
@@ -2107,7 +2106,7 @@ extension Parser {
     var options = Options.ofCheck
     options.refused = takes.symmetricDifference(.all).rawValue
     while let option = option(&options) {
-      // Where it is asked once there is nothing to do every now and then: both are one mistake.
+      // If `for` or `within` was already refused, `every` is part of the same mistake.
       let isTold = option.name == "every" && (length ?? within) != nil
       if options.refuses(option.name), !isTold {
         report(
@@ -2133,7 +2132,7 @@ extension Parser {
       isLasting: isLasting, remedy: remedy, range: range, words: words)
   }
 
-  /// The options that a form takes after its check, by their places in `Options.ofCheck`.
+  /// The options that a form allows after its check. The bits follow the order of `Options.ofCheck`.
   struct CheckOptions: OptionSet {
     let rawValue: Int
     static let length = CheckOptions(rawValue: 1)
@@ -2161,7 +2160,7 @@ extension Parser {
     return "to wait for something, put it in a step of its own before: `check … \(option) …`"
   }
 
-  /// Whether a `not` stands here that belongs to the check, not to its expression.
+  /// Whether the current token is a `not` that negates the check, and is not part of an expression.
   private var isNegation: Bool {
     guard isWord("not") else { return false }
     let after = tokens[min(index + 2, tokens.count - 1)]
@@ -2226,7 +2225,7 @@ extension Parser {
     }
   }
 
-  /// Whether a word stands before code or a string, where only `not`, `tcp` and `http` can.
+  /// Whether an unknown word precedes code or a string. Only `not`, `tcp` and `http` may.
   private func isMisspelt(_ token: Token, _ following: Token) -> Bool {
     guard token.kind == .word, !following.isFirstOnLine,
       [.code, .fence, .string].contains(following.kind)
@@ -2253,7 +2252,7 @@ extension Parser {
     return .damaged
   }
 
-  /// Whether a check begins here that `not` can stand before.
+  /// Whether a code, `tcp` or `http` check begins at `token`.
   private func isQuestion(_ token: Token, after following: Token) -> Bool {
     switch token.kind {
     case .code, .fence: true
@@ -2288,7 +2287,7 @@ extension Parser {
     return words
   }
 
-  /// `says` must not take a word for a misspelling of itself that is an option of the check.
+  /// Whether the current word is an option of the check, which must not be taken for a misspelt `says`.
   private var isAnyOption: Bool {
     isWord("for") || isWord("within") || isWord("every") || isWord("lasting") || isWord("else")
   }
@@ -2296,13 +2295,13 @@ extension Parser {
 
 /// The words that follow a form: `within 30s every 2s lasting`.
 extension Parser {
-  /// The options of one form, in the order in which they are written.
+  /// The options of one form, in their required order.
   struct Options {
     let names: [String]
     var last = -1
     /// A bit for each name that has been written.
     var seen = 0
-    /// A bit for each name that the form at hand does not take, so that its order is no news.
+    /// A bit for each name that the current form does not allow. The order of these is not checked.
     var refused = 0
 
     init(_ names: String...) { self.names = names }
@@ -2324,14 +2323,14 @@ extension Parser {
     static let ofStep = Options("on", "where", "after", "when")
   }
 
-  /// The next option of the form and its place, with the parser behind it; nil where the form ends.
+  /// Consumes the next option and returns its name and range; nil at the end of the form.
   ///
-  /// A misspelt option is reported and taken as meant, as are options in another order; a repeated
-  /// one is reported, its second value wins.
+  /// A misspelt or out-of-order option is reported, then accepted. A repeated one is reported,
+  /// and its second value wins.
   mutating func option(_ options: inout Options) -> (name: String, range: SourceRange)? {
     let token = current
     guard token.kind == .word else { return nil }
-    // Of all forms only these two are spelt like options; `as "USER"` is a form.
+    // `on` and `as` are the only keywords that are also options. `as "USER"` is always a form.
     if token.isFirstOnLine, let form = token.form, form != .on,
       form != .as || next.kind == .string
     {
@@ -2339,7 +2338,7 @@ extension Parser {
     }
     var written = options.names.firstIndex { isWord($0, token) }
     if written == nil {
-      // One that has been written is not meant again.
+      // Suggest only options that have not been given yet.
       guard !token.isFirstOnLine, currentForm == nil,
         let near = Suggestion.nearest(to: text(token), among: options.unseen)
       else { return nil }
@@ -2369,7 +2368,7 @@ extension Parser {
     return (word, token.range)
   }
 
-  /// Whether that option has been written, also where its value made no sense.
+  /// Whether the option was given, even with an invalid value.
   func has(_ name: String, in options: Options) -> Bool {
     options.names.firstIndex(of: name).map { options.seen & (1 << $0) != 0 } ?? false
   }
@@ -2390,9 +2389,9 @@ extension Parser {
     return true
   }
 
-  /// One of several words that must follow.
+  /// Parses one of several required words.
   ///
-  /// - Parameter following: what may come after it, and shows that it was forgotten.
+  /// - Parameter following: words that may come next. Finding one means that the required word was forgotten.
   private mutating func oneOf(_ words: [String], before following: [String] = []) -> String? {
     let shown = words.map { "`\($0)`" }
     let list =
@@ -2413,7 +2412,7 @@ extension Parser {
     }
     let near = Suggestion.nearest(to: written, among: words)
     expected(list, help: near.map { "did you mean `\($0)`?" })
-    // A wrong word is no beginning of anything else.
+    // Skip the wrong word, so that it is not parsed as the start of something else.
     if near != nil || !current.isFirstOnLine {
       lose(current)
       advance()
@@ -2422,7 +2421,7 @@ extension Parser {
   }
 }
 
-/// The forms of a block, and what is reported of one that is misspelt or misplaced.
+/// The forms of a block, and errors for misspelt or misplaced ones.
 extension Parser {
   /// The declarations and statements up to the closing brace or the end of the file.
   private mutating func parseItems(of kind: BlockKind, into block: inout BlockSyntax) {
@@ -2440,7 +2439,7 @@ extension Parser {
     }
   }
 
-  /// One item, with what has to be stepped over where it makes no sense.
+  /// Parses one item. After an error, skips to the next form.
   private mutating func parseWhole(
     _ form: Keyword, of kind: BlockKind, into block: inout BlockSyntax
   ) {
@@ -2451,8 +2450,8 @@ extension Parser {
     if wasDamaged { block.isDamaged = true }
   }
 
-  /// The form that begins here: a misspelt one is reported and taken as the one it was meant to be,
-  /// anything else is stepped over. nil at the end of the block.
+  /// The next form, or nil at the end of the block. A misspelt keyword is reported and treated as the
+  /// intended one. Anything else is reported and skipped.
   private mutating func nextForm(in kind: BlockKind, isDamaged: inout Bool) -> Keyword? {
     while true {
       switch current.kind {
@@ -2518,7 +2517,7 @@ extension Parser {
     }
   }
 
-  /// What to write before a word that shows which form it belongs to; nil where it does not.
+  /// Help for a word whose keyword was forgotten; nil if the keyword can't be guessed.
   private func helpForForgotten(in kind: BlockKind) -> String? {
     let before = tokens[max(0, index - 1)]
     if before.kind == .code, before.end == current.start, !kind.allows(.step) {
@@ -2538,9 +2537,9 @@ extension Parser {
   }
 
   private func nearestForm(to word: String, in kind: BlockKind) -> Keyword? {
-    // Of a word of two letters one is too little to know it by.
+    // Two letters are too few to guess from.
     if word.utf8.count < 3 { return nil }
-    // Two words written as one are nearer to the second of them.
+    // Without this, `norollback` would be corrected to `rollback`.
     if kind.allows(.no) {
       let fused = word.filter { $0 != "-" && $0 != "_" }
       let near = Suggestion.nearest(to: fused, among: [Self.fused, "rollback"])
@@ -2552,8 +2551,8 @@ extension Parser {
 
   private static let fused = "norollback"
 
-  /// Steps over what a block belongs to whose first word is missing, and over the block, which is
-  /// parsed for its own mistakes: what comes behind it is looked at again.
+  /// Skips a statement whose keyword is missing. Its block is still parsed, to report the mistakes in it;
+  /// normal parsing resumes after the block.
   private mutating func skipNameless() {
     let start = index
     while current.kind != .leftBrace, current.kind != .rightBrace, current.kind != .end,
@@ -2574,7 +2573,7 @@ extension Parser {
     for token in tokens[start..<index] { lose(token) }
   }
 
-  /// As `recover`, and stops at a line whose first word seems to be a misspelt form, too.
+  /// Like `recover()`, but also stops at a line that seems to start with a misspelt keyword.
   private mutating func recover(to kind: BlockKind) {
     var depth = 0
     while current.kind != .end {
@@ -2616,7 +2615,7 @@ extension Parser {
       break
     }
     switch form {
-    // Who writes `if` there wants a condition.
+    // Outside a step, `if` is probably meant as a condition.
     case .if: return "a condition is `when EXPRESSION`, in the header of a step or a phase"
     case .inventory, .input, .report: return "it stands directly in the runbook's block"
     case .secret, .hosts, .shell, .lock: return "it stands directly in the file's block"
@@ -2833,7 +2832,7 @@ extension Parser {
     return amountName(what, else: .duration(1000))
   }
 
-  /// - Parameter value: where another literal stands.
+  /// - Parameter value: the placeholder to use for a literal of the wrong kind.
   private mutating func amountName(_ what: String, else value: Value) -> AmountSyntax? {
     guard isName(), !beginsOption else {
       expected(what, help: current.kind == .string ? "write it without quotes" : nil)
@@ -2845,7 +2844,8 @@ extension Parser {
     return .name(name)
   }
 
-  /// Whether the option that follows something forgotten stands here; alone it is a name.
+  /// Whether an option begins here, so that the value before it was forgotten. An option word without its
+  /// argument counts as a name.
   var beginsOption: Bool { isOption(at: index) }
 
   private static let timed: [StaticString] = ["for", "within", "every", "up", "to"]
@@ -2861,14 +2861,14 @@ extension Parser {
     return [.duration, .integer, .word].contains(next.kind)
   }
 
-  /// Whether a token is not what was meant: one on a line with a missing quote may be anything.
+  /// Whether a token is unreliable: it is damaged, or on a line with a missing quote.
   func isDoubtful(_ token: Token) -> Bool {
     token.isDamaged
       || !brokenLines.isEmpty && brokenLines.contains(file.line(at: token.start))
   }
 }
 
-/// Code, and what has to stand somewhere.
+/// Required code and numbers.
 extension Parser {
   private mutating func requiredCode(_ what: String) -> CodeSyntax? {
     guard current.kind == .code || current.kind == .fence else {
@@ -2879,7 +2879,7 @@ extension Parser {
     return code()
   }
 
-  /// A whole number, as it is needed for `what`; nil with a report.
+  /// Parses an integer, or reports that `what` was expected and returns nil.
   private mutating func requiredInteger(_ what: String) -> LiteralSyntax? {
     if current.kind == .integer { return literal() }
     expected(what, help: current.kind == .string ? "write it without quotes" : nil)

@@ -1,4 +1,4 @@
-/// A file as it is written, before any name in it means anything.
+/// The syntax tree of a file, before names are resolved.
 struct FileSyntax {
   enum Kind: Sendable {
     case runbook, part, site
@@ -9,18 +9,18 @@ struct FileSyntax {
   var documentation: String
   var parameters: [ParameterSyntax] = []
   var body = BlockSyntax()
-  /// Words of what could not be understood: they may declare or use any name, so that no mistake
-  /// about those names is reported on top.
+  /// The words of text that could not be parsed. That text may have declared or used them, so no further
+  /// errors are reported about these names.
   var lostWords: Set<String> = []
-  /// Whether something is missing that may have used any name.
+  /// Whether expected syntax was missing. It might have used any name, so none is reported as unused.
   var lacksSomething = false
-  /// Whether the name of something is missing: any unknown name may be meant for it.
+  /// Whether a declaration lacks its name. Any unknown name might refer to it.
   var lacksName = false
-  /// Whether a brace is missing, so that blocks hold what they seem to hold by chance.
+  /// Whether a brace is missing, so that statements may have ended up in the wrong block.
   var lacksBrace = false
 }
 
-/// A name where it is written.
+/// A name with its source range.
 struct Name: Hashable, Sendable {
   var text: String
   var range: SourceRange
@@ -33,11 +33,11 @@ struct ParameterSyntax: Sendable {
   }
   var name: Name
   var kind: Kind
-  /// Whether something was wrong with it, so that nothing is said about what is given for it.
+  /// Whether its declaration has an error. Arguments for it are then not checked.
   var isDamaged = false
 }
 
-/// What stands between the braces of a runbook, part, phase or block.
+/// The content of a runbook, part, phase or block.
 struct BlockSyntax {
   var declarations: [DeclarationSyntax] = []
   var statements: [StatementSyntax] = []
@@ -49,11 +49,11 @@ struct BlockSyntax {
   var user: StringSyntax?
   /// The braces; empty where they are missing.
   var range = SourceRange(0, 0)
-  /// Whether something in it could not be understood: what seems to be missing may stand there.
+  /// Whether part of it could not be parsed. Anything that seems to be missing may have been in that part.
   var isDamaged = false
 }
 
-/// A string with the names in it.
+/// A string, split into text and `$name` pieces.
 struct StringSyntax: Sendable {
   struct Piece: Sendable {
     enum Content: Sendable {
@@ -66,7 +66,7 @@ struct StringSyntax: Sendable {
   var pieces: [Piece]
   var range: SourceRange
 
-  /// Where the first name stands.
+  /// The range of the first name.
   var nameRange: SourceRange? {
     pieces.first {
       if case .name = $0.content { true } else { false }
@@ -97,7 +97,7 @@ struct CodeSyntax: Sendable {
 struct LiteralSyntax: Sendable {
   var value: Value
   var range: SourceRange
-  /// Whether something else was meant, which has been reported.
+  /// Whether the literal has an error that is already reported. Its value is then a placeholder.
   var isDamaged = false
 }
 
@@ -130,8 +130,8 @@ enum ExpressionSyntax: Sendable {
   }
 }
 
-/// A number or duration of a form: a literal or the name of an input. In a box of its own, since
-/// steps and checks have room for several and most have none.
+/// A number or duration: a literal or the name of an input. `indirect` keeps steps and checks small, since
+/// they have several such fields, mostly nil.
 indirect enum AmountSyntax: Sendable {
   case literal(LiteralSyntax)
   case name(Name)
@@ -183,7 +183,7 @@ struct InputSyntax: Sendable {
   var name: Name
   var type: ValueType?
   var defaultValue: LiteralSyntax?
-  /// Whether its type or default has been reported, so that its type is not known.
+  /// Whether an error in its type or default, already reported, left its type unknown.
   var isUntyped = false
   var documentation: String
 }
@@ -234,7 +234,7 @@ struct AnswererSyntax: Sendable {
   var isAnother = false
 }
 
-/// Shared, since trees are handed about a lot and statements are large.
+/// A reference box that avoids copies: statements are large, and trees are passed around a lot.
 final class Shared<Value> {
   let value: Value
 
@@ -262,7 +262,7 @@ enum StatementSyntax {
     }
   }
 
-  /// The name by which `after` and paths speak of it.
+  /// The name used in `after` and in paths.
   var name: Name? {
     switch self {
     case .step(let step): step.name
@@ -308,7 +308,7 @@ struct RollingSyntax {
   var body = BlockSyntax()
 }
 
-/// A class, since it is large: it is filled while it is parsed, and not changed any more.
+/// A class, since it is large. The parser fills it in, and nothing changes it afterwards.
 final class StepSyntax {
   let keyword: SourceRange
   let name: Name
@@ -350,7 +350,7 @@ enum ActionSyntax: Sendable {
   case run(CodeSyntax, keyword: SourceRange)
   indirect case write(WriteSyntax)
   case stash([StringSyntax], to: StringSyntax?, keyword: SourceRange)
-  /// Where to, with mode and owner; it has no content.
+  /// `to` holds the destination, mode and owner, but no content.
   indirect case upload(StringSyntax, to: WriteSyntax)
   case confirm(StringSyntax, by: AnswererSyntax?, keyword: SourceRange)
 
@@ -377,7 +377,7 @@ struct WriteSyntax: Sendable {
   var isDamaged = false
 }
 
-/// A class, since it is large and only handed on.
+/// A class, to avoid copying a large value.
 final class CheckSyntax: Sendable {
   enum Subject: Sendable {
     case code(CodeSyntax, says: StringSyntax?)
@@ -394,9 +394,9 @@ final class CheckSyntax: Sendable {
   let every: AmountSyntax?
   let isLasting: Bool
   let remedy: StringSyntax?
-  /// From `not` to the end of the subject, without `within` and its like.
+  /// From `not` to the end of the subject, without options such as `within`.
   let range: SourceRange
-  /// What stands there with the blanks that the formatter puts between words; empty for code.
+  /// The text of `range`, spaced as the formatter would; empty for code.
   let words: String
 
   init(
@@ -440,7 +440,7 @@ struct OutputSyntax: Sendable {
   var name: Name
   var type: ValueType?
   var defaultValue: LiteralSyntax?
-  /// Whether its type or default has been reported, so that its type is not known.
+  /// Whether an error in its type or default, already reported, left its type unknown.
   var isUntyped = false
   var source: CodeSyntax?
 }

@@ -1,6 +1,6 @@
-/// `test NAME "title" { … }`, as it stands in `tests/RUNBOOK.test`.
+/// `test NAME "title" { … }`, as written in `tests/RUNBOOK.test`.
 struct TestSyntax: Sendable {
-  /// A step by its name or, in quotes, its path; on some hosts.
+  /// A step, by name or quoted path, optionally limited to some hosts.
   struct Place: Sendable {
     var step: Name
     var hosts: [Name] = []
@@ -31,9 +31,9 @@ struct TestSyntax: Sendable {
   var items: [Item] = []
 }
 
-/// A file of tests. It has the words of runbooks, and a few of its own.
+/// A file of tests. It uses the keywords of runbooks and a few of its own.
 struct TestFileSyntax {
-  /// The inventory of a site that is not the one where the tests run.
+  /// An inventory that the tests use instead of the runbook's.
   var inventory: Name?
   var tests: [TestSyntax] = []
 }
@@ -82,7 +82,7 @@ extension Parser {
     return test
   }
 
-  /// The braces with everything in them; what makes no sense is reported and stepped over.
+  /// Parses a block of a test. Invalid items are reported and skipped.
   private mutating func testBlock<Item>(
     _ title: BlockTitle, of place: String, _ words: [String],
     parse: (inout Parser, String) -> Item?, keep: (Item) -> Void
@@ -114,9 +114,9 @@ extension Parser {
       help: near.map { "did you mean `\($0)`?" } ?? help)
   }
 
-  /// To the next line that begins with one of the words, or to the end of the block.
+  /// Skips to the next line that begins with one of `words`, or to the end of the block.
   ///
-  /// - Parameter isCurrent: the token at hand may be such a beginning.
+  /// - Parameter isCurrent: whether skipping may stop at the current token already.
   private mutating func skipTestForm(among words: [String], isCurrent: Bool = false) {
     var depth = 0
     if !isCurrent {

@@ -1,4 +1,4 @@
-/// A word, literal or sign of the language, by its place in the file.
+/// A word, literal or punctuation mark, stored as its range in the file.
 struct Token: Hashable, Sendable {
   enum Kind: UInt8, Sendable {
     case word, string, code, fence, integer, duration
@@ -7,11 +7,11 @@ struct Token: Hashable, Sendable {
     case end
   }
   var kind: Kind
-  /// Whether the lexer has already reported a mistake in it; the parser takes it as it is meant.
+  /// Whether the lexer has already reported a mistake in it. The parser then adds no second error.
   var isDamaged: Bool
-  /// Whether nothing but blanks stands before it on its line.
+  /// Whether only whitespace precedes it on its line.
   var isFirstOnLine: Bool
-  /// Of a word, the form that it begins, whatever block that belongs to.
+  /// The keyword that this word spells, whether or not it is allowed here.
   let form: Keyword?
   private var first: UInt32
   private var last: UInt32
