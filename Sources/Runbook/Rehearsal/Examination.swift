@@ -1,19 +1,19 @@
-/// A test with all its interruptions: what does not end as it should, and what is not safe to interrupt.
+/// Runs a test with all its interruptions, and finds wrong endings and steps that are unsafe to interrupt.
 package struct Examination: Sendable {
   package let rehearsal: Rehearsal
   /// The run without interruptions.
   package private(set) var run: Rehearsal.Run
   package private(set) var findings: [RehearsalFinding] = []
-  /// How often it was interrupted.
+  /// The number of interrupted runs.
   package private(set) var interruptions = 0
-  /// Events at which it was not, since there are so many.
+  /// The number of events at which no interruption was tried, because the run is too long.
   package private(set) var leftOut = 0
-  /// Those that all interrupted runs added.
+  /// The number of events that all interrupted runs added.
   package private(set) var events = 0
   package private(set) var coverage: Coverage
-  /// How runs ended that stood there.
+  /// For each standing seen so far, how the run that reached it ended.
   private var known: [Standing: Rehearsal.End] = [:]
-  /// What the run at hand has shown.
+  /// The findings of the current run.
   private var found: [RehearsalFinding] = []
 
   /// - Parameter only: the step whose interruptions are tried; nil for all.
@@ -33,7 +33,8 @@ package struct Examination: Sendable {
       $0.event
     }
     leftOut = run.facts.count - commits.reduce(0) { $0 + $1.entries.count }
-    // In the order of the events: what is undone after a step soon stands where it stood after the one before.
+    // Go in event order: a rollback after one step then soon reaches a standing that is known from the
+    // rollback after the previous step.
     var last: TestCase.Place?
     for commit in commits {
       let end = commit.first + commit.entries.count
@@ -41,7 +42,7 @@ package struct Examination: Sendable {
         guard only == nil, event > 0, event < run.facts.count else { return }
         try await interrupt(.init(kind: .kill, place: last, event: event), commit)
       }
-      // What is written at once is there as a whole or not at all.
+      // A commit is atomic, so it is enough to kill before and after it.
       try await kill(after: commit.first)
       for event in commit.first..<end {
         if case .attemptStarted(let id, _) = run.facts[event].event {
@@ -68,7 +69,7 @@ package struct Examination: Sendable {
 
   // MARK: - Interruptions
 
-  /// The ways through each step.
+  /// The interruptions to try for each step.
   private var ofSteps: [Rehearsal.Interruption] {
     var result: [Rehearsal.Interruption] = []
     var first: [StepPath: TestCase.Place] = [:]
@@ -91,7 +92,7 @@ package struct Examination: Sendable {
       default: break
       }
     }
-    // An end that leaves nothing to undo can't be rolled back.
+    // A run that ended rolled back has nothing left to undo.
     guard run.end.ending != .rolledBack else { return result }
     for (path, end) in ends.sorted(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
       let place = first[path] ?? TestCase.Place(path)
@@ -128,7 +129,7 @@ package struct Examination: Sendable {
   private mutating func judgeEnd(
     _ end: Rehearsal.End, after interruption: Rehearsal.Interruption
   ) {
-    // What has been named explains it.
+    // An error that is already reported explains a different ending.
     guard !end.isExplained, !found.contains(where: \.isError) else { return }
     let expected: String
     switch interruption.kind {
@@ -154,13 +155,13 @@ package struct Examination: Sendable {
     add(.differs(interruption, end.text(insteadOf: expected)))
   }
 
-  /// The test itself has a rollback fail, or a host that does not answer.
+  /// Whether the test itself sets the outcome of a rollback, or makes a host unreachable.
   private var hasPlannedFailure: Bool {
     !rehearsal.test.silentHosts.isEmpty
       || rehearsal.test.answers.contains { !$0.rollbacks.isEmpty }
   }
 
-  /// Actions that must not run twice, and were started again by no decision of a person.
+  /// Finds `run once` actions that were restarted without an operator's decision.
   private mutating func judgeStarts(_ other: Rehearsal.Run) {
     let once = Set(rehearsal.test.answers.filter(\.runsOnce).map(\.step))
     for fact in other.facts {
@@ -174,8 +175,8 @@ package struct Examination: Sendable {
     }
   }
 
-  /// What a person had to decide. A step that was cut short before its end, which its `check` sees, is asked about
-  /// for good reason; one of which nobody can know is not safe to interrupt.
+  /// Examines the doubts that an operator had to settle. Asking is fine if the step was cut short and its
+  /// `check` sees that. A step whose outcome can't be known is not safe to interrupt.
   private mutating func judgeDoubts(
     _ other: Rehearsal.Run, after interruption: Rehearsal.Interruption?
   ) {
@@ -197,7 +198,7 @@ package struct Examination: Sendable {
     }
   }
 
-  /// What counts as done and was never done.
+  /// Finds tasks that count as done although their action never took effect.
   private mutating func judgeDone(_ other: Rehearsal.Run) {
     for task in other.state.tasks.values {
       guard let step = step(task.id.step), step.changesHost, !(step.isApply ?? false) else {
@@ -226,7 +227,7 @@ package struct Examination: Sendable {
 }
 
 extension Step {
-  /// It has a rollback that is to undo what it did.
+  /// Whether the step has rollback code, or an action that undoes itself.
   package var canBeUndone: Bool {
     switch rollback {
     case .code, .byAction: true
@@ -247,7 +248,7 @@ package struct Coverage: Sendable {
       switch fact.event {
       case .attemptStarted(let id, let attempt) where attempt.purpose == .rollback:
         undone.insert(id.step)
-      // What asks a person, or compares values, has no attempt.
+      // A task that only asks a person or compares values has no attempt.
       case .attemptStarted(let id, _), .taskEnded(let id, _): ran.insert(id.step)
       default: break
       }
@@ -299,7 +300,7 @@ package struct Coverage: Sendable {
 }
 
 extension Plan {
-  /// Its `when` can't hold: a part is used with a value for which it has no work.
+  /// Whether the step's `when` is always false, given the literal arguments of its part.
   fileprivate func neverRuns(_ step: Step) -> Bool {
     let truth = step.when?.evaluate { reference in
       guard case .name(let name) = reference,

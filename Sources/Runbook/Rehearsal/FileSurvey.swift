@@ -1,4 +1,4 @@
-/// Which files of a test host have changed between two looks at them.
+/// Finds the files of a test host that changed between two snapshots.
 package struct FileSurvey: Sendable {
   package struct Change: Hashable, Sendable {
     /// `new`, `changed` or `gone`.
@@ -13,14 +13,14 @@ package struct FileSurvey: Sendable {
   private static let limit = 600_000
 
   /// - Parameters:
-  ///   - name: of the lists that are kept on the host until `forget`.
-  ///   - places: the directories that are looked through.
+  ///   - name: names the file lists, which stay on the host until `forget`.
+  ///   - places: the directories to scan.
   package init(_ host: HostInquiry, name: String, places: [String]) {
     self.host = host
     values = ["reprise_survey": name, "reprise_places": places.joined(separator: " ")]
   }
 
-  /// Keeps how everything is now as the look of that number.
+  /// Takes a snapshot of the files and stores it under `number`.
   ///
   /// - Returns: the time of the host.
   package func look(_ number: Int) async throws(TransportError) -> Timestamp {
@@ -28,7 +28,7 @@ package struct FileSurvey: Sendable {
     return Timestamp(milliseconds: Int(said.last ?? "") ?? 0)
   }
 
-  /// - Parameter timed: the look that tells when something was changed.
+  /// - Parameter timed: the snapshot that supplies the times of the changes.
   package func changes(
     from first: Int, to last: Int, timed: Int
   ) async throws(TransportError) -> [Change] {

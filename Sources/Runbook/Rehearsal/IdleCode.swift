@@ -1,11 +1,11 @@
-/// What can be said of code that nobody runs.
+/// Simple static analysis of code, since a rehearsal never runs it.
 extension Code {
   private static let idle: Set<Substring> = ["true", ":", "echo", "printf", "exit", "return"]
 
-  /// All its commands are such that they change nothing: `true`, or `echo done`.
+  /// Whether none of its commands changes anything: `true`, or `echo done`.
   var isIdle: Bool { isShell && commands.allSatisfy { Self.isIdle($0[...]) } }
 
-  /// It ends well whatever the host is like: `true`, or `grep x file || true`.
+  /// Whether it succeeds on any host: `true`, or `grep x file || true`.
   var alwaysSucceeds: Bool {
     isShell
       && commands.allSatisfy { command in
@@ -24,14 +24,14 @@ extension Code {
   private static func isIdle(_ command: Substring) -> Bool {
     let words = command.split(whereSeparator: \.isWhitespace)
     guard let first = words.first, idle.contains(first) else { return false }
-    // Only `exit 0` is a yes, and code within the words may do anything.
+    // Only `exit 0` succeeds. A redirection, pipe or substitution in the arguments may do anything.
     if ["exit", "return"].contains(first), words.count > 1, words[1] != "0" { return false }
     return !command.contains { ">|&`(".contains($0) }
   }
 }
 
 extension Check {
-  /// It is no answer: whatever the host is like, it holds.
+  /// Whether the check holds on any host, and so proves nothing.
   var alwaysHolds: Bool {
     guard !isNegated, case .code(let code, says: nil) = subject else { return false }
     return code.alwaysSucceeds

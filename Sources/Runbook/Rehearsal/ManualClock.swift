@@ -1,6 +1,6 @@
 import Synchronization
 
-/// A clock that jumps: whoever waits for a time makes it that time.
+/// A simulated clock: sleeping moves it straight to the deadline.
 package final class ManualClock: RunClock {
   private let time: Mutex<Timestamp>
 

@@ -1,16 +1,16 @@
 import Synchronization
 
-/// A journal in memory that can lose its engine at any event.
+/// An in-memory journal that can simulate a crash of the engine at any event.
 package actor MemoryJournal: Journal {
-  /// What it holds: a value, so that a run can be taken up from here more than once.
+  /// The stored data. A value, so that a run can be resumed from the same point more than once.
   package struct Contents: Sendable {
     package var facts: [Fact] = []
-    /// What the events make of a run, where somebody follows it.
+    /// The state of the run after these events; nil if it is not tracked.
     package var state: RunState?
     /// Attempts whose intent is committed.
     package private(set) var intents: [AttemptKey: Attempt] = [:]
     fileprivate var outputs: [AttemptKey: [OutputStream: [UInt8]]] = [:]
-    /// How far each stream is: from 0 again where an action began to print anew.
+    /// The current offset of each stream. It restarts at 0 if the action's output starts over.
     private var offsets: [AttemptKey: [OutputStream: Int]] = [:]
 
     package init(facts: [Fact] = [], state: RunState? = nil) {
@@ -45,16 +45,16 @@ package actor MemoryJournal: Journal {
   private var hasLostOne = false
   private var notCommitted: [JournalEntry] = []
 
-  /// Sees each commit before anything follows from it: what there is now, and what of it is new. False
-  /// where the engine is to die of it.
+  /// Called for each commit before the engine acts on it, with the whole contents and the new entries.
+  /// Returning false crashes the engine.
   package typealias Watch = @Sendable (Contents, [JournalEntry]) -> Bool
 
-  /// What a broken journal does: tests plant it to see that it is found.
+  /// A journal defect that tests inject, to prove that it is detected.
   package enum Fault: Sendable {
-    /// The first end of a task is not there when the journal is read again.
+    /// The first `taskEnded` is missing when the journal is read again.
     case losesAnEvent
     case changesOutput
-    /// It says that entries are committed, and commits them with the next ones.
+    /// Entries are acknowledged, but committed only with the next append.
     case commitsLate
   }
 
@@ -70,16 +70,16 @@ package actor MemoryJournal: Journal {
 
   package func setWatch(_ watch: Watch?) { self.watch = watch }
 
-  /// Also for those who can't wait for an answer.
+  /// Nonisolated, for callers that can't await.
   package nonisolated var contents: Contents { kept.withLock { $0 } }
   package var facts: [Fact] { contents.facts }
 
-  /// From now on the process dies when `count` events are in the journal: what comes later in the
-  /// same transaction is lost, as by a kill between two commits.
+  /// Crashes the engine once the journal holds `count` events. The rest of that transaction is lost, as if
+  /// the engine were killed between two commits.
   package func crash(at count: Int?) { crashAt = count }
 
-  /// - Parameter kill: called when the crash comes: `kill -9` of the engine, where a journal that can't
-  ///   be written lets it take leave of its hosts.
+  /// - Parameter kill: called at the crash, to simulate `kill -9`. A failed journal write alone would still
+  ///   let the engine clean up on its hosts.
   package func setKills(_ kill: (@Sendable () -> Void)?) { self.kill = kill }
 
   private func crash() -> JournalError {
@@ -87,7 +87,7 @@ package actor MemoryJournal: Journal {
     return .other("crash")
   }
 
-  /// - Parameter isDue: whether it is made by now.
+  /// - Parameter isDue: decides from the events so far whether the engine sees the request yet.
   package func request(
     _ kind: OperatorRequest.Kind, by person: String,
     when isDue: @escaping @Sendable ([Fact]) -> Bool = { _ in true }

@@ -1,17 +1,18 @@
 import Dispatch
 import Synchronization
 
-/// One test of a runbook in a simulated fleet: run as it stands, and then interrupted in every way.
+/// One test of a runbook in a simulated fleet: run once undisturbed, then with every kind of interruption.
 ///
-/// Each run has an engine, a journal and hosts like any other; only time, disk and hosts are simulated. An interrupted
-/// one begins in the middle, from what the first one left in its journal and on its hosts, and ends where it stands as
-/// another one stood: so that what all of them take grows with the run, and not with its square.
+/// Each run uses the real engine; only time, disk and hosts are simulated. An interrupted run starts from a
+/// snapshot of the first run's journal and hosts, and stops as soon as it reaches a `Standing` that an
+/// earlier run reached. So the total work grows linearly with the length of the run, not quadratically.
 package struct Rehearsal: Sendable {
-  /// What happens to a run. In each of them the engine is killed first, and the run taken up again.
+  /// A disturbance of a run. For every kind, the engine is first killed and a new one takes over.
   package struct Interruption: Hashable, Sendable {
     package enum Kind: Hashable, Sendable {
       case kill
-      /// The host of an action fails while it runs; whether it did what it is for can't be known.
+      /// The host fails during the action. `isDone`: whether the action took effect, which the
+      /// engine can't know.
       case powerCut(isDone: Bool)
       /// A person cancels the run while the action runs, and resumes it.
       case cancel
@@ -23,48 +24,48 @@ package struct Rehearsal: Sendable {
       case rollbackPowerCut(isDone: Bool)
     }
     package var kind: Kind
-    /// What it happens to; after a `kill` only for whoever reads of it.
+    /// The affected task. For `kill` it is used only in messages.
     var place: TestCase.Place?
-    /// The engine is killed when so many events are in the journal.
+    /// The engine is killed when the journal holds this many events.
     var event: Int
   }
 
-  /// What became of one run.
+  /// The result of one run.
   package struct Run: Sendable {
     package var end: End
-    /// When it ended, or stood where another one did.
+    /// The state when the run ended or reached a known standing.
     package var state: RunState
-    /// Those that it added.
+    /// The events that this run added.
     package var facts: [Fact]
-    /// What was done on its hosts by then.
+    /// The actions in effect on the hosts at that point.
     var done: Set<TestCase.Place>
     package var missing: [MissingOutput]
-    /// Whose outcome a person had to decide.
+    /// The tasks whose outcome an operator had to decide.
     package var asked: [TaskID: Question]
     var standings: [Standing]
   }
 
   package struct Question: Sendable {
     var doubt: Doubt
-    /// What is true, and what the person can see on the host.
+    /// Whether the action is really in effect, as the operator would see on the host.
     var isDone: Bool
   }
 
   package struct End: Sendable {
     package var ending: TestCase.Ending
-    /// Why it did not go on, where it stopped before the end.
+    /// Why the run stopped, if it stopped before the end.
     package var stop: StopReason?
-    /// What failed first, where something did.
+    /// The first failure, if any.
     var reason = ""
-    /// What actions did and nobody has undone.
+    /// The actions that took effect and were not undone.
     package var done: Set<TestCase.Place>
     /// It never came to an end.
     package var isEndless = false
-    /// Something was found in this run that explains how it ended.
+    /// Whether an error found in this run explains its ending.
     var isExplained = false
   }
 
-  /// All of a simulated run but its engine.
+  /// A snapshot of a simulated run: everything except the engine.
   struct World: Sendable {
     var journal: MemoryJournal.Contents
     var fleet: SimulatedFleet.State
@@ -72,14 +73,14 @@ package struct Rehearsal: Sendable {
     var time: Timestamp
   }
 
-  /// What was written at once, and how everything stood then: from here the run can be taken up again.
+  /// One journal transaction and the world just before it. A run can be resumed from here.
   struct Commit: Sendable {
     /// How many events came before.
     var first: Int
     var world: World
     var entries: [JournalEntry]
 
-    /// The world in which the engine was killed when so many events were in the journal.
+    /// The world as it is if the engine is killed when the journal holds `events` events.
     func world(after events: Int) -> World {
       var world = world
       for entry in entries.prefix(events - first) {
@@ -102,7 +103,7 @@ package struct Rehearsal: Sendable {
     unrun = RunState(plan: plan, binding: binding)
   }
 
-  /// The run as it stands, and where it can be taken up.
+  /// Runs the test undisturbed. Also returns the commits from which interrupted runs can start.
   func run() async throws -> (run: Run, commits: [Commit]) {
     var fleet = SimulatedFleet.State(choices: Choices(seed: 1), accidents: .init())
     fleet.unreachable = Set(test.silentHosts)
@@ -112,8 +113,8 @@ package struct Rehearsal: Sendable {
   }
 
   /// - Parameters:
-  ///   - commit: the one in which the engine is killed.
-  ///   - known: how runs ended that stood there.
+  ///   - commit: the commit at which the engine is killed.
+  ///   - known: the endings of earlier runs, by the standings they reached.
   func run(
     _ interruption: Interruption, in commit: Commit, known: [Standing: End]
   ) async throws -> Run {
@@ -122,7 +123,7 @@ package struct Rehearsal: Sendable {
     }
   }
 
-  /// So that the same interruption does the same again.
+  /// Runs `body` on one thread, so that an interruption is reproducible.
   private func onOneThread<Result: Sendable>(
     _ body: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {
@@ -130,17 +131,18 @@ package struct Rehearsal: Sendable {
   }
 
   private struct Trace {
-    /// What the journal held before the commit at hand.
+    /// The journal before the current commit.
     var journal: MemoryJournal.Contents?
     var commits: [Commit] = []
     var standings: [Standing] = []
-    /// How the run ended that stood where this one stands.
+    /// The ending of an earlier run that reached the same standing.
     var end: End?
-    /// Of a very long run only every second commit is kept, or every fourth …
+    /// A very long run keeps only every second commit, then every fourth, and so on.
     var stride = 1
     var count = 0
 
-    /// Each holds all tasks: this many of them are less than a gigabyte, and some seconds of work.
+    /// Limits the tasks in all kept commits, each of which holds every task. This many take less than a
+    /// gigabyte and a few seconds.
     private static let mostTasks = 300_000
 
     mutating func keep(_ commit: Commit) {
@@ -216,7 +218,7 @@ package struct Rehearsal: Sendable {
       result = End(end, state, done: Set(hosts.now.done.keys))
       break
     }
-    // It holds the hosts, which hold the journal.
+    // Break the reference cycle: the watch holds the hosts, which hold the journal.
     await journal.setWatch(nil)
     let left = hosts.now
     let run = Run(
@@ -252,7 +254,7 @@ package struct Rehearsal: Sendable {
     }
   }
 
-  /// What somebody says who has looked at the hosts.
+  /// The decisions of a simulated operator who has inspected the hosts.
   private func decisions(
     _ state: RunState, _ done: [TestCase.Place: Timestamp], _ denied: Set<StepPath>,
     _ asked: inout [TaskID: Question]
@@ -285,7 +287,7 @@ extension Rehearsal.End {
   }
 }
 
-/// Every file that an `upload` names is there.
+/// Pretends that every file named by an `upload` exists.
 private struct RehearsedFiles: LocalFiles {
   func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
     FileDigest(size: 1, sha256: String(repeating: "0", count: 64))
@@ -298,14 +300,14 @@ private struct RehearsedFiles: LocalFiles {
   }
 }
 
-/// No secret is read: a word stands for each.
+/// Returns a placeholder for each secret. No real secret is read.
 private struct RehearsedSecrets: SecretReader {
   func read(_ secret: SecretDeclaration) async throws(SecretProblem) -> [UInt8] {
     Array("rehearsed \(secret.id)".utf8)
   }
 }
 
-/// Runs everything of a simulated run in the order in which it became ready.
+/// Runs all jobs of a simulated run serially, in the order in which they became ready.
 private final class OneThread: TaskExecutor {
   private let queue = DispatchQueue(label: "rehearsal")
 

@@ -1,11 +1,11 @@
 /// Something that a rehearsal found, in plain words, with what to do.
 package struct RehearsalFinding: Hashable, Sendable {
-  /// The test fails by it; otherwise a person has to know it.
+  /// An error fails the test. Any other finding is a warning.
   package var isError = true
   package var step: StepPath?
   package var text: String
   package var remedy: String?
-  /// Where it stands in the test, for what was expected in vain.
+  /// For an unmet expectation: its location in the test.
   package var origin: Origin?
 
   package init(
@@ -120,7 +120,7 @@ extension Rehearsal.End {
   }
 }
 
-/// What a test expects of its run without interruptions.
+/// Compares the uninterrupted run with the test's expectations.
 struct Expected {
   let run: Rehearsal.Run
 
@@ -174,13 +174,13 @@ struct Expected {
     return nil
   }
 
-  /// The event that began it; nil where it needed no action or was never met.
+  /// The index of the event that started the task; nil if it needed no action or was never reached.
   private func first(_ place: TestCase.Place, _ purpose: Attempt.Purpose) -> Int? {
     run.facts.firstIndex { fact in
       let task: TaskID
       switch fact.event {
       case .attemptStarted(let id, let attempt) where attempt.purpose == purpose: task = id
-      // What asks a person, or compares values, has no attempt.
+      // A task that only asks a person or compares values has no attempt.
       case .taskEnded(let id, _) where purpose == .forward: task = id
       default: return false
       }

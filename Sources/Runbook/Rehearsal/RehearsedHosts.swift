@@ -1,30 +1,30 @@
 import Synchronization
 
-/// What the hosts of a rehearsal hold, and what they answer: as the test says, and otherwise as hosts on which
-/// everything works.
+/// The state and the answers of the simulated hosts. They answer as the test says, and otherwise like hosts
+/// on which everything works.
 ///
-/// Code is not run. An action that ends well has done what it is for, and a check of its step tells whether it is
-/// done: unless its code is such that it can't, like `true`.
+/// No code is run. An action that succeeds has taken effect, and the step's check reports whether it has,
+/// unless the check always holds, like `true`.
 ///
-/// A class because the fleet and the rehearsal look at the same hosts.
+/// A class, because the fleet and the rehearsal share the same hosts.
 final class RehearsedHosts: Sendable {
   /// Something that happens to one action, once.
   enum Accident: Hashable, Sendable {
-    /// The power of its host fails while it runs: after it did what it is for, or before.
+    /// The host loses power during the action: after it took effect (`isDone`), or before.
     case powerCut(isDone: Bool)
     case failure
-    /// It runs until somebody ends it, or for longer than anybody waits.
+    /// The action runs until it is cancelled, or for longer than anybody waits.
     case endless
   }
 
   struct State {
-    /// What actions did and nobody has undone, and since when.
+    /// The actions that took effect and were not undone, and since when.
     var done: [TestCase.Place: Timestamp] = [:]
-    /// Where the last that was begun is a rollback.
+    /// The tasks whose latest attempt is a rollback.
     var undoing: Set<TestCase.Place> = []
     /// How often each action was started.
     var starts: [TestCase.Place: Int] = [:]
-    /// Outputs that were read and that nobody gave a value.
+    /// Outputs that were read but have no value in the test and no default.
     var missing: [MissingOutput] = []
     var asked: [Question: Timestamp] = [:]
     var accident: (place: TestCase.Place, purpose: Attempt.Purpose, Accident)?
@@ -42,7 +42,7 @@ final class RehearsedHosts: Sendable {
   private let purpose: @Sendable (AttemptKey) -> Attempt.Purpose?
   private let state: Mutex<State>
 
-  /// - Parameter state: how they are found.
+  /// - Parameter state: the initial state of the hosts.
   init(
     _ test: TestCase, _ plan: Plan, _ state: State, clock: ManualClock,
     purpose: @escaping @Sendable (AttemptKey) -> Attempt.Purpose?
@@ -58,14 +58,14 @@ final class RehearsedHosts: Sendable {
 
   var now: State { state.withLock { $0 } }
 
-  /// What a host will answer by, as to one step.
+  /// The state that decides a host's future answers for one step.
   struct Memory: Hashable {
     var isDone = false
-    /// How many of several answers of the test its action has had.
+    /// How many of the test's successive answers for the action are used up.
     var starts = 0
   }
 
-  /// Nil as long as an accident is to come, or an answer changes with time.
+  /// Returns nil while an accident is pending or an answer still depends on time.
   func memory(where isWanted: (TestCase.Place) -> Bool) -> [TestCase.Place: Memory]? {
     let now = now
     guard now.accident == nil else { return nil }
@@ -91,7 +91,7 @@ final class RehearsedHosts: Sendable {
   }
 
   func answer(_ call: SimulatedFleet.Call) -> SimulatedFleet.Result {
-    // What belongs to no step are locks, which nobody else holds.
+    // A call without a step is for a lock. It succeeds, since nobody else holds one.
     guard let path = call.values["reprise_step"], let step = steps[path] else { return .init() }
     let place = TestCase.Place(path, on: call.values["host"])
     guard let probe = call.probe else { return act(step, place, call.key) }
@@ -115,7 +115,7 @@ final class RehearsedHosts: Sendable {
       var usual = true
       switch probe.stage {
       case .require:
-        // After its action it is only asked whether what that left is there as it was.
+        // After the action, this stage only asks whether the action's result is still unchanged.
         if isDone { return 0 }
         (checks, given) = (step.requires, self.given(place, \.requires))
       case .unless:
@@ -143,7 +143,7 @@ final class RehearsedHosts: Sendable {
     }
   }
 
-  /// What the test says of a place; what stands later in it wins.
+  /// The test's answers for a task. Later entries override earlier ones.
   private func given<Answer>(
     _ place: TestCase.Place, _ answers: (TestCase.Answers) -> [Answer]
   ) -> [Answer] {
@@ -221,7 +221,7 @@ final class RehearsedHosts: Sendable {
 }
 
 extension TestCase.Answer {
-  /// Until it is good.
+  /// The delay before the answer becomes good.
   fileprivate var milliseconds: Int { if case .good(let time) = self { time } else { 0 } }
 }
 
@@ -232,7 +232,7 @@ package struct MissingOutput: Hashable, Sendable {
   package var name: String
   package var type: ValueType
 
-  /// As it is to be written in the test.
+  /// The line to add to the test.
   package var line: String {
     let value = if case .string = type { "\"…\"" } else { type.example.text }
     return "output \(name) = \(value)"

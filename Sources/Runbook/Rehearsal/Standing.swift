@@ -1,20 +1,21 @@
-/// Where a run stands that is about to begin actions, while nothing else of it is underway.
+/// A fingerprint of a run's state at a moment when it starts actions and nothing else is in flight.
 ///
-/// Two runs of one test that stand alike go on alike and end alike: what simulated hosts answer follows from what was
-/// done on them. So only the first of them has to be seen to its end, and an interrupted run only until it stands where
-/// another one stood. Kept as a hash, since there are many of them and each would hold all tasks.
+/// Two runs of one test with the same standing continue and end the same way, because the answers of
+/// simulated hosts depend only on what was done to them. So only the first must run to its end, and an
+/// interrupted run can stop at the first known standing. Only a hash is kept: there are many standings, and
+/// each would otherwise hold all tasks.
 struct Standing: Hashable, Sendable {
   private let hash: Int
 
-  /// - Parameter commit: what was written last. Nil where it begins nothing, or something older is underway: a host
-  ///   may answer that in another way than the first time.
+  /// Returns nil if `commit`, the latest transaction, starts no attempt, or if older work is still in flight:
+  /// a host might answer that differently than the first time.
   init?(_ state: RunState, after commit: [JournalEntry], _ hosts: RehearsedHosts) {
     var begun: Set<AttemptKey> = []
     for entry in commit {
       if case .attemptStarted(_, let attempt) = entry.fact.event { begun.insert(attempt.key) }
     }
     guard !begun.isEmpty, state.inFlight.isSubset(of: begun) else { return nil }
-    // Of a run that is undone only that counts which is still to be undone, not how far it had come.
+    // During a rollback only the work left to undo matters, not how far the run had come.
     let isUndone = state.rollbacks[Instance("")] == .underway
     // A sum, so that the order in which things happened does not matter.
     var sum = 0
@@ -48,7 +49,7 @@ struct Standing: Hashable, Sendable {
     hash = sum
   }
 
-  /// What of a task matters to what comes.
+  /// The part of a task's state that affects the rest of the run.
   private enum Mark: Hashable {
     case toCome
     case confirmed
@@ -77,7 +78,8 @@ struct Standing: Hashable, Sendable {
 extension RunState {
   fileprivate func canBeUndone(_ step: StepPath) -> Bool { index.step(step)?.canBeUndone ?? false }
 
-  /// Whether a rollback of the whole run has work with a task that has ended. What applies files follows from them.
+  /// Whether a rollback of the whole run must undo this ended task. An `apply` step does not count: it
+  /// follows from the steps that change files.
   fileprivate func isToBeUndone(_ task: TaskState) -> Bool {
     guard let step = index.step(task.id.step), step.canBeUndone, !(step.isApply ?? false) else {
       return false

@@ -1,6 +1,6 @@
-/// What is tried on test hosts beside the runbook as it stands.
+/// Variants of a plan for trials on test hosts.
 extension Plan {
-  /// Anybody may answer, and nobody is told: on test hosts there is nothing to decide or to know.
+  /// Lets anybody confirm and sends no notifications: a trial on test hosts concerns nobody else.
   package var withoutPeople: Plan {
     var plan = mapSteps { step in
       guard let question = step.question else { return step }
@@ -12,7 +12,7 @@ extension Plan {
     return plan
   }
 
-  /// Only asks the checks that follow an action, before anything was done: each answer is one that says no.
+  /// Runs only the checks that follow actions, without the actions. Each of these checks should fail.
   package var askingChecks: Plan {
     var plan = mapSteps { step in
       guard step.changesHost else { return step }
@@ -36,7 +36,7 @@ extension Plan {
     return plan
   }
 
-  /// Each action of which the runbook says that it may run twice does.
+  /// Runs each shell action that has `if interrupted rerun` twice.
   package var runningTwice: Plan {
     mapSteps { step in
       guard step.rerunIfInterrupted, case .run(var code)? = step.action, code.isShell else {
@@ -49,7 +49,7 @@ extension Plan {
     }
   }
 
-  /// The same plan with other steps in the places of its own.
+  /// A copy of the plan with `change` applied to every step.
   package func mapSteps(_ change: (Step) -> Step) -> Plan {
     func changed(_ scope: Scope) -> Scope {
       var scope = scope
