@@ -32,7 +32,7 @@ struct Reprise: ParsableCommand {
 /// A subcommand that does something. Its work begins on the main thread, where it may block: the
 /// engine, its journal and its hosts have threads of their own.
 protocol Command: ParsableCommand {
-  /// State, colours: what every command knows.
+  /// The options that every command has: state and colours.
   var common: CommonOptions { get }
   @MainActor func execute() async throws -> ExitStatus
   /// True for a command that is run for its output: it fails when that can't be written.
@@ -48,10 +48,10 @@ enum Main {
   @MainActor static func main() async {
     Descriptors.openMissing()
     ProcessLimits.adjust()
-    // A reader that goes away is told by write(2), not by a signal that would end a run.
+    // A closed pipe must be an error from write(2), not a signal that would kill the engine.
     signal(SIGPIPE, SIG_IGN)
     let words = CommandLine.arguments.dropFirst()
-    // Nothing to parse, and the parser takes a third of the time in which help is there.
+    // Skip the parser when there is nothing to parse: it takes a third of the time needed to print help.
     if words.isEmpty {
       let style = Terminal.style(.standard, color: .auto)
       Output.standard.write(await Overview.lines().rendered(style))
@@ -67,7 +67,7 @@ enum Main {
       var parsed = try Reprise.parseAsRoot()
       if parsed is Reprise { tellHelp(.usage) }
       guard let command = parsed as? any Command else {
-        // The parser's own, such as help.
+        // A built-in command of the parser, such as help.
         try parsed.run()
         exit(ExitStatus.done.rawValue)
       }
@@ -80,7 +80,7 @@ enum Main {
     }
   }
 
-  /// The page of the whole command, as the parser's own of each subcommand looks.
+  /// Prints the top-level help, in the layout that the parser uses for subcommands.
   private static func tellHelp(_ status: ExitStatus) -> Never {
     let whole = Reprise.configuration
     let rows = whole.subcommands.map { command in
@@ -117,11 +117,11 @@ enum Main {
     leave(ExitStatus(error))
   }
 
-  /// Without the handlers of `exit`: libcrypto's would take its memory away while threads of the
-  /// transports still end their sessions with it. Nothing waits in a buffer: `Output` has none.
+  /// Exits without running exit handlers: libcrypto's would free memory that transport threads still use to
+  /// close their sessions. No output is lost, since `Output` is unbuffered.
   private static func leave(_ status: ExitStatus) -> Never { _exit(status.rawValue) }
 
-  /// The first word, or the one after `help`, is no command.
+  /// An error if the first word, or the one after `help`, is not a command.
   private static var misspelt: CommandError? {
     let names = Reprise.configuration.subcommands.compactMap { $0.configuration.commandName }
     var words = CommandLine.arguments.dropFirst()

@@ -1,23 +1,23 @@
 import Runbook
 
-/// What an assistant may do with runbooks and runs, in the words of the Model Context Protocol.
+/// A Model Context Protocol server that gives an assistant access to runbooks and runs.
 ///
-/// Each answer is that of a command which only looks, run for it as a person would: what a command may not show,
-/// no assistant sees, and nothing here can drive a run.
+/// Each tool runs a read-only `reprise` command, as a person would. So an assistant sees no more than the
+/// commands show, and can't drive a run.
 struct AssistantServer {
-  /// Options that say where runs are kept, and those that say also where runbooks are.
+  /// Options for the commands: `state` locates the runs, `places` the runs and the runbooks.
   let state: [String]
   let places: [String]
   private var wire = MessageWire(.line)
 
-  /// The first one has no handshake: each request says its own version.
+  /// Protocol versions. The first has no handshake: each request carries its own version.
   private static let versions: [JSON] = [
     "2026-07-28", "2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05",
   ]
   private static let prefix = "io.modelcontextprotocol/"
-  /// Bytes of an answer: more of it would push everything else out of an assistant's mind.
+  /// The most bytes in an answer. More would crowd out the rest of the assistant's context.
   private static let answerLimit = 48 << 10
-  /// A plan asks hosts, and some take their time.
+  /// The time limit for a command. It is long because `plan` contacts hosts, which may be slow.
   private static let seconds = 600
 
   private static let instructions = """
@@ -93,11 +93,11 @@ struct AssistantServer {
 
   // MARK: - Tools
 
-  /// - Parameter data: what others wrote or printed.
+  /// - Parameter data: untrusted text that others wrote or hosts printed.
   private func said(_ text: String, data: String = "", isError: Bool = false) -> JSON {
     var parts = [text]
     if !data.isEmpty {
-      // Nobody who writes the data can know how it ends.
+      // A random tag, so that the author of the data can't forge the closing tag.
       let mark = "data-" + String(UInt64.random(in: .min ... .max), radix: 36)
       parts.append("<\(mark)>\n\(data)\n</\(mark)>")
     }
@@ -136,11 +136,11 @@ struct AssistantServer {
       head += " \(left >> 10) KiB at the \(tool.keepsEnd ? "beginning" : "end") are left out."
     }
     let data = [output, errors].filter { !$0.isEmpty }.joined(separator: "\n")
-    // 1 and 69 tell of the runbook or of hosts; the other codes of what was asked for.
+    // A result about the runbook or hosts (exit code 1, or 69 with output) is not an error of the request.
     return said(head, data: data, isError: done.exitStatus >= 64 && output.isEmpty)
   }
 
-  /// As many whole lines as an assistant is given, and how many bytes that leaves out.
+  /// Cuts output to `answerLimit` at line boundaries. Also returns the number of bytes left out.
   private static func part(of bytes: [UInt8], keepsEnd: Bool) -> (text: String, left: Int) {
     var lines = bytes.split(separator: 0x0A)[...]
     var size = bytes.count
@@ -152,7 +152,7 @@ struct AssistantServer {
     return (String(decoding: text, as: UTF8.self), max(0, bytes.count - text.count - 1))
   }
 
-  /// A command that a person can read and type, for a runbook without mistakes.
+  /// Proposes a `reprise run` command for a person to review and type, if the runbook has no errors.
   private func propose(_ words: [String]) -> JSON {
     guard let mark = words.firstIndex(of: "--") else { return said("", isError: true) }
     let name = words[(mark + 1)...]

@@ -1,16 +1,16 @@
 import Runbook
 
-/// Something that an assistant can ask for: a command of reprise that only looks, with what may be given to it.
+/// A tool that an assistant can call: a read-only `reprise` command and its parameters.
 struct AssistantTool {
   struct Parameter {
     enum Kind {
-      /// A word of the command.
+      /// A positional argument.
       case word
       /// `--NAME=VALUE`
       case option
       /// An object: `--input=NAME=VALUE` for each of its members.
       case inputs
-      /// What the command reads; `-` stands for it.
+      /// Text for the command's standard input, passed as the argument `-`.
       case text
     }
     var name: String
@@ -20,14 +20,14 @@ struct AssistantTool {
   }
   var name: String
   var description: String
-  /// The command that answers; none where the answer is a proposal.
+  /// The command to run; empty if the tool only makes a proposal.
   var command: [String]
   var parameters: [Parameter] = []
-  /// Whether it knows the directory of the runbooks, or that of the runs.
+  /// Whether the command needs the runbooks directory as well as the state.
   var isAboutRunbooks = false
-  /// What it says may have come from hosts.
+  /// Whether the answer may contain text from hosts.
   var reachesHosts = false
-  /// Where there is too much of it, the end matters more than the beginning.
+  /// Whether output that is too long keeps its end instead of its beginning.
   var keepsEnd = false
 
   private static let run = Parameter(
@@ -89,7 +89,7 @@ struct AssistantTool {
 
   // MARK: - Asking
 
-  /// What was given, as words of a command line and what is read there.
+  /// Converts the arguments of a call to command-line words and text for standard input.
   func words(
     _ given: JSON
   ) throws(MessageWire.Refusal) -> (words: [String], text: String?) {
@@ -131,11 +131,11 @@ struct AssistantTool {
       case .word, .inputs: words.append(word)
       }
     }
-    // What begins with a dash is no option here.
+    // `--` keeps an argument that starts with a dash from being read as an option.
     return (options + ["--"] + words, text)
   }
 
-  /// What `tools/list` says of it.
+  /// The tool's entry in `tools/list`.
   var json: JSON {
     let properties = parameters.map { parameter in
       let isObject = parameter.kind == .inputs

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Runbook
 
-/// A runbook, what it is given and how its hosts are reached: `run` and `plan` take the same.
+/// The arguments that `run` and `plan` share: the runbook, its inputs, and how to reach its hosts.
 struct ChosenRunbook: ParsableArguments {
   @Argument(help: "A runbook of the runbooks directory, or a path that ends in .runbook.")
   var name: String
@@ -10,9 +10,9 @@ struct ChosenRunbook: ParsableArguments {
   @OptionGroup var hosts: HostOptions
   @OptionGroup var place: RunbookOptions
 
-  /// Compiled, and bound to its hosts and inputs; warnings are shown.
+  /// Compiles the runbook, binds it to its hosts and inputs, and prints any warnings.
   ///
-  /// - Throws: its mistakes, and those of what it is given.
+  /// - Throws: mistakes in the runbook, the inventory or the inputs.
   func load(
     _ style: Style, onlyAllowed: Bool = false
   ) throws(CommandError) -> (loaded: RunbookDirectory.Loaded, binding: Binding) {

@@ -1,6 +1,6 @@
 import Runbook
 
-/// Everything that ends a command before it did what it was asked; prose is in `ErrorText`.
+/// An error that ends a command early. The messages are in `ErrorText`.
 enum CommandError: Error {
   /// An option or argument makes no sense.
   case usage(String, help: String)
@@ -13,16 +13,15 @@ enum CommandError: Error {
   case noSuchTask(String, run: String, steps: [String])
   /// `--accept` or `--rerun` names nothing that is in doubt.
   case nothingToDecide(TaskName, run: String, doubts: [TaskID])
-  /// The edited runbook can't take the place of the one that the run goes by.
+  /// The edited runbook can't replace the one that the run uses.
   case cannotAdopt([AdoptionProblem], run: String)
   case secret(SecretProblem)
-  /// - again: the command that begins another run like it.
+  /// `again` is the command that starts a new run like this one.
   case rolledBack(run: String, again: String)
-  /// Standard output, or a file that was asked for, can't be written; for another reason than that
-  /// nobody reads it.
+  /// Standard output or a requested file can't be written. A closed pipe does not count.
   case output(reason: String)
 
-  /// What a command threw: its own error, or the store's.
+  /// Wraps an error that a command threw: its own, or the store's.
   init(_ error: any Error) {
     self = error as? CommandError ?? .journal(error as? JournalError ?? .other("\(error)"))
   }

@@ -23,23 +23,23 @@ struct CommonOptions: ParsableArguments {
   /// The directory of the SQLite file, or the address of a database.
   var state: String {
     let known = Terminal.environment(Self.stateVariable)
-    // The commands that we print and start are without its password.
+    // Commands that we print or start have the address without its password. Restore it from the variable.
     if let known, Self.shown(known) == stateOption { return known }
     return stateOption ?? known ?? DefaultPlaces.state
   }
 
-  /// The same for everybody to read: a directory whole, an address without a password.
+  /// The state for display: an absolute directory, or an address without its password.
   var shownState: String { isDatabase ? Self.shown(state) : Path.whole(state) }
 
   var style: Style { Terminal.style(.standard, color: color) }
   var errorStyle: Style { Terminal.style(.error, color: color) }
 
-  /// Where rows of tables are cut: a pipe gets them whole.
+  /// The width at which table rows are cut; nil for a pipe, which gets them whole.
   var tableWidth: Int? {
     Terminal.isTerminal(.standard) ? Terminal.size(.standard).width : nil
   }
 
-  /// What a person is told to type, with `--state` where it was given.
+  /// Builds the commands that messages suggest, with `--state` if it was given.
   var commands: Commands { Commands(stateFlags: stateFlags, runbooks: DefaultPlaces.wholeRunbooks) }
   var stateFlags: [String] { stateOption.map { ["--state", Self.shown($0)] } ?? [] }
 }

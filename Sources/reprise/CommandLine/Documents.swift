@@ -1,13 +1,14 @@
 import Glibc
 import Runbook
 
-/// Where one reads more: `make install` and the package put the documents beside the program.
+/// Paths of the documentation. `make install` and the package put it under the program's prefix.
 enum Documents {
   static let guide = path("guide/README.md")
   static let json = path("json.md")
   static let rehearsing = path("guide/test.md")
 
-  /// The directory of an installed program; of any other one that of its source. `.ci/man` writes the first for both.
+  /// The installed documentation directory, or else `docs` of the source tree. `.ci/man` writes the installed
+  /// path in both cases.
   private static let directory: String = {
     guard let program = realpath("/proc/self/exe", nil) else { return "docs" }
     defer { free(program) }

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Runbook
 
-/// How patiently and how thoroughly a run is driven. Commands that drive none take them all the same,
-/// so that the options of another command can be copied, and do not tell of them.
+/// Options for driving a run. Some commands that drive no run accept them as hidden options, so that options
+/// can be copied from one command to another.
 struct DrivingOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
@@ -45,7 +45,7 @@ struct DrivingOptions: ParsableArguments {
     return options
   }
 
-  /// A number without a unit is none: nobody is to guess whether it means seconds.
+  /// Rejects a number without a unit, so that nobody has to guess whether it means seconds.
   private static func milliseconds(_ text: String) -> Int? {
     text.last?.isNumber ?? true ? nil : Value.milliseconds(of: text)
   }
@@ -61,7 +61,7 @@ struct DrivingOptions: ParsableArguments {
   }
 }
 
-/// `--yes`, where something may be asked; elsewhere it is taken and means nothing.
+/// `--yes`. Some commands that ask nothing accept and ignore it.
 struct ConsentOptions: ParsableArguments {
   @Flag(name: .customLong("yes"), help: "Answer every question with yes.")
   var confirmsAll = false

@@ -13,7 +13,7 @@ struct ErrorText {
     case .unreadable(let path, let reason, let help):
       return text("\(path) can't be read: \(reason)", help)
     case .noSuchRunbook(let name, let directory, let known):
-      // Most often somebody is in another directory than their runbooks.
+      // The usual cause is being in the wrong directory.
       if directory == BuiltInRunbooks.directory, !TextFile.exists(name + ".runbook"),
         Suggestion.nearest(to: name, among: known) == nil
       {
@@ -196,7 +196,7 @@ struct ErrorText {
     }
   }
 
-  /// `error: …`, then `  = help: …`, as diagnostics look that are about no file.
+  /// `error: …`, then `  = help: …`, in the style of a diagnostic that has no file.
   private func text(_ what: String, _ help: String?) -> String {
     let shown = style.paint("error", .bad) + ": " + Printable.text(what) + "\n"
     guard let help else { return shown }

@@ -47,7 +47,7 @@ enum ExitStatus: Int32 {
   init(_ error: CommandError) {
     switch error {
     case .usage, .noSuchRunbook, .unreadable, .noSuchTask, .nothingToDecide, .noRuns: self = .usage
-    // What stands in no file was typed.
+    // A mistake in `--input` is on the command line, not in the runbook.
     case .mistakes(let found) where found.filter(\.isError).allSatisfy(\.code.isOfInput):
       self = .usage
     case .mistakes, .cannotAdopt, .secret: self = .runbook
@@ -58,7 +58,7 @@ enum ExitStatus: Int32 {
 }
 
 extension DiagnosticCode {
-  /// About an `--input`: one that there is not, that has no such value, or that was not given.
+  /// Whether the code is about an `--input` that is unknown, invalid or missing.
   fileprivate var isOfInput: Bool {
     self == .unknownInput || self == .badInput || self == .missingInput
   }

@@ -1,14 +1,14 @@
 import Runbook
 
-/// What somebody types who comes from another tool, and how it is said here.
+/// Commands and options that users know from other tools, and their equivalents here.
 enum ForeignWords {
   static let commands = [
     "start": "run", "status": "runs", "stop": "cancel", "undo": "rollback", "version": "--version",
   ]
 
-  /// What is meant by words of `run` or `plan` that the parser refuses; nil where that is not known.
+  /// Suggests a correction for `run` or `plan` arguments that the parser rejected; nil if none is known.
   ///
-  /// - Parameter reason: what the parser says.
+  /// - Parameter reason: the parser's error message.
   static func meaning(of words: [String], refused reason: String) -> CommandError? {
     guard let command = words.first, ["run", "plan"].contains(command) else { return nil }
     let rest = words.dropFirst()
@@ -27,7 +27,7 @@ enum ForeignWords {
         "`reprise \(command)` has no \(name)",
         help: "only on some hosts: `\(typed(words.map { $0 == given ? mended : $0 }))`")
     }
-    // Behind the name of the runbook stand options only.
+    // Only options may follow the runbook's name. Other words are probably hosts or inputs.
     guard reason.contains("nexpected argument") else { return nil }
     let others = reason.matches(of: /'([^']+)'/).map { String($0.1) }.filter(rest.contains)
     guard !others.isEmpty else { return nil }

@@ -25,7 +25,7 @@ struct HostOptions: ParsableArguments {
       identities: identity, knownHostsFile: knownHosts, acceptNewHostKeys: acceptNewHostKeys)
   }
 
-  /// How hosts are reached, as words: what a later `resume` needs too.
+  /// These options as command-line words, which a later `resume` needs too.
   var flags: [String] {
     var words = identity.flatMap { ["--identity", $0] }
     if let knownHosts { words += ["--known-hosts", knownHosts] }
@@ -33,7 +33,7 @@ struct HostOptions: ParsableArguments {
     return words
   }
 
-  /// The same with absolute paths: what a run keeps, so that it is not told again.
+  /// `flags` with absolute paths. The run stores them, so that they need not be given again.
   var kept: [String] {
     var options = self
     options.identity = identity.map(Path.whole)
@@ -41,9 +41,9 @@ struct HostOptions: ParsableArguments {
     return options.flags
   }
 
-  /// With what a run keeps in the place of what is not given here.
+  /// Fills in options that were not given from the `words` stored with a run.
   func completed(by words: [String]) -> HostOptions {
-    // Words of a newer reprise are none of ours.
+    // Ignore stored options that don't parse: a newer reprise may have written them.
     guard let kept = try? HostOptions.parse(words) else { return self }
     var options = self
     if options.identity.isEmpty { options.identity = kept.identity }

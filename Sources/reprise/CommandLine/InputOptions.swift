@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// What a runbook is given: options of `run` and `plan`.
+/// The options of `run` and `plan` that give a runbook its inputs and inventory.
 struct InputOptions: ParsableArguments {
   @Option(
     name: .customLong("input"),

@@ -1,11 +1,11 @@
 import FoundationEssentials
 import Runbook
 
-/// One object for each piece of output: what stands in the objects of a stream, one after the other,
-/// is what was printed, byte for byte.
+/// Writes one JSON object for each piece of output. Concatenating the pieces of a stream reproduces its
+/// output byte for byte.
 struct JSONLog: LogWriter {
   let run: String
-  /// Beginnings of characters that a piece ends with.
+  /// For each stream, the incomplete UTF-8 character that its last piece ended with.
   var open: [LogSource: [UInt8]] = [:]
 
   mutating func write(_ bytes: [UInt8], of source: LogSource) {
@@ -53,7 +53,7 @@ struct JSONLog: LogWriter {
     }
   }
 
-  /// How many bytes at the end begin a character of UTF-8 that goes on after them.
+  /// The number of trailing bytes that form an incomplete UTF-8 character.
   static func unfinished(_ bytes: [UInt8]) -> Int {
     for (count, byte) in bytes.suffix(3).reversed().enumerated() {
       let length = byte >= 0xF0 ? 4 : byte >= 0xE0 ? 3 : byte >= 0xC0 ? 2 : 1

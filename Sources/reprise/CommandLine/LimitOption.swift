@@ -11,7 +11,7 @@ struct LimitOption: ParsableArguments {
   var given: [String] = []
 
   func validate() throws {
-    // An unset variable does not mean all hosts.
+    // `--limit "$UNSET"` must not mean all hosts.
     if given.contains(where: { $0.split(separator: ",").isEmpty }) {
       throw ValidationError("--limit names no host")
     }
@@ -19,7 +19,7 @@ struct LimitOption: ParsableArguments {
 
   var words: [String] { given.flatMap { $0.split(separator: ",").map(String.init) } }
 
-  /// The hosts that are meant; nil where all are.
+  /// The selected hosts; nil means all.
   static func hosts(_ words: [String], of state: RunState) throws(CommandError) -> Set<String>? {
     if words.isEmpty { return nil }
     do throws(NeitherHostNorGroup) {

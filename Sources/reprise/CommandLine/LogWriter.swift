@@ -10,14 +10,14 @@ struct LogSource: Hashable {
 /// Where `logs` writes what actions printed.
 protocol LogWriter {
   mutating func write(_ bytes: [UInt8], of source: LogSource)
-  /// So many bytes were printed and are not in the journal.
+  /// Notes that `length` bytes were printed but are not in the journal.
   mutating func skip(_ length: Int, _ reason: SkipReason, of source: LogSource)
-  /// The action is over: a last line without a line end will get none.
+  /// The action has ended: writes out an unfinished last line.
   mutating func close(_ source: LogSource)
   mutating func end()
 }
 
-/// One task, byte for byte on the same two streams. On a terminal control characters are shown.
+/// Replays one task's stdout and stderr byte for byte. On a terminal, control characters are made visible.
 struct TaskLog: LogWriter {
   mutating func write(_ bytes: [UInt8], of source: LogSource) {
     let output = source.stream == .output ? Output.standard : Output.error
@@ -36,7 +36,7 @@ struct TaskLog: LogWriter {
 }
 
 extension SkipReason {
-  /// What is said in place of `length` bytes.
+  /// The note shown in place of `length` missing bytes.
   fileprivate func remark(_ length: Int, of name: String? = nil) -> String {
     let gap = "\(length) bytes\(name.map { " of " + $0 } ?? "") are missing here: "
     return switch self {
@@ -51,7 +51,7 @@ extension SkipReason {
   }
 }
 
-/// Many tasks: each line with its task before it.
+/// The output of several tasks, each line prefixed with its task.
 struct PrefixedLog: LogWriter {
   let style: Style
   /// Beginnings of lines that have not ended yet.

@@ -2,11 +2,10 @@ import Glibc
 import Runbook
 import Synchronization
 
-/// One of the two streams that a command writes to. A class because it stands for a descriptor and
-/// remembers what became of it.
+/// Standard output or standard error. A class because it represents a descriptor and remembers write errors.
 ///
-/// After the first failure nothing more is written. That nobody reads any more (`| head`) is no
-/// failure; a full disk is.
+/// After the first error nothing more is written. A closed pipe (`| head`) does not count as a failure; a
+/// full disk does.
 final class Output: Sendable {
   static let standard = Output(descriptor: 1)
   static let error = Output(descriptor: 2)
@@ -23,7 +22,7 @@ final class Output: Sendable {
   /// False once nothing can be written any more.
   var isOpen: Bool { state.withLock { $0.isOpen } }
 
-  /// Why writing failed, where it was not the reader who went away.
+  /// Why writing failed; nil if it did not, or if only the reader went away.
   var failure: String? {
     state.withLock { $0.failure }.map { String(cString: strerror($0)) }
   }
@@ -68,8 +67,8 @@ final class Output: Sendable {
 
 /// The three descriptors that every process may count on.
 enum Descriptors {
-  /// Opens `/dev/null` where one of them was closed by the caller, so that the file of the state
-  /// never gets its number and a message is never written into it.
+  /// Opens `/dev/null` on each one that the caller closed. Otherwise the state's database file could get that
+  /// number, and messages would be written into it.
   static func openMissing() {
     for descriptor in Int32(0)...2 where fcntl(descriptor, F_GETFD) < 0 {
       let opened = open("/dev/null", O_RDWR)

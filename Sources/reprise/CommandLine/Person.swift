@@ -2,15 +2,14 @@ import Glibc
 import Runbook
 import Synchronization
 
-/// Who is at the command line, and where: for history.
+/// The operator at the command line and their machine, as recorded in history.
 struct Person: CustomStringConvertible, Sendable {
   let name: String
   let machine: String
-  /// The secret of an invitation says who it is. Any other name may be made up.
+  /// Whether the name was verified by the secret of an invitation. Any other name can be faked.
   private(set) var isKnown = false
 
-  /// The one who has the secret of an invitation, else the user who logged in where `sudo` says so, else the
-  /// one that the process runs as.
+  /// The invited guest if a valid secret was given, otherwise `SUDO_USER`, otherwise the process's user.
   static var current: Person { invited.withLock(\.self) ?? user }
 
   private static let user = Person(
@@ -19,12 +18,12 @@ struct Person: CustomStringConvertible, Sendable {
     machine: RunOwner.thisMachine)
   private static let invited = Mutex<Person?>(nil)
 
-  /// Holds the secret of an invitation, or the whole address.
+  /// The environment variable with an invitation's secret, or with its whole address.
   static let variable = "REPRISE_TOKEN"
   static let help =
     "say who you are: \(variable)= and the address that `reprise invite` has printed for you"
 
-  /// Looks for the secret of an invitation, where somebody gives one.
+  /// Sets `current` to the invited guest, if `REPRISE_TOKEN` has the secret of one who may answer.
   static func identify(in state: @autoclosure () -> String) {
     guard !isStandby, let given = Terminal.environment(variable),
       let secret = given.split(separator: "/").last,
@@ -39,7 +38,7 @@ struct Person: CustomStringConvertible, Sendable {
   /// `root@install-01`
   var description: String { name + "@" + machine }
 
-  /// How an answer is signed: as on the page by who is known.
+  /// The name recorded with an answer. A verified person signs with the name alone, as on the web page.
   var signature: String { isKnown ? name : description }
 
   private static var userName: String? {
@@ -56,7 +55,7 @@ extension RunState {
 }
 
 extension CommandError {
-  /// Others are to answer that step.
+  /// The error for a person who is not allowed to answer this step.
   static func mayNotAnswer(_ step: StepPath, _ state: RunState) -> CommandError {
     .usage(
       "you can't answer `\(step)` as \(Person.current.signature): "

@@ -1,7 +1,7 @@
 import Glibc
 import Runbook
 
-/// What is known of the terminal that a stream leads to.
+/// Properties of the terminal that a stream is connected to.
 enum Terminal {
   static func isTerminal(_ output: Output) -> Bool { isatty(output.descriptor) == 1 }
 
@@ -10,12 +10,12 @@ enum Terminal {
     isTerminal(output) && environment("TERM") != nil && environment("TERM") != "dumb"
   }
 
-  /// A person sits at it and this process may read what is typed.
+  /// Whether a person can be asked: stdin and stdout are terminals, and this process is in the foreground.
   static var isAttended: Bool {
     isatty(0) == 1 && isTerminal(.standard) && tcgetpgrp(0) == getpgrp()
   }
 
-  /// What somebody types behind a question, in small letters and without blanks.
+  /// Asks a question and returns the answer in lower case, without whitespace.
   static func answer(to question: String, on output: Output = .standard) -> String {
     output.write(question + " ")
     return readLine()?.lowercased().filter { !$0.isWhitespace } ?? ""

@@ -59,7 +59,7 @@ struct ApproveCommand: Command {
     }
   }
 
-  /// What the step that is meant asks now.
+  /// The open question of the step named on the command line.
   private func question(
     _ summary: RunSummary, _ state: RunState
   ) throws(CommandError) -> Instance {
@@ -85,7 +85,7 @@ struct ApproveCommand: Command {
     return asked.instance
   }
 
-  /// Somebody else was faster, or the run went on: what waits now is said instead.
+  /// The error for an answer that came too late: somebody else answered, or the run moved on.
   @MainActor private func notAsked(
     _ summary: RunSummary, _ store: any RunStore
   ) async throws -> CommandError {
@@ -95,7 +95,7 @@ struct ApproveCommand: Command {
       help: "how it stands: `\(common.commands.show(summary.id))`")
   }
 
-  /// No process drives the run: the answer is left in it.
+  /// Records the answer directly in the journal, since no process drives the run.
   @MainActor private func keep(
     _ summary: RunSummary, _ asked: Instance, _ store: any RunStore
   ) async throws -> ExitStatus {

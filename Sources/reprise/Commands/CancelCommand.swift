@@ -46,7 +46,7 @@ struct CancelCommand: Command {
     return try await takeOver(left, store)
   }
 
-  /// Nobody drives it: this process does, until what is in flight has ended.
+  /// Takes over a run that has no owner, and drives it until the actions in flight have ended.
   @MainActor private func takeOver(
     _ summary: RunSummary, _ store: any RunStore
   ) async throws -> ExitStatus {
@@ -66,7 +66,7 @@ struct CancelCommand: Command {
     return try await conclude(after, store, isSaid: true)
   }
 
-  /// - Parameter isSaid: how it ended stands on the screen already.
+  /// - Parameter isSaid: whether the run's ending has already been printed.
   @MainActor private func conclude(
     _ run: RunSummary, _ store: any RunStore, isSaid: Bool = false
   ) async throws -> ExitStatus {

@@ -51,7 +51,7 @@ struct CheckCommand: Command {
     for (file, result) in compiled {
       let files = Set(result.sources.map(\.name))
       let ofCode = review.filter { $0.origin.map { files.contains($0.file) } ?? false }
-      // What is wrong in a part is wrong in each runbook; a remark is made once.
+      // Repeat a part's errors for every runbook that uses it, but show each warning only once.
       review.removeAll { !$0.isError && $0.origin.map { files.contains($0.file) } ?? false }
       let diagnostics =
         result.diagnostics + ofCode
@@ -72,8 +72,8 @@ struct CheckCommand: Command {
     return status
   }
 
-  /// What the shells of this machine and shellcheck say of the code of all files, each looked at once. A
-  /// file that `content from file` takes is no runbook, and its backticks hold no code.
+  /// Checks the code of each file once, with the local shells and shellcheck. Skips the files of
+  /// `content from file`: they are not runbooks, and their backticks hold no code.
   static func review(_ sources: [SourceFile]) -> [Diagnostic] {
     var names: Set<String> = []
     let (found, unchecked) = ShellReview.diagnostics(
@@ -118,8 +118,8 @@ struct CheckCommand: Command {
     return .done
   }
 
-  /// Where the inventory can't be read, that is said, and the rest is checked all the same: the
-  /// hosts need not be known where a runbook is written.
+  /// An unreadable declared inventory goes to `unread` and does not stop the check: runbooks may be written
+  /// on a machine that does not have the inventory.
   @MainActor private func inventoryMistakes(
     _ result: Compiler.Result, unread: (_ path: String, _ reason: String) -> Void
   ) throws(CommandError) -> [Diagnostic] {

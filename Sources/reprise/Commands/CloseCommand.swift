@@ -31,7 +31,7 @@ struct CloseCommand: Command {
     if summary.isOver { return conclude(summary, wasOver: true) }
     if let owner = summary.owner { throw summary.isOwned(by: owner) }
     var driving = driving
-    // It needs no host: one that is gone is no reason to wait for minutes.
+    // Closing works without the hosts, so don't wait minutes for one that is gone.
     driving.reconnectFor = driving.reconnectFor ?? "15s"
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving, confirmsAll: consent.confirmsAll,
@@ -48,7 +48,7 @@ struct CloseCommand: Command {
     return after.isOver ? done : status
   }
 
-  /// How it was closed stands on the screen already.
+  /// Unless `wasOver`, the closing lines have already been printed.
   @MainActor private func conclude(_ run: RunSummary, wasOver: Bool) -> ExitStatus {
     if json {
       Output.standard.write(RunsTable.json(run) + "\n")

@@ -16,7 +16,7 @@ struct CompletionCommand: Command {
       """)
 
   @Argument(help: "bash, zsh or fish.") var shell: Shell
-  /// What the script of a shell asks: the words behind `reprise`, the last one as far as it is typed.
+  /// Passed by the completion script: the words after `reprise`. The last one may be incomplete.
   @Argument(help: .hidden) var words: [String] = []
   @OptionGroup var common: CommonOptions
 
@@ -31,7 +31,7 @@ struct CompletionCommand: Command {
     return .done
   }
 
-  /// Where nothing is known, each shell completes the names of files.
+  /// The completion script. If there are no candidates, it falls back to file names.
   private var script: String {
     switch shell {
     case .bash:
@@ -86,14 +86,14 @@ struct CompletionCommand: Command {
   }
 }
 
-/// What can stand in the place of the last word of a command line. Which commands and options there are,
-/// and what a value is, is read from the help.
+/// Finds the completions for the last word of a command line. Commands, options and the kinds of their values
+/// come from the parser's help dump.
 @MainActor private struct Completion {
   typealias Candidate = (word: String, meaning: String)
 
   private let words: [String]
   private let commands: [JSON]
-  /// The values that stand on the line, and those of its options by their names.
+  /// The positional arguments on the line so far, and the option values by name.
   private var values: [String] = []
   private var options: [String: String] = [:]
 
@@ -157,7 +157,7 @@ struct CompletionCommand: Command {
     }
   }
 
-  /// The values that an argument can have, by what the help calls it.
+  /// The possible values of an argument, chosen by its value name in the help.
   private func possible(_ argument: JSON) async -> [Candidate] {
     if let all = argument["allValues"]?.elements { return all.map { ($0.text ?? "", "") } }
     let directory = RunbookDirectory(path: options["runbooks"] ?? DefaultPlaces.runbooks)
@@ -173,7 +173,7 @@ struct CompletionCommand: Command {
     case "hosts",
       "host|group" where words[0] != "resume":
       let known = KnownHosts(directory)
-      // `new` takes all of them, by that word.
+      // Only `new` accepts the word `all`.
       let all = words[0] == "new" ? ["all"] : []
       return (known.groups + all + known.hosts).map { ($0, "") }
     case "run", "host", "host|group", "step", "step[@host]", "task":

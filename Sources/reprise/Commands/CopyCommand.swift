@@ -26,7 +26,7 @@ struct CopyCommand: Command {
     let summary = try await store.find(run)
     let place = CommonOptions.shown(to)
     let there = Commands(stateFlags: ["--state", place])
-    // As every other state: it may be a mistyped address.
+    // Open the target like any other state first, to catch a mistyped address.
     _ = try await CommonOptions.openStore(to, forNewRun: true)
     var isTold = true
     do throws(JournalError) {

@@ -28,7 +28,7 @@ struct DoctorCommand: Command {
     return findings.contains { $0.grade == .bad } ? .failed : .done
   }
 
-  /// Which ones `reprise run NAME` finds from here.
+  /// Reports the runbooks that `reprise run NAME` finds from the current directory.
   private var runbooks: Finding {
     let directory = RunbookDirectory(path: DefaultPlaces.runbooks)
     let count = directory.names.count

@@ -45,7 +45,7 @@ struct FormatCommand: Command {
     return status
   }
 
-  /// Everything of the runbooks directory, its parts too.
+  /// Every runbook, part and test file in the runbooks directory.
   private var all: [String] {
     let parts = Path.join(place.directory, "parts")
     let tests = Path.join(place.directory, "tests")

@@ -45,7 +45,7 @@ struct GcCommand: Command {
     let patience = Patience()
     patience.begins("reading \(Words.count(all.count, "run"))")
     var bindings: [Binding] = []
-    // Each user keeps what they replaced in their own state directory.
+    // Old versions of files are in the state directory of the user who replaced them.
     var users: Set<String?> = [nil]
     for run in all {
       bindings += try await store.bindings(of: run.id)
@@ -76,7 +76,7 @@ struct GcCommand: Command {
     return status
   }
 
-  /// Hosts take minutes, and somebody may have begun to roll a run back since it was read: that one is kept.
+  /// Rereads these runs. Visiting hosts takes minutes, and a run whose rollback has begun since must be kept.
   @MainActor private func asTheyAreNow(
     _ known: [String: RunSummary], _ runs: [String], _ store: any RunStore
   ) async -> [String: RunSummary] {
@@ -85,7 +85,7 @@ struct GcCommand: Command {
     return known
   }
 
-  /// The old versions of files that a user keeps there. Returns whether there are any.
+  /// Lists a user's old file versions on a host and removes the expired ones. Returns whether there were any.
   @MainActor private func tidyFiles(
     of user: String?, _ place: Runbook.Host?, _ host: HostInquiry, _ known: [String: RunSummary],
     _ store: any RunStore
@@ -94,7 +94,7 @@ struct GcCommand: Command {
     do throws(TransportError) {
       files = try await RemoteState.keptFiles(of: user, olderThan: olderThan ?? 0, host)
     } catch {
-      // Not every user of a runbook is one of every host.
+      // A user named in a runbook need not exist on every host.
       guard case .unsuitable = error, user != nil else { throw error }
       return false
     }
@@ -120,7 +120,7 @@ struct GcCommand: Command {
     return false
   }
 
-  /// As the newest run reaches its hosts, where nothing else is given.
+  /// The connection options. Those not given come from the newest run that has hosts.
   @MainActor private func reaching(
     _ all: [RunSummary], _ store: any RunStore
   ) async throws -> HostOptions {

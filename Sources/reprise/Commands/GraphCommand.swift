@@ -48,7 +48,7 @@ struct GraphCommand: Command {
     return .done
   }
 
-  /// As an SVG, by Graphviz; waits for it.
+  /// Renders DOT text as SVG with Graphviz. Blocks until that is done.
   static func drawn(_ text: String) throws(CommandError) -> String {
     let help = "`--format dot` or `--format mermaid` give it to a program elsewhere"
     do throws(Program.Failure) {

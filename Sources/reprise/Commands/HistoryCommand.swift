@@ -31,7 +31,7 @@ struct HistoryCommand: Command {
     return .done
   }
 
-  /// A filter that can't let anything through is a mistake.
+  /// Rejects a `--step` or `--host` that the run does not have.
   private func checkFilter(_ state: RunState) throws(CommandError) {
     let steps = state.stepNames
     if let step, !steps.contains(where: { TaskName(step).fits(TaskID($0)) }) {
@@ -63,7 +63,7 @@ struct HistoryCommand: Command {
 
   /// `  14  22:42:20  attemptStarted  "task":{…},"attempt":{…}`
   private static func line(of stored: StoredFact) -> Line {
-    // The journal's own words: an object whose first field is the event's name.
+    // The journal's own encoding: an object whose first field is the event's name.
     let text = String(decoding: EventCoding.encode(stored.fact.event), as: UTF8.self)
     let parts = text.dropFirst().dropLast().split(separator: ",", maxSplits: 1)
     let name = parts.first?.split(separator: "\"").last ?? ""

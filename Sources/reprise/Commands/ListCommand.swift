@@ -68,7 +68,7 @@ struct ListCommand: Command {
   }
 }
 
-/// A runbook as `list` tells of it.
+/// Formats a runbook for `list`.
 private enum RunbookList {
   static func lines(
     _ name: String, _ file: String, _ result: Compiler.Result, column: Int, ofSite: Bool
@@ -81,7 +81,7 @@ private enum RunbookList {
       return [head]
     }
     head.append(plan.title ?? firstLine(plan.documentation))
-    // Those of the site have defaults, and would be told of every runbook.
+    // The overview omits site inputs that have defaults: they would be repeated for every runbook.
     return [head]
       + plan.inputs
       .filter { ofSite || $0.origin.file == file || $0.defaultValue == nil }
@@ -121,7 +121,7 @@ private enum RunbookList {
     }
   }
 
-  /// As a person would write it behind `--input`.
+  /// The value as it is written after `--input`.
   private static func text(_ value: Value) -> String {
     switch value {
     case .duration(let milliseconds): DurationText.written(milliseconds)

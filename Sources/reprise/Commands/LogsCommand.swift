@@ -27,7 +27,7 @@ struct LogsCommand: Command {
     let summary = try await store.find(run)
     let state = try await store.state(of: summary.id)
     var writer: any LogWriter
-    // By the names that its steps had when they printed, and by those that they have now.
+    // `--adopt` may have renamed steps: match both the name at the time of the output and the current one.
     var isWanted: @Sendable (TaskID) -> Bool = { _ in true }
     if let task {
       let name = TaskName(task)
@@ -72,7 +72,7 @@ struct LogsCommand: Command {
     var isSilent = task == nil && !json
     var sequence = 0
     while Output.standard.isOpen {
-      // Asked before the facts, so that what was written before the owner left is read.
+      // Check this before reading events, so that the owner's last events are not missed.
       let isDriven = follow ? try await store.summary(of: run).mayGoOnByItself : false
       let page = try await store.facts(of: run, after: sequence, limit: 500)
       for stored in page {
@@ -120,7 +120,7 @@ struct LogsCommand: Command {
   }
 }
 
-/// Gaps that go on: events that follow each other are told as one.
+/// Merges consecutive gaps with the same reason, so that they are reported as one.
 struct OutputGaps {
   private struct Source: Hashable {
     var key: AttemptKey

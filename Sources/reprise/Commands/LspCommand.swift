@@ -12,7 +12,7 @@ struct LspCommand: Command {
       guide's page on editors has the lines for Vim, Neovim and VS Code.
       """)
 
-  /// Editors say this to every server that they start.
+  /// Accepted and ignored: editors pass it to every language server.
   @Flag(help: .hidden) var stdio = false
   @OptionGroup var common: CommonOptions
 

@@ -18,7 +18,7 @@ struct McpCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    // Everybody may read the arguments of what it starts: a password is not among them.
+    // Pass the state in the environment: it may hold a password, and anyone can read a process's arguments.
     if common.stateOption != nil { setenv(CommonOptions.stateVariable, common.state, 1) }
     let places =
       common.stateFlags + (place.directoryOption.map { ["--runbooks", $0] } ?? [])

@@ -21,7 +21,7 @@ struct NewCommand: Command {
       """)
 
   static let onlyTells = false
-  /// More commands than anybody reads as a runbook.
+  /// The most commands accepted. Nobody would read a longer runbook.
   private static let most = 200
 
   @Argument(help: "Lower-case letters, digits and `-`; or a path that ends in .runbook.")
@@ -48,11 +48,11 @@ struct NewCommand: Command {
     } else if let all = typed {
       wanted = chosen(of: all, &person)
     }
-    // Who types `ssh web-1 reboot` has said where.
+    // Commands like `ssh web-1 reboot` already name their hosts, so don't ask.
     let isSaid = typed.map { all in wanted.allSatisfy { all[$0].hasPrefix("ssh ") } } ?? false
     let selection = isSaid && on == nil ? nil : try hosts(known, &person)
     let shell = TypedShell(
-      // A list on standard input is what this very shell was told before it came here.
+      // Commands on standard input are the calling shell's history, which led to the current directory.
       before: from == "-" ? typed ?? [] : [],
       directory: selection == nil ? Path.absolute(".") : nil,
       last: Terminal.environment("OLDPWD"))
@@ -79,7 +79,7 @@ struct NewCommand: Command {
     return .done
   }
 
-  /// Where it is to be written: beside the other runbooks, else in a directory of its own.
+  /// The file to create: beside the other runbooks, or else in a new `runbooks` directory.
   private func target() throws(CommandError) -> (RunbookDirectory, file: String) {
     let isPath = name.hasSuffix(".runbook")
     let own = isPath ? Path.name(of: String(name.dropLast(".runbook".count))) : name
@@ -117,7 +117,7 @@ struct NewCommand: Command {
 
   // MARK: - Questions
 
-  /// Commands, one after the other; nil where there is none.
+  /// Asks for commands one by one; nil if none is given.
   private func asked(_ person: inout Questions?) -> [String]? {
     var commands: [String] = []
     var question = "What is to be done? A command, as you would type it."
@@ -128,7 +128,7 @@ struct NewCommand: Command {
     return commands.isEmpty ? nil : commands
   }
 
-  /// The numbers of those that are to be steps.
+  /// Asks which commands become steps, and returns their indices.
   private func chosen(of commands: [String], _ person: inout Questions?) -> Set<Int> {
     let all = Set(commands.indices)
     guard person != nil else { return all }
@@ -170,7 +170,7 @@ struct NewCommand: Command {
     return nil
   }
 
-  /// How it is seen that a command worked, and how it is undone.
+  /// Asks for the check and the rollback of a step.
   private func ask(
     about index: Int, of draft: inout DraftedRunbook, _ person: inout Questions?,
     _ directory: RunbookDirectory, _ file: String

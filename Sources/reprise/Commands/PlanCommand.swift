@@ -60,7 +60,7 @@ struct PlanCommand: Command {
 }
 
 extension Forecast {
-  /// What of it the tables of `RunbookReport` show.
+  /// The forecast as rows for `ForecastText`.
   fileprivate var shown: [ForecastRow] {
     items.map { item in
       let verdict: ForecastRow.Verdict =

@@ -63,7 +63,7 @@ struct ResumeCommand: Command {
   @MainActor func execute() async throws -> ExitStatus {
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving,
-      // The yes to an edited runbook is no yes to what it asks later.
+      // With `--adopt`, `--yes` accepts only the edit, not the run's later questions.
       confirmsAll: consent.confirmsAll && !adopt, isJSON: json)
     let store = try await common.openStore()
     guard let summary = try await chosenRun(store) else { return .usage }
@@ -88,7 +88,7 @@ struct ResumeCommand: Command {
     }
     var edited: EditedRunbook?
     if adopt {
-      // Before anything is asked that could not be done then.
+      // Fail now, instead of asking about an adoption that can't be carried out.
       if let owner = summary.owner { throw summary.isOwned(by: owner) }
       if case .ended(.rolledBack) = summary.state {
         throw try await rolledBack(summary, manner, store)
@@ -169,8 +169,9 @@ struct ResumeCommand: Command {
     ).drive(manner)
   }
 
-  /// The run that is named. Where none is, the one that was worked on last, if it can go on and that
-  /// was today: nobody means an old one by saying nothing. Else those that can go on are listed.
+  /// The run to resume. Without a name it is the last active run, if that is resumable and was
+  /// active within 24 hours: an old run must not be resumed by accident. Otherwise lists the
+  /// resumable runs and returns nil.
   @MainActor private func chosenRun(_ store: any RunStore) async throws -> RunSummary? {
     let last = try await store.find(run)
     if run != nil { return last }
@@ -181,11 +182,11 @@ struct ResumeCommand: Command {
       }
       open.append(candidate)
     }
-    // In a state that several people share, nobody means somebody else's.
+    // In a shared state, never default to somebody else's run.
     let isRecent =
       SystemClock().now() < last.lastEvent + 24 * 3_600_000
       && (!common.isDatabase || last.by == Person.current.description)
-    // Where nothing can go on, it is said why the last one can't.
+    // If no run is resumable, return the last one, so that the caller explains why it is not.
     if open.isEmpty || isRecent && open.contains(where: { $0.id == last.id }) { return last }
     let state = isRecent ? last.word : "of \(ClockText.local.dateAndMinute(last.lastEvent))"
     let lines =
@@ -200,8 +201,7 @@ struct ResumeCommand: Command {
     return nil
   }
 
-  /// Shows what the edited runbook changes, and asks. Returns how the command ends where it does
-  /// not go on.
+  /// Shows what the edited runbook changes and asks for consent. Returns nil to continue, or the exit status.
   @MainActor private func agree(
     to edited: EditedRunbook, _ state: RunState, _ manner: WatchedRun.Manner
   ) throws(CommandError) -> ExitStatus? {
@@ -235,7 +235,7 @@ struct ResumeCommand: Command {
     return .stopped
   }
 
-  /// The options of an adoption that are given already, for the command that goes on.
+  /// The adoption options given so far, to repeat in a suggested command.
   private var wish: String {
     var words = ["--adopt"]
     words += rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
@@ -258,7 +258,7 @@ struct ResumeCommand: Command {
     return .done
   }
 
-  /// Names what is tried again, before it is, and the answers that came too early.
+  /// Returns a line that names the tasks about to be retried. Also warns about approvals that came too early.
   @MainActor private func introduction(_ opening: RunOpening) -> [Line] {
     for step in opening.notAsked {
       var line = Line(step, .strong)
@@ -273,7 +273,7 @@ struct ResumeCommand: Command {
   }
 }
 
-/// What the operator says, before the state is known that it is said of.
+/// The operator's options, before they are resolved against the state of the run.
 private struct GivenOptions: Sendable {
   var rerun: [TaskName]
   var accepted: [TaskName]
@@ -294,10 +294,10 @@ private struct GivenOptions: Sendable {
     let waiting = Set(state.questions.map(\.step)).map { TaskID($0) }
     for name in approved {
       let meant = TaskName(name)
-      // The one that asks now, where others are called so too.
+      // If several steps have this name, prefer the one that is asking now.
       let now = meant.fitting(waiting)
       let all = now.isEmpty ? meant.fitting(questions.map { TaskID($0.path) }) : now
-      // One answer is no answer to two questions.
+      // One `--approve` must match exactly one step.
       let paths = Set(all.map(\.step)).sorted()
       if paths.count != 1 { resumeOptions.unclear = (name, paths) }
       resumeOptions.approved += paths

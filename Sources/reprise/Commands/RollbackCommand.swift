@@ -33,7 +33,7 @@ struct RollbackCommand: Command {
     let store = try await common.openStore()
     let summary = try await store.find(run)
     guard run != nil else {
-      // Nobody undoes a run by saying nothing.
+      // A rollback never defaults to the last run: the operator must name it.
       throw CommandError.usage(
         "which run is to be undone?",
         help: "the last one is of \(summary.runbook) (\(summary.word)): "
@@ -58,9 +58,9 @@ struct RollbackCommand: Command {
     return status
   }
 
-  /// The last earlier run whose changes stand, whether it came to its end or not: a later run finds them,
-  /// changes nothing, and so undoes nothing. Of a closed one `gc` removes what undoes it. Of many runs only the
-  /// newest are looked at.
+  /// The latest earlier run, finished or not, whose changes are still in place. A later run finds that work
+  /// done and changes nothing, so its rollback does not undo it. Skips closed runs, whose rollback data `gc`
+  /// removes, and examines only the newest 20.
   @MainActor private func changedBefore(
     _ run: RunSummary, _ store: any RunStore
   ) async throws -> RunSummary? {

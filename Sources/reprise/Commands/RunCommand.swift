@@ -82,7 +82,7 @@ struct RunCommand: Command {
     return try await run.drive(manner)
   }
 
-  /// As `reprise resume` does, on the hosts that were given here.
+  /// Resumes a run like `reprise resume`, with the host options and `--limit` of this command.
   @MainActor private func goOn(with run: String) async throws -> ExitStatus {
     var command = try ResumeCommand.parse([run])
     (command.hosts, command.driving, command.common) = (chosen.hosts, driving, common)

@@ -69,7 +69,7 @@ struct ServeCommand: Command {
     Output.standard.write(invitations.address(of: guest) + "\n")
     let messenger = Messenger(store, state: common.state) { Output.error.write($0 + "\n") }
     messenger.start(isUrgent: true)
-    // It has nothing to put in order: a signal ends it at once.
+    // There is nothing to clean up, so a signal may end the process at once.
     while true { await SystemClock().sleep(until: SystemClock().now() + 3_600_000) }
   }
 
@@ -79,7 +79,7 @@ struct ServeCommand: Command {
     return parts.count > 1 ? parts[1].split(separator: ":").first?.lowercased() : nil
   }
 
-  /// The one address whose word is taken for who a person is, and the header that says it.
+  /// The address of the proxy that is trusted to identify users, and the header with the user's name.
   var proxy: (address: String, header: String)? {
     let parts = userHeader?.split(separator: "=", maxSplits: 1) ?? []
     return parts.count == 2 ? (String(parts[0]), parts[1].lowercased()) : nil

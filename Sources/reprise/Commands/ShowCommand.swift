@@ -19,7 +19,7 @@ struct ShowCommand: Command {
     let store = try await common.openStore()
     let summary = try await store.find(run)
     var state = try await store.state(of: summary.id)
-    // Its process had no time to say so.
+    // The owner died before it could record that it left.
     if summary.state == .interrupted {
       state.apply(Fact(time: summary.lastEvent, event: .ownerLeft(.detached)))
     }
@@ -43,7 +43,7 @@ struct ShowCommand: Command {
     return .done
   }
 
-  /// What it found out, or what stopped it and the command that goes on.
+  /// The closing lines: the run's results, or why it stopped and the command to continue.
   @MainActor private func closing(
     _ summary: RunSummary, _ state: RunState, _ store: any RunStore
   ) async -> [Line] {

@@ -49,7 +49,7 @@ struct StandbyCommand: Command {
     return .done
   }
 
-  /// A machine may begin before its database.
+  /// Opens the store, retrying while it is unreachable: this machine may start before its database.
   @MainActor private var state: any RunStore {
     get async throws {
       var isTold = false

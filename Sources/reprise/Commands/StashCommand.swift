@@ -65,7 +65,7 @@ struct StashCommand: Command {
     return status
   }
 
-  /// An account of a machine, which several runs may know.
+  /// A login on a machine. Several runs may use the same one.
   private struct Account: Hashable {
     var address: String?
     var user: String?
@@ -79,7 +79,7 @@ struct StashCommand: Command {
     var tasks: [(run: RunState, id: TaskID)] = []
   }
 
-  /// Where something may be kept, by how the runs reached their hosts: each account once.
+  /// The accounts that may hold kept files, grouped by the runs' connection options.
   private func visits(
     to chosen: [RunSummary], _ store: any RunStore
   ) async throws -> [[String]: [Account: Visit]] {
@@ -96,7 +96,7 @@ struct StashCommand: Command {
     return visits
   }
 
-  /// What is kept there of those tasks; with `--purge` it is gone then.
+  /// The files that a host keeps for these tasks. With `--purge`, also removes them.
   private func entries(
     _ tasks: [(run: RunState, id: TaskID)], _ host: HostInquiry
   ) async throws(TransportError) -> [(TaskID, run: String, RemoteState.Entry)] {
@@ -130,7 +130,7 @@ struct StashCommand: Command {
     return found
   }
 
-  /// What is removed can't come back: the run is named, and nobody is at work on it.
+  /// Purging is irreversible, so the run must be named explicitly, be over and have no owner.
   private func mayPurge(_ chosen: [RunSummary]) throws(CommandError) {
     guard run != nil, let summary = chosen.first else {
       throw .usage("--purge takes a run", help: "name one: `reprise stash RUN --purge`")
@@ -144,7 +144,7 @@ struct StashCommand: Command {
     }
   }
 
-  /// Asks before anything is removed for good. Returns how the command ends where nothing is.
+  /// Asks before purging. Returns nil to continue, or the exit status.
   @MainActor private func agree(to run: String) -> ExitStatus? {
     if consent.confirmsAll { return nil }
     guard Terminal.isAttended else {

@@ -2,17 +2,17 @@ import Runbook
 
 /// Commands that somebody typed, as `fc`, `history` or a file lists them.
 enum CommandList {
-  /// Without what says nothing about the work, such as `clear` and the command that lists them.
+  /// Splits the list into commands. Drops noise, such as `clear` and the listing command itself.
   static func read(_ bytes: [UInt8]) -> [String] {
     let lines = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).map { line in
       String(decoding: line.last == 0x0D ? line.dropLast() : line, as: UTF8.self)
     }.drop(while: \.isEmpty)
-    // Lines of a here-document may begin like marks of another kind.
+    // Detect the format from the first line only: lines of a here-document may look like another format.
     let mark = [withoutTab, withoutNumber].first { lines.first.flatMap($0) != nil }
     var kept: [String] = []
     for command in mark.map({ marked(lines, $0) }) ?? unmarked(lines) {
       let command = trimmed(command)
-      // `cd ..` twice leads further than once.
+      // Drop repeated commands, except directory changes: `cd ..` twice differs from once.
       let isNew = command != kept.last || TypedShell.moves(in: command) > 0
       if isNew, !isNoise(command) { kept.append(command) }
     }
@@ -33,11 +33,11 @@ enum CommandList {
     return commands
   }
 
-  /// Where nothing says where a command begins, a shell says where it ends.
+  /// Splits lines that have no history markers, by asking bash where each command ends.
   private static func unmarked(_ lines: ArraySlice<String>) -> [String] {
     var commands: [String] = []
     var lines = lines
-    // Each question is a process: a list of a person needs few.
+    // Each `isOpen` may start a process, so limit them. A hand-typed list needs few.
     var questions = 1000
     while let line = lines.popFirst() {
       var command = line
@@ -57,10 +57,10 @@ enum CommandList {
     return commands
   }
 
-  /// Lines of one command.
+  /// The most lines in one command.
   private static let longest = 100
 
-  /// Whether a shell waits for more of it: a quote, a `done`, the end of a here-document.
+  /// Whether the command is incomplete: it lacks a closing quote, a `done`, the end of a here-document.
   private static func isOpen(_ command: String) -> Bool {
     if command.hasSuffix("\\") { return true }
     guard
@@ -71,12 +71,13 @@ enum CommandList {
     return ["end of file", "end-of-file", "EOF"].contains(where: parsed.errors.contains)
   }
 
-  /// What follows the sign with which bash's `fc -ln` begins a command.
+  /// Strips the tab prefix that bash's `fc -ln` puts before a command; nil if there is none.
   private static func withoutTab(_ line: String) -> String? {
     line.hasPrefix("\t ") || line.hasPrefix("\t*") ? String(line.dropFirst(2)) : nil
   }
 
-  /// What follows the number of `history` and `fc -l`, which keep more than a blank between the two.
+  /// Strips the entry number of `history` and `fc -l`; nil if there is none. They never separate it from the
+  /// command with just one space.
   private static func withoutNumber(_ line: String) -> String? {
     let number = line.drop { $0 == " " }
     let rest = number.drop { $0.isNumber }

@@ -2,31 +2,30 @@ import Runbook
 
 /// A runbook made of commands that somebody typed.
 ///
-/// What only a shell remembers, such as a `cd`, stands before each command that came after it, since
-/// every step has a shell of its own.
+/// Every step has its own shell, so shell state such as a `cd` is repeated before each later command.
 struct DraftedRunbook {
   struct Step {
     enum Kind: Equatable {
       case looks, changes
-      /// Why it can't be run.
+      /// A manual step, with the reason why it can't be automated.
       case byHand(String)
     }
     var name: String
     var kind: Kind
     var command: String
-    /// Whom `sudo` made of who typed it.
+    /// The target user of `sudo`.
     var user: String?
     /// The output that the command gives: `name=$(command)`.
     var output: String?
-    /// What the shell had been told before: `cd`, `export`, variables.
+    /// Earlier commands that set up the shell: `cd`, `export`, variables.
     var before: [String] = []
-    /// How one sees that it worked, and how it is undone.
+    /// The commands that check the step and undo it.
     var check: String?
     var undo: String?
-    /// Where it runs, if that is not where the others do.
+    /// The step's hosts, if they differ from the runbook's.
     var hosts: KnownHosts.Selection?
     var needsBash = false
-    /// What shellcheck is not to remark, by the code that it stands in.
+    /// The shellcheck codes to disable, for each piece of code.
     var silenced: [String: Set<String>] = [:]
 
     var isByHand: Bool { if case .byHand = kind { true } else { false } }
@@ -49,7 +48,7 @@ struct DraftedRunbook {
 
   // MARK: - From commands
 
-  /// - Parameter isWanted: false for a command that is no step, but may have told the shell something.
+  /// - Parameter isWanted: false for a command that does not become a step but may change the shell's state.
   mutating func add(_ typed: String, isWanted: Bool = true) {
     var command = secrets.hide(in: typed)
     while let rest = shell.take(command) { command = rest }
@@ -73,7 +72,7 @@ struct DraftedRunbook {
       words = TypedCommand(remote.command)
       if !words.needsPerson, let host = known.selection(ofLogin: remote.login) {
         (step.hosts, step.command) = (host, remote.command)
-        // What this shell was told means nothing there.
+        // The local shell's state does not apply on the remote host.
         before = []
       } else if !words.needsPerson {
         words = TypedCommand(step.command)
@@ -97,7 +96,7 @@ struct DraftedRunbook {
     steps.append(step)
   }
 
-  /// What somebody answered: how it is seen that a step worked, or how it is undone.
+  /// Stores the user's answer as the check or the rollback of a step.
   mutating func answer(
     _ text: String?, for field: WritableKeyPath<Step, String?>, of index: Int
   ) {
@@ -105,7 +104,7 @@ struct DraftedRunbook {
     if let text, TypedCommand(text).isOfBash { steps[index].needsBash = true }
   }
 
-  /// Variables that the shell had in which the commands were typed, and that no step sets.
+  /// Variables that the steps read but do not set. They came from the shell in which the commands were typed.
   var foreignVariables: [String] {
     var found: [String] = []
     for step in steps where !step.isByHand {
@@ -145,7 +144,7 @@ struct DraftedRunbook {
       + (declarations.isEmpty && secrets.isEmpty ? "" : "\n") + body + "}\n"
   }
 
-  /// Commands that say whether what follows may be done.
+  /// Commands that validate a configuration. If one fails, later steps must not run.
   private static let tests = [
     "nginx -t", "sshd -t", "haproxy -c", "visudo -c", "configtest", "named-checkconf", "nft -c",
     "postfix check", "caddy validate", "bash -n", "sh -n",
@@ -164,7 +163,8 @@ struct DraftedRunbook {
     var text =
       "  step \(step.name)" + ((step.hosts ?? hosts).map { " on " + $0.group } ?? "")
       + " {\n"
-    // What one looks at may be as it should not be: that is no failure of looking. A test of a configuration is one.
+    // A read-only command must not fail the run because of what it finds, unless it validates a
+    // configuration.
     let isTest = Self.tests.contains { step.command.contains($0) }
     let ending = step.kind == .looks && step.output == nil && !isTest ? " || true" : ""
     text += "    run " + code(step.command, step, ending: ending)
@@ -191,7 +191,7 @@ struct DraftedRunbook {
     if let codes = step.silenced[command] {
       lines.append("# shellcheck disable=" + codes.sorted().joined(separator: ","))
     }
-    // As `sh` runs it: where a `cd` fails, nothing follows.
+    // Match the default `sh -eu`, so that nothing runs after a failed `cd`.
     if step.needsBash, !step.before.isEmpty { lines.append("set -eu") }
     lines += step.before
     lines.append(command + (command.contains("\n") ? "" : ending))
@@ -209,7 +209,8 @@ struct DraftedRunbook {
 
   // MARK: - Until it has no mistakes
 
-  /// The text, formatted, without a mistake or a warning: what can't be code is left to a person.
+  /// The formatted text, fixed until it has no errors or warnings. Commands that can't be fixed
+  /// become manual steps.
   mutating func mended(
     as file: String, in directory: RunbookDirectory
   ) throws(CommandError) -> String {
@@ -228,7 +229,7 @@ struct DraftedRunbook {
     }
   }
 
-  /// False where nothing can be done about it here.
+  /// Tries to fix the step that a diagnostic points to. Returns false if it can't.
   private mutating func mend(_ diagnostic: Diagnostic, _ lines: [Substring]) -> Bool {
     guard let line = diagnostic.origin?.line,
       let header = lines.prefix(line).last(where: { $0.hasPrefix("  step ") }),
@@ -249,7 +250,7 @@ struct DraftedRunbook {
     if diagnostic.code == .shellSyntax, !step.needsBash {
       steps[index].needsBash = true
     } else if diagnostic.code == .shellSyntax, step.command.contains("\\n") {
-      // So zsh lists a command of several lines.
+      // zsh's history shows the line breaks in a command as `\n`.
       steps[index].command = step.command.replacing("\\n", with: "\n")
     } else {
       steps[index].kind = .byHand(Printable.text(diagnostic.summary))
@@ -257,7 +258,7 @@ struct DraftedRunbook {
     return true
   }
 
-  /// Why code that somebody typed as an answer can't stand in a step; nil where it can.
+  /// The first error in a step after the user has added code to it; nil if there is none.
   func problem(
     of index: Int, in directory: RunbookDirectory, as file: String
   ) throws(CommandError) -> String? {

@@ -1,14 +1,13 @@
 import Runbook
 
-/// The hosts that a new runbook can name: those of the site's inventory, or of one that lies beside
-/// the runbooks.
+/// The hosts that a new runbook can name, from the site's inventory or an inventory file beside the runbooks.
 struct KnownHosts {
   /// A group, and what has to be declared for it.
   typealias Selection = (declarations: [String], group: String)
 
-  /// The inventory where the site declares none.
+  /// The `inventory` line to add if the site declares none.
   private(set) var declaration: String?
-  /// Those of `site.runbook`.
+  /// The groups of `site.runbook`.
   let groups: [String]
   private(set) var hosts: [String] = []
   private var users: [String: String] = [:]
@@ -46,7 +45,7 @@ struct KnownHosts {
     return (found.inventory?.rows ?? []).filter { $0.problem == nil }.map(\.host)
   }
 
-  /// The host of `ssh HOST`, or of `ssh USER@HOST` where runs log in as that user, too.
+  /// Selects the host of `ssh HOST`. For `ssh USER@HOST`, the inventory must have the same user.
   func selection(ofLogin login: String) -> Selection? {
     let parts = login.split(separator: "@").map(String.init)
     guard let host = parts.last, parts.count < 3, hosts.contains(host),
@@ -57,10 +56,10 @@ struct KnownHosts {
     return ((declaration.map { [$0] } ?? []) + ["hosts \(group) is \"\(host)\""], group)
   }
 
-  /// What can be answered, in a sentence.
+  /// The possible answers, as a list for a prompt.
   var list: String { Words.list(groups + ["all"] + hosts, most: 12) }
 
-  /// What selects the hosts that somebody named: a group, `all`, or names of hosts.
+  /// Turns an answer into a selection. The answer is a group, `all`, or host names.
   func selection(_ answer: String) throws(CommandError) -> Selection {
     let inventory = declaration.map { [$0] } ?? []
     if groups.contains(answer) { return (inventory, answer) }

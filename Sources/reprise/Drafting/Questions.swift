@@ -1,23 +1,23 @@
 import Glibc
 
-/// Somebody at the terminal, who is asked there also where standard input is something else.
+/// Asks questions on `/dev/tty`, so that it works even if standard input is redirected.
 struct Questions {
   /// Nothing that is typed at a terminal is longer.
   private static let longest = 4096
   private let terminal: Int32
-  /// They have had enough: Ctrl-D.
+  /// Whether the user has ended the questions with Ctrl-D.
   private(set) var isOver = false
 
-  /// Nil where nobody sits at a terminal.
+  /// Returns nil if nobody is at a terminal.
   ///
-  /// - Parameter isInputTaken: standard input is what a command reads.
+  /// - Parameter isInputTaken: whether standard input carries data, and so need not be a terminal.
   init?(isInputTaken: Bool) {
     guard isInputTaken || isatty(0) == 1, isatty(1) == 1 || isatty(2) == 1 else { return nil }
     terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
     guard terminal >= 0, tcgetpgrp(terminal) == getpgrp() else { return nil }
   }
 
-  /// What was typed; nil where that is nothing.
+  /// Returns the answer; nil if it is empty.
   mutating func ask(_ question: String) -> String? {
     if isOver { return nil }
     Output(descriptor: terminal).write(question + "\n  > ")

@@ -1,10 +1,9 @@
 import Runbook
 
-/// What the words of a command tell of it. Where they leave it open, it is taken for one that changes
-/// something.
+/// Classifies a command by its words. If in doubt, it assumes that the command changes something.
 struct TypedCommand {
   private let text: String
-  /// Without what only joins or drops errors.
+  /// The text without `2>&1` and `2>/dev/null`.
   private let plain: String
   /// The words of each command of a pipeline or list, without `sudo`.
   private let parts: [[Substring]]
@@ -21,7 +20,7 @@ struct TypedCommand {
       }.filter { !$0.isEmpty }
   }
 
-  /// Nothing in it that can't stand in a file that people read.
+  /// Whether the command can be written into a runbook: it is printable and contains no fence.
   var isText: Bool {
     !text.contains("\u{FFFD}") && !text.contains("\n```") && !text.hasPrefix("```")
       && text.split(separator: "\n").allSatisfy {
@@ -39,7 +38,7 @@ struct TypedCommand {
     "sqlite3", "zsh",
   ]
 
-  /// It is typed to, or goes on until somebody ends it.
+  /// Whether the command is interactive, or runs until somebody stops it.
   var needsPerson: Bool {
     parts.contains { words in
       let options = words.dropFirst().filter { $0.hasPrefix("-") }
@@ -59,7 +58,7 @@ struct TypedCommand {
     }
   }
 
-  /// It ends a process by a number that is another one's by the next time.
+  /// Whether it kills a process by PID or job number, which will be different next time.
   var endsOneProcess: Bool {
     parts.contains { words in
       words[0] == "kill"
@@ -81,7 +80,8 @@ struct TypedCommand {
     "nginx": ["-t", "-T"], "ip": ["a", "r", "-br"],
     "systemctl": ["cat", "is-active", "list-units", "show", "status"],
   ]
-  /// With more words than these, options aside, they set something: `hostname web-2`, `ip a add …`.
+  /// With more non-option arguments than this, these commands change something: `hostname web-2`,
+  /// `ip a add …`.
   private static let mostWords: [Substring: Int] = [
     "date": 0, "env": 0, "hostname": 0, "ip": 1, "uniq": 1,
   ]
@@ -108,7 +108,7 @@ struct TypedCommand {
       }
   }
 
-  /// It says something that only bash understands, or that it understands otherwise.
+  /// Whether the command uses syntax that only bash has, or that means something else in bash.
   var isOfBash: Bool {
     let signs = [
       "[[", "&>", "<<<", "<(", ">(", "|&", "$'", "((", "=(", "source ", "function ", "echo -e",
@@ -142,7 +142,7 @@ struct TypedCommand {
     "apply", "build", "compose", "cp", "create", "run",
   ]
 
-  /// It means the same in every directory.
+  /// Whether the command does not depend on the current directory.
   var worksAnywhere: Bool {
     !plain.contains { "<>`(".contains($0) }
       && parts.enumerated().allSatisfy { index, words in
@@ -160,7 +160,7 @@ struct TypedCommand {
       }
   }
 
-  /// Whom `sudo` makes of the user, and the command without it; only where all of it is `sudo`'s.
+  /// The target user of `sudo` and the command without it; nil unless `sudo` covers the whole line.
   var asUser: (user: String, command: String)? {
     var words = text.split(separator: " ")[...]
     guard words.first == "sudo", !text.contains(where: { "|;&<>\n`".contains($0) }),
@@ -176,8 +176,8 @@ struct TypedCommand {
     return (String(user), String(text[first.startIndex...]))
   }
 
-  /// Who logs in where, and the command there, of `ssh LOGIN COMMAND`; nil where `ssh` has options, or where
-  /// something of the line is meant for this machine.
+  /// The login and the remote command of `ssh LOGIN COMMAND`; nil if `ssh` has options, or if the local shell
+  /// would interpret part of the line.
   var remote: (login: String, command: String)? {
     let words = text.split(separator: " ", maxSplits: 2)
     guard words.count == 3, words[0] == "ssh",

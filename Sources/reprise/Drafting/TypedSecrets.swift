@@ -1,14 +1,14 @@
 import Runbook
 
-/// Puts names in the place of values that look like passwords and tokens, so that they are not
-/// written into a file. It knows the usual forms, not every one.
+/// Replaces values that look like passwords and tokens with variables, so that they are not written to a
+/// file. It recognizes the common forms, not all.
 struct TypedSecrets {
   private var names: [String: String] = [:]
 
-  /// The names that were given.
+  /// The variable names assigned so far.
   var all: [String] { names.values.sorted() }
 
-  /// The command with `"${typed_password}"` in the place of what was typed.
+  /// The command with each secret replaced by a variable such as `"${typed_password}"`.
   mutating func hide(in command: String) -> String {
     let text = Array(command.utf8)
     var result: [UInt8] = []
@@ -24,7 +24,7 @@ struct TypedSecrets {
           result += Array((quote == nil ? "\"\(variable)\"" : variable).utf8)
           continue
         }
-        // Nothing is replaced between single quotes: they end before it and begin again after it.
+        // Variables don't expand in single quotes, so close the quotes before it and reopen them after it.
         if result.last == quote { result.removeLast() } else { result.append(0x27) }
         result += Array("\"\(variable)\"".utf8)
         if index < text.count, text[index] == quote {
@@ -67,15 +67,16 @@ struct TypedSecrets {
     "api-key", "access_key", "access-key", "private_key", "credential",
   ]
 
-  /// Whether a secret begins here: what to call it, and its length.
+  /// If a secret begins at `index`, returns a label for it and its length.
   ///
-  /// - Parameter quote: the one that is open.
+  /// - Parameter quote: the quote that is open at `index`.
   private static func secret(
     _ text: [UInt8], at index: Int, in quote: UInt8?
   ) -> (label: String, length: Int)? {
     guard index > 0, " =:\"'p".utf8.contains(text[index - 1]) else { return nil }
     let last = text[index - 1]
-    // What begins so is a variable, a path, an option; in quotes of its own only a variable is none.
+    // These characters start a variable, path or option, not a secret. Right after an opening quote, only an
+    // expansion is ruled out.
     let others = last != quote ? "$/<-@=:\\`{ \"'" : last == UInt8(ascii: "'") ? "'" : "$\\`\""
     if others.utf8.contains(text[index]) { return nil }
     let end = quotes.contains(last) ? [last] : Array(" \t\n'\"&;|<>()`,".utf8)

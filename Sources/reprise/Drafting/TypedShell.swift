@@ -4,16 +4,16 @@ import Runbook
 struct TypedShell {
   /// `cd`, `export` and their like, in the order in which they were typed.
   private var settings: [String] = []
-  /// Where it was before the last `cd`; nil where that is not known.
+  /// The `cd` command for the previous directory, used for `cd -`; nil if that is unknown.
   private var earlier: String?
   private var variables: [(name: String, line: String)] = []
-  /// Whether it is known where commands were typed.
+  /// Whether the current directory is known.
   private var knowsPlace: Bool
 
   /// - Parameters:
-  ///   - commands: all that were typed since.
-  ///   - directory: where the shell is now; nil for steps on other hosts, which begin at home.
-  ///   - last: where it was before its last `cd`, as it says.
+  ///   - commands: all commands typed since the starting point.
+  ///   - directory: the shell's directory now; nil for steps on hosts, which start in the home directory.
+  ///   - last: the shell's `OLDPWD`.
   init(before commands: [String], directory: String?, last: String?) {
     guard let directory else {
       knowsPlace = true
@@ -24,13 +24,14 @@ struct TypedShell {
     if let first { settings = ["cd " + Commands.quoted(first)] }
   }
 
-  /// Where the first of these commands was typed; nil where that can't be told from the end.
+  /// The directory in which the first command was typed; nil if it can't be inferred from the current one.
   private static func start(
     of commands: [String], _ directory: String, _ last: String?
   ) -> String? {
     let moving = commands.filter { moves(in: $0) > 0 }
     guard let only = moving.first else { return directory }
-    // One that failed has led nowhere, and what the shell calls its last place is an older one.
+    // Trust `OLDPWD` only if the one `cd` leads from there to here. After a failed `cd` it is an
+    // older directory.
     guard moving.count == 1, moves(in: only) == 1, let last,
       let move = lastMove(only)?.move ?? parts(only)?.first, move == "cd" || move.hasPrefix("cd ")
     else { return nil }
@@ -41,7 +42,7 @@ struct TypedShell {
     return Path.absolute(Path.join(last, target)) == directory ? last : nil
   }
 
-  /// Takes what only tells the shell something from the beginning of a command.
+  /// Consumes a leading command that only changes the shell's state.
   ///
   /// - Returns: the rest; nil where the command begins with something else.
   mutating func take(_ command: String) -> String? {
@@ -49,7 +50,7 @@ struct TypedShell {
     let words = first.split(separator: " ")
     guard let word = words.first, !first.contains("\n"), !first.contains("|") else { return nil }
     switch word {
-    // What a command prints may be another directory each time.
+    // Not tracked: a substitution may give a different directory each time.
     case "cd" where first.contains("$(") || first.contains("`"), "pushd", "popd": losePlace()
     case "cd": move(to: words.count > 1 ? String(first.dropFirst(3)) : "~")
     case "export", "unset", "umask", "source", ".", "ulimit", "shopt", "set":
@@ -67,7 +68,7 @@ struct TypedShell {
     variables.append((name, line))
   }
 
-  /// One `cd` takes the place of another where nothing stands between them.
+  /// Records a `cd`. Consecutive ones are merged.
   private mutating func move(to target: String) {
     let last = settings.last?.hasPrefix("cd ") ?? false ? settings.removeLast() : nil
     let known = knowsPlace ? last : nil
@@ -83,10 +84,10 @@ struct TypedShell {
     settings.append(isWhole ? "cd " + target : last.map { $0 + "/" + target } ?? "cd " + target)
   }
 
-  /// A command moved the shell in a way that is not followed here.
+  /// Records that a command changed the directory in a way that is not tracked.
   mutating func losePlace() { (knowsPlace, earlier) = (false, nil) }
 
-  /// What has to stand before a command for it to mean what it meant; nil where that is not known.
+  /// The setup lines that a command needs to behave as it did when typed; nil if its directory is unknown.
   func lines(before command: String) -> [String]? {
     let used = variables.filter { command.contains($0.name) }.map(\.line)
     let isAnywhere = TypedCommand(command).worksAnywhere
@@ -95,7 +96,7 @@ struct TypedShell {
     return isAnywhere ? settings.filter { !$0.hasPrefix("cd ") } + used : nil
   }
 
-  /// `cd x && make` as `cd x` and `make`; nil where another sign comes first.
+  /// Splits `cd x && make` into `cd x` and `make`; nil if the first separator is `&` or `;;`.
   private static func parts(_ command: String) -> (first: String, rest: String)? {
     let length = outer(command).prefix { !"&;".contains($0) }.count
     let rest = command.dropFirst(length)
@@ -117,14 +118,14 @@ struct TypedShell {
       : (CommandList.trimmed(String(command.prefix(length))), String(command.dropFirst(length + 3)))
   }
 
-  /// How often a command may take the shell itself to another directory.
+  /// Counts the `cd`, `pushd` and `popd` in a command that may affect the shell itself.
   static func moves(in command: String) -> Int {
     outer(command).split { " \t\n&;|{}".contains($0) }.count {
       ["cd", "pushd", "popd"].contains($0)
     }
   }
 
-  /// The command with `_` for each character in quotes or parentheses, which are not this shell's.
+  /// Masks everything in quotes or parentheses with `_`, leaving only the top-level syntax.
   private static func outer(_ command: String) -> String {
     var quote: Character?
     var depth = 0

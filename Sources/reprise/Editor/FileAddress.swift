@@ -1,6 +1,6 @@
-/// `file:///srv/my%20runbooks/x.runbook` and the path that it stands for.
+/// Converts between a path and a URI such as `file:///srv/my%20runbooks/x.runbook`.
 enum FileAddress {
-  /// nil for what is no file, such as a text that was never saved.
+  /// Returns nil if the URI is not a file, for example a document that was never saved.
   static func path(_ address: String) -> String? {
     guard address.hasPrefix("file://"), let slash = address.dropFirst(7).firstIndex(of: "/") else {
       return nil

@@ -1,23 +1,23 @@
 import Runbook
 import Synchronization
 
-/// What an editor asks while somebody writes a runbook, in the words of the Language Server Protocol.
+/// A Language Server Protocol server for runbooks.
 ///
-/// Nothing is kept but the texts of the open documents: each answer is worked out anew from them and from
-/// the files beside them, since compiling takes milliseconds. A class, as it stands for one conversation.
+/// It keeps only the texts of the open documents. Each answer is computed afresh from them and the files
+/// beside them, since compiling takes milliseconds. A class, because it represents one editor connection.
 @MainActor final class LanguageServer {
   private var wire = MessageWire(.header)
   /// The open documents by their paths, as the editor has them, saved or not.
   private var documents: [String: SourceFile] = [:]
-  /// How the editor writes their addresses.
+  /// The editor's URI for each document.
   private var addresses: [String: String] = [:]
-  /// Something has changed since the editor was told of the mistakes.
+  /// Whether something has changed since diagnostics were last published.
   private var isBehind = false
   private var isUTF16 = true
   private var isShutDown = false
 
-  /// What the shells and shellcheck say of a text. They take longer than a keystroke, so they look at what was
-  /// opened or saved, while the editor is being answered.
+  /// The findings of the shells and shellcheck. They are too slow for every keystroke, so they run in the
+  /// background when a document is opened or saved.
   private struct Review: Sendable {
     var text: SourceFile
     var found: [Diagnostic]?
@@ -114,7 +114,7 @@ import Synchronization
     Task.detached { [self] in
       let found = CheckCommand.review(sources).filter { $0.place?.file.name == path }
       reviews.withLock { reviews in
-        // What was typed or saved since then is another text.
+        // Discard the result if a review of newer text has started since.
         if reviews[path]?.text === text { reviews[path]?.found = found }
       }
     }
@@ -122,7 +122,7 @@ import Synchronization
 
   // MARK: - Mistakes
 
-  /// Tells the mistakes of every open document: each may use what has changed in another one.
+  /// Publishes diagnostics for all open documents, since each may depend on the one that changed.
   private func tell() {
     let (done, waiting) = reviews.withLock { reviews in
       (reviews.filter { $0.value.found != nil }, reviews.contains { $0.value.found == nil })
@@ -144,11 +144,11 @@ import Synchronization
 
   private func mistakes(in text: SourceFile) -> [Diagnostic] {
     guard let result = try? directory(of: text.name).compile(text) else { return [] }
-    // Where the inventory can't be read, the rest is checked all the same.
+    // If the inventory can't be read, the rest is still checked.
     return result.diagnostics + ((try? RunbookDirectory.examine(result)) ?? [])
   }
 
-  /// A mistake in another file is told at the beginning of this one, with a way to where it is.
+  /// A mistake in another file is shown at the start of this one, with a link to its real location.
   private func diagnostic(_ found: Diagnostic, in text: SourceFile) -> JSON {
     let isHere = found.place?.file.name == text.name
     var related = found.notes.map { (place: $0.place, text: $0.text) }
@@ -181,7 +181,7 @@ import Synchronization
     ]
   }
 
-  /// The document and the offset that a question is about.
+  /// The document and the offset that a request refers to.
   private func place(
     _ parameters: JSON
   ) throws(MessageWire.Refusal) -> (file: SourceFile, offset: Int) {
@@ -255,7 +255,7 @@ import Synchronization
     ]
   }
 
-  /// nil where they depend on something that is not known yet.
+  /// The hosts of a group; nil if they depend on something that is not known yet.
   private func hosts(of group: String, in file: SourceFile) -> [String]? {
     guard let loaded = try? directory(of: file.name).compile(file), let plan = loaded.plan,
       let found = try? RunbookDirectory.inventory(of: plan, sources: loaded.sources, override: nil)
@@ -274,7 +274,7 @@ import Synchronization
       guard TextFile.isFile(whole) else { return .null }
       return location(Place(SourceFile(name: whole, bytes: []), SourceRange(0, 0)))
     case .column?:
-      // The first line of the file names them.
+      // Columns are named on the first line of the inventory.
       guard let declaration = names.inventory(of: file) else { return .null }
       let path = Path.join(Path.directory(of: declaration.origin.file), declaration.path)
       return location(Place(SourceFile(name: path, bytes: []), SourceRange(0, 0)))
@@ -282,7 +282,7 @@ import Synchronization
     }
   }
 
-  /// Every file in which a name of this one can stand.
+  /// All files that may refer to a name of this file.
   private func files(around file: SourceFile) -> [SourceFile] {
     let directory = directory(of: file.name)
     let parts = Path.join(directory.path, "parts")
@@ -340,7 +340,7 @@ import Synchronization
     ]
   }
 
-  /// Tests name inputs and steps, too, and are not edited.
+  /// Warns if test files still contain the old name. They name inputs and steps too, but are not edited.
   private func tellTests(of name: String, around file: SourceFile) {
     let directory = directory(of: file.name)
     let tests = directory.names.map { Path.join(directory.path, "tests/\($0).test") }.filter {
@@ -355,7 +355,8 @@ import Synchronization
       ["type": .int(2), "message": .string("`\(name)` still stands in \(Words.list(tests))")])
   }
 
-  /// The compiler says whether a name can be one, and whether it means something already.
+  /// Compiles the edited files and refuses the rename if it adds an error, such as an invalid or
+  /// duplicate name.
   private func refuseMistakes(
     after changes: [[RunbookNames.Edit]]
   ) throws(MessageWire.Refusal) {
@@ -385,7 +386,7 @@ import Synchronization
     }
   }
 
-  /// One edit of the lines between the first and the last that change, so that the cursor stays.
+  /// Returns one edit from the first to the last changed line, so that the cursor stays in place.
   private func formatting(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
     let (file, _) = try place(parameters)
     guard let formatted = Formatter.format(file).text else { return [] }

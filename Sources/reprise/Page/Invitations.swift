@@ -1,18 +1,18 @@
 import Glibc
 import Runbook
 
-/// Who may look at runs in a browser, and who may answer there too. Each person has a secret, which stands
-/// in the address that they are given.
+/// The people who may view runs in a browser, and whether they may answer too. Each has a secret, which is
+/// part of their invitation address.
 ///
-/// They are kept in a file beside the runs that only the runs' owner can read: whoever can read it could
-/// write in the journal as well.
+/// The list is a file beside the runs that only their user can read. Anyone who can read it could write to
+/// the journal anyway.
 struct Invitations {
   struct Guest: Hashable, Sendable {
     var name: String
     var mayWrite: Bool
     var secret: String
 
-    /// What a form has to bring along: no other page can know it.
+    /// The CSRF token that every form must send. No other site can know it.
     var token: String {
       var bytes: [UInt8]? = Array("form \(secret)".utf8)
       let hash = SHA256.hash { () throws(Never) -> [UInt8]? in
@@ -25,11 +25,11 @@ struct Invitations {
   }
 
   private let path: String
-  /// Where browsers find the page: what `serve` said last.
+  /// The server's base URL, as last recorded by `serve`.
   private(set) var address: String?
   private(set) var guests: [Guest] = []
 
-  /// - Parameter state: the directory of the runs; where they are in a server, the one of this machine.
+  /// - Parameter state: the state directory. For a database address, the local default directory is used.
   init(state: String) throws(CommandError) {
     path = Path.join(state.contains("://") ? DefaultPlaces.state : state, "people")
     guard TextFile.exists(path) else { return }
@@ -43,7 +43,7 @@ struct Invitations {
     }
   }
 
-  /// The guest who has the secret. How long it takes tells nothing of the others.
+  /// The guest with this secret. Compares in constant time, so that timing reveals nothing about the secrets.
   func guest(secret: String) -> Guest? {
     let given = Array(secret.utf8)
     guard given.count == Self.secretLength else { return nil }
@@ -53,15 +53,15 @@ struct Invitations {
     }
   }
 
-  /// Somebody whom a proxy knows by name. Who is invited to look may not do more that way.
+  /// A guest whom the proxy has authenticated. A read-only invitation of that name still applies.
   func known(_ name: String) -> Guest {
     Guest(
       name: name, mayWrite: guests.first { $0.name == name }?.mayWrite ?? true,
-      // Only a token is made of it, which no other page can know.
+      // Used only to derive a CSRF token that no other site can know.
       secret: name + (guests.first?.secret ?? ""))
   }
 
-  /// The guest of that name: the same one as before, with the same secret, where the rights are the same.
+  /// Invites a guest. An existing invitation with the same name and rights is reused, with its secret.
   mutating func invite(_ name: String, mayWrite: Bool) -> Guest {
     if let known = guests.first(where: { $0.name == name }), known.mayWrite == mayWrite {
       return known
@@ -86,9 +86,9 @@ struct Invitations {
   }
 
   func save() throws(CommandError) {
-    // Where runs are in a server, nothing else has made it.
+    // If the state is in a database, this directory may not exist yet.
     mkdir(Path.directory(of: path), 0o700)
-    // Nobody else may read it, from its first byte on.
+    // Create the file with mode 0600 before any secret is written to it.
     let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     if descriptor >= 0 { close(descriptor) }
     let lines = guests.map { "\($0.secret)\t\($0.mayWrite ? "write" : "read")\t\($0.name)\n" }

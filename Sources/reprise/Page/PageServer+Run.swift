@@ -1,7 +1,7 @@
 import Glibc
 import Runbook
 
-/// What a run's page leads to.
+/// The subpages of a run.
 extension PageServer {
   func more(_ name: String, of summary: RunSummary, _ visit: Visit) async throws -> HTTPResponse {
     let query = visit.request.query
@@ -30,7 +30,7 @@ extension PageServer {
       let document = try await store.document(of: summary, state: common.shownState)
       let report = HTMLReport.render(
         document, ReportWords(visit.language), time: SessionReporter.local)
-      // One document to be kept: its style is in it, and nothing else can be.
+      // The report is self-contained: allow its inline style and nothing else.
       var response = page("")
       response.headers["Content-Security-Policy"] =
         "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
@@ -78,7 +78,7 @@ extension PageServer {
       response.body = .stream { await printed.send(to: $0) }
       return response
     }
-    // Other words are looked for from the beginning.
+    // A new search term starts again from the beginning.
     let isOther = query["found"].map { $0 != query["find"] } ?? false
     let shown = try await printed.page(
       at: isOther ? "" : query["at"] ?? "", find: query["find"] ?? "",
@@ -87,7 +87,7 @@ extension PageServer {
   }
 }
 
-/// Runs that begin, or go on, by processes of their own: this one may be stopped at any time.
+/// Starting and resuming runs. Each gets its own process, because the server may be stopped at any time.
 extension PageServer {
   func choose(_ visit: Visit) async throws -> HTTPResponse {
     guard visit.guest.mayWrite else { return text(403, "You may read, not write.") }
@@ -111,7 +111,7 @@ extension PageServer {
     return page(frame(visit, title: plan.title ?? name).page(personal(body, visit)))
   }
 
-  /// Only a runbook of the directory: no path that somebody made up.
+  /// Loads a runbook by name. Accepts only names in the directory, never a path from the request.
   private func plan(_ name: String) throws(CommandError) -> Plan {
     let directory = RunbookDirectory(path: options.runbooks.directory)
     guard directory.names.contains(name) else {
@@ -132,7 +132,7 @@ extension PageServer {
     }
     if let limit = form["limit"], !limit.isEmpty { words += ["--limit", limit] }
     if form["do"] == "run" {
-      // The form that the browser still shows may begin another run with other words.
+      // The key includes the arguments: the same form, sent with other values, starts another run.
       let once = [form["once"] ?? StartPage.once] + words
       return try await begin("run", words, as: once.joined(separator: "\0"), visit)
     }
@@ -157,15 +157,15 @@ extension PageServer {
       "resume", [run] + options.hosts.flags, as: "\(run) \(summary.eventCount)", visit)
   }
 
-  /// What became of a form that begins a run.
+  /// The progress of a submitted form that starts a run.
   enum Beginning {
     case program(DetachedProgram, before: [String: Int])
     case run(String)
   }
 
-  /// Starts `reprise run` or `reprise resume` in the name of the visitor, and leads to its run.
+  /// Starts `reprise run` or `reprise resume` on behalf of the visitor, and redirects to the run.
   ///
-  /// - Parameter form: what is sent twice, by two clicks say, begins one run.
+  /// - Parameter form: an idempotency key. A form sent twice, say by a double click, starts one run.
   private func begin(
     _ command: String, _ words: [String], as form: String, _ visit: Visit
   ) async throws -> HTTPResponse {
@@ -174,7 +174,7 @@ extension PageServer {
       isNew ? try await store.runs(limit: 50) : [try await store.summary(of: words[0])]
     }
     let now = Dictionary(try await runs().map { ($0.id, $0.eventCount) }) { $1 }
-    // From here to the program's start nothing is waited for, so that nobody else can start it.
+    // No `await` from here until the program is started, so that no other request can start it too.
     let (program, before): (DetachedProgram, [String: Int])
     switch beginnings[form] {
     case .run(let run)?: return redirect(to: Markup.address("run", run))
@@ -192,7 +192,7 @@ extension PageServer {
       let hasEnded = program.hasEnded
       let run = try await runs().first { run in
         if run.owner?.process == program.process, run.owner?.machine == nil { return true }
-        // Over already, or left to another machine.
+        // The program has exited: the run is already over, or was queued for another machine.
         return hasEnded
           && (isNew
             ? before[run.id] == nil && run.operator == visit.guest.name
@@ -203,7 +203,7 @@ extension PageServer {
         return redirect(to: Markup.address("run", run.id))
       }
       if hasEnded {
-        // Refused: once that is mended, the same form may be sent again.
+        // The run was refused. Allow the same form again once the cause is fixed.
         beginnings[form] = nil
         return text(
           409, program.complaint.isEmpty ? "The run has not begun." : program.complaint)
@@ -217,23 +217,23 @@ extension PageServer {
   private func start(
     _ command: String, _ words: [String], _ visit: Visit
   ) throws -> DetachedProgram {
-    // Whom a proxy has named may have none yet.
+    // A visitor authenticated by the proxy may have no invitation yet.
     var invitations = try Invitations(state: common.state)
     let known = invitations.guests
     let guest = invitations.invite(visit.guest.name, mayWrite: true)
     if invitations.guests != known { try invitations.save() }
-    // Where machines share the runs, one that stands by does it.
+    // With a shared database, leave the run to a standby.
     let isQueued = command == "run" && common.isDatabase
     return try DetachedProgram(
       Self.program, [command, isQueued ? "--queue" : "--wait-for-answers"] + words,
       environment: [
-        // A password may stand in it.
+        // Not an argument, because it may contain a password.
         CommonOptions.stateVariable: common.state, Person.variable: guest.secret,
         "LC_ALL": "C.UTF-8",
       ])
   }
 
-  /// This program's own file, also where it was found by PATH.
+  /// The path of this executable, even if it was started through PATH.
   private static let program: String = {
     guard let path = realpath("/proc/self/exe", nil) else { return CommandLine.arguments[0] }
     defer { free(path) }
@@ -241,7 +241,7 @@ extension PageServer {
   }()
 }
 
-/// For programs: what the command line says with `--json`, and Prometheus' numbers.
+/// Endpoints for programs: the same JSON as `--json`, and Prometheus metrics.
 extension PageServer {
   func data(_ visit: Visit) async throws -> HTTPResponse {
     let path = visit.request.path

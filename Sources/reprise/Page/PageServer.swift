@@ -1,19 +1,17 @@
 import Runbook
 
-/// Answers browsers. It reads the runs, and leaves requests for the processes that drive them: it can harm
-/// none.
+/// Handles browser requests. It reads runs and leaves requests for their owners, so it can't harm a run.
 ///
-/// A class because all connections share what was read.
+/// A class because all connections share its caches.
 @MainActor final class PageServer {
   let store: any RunStore
-  /// What it was started with.
   let options: ServeCommand
   let clock = SystemClock()
   var common: CommonOptions { options.common }
-  /// By what their forms have brought along.
+  /// The runs started from the browser, by the idempotency key of their form.
   var beginnings: [String: Beginning] = [:]
   private var watched: [String: WatchedFacts] = [:]
-  /// Of open runs, by how many events they had: what only their events tell.
+  /// A cache of `store.detailed` for open runs. An entry is valid while the event count is unchanged.
   private var detailed: [String: (events: Int, run: RunSummary)] = [:]
 
   init(_ store: any RunStore, _ options: ServeCommand) {
@@ -21,7 +19,7 @@ import Runbook
     self.options = options
   }
 
-  /// Who asks, and how.
+  /// An authenticated request.
   struct Visit {
     var request: HTTPRequest
     var guest: Invitations.Guest
@@ -33,7 +31,7 @@ import Runbook
   }
 
   func answer(_ request: HTTPRequest) async -> HTTPResponse {
-    // A name of somebody else that leads here was made to, so that their page may read ours.
+    // Refuse unknown host names: with DNS rebinding, another site could read our pages.
     guard let host = request.headers["host"], isOurs(host) else {
       return text(
         403, "This name is not known here. `reprise serve --url` says by which one it is reached.")
@@ -47,7 +45,7 @@ import Runbook
     case (_, "favicon.ico"?, 1): return HTTPResponse(204)
     case (_, "language"?, 2):
       let back = request.query["back"] ?? "/"
-      // A browser passes over what is not visible, and finds another site's name behind it.
+      // Prevent an open redirect. Browsers drop invisible characters, which could turn a path into `//site`.
       let isHere =
         back.hasPrefix("/") && !back.hasPrefix("//") && !back.contains("\\")
         && back.utf8.allSatisfy { (0x21...0x7E).contains($0) }
@@ -68,7 +66,8 @@ import Runbook
           request.form["token"] == guest.token
         else { return text(403, "This form was not sent by a page of this server.") }
         guard guest.mayWrite else { return text(403, "You may read, not write.") }
-        // It goes on where the browser leaves: in a task that is cancelled nothing waits any more.
+        // A separate task finishes even if the browser disconnects. In a cancelled task, waits
+        // return at once.
         return try await Task { try await write(visit) }.value
       }
       return try await read(visit)
@@ -87,7 +86,7 @@ import Runbook
     if path[0] == "api" { return try await data(visit) }
     if path == ["metrics"] { return try await metrics() }
     guard path[0] == "run", path.count > 1 else { return text(404, "There is no such page.") }
-    // By the name of a runbook, its latest run: an address to keep.
+    // A runbook's name redirects to its latest run, so that the address can be bookmarked.
     let summary = try await store.find(path[1])
     if summary.id != path[1] {
       let place = ["run", summary.id] + path.dropFirst(2)
@@ -157,14 +156,14 @@ extension PageServer {
     return page(frame.page(personal(body, visit)))
   }
 
-  /// The run as it is read for all who watch it now.
+  /// The refreshed view of a run, shared by everyone who watches it.
   func facts(of run: String) async throws -> WatchedFacts {
     let now = clock.now()
     watched = watched.filter { now.milliseconds - $0.value.readAt.milliseconds < 60_000 }
     var facts = watched[run]
     if facts == nil {
       facts = try await WatchedFacts(run, in: store, commands: common.commands)
-      // Somebody else may have come meanwhile.
+      // Another request may have created it during the `await`.
       facts = watched[run] ?? facts
     }
     guard let facts else { throw JournalError.noSuchRun(run, suggestions: []) }
@@ -177,8 +176,8 @@ extension PageServer {
     markup.replacing(RunPage.token, with: "\(visit.guest.token)")
   }
 
-  /// What changes on a run's page, as it changes. Each message has the number of the last event that it knows:
-  /// who comes back with that number gets only what is new since.
+  /// Streams the changes of a run's page as server-sent events. A message's id is the number of the last
+  /// journal event, so a browser that reconnects up to date gets only later changes.
   private func watch(_ run: String, _ visit: Visit) -> HTTPResponse {
     let known = Int(visit.request.headers["last-event-id"] ?? visit.request.query["after"] ?? "")
     return HTTPResponse(
@@ -190,14 +189,14 @@ extension PageServer {
     var sent: [String: Markup]?
     var saidAt = Timestamp(milliseconds: 0)
     while !Task.isCancelled {
-      // The stream ends; the page says so and tries again.
+      // On an error, end the stream. The page shows that and reconnects.
       guard let facts = try? await facts(of: run) else { return }
       let parts = facts.parts(for: visit.reader)
       if sent == nil { sent = facts.event == known && facts.summary.owner != nil ? parts : [:] }
       let changed = parts.filter { sent?[$0.key] != $0.value }
       let now = clock.now()
       if !changed.isEmpty || now.milliseconds - saidAt.milliseconds >= 5000 {
-        // Who was invited may have been taken off the list since.
+        // The invitation may have been revoked since the stream began.
         guard (try? guest(of: visit.request)) == visit.guest else { return }
         let message = Message(
           now: now, asOf: ClockText.local.time(now),
@@ -232,7 +231,7 @@ extension PageServer {
     }
   }
 
-  /// A yes or no to a question that still stands.
+  /// Handles a yes or no to an open question.
   private func answerQuestion(of run: String, _ visit: Visit) async throws -> HTTPResponse {
     let form = visit.request.form
     let summary = try await store.summary(of: run)
@@ -260,7 +259,7 @@ extension PageServer {
       case .ownerLeft: break
       }
     }
-    // No process drives the run: the answer is left in it.
+    // No process drives the run: record the answer directly in the journal.
     let isKept = try await RunSession.answer(
       task.instance, of: run, isApproved: isApproved, comment: comment, by: visit.guest.name,
       in: store)
@@ -268,9 +267,9 @@ extension PageServer {
   }
 }
 
-/// Who may come in, and what every answer says to the browser.
+/// Authentication, and the headers of every response.
 extension PageServer {
-  /// An address in digits is never somebody else's name; a name may be made to lead here.
+  /// Whether a `Host` header is ours. An IP address is always safe; an attacker can point a DNS name here.
   private func isOurs(_ host: String) -> Bool {
     if host.hasPrefix("[") { return true }
     let name = host.split(separator: ":").first.map { $0.lowercased() } ?? ""
@@ -278,24 +277,24 @@ extension PageServer {
     return isNumeric && !name.isEmpty || name == "localhost" || name == options.name
   }
 
-  /// Who asks: by the secret of an invitation, or by the word of the proxy.
+  /// Authenticates a request by an invitation's secret, or by the header of the trusted proxy.
   private func guest(of request: HTTPRequest) throws(CommandError) -> Invitations.Guest? {
     let invitations = try Invitations(state: common.state)
     if let proxy = options.proxy, request.peer == proxy.address {
-      // Twice: one of them is not the proxy's.
+      // If the header occurs twice, one of them is not from the proxy.
       guard let name = request.headers[proxy.header], !name.isEmpty,
         !request.repeated.contains(proxy.header)
       else { return nil }
       return invitations.known(name)
     }
-    // Another one is meant for a proxy.
+    // Any other authorization scheme is meant for a proxy.
     if let value = request.headers["authorization"], value.hasPrefix("Bearer ") {
       return invitations.guest(secret: String(value.dropFirst(7)))
     }
     return request.cookie(Self.cookie(request.headers["host"] ?? "")).flatMap(invitations.guest)
   }
 
-  /// Browsers send a cookie to every port of a machine: each page has its own.
+  /// The cookie's name. It includes the port, because browsers send a cookie to every port of a machine.
   private static func cookie(_ host: String) -> String {
     "reprise-" + (host.split(separator: ":").last ?? "").filter(\.isNumber)
   }
@@ -349,7 +348,7 @@ extension PageServer {
     return HTTPResponse(303, headers: headers)
   }
 
-  /// The address of an asset changes with it, so it can be kept for ever.
+  /// The address of an asset changes with its content, so it can be cached forever.
   private func asset(_ bytes: [UInt8], _ type: String) -> HTTPResponse {
     var headers = Self.security
     headers["Content-Type"] = type + "; charset=utf-8"
@@ -357,7 +356,7 @@ extension PageServer {
     return HTTPResponse(200, headers: headers, .bytes(bytes))
   }
 
-  /// Nothing from elsewhere, nothing that stands in the page itself, and no other page around it.
+  /// Forbids external resources, inline scripts and styles, and embedding in a frame.
   static let security = [
     "Content-Security-Policy":
       "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; "

@@ -1,21 +1,22 @@
 import Runbook
 
-/// The part of an action's output that a browser looks at, read from the journal. However much there is, no
-/// more is read than is shown, or looked through.
+/// Reads a window of an action's output from the journal for a browser. However large the output is, only the
+/// part that is shown or searched is read.
 struct PrintedOutput {
   let store: any RunStore
   let place: OutputPage.Place
   let attempt: AttemptState
 
   private static let window = 64 << 10
-  /// Bytes that one search goes through.
+  /// The most bytes that one search reads.
   private static let mostSearched = 256 << 20
 
-  /// The last part; from a place on, where one is given; or around the next place that has `wanted`.
+  /// A page of output: around the next match of `wanted`, otherwise from the given position,
+  /// otherwise the end.
   ///
   /// - Parameters:
-  ///   - text: `GENERATION.OFFSET`; with a `~` behind it, from the next line's beginning on.
-  ///   - isMore: for a page that has everything before that place.
+  ///   - text: the position, `GENERATION.OFFSET`. With a trailing `~`, the page starts at the next line.
+  ///   - isMore: whether the browser already shows everything before that position.
   func page(
     at text: String, find wanted: String, isMore: Bool, _ state: RunState,
     language: ReportWords.Language
@@ -36,12 +37,12 @@ struct PrintedOutput {
       isAbout = true
     }
     if isMore, (start.generation, start.offset) < (last.generation, last.offset) {
-      // Who follows it sees the end, however much was printed since they asked.
+      // A browser that follows the output skips to the end, however much was printed since its last request.
       page.pieces.append(.passedOver(from: start.text))
       start = last
       isAbout = true
     }
-    // One byte more tells whether a line begins there.
+    // Read one byte earlier, to see whether a line begins at `start`.
     let before = isAbout ? start.moved(by: -1) : start
     let pieces = try await store.output(
       of: place.run, key: place.key, place.stream, from: before, limit: Self.window + 1)
@@ -68,7 +69,7 @@ struct PrintedOutput {
     }
     let isAtEnd = next.generation == end.generation && next.offset >= end.offset
     if case .text(let last)? = page.pieces.last {
-      // Neither half a line, where there is more, nor half a character of one that is being written.
+      // Don't end in the middle of a line if more follows, or of a character that is still being written.
       let rest =
         isAtEnd
         ? attempt.isInFlight ? JSONLog.unfinished(last) : 0
@@ -86,7 +87,7 @@ struct PrintedOutput {
     return page
   }
 
-  /// All that is in the journal, byte for byte.
+  /// Sends all of the stored output, byte for byte.
   func send(to stream: HTTPStream) async {
     var position = OutputPosition()
     while let pieces = try? await store.output(
@@ -105,7 +106,7 @@ struct PrintedOutput {
   ) async throws(JournalError) -> OutputPosition? {
     var position = start
     var searched = 0
-    // The end of what was looked through: what is wanted may begin in it.
+    // The end of the bytes searched so far: a match may start there.
     var tail: [UInt8] = []
     while searched < Self.mostSearched {
       let pieces = try await store.output(

@@ -1,17 +1,17 @@
 import Runbook
 
-/// A run as all who watch it in a browser see it: its events are read once for all of them, and laid out
-/// once for all who read the same.
+/// The view of a run for all browsers that watch it. Events are read once, and the page is rendered once for
+/// each combination of language and rights.
 ///
-/// A class because they share it.
+/// A class because the connections share it.
 @MainActor final class WatchedFacts {
-  /// Milliseconds between two looks into the journal.
+  /// Milliseconds between two polls of the journal.
   static let pause = 300
 
   private let store: any RunStore
   private let clock = SystemClock()
   private let commands: Commands
-  /// The number of the last event that it knows.
+  /// The number of the last event read.
   private(set) var event = 0
   private(set) var summary: RunSummary
   private(set) var state: RunState
@@ -20,7 +20,7 @@ import Runbook
   private var evidence = ClosingText.Evidence()
   /// The tasks that the evidence is about.
   private var troubled: Set<TaskID> = []
-  /// Grows with everything that may be seen.
+  /// Incremented on every change that may be visible.
   private var version = 0
   private var drawn: [RunPage.Reader: (version: Int, at: Timestamp, parts: [String: Markup])] = [:]
   private var reading: Task<Void, any Error>?
@@ -36,7 +36,7 @@ import Runbook
       expected: await EarlierRuns.of(summary.runbook, in: store, but: run).lengths)
   }
 
-  /// Reads what has happened since. Who comes while somebody reads waits for the same.
+  /// Reads new events. Concurrent callers wait for the same read.
   func refresh() async throws {
     if let reading { return try await reading.value }
     guard clock.now().milliseconds - readAt.milliseconds >= Self.pause else { return }
@@ -50,7 +50,7 @@ import Runbook
   func parts(for reader: RunPage.Reader, hasClocks: Bool = true) -> [String: Markup] {
     let now = clock.now()
     if hasClocks, let known = drawn[reader], known.version == version,
-      // How long something is still waited for changes without an event.
+      // Countdowns change without an event, so the cache of a driven run expires.
       summary.owner == nil || now.milliseconds - known.at.milliseconds < 5000
     {
       return known.parts
@@ -68,7 +68,7 @@ import Runbook
   }
 
   private func read() async throws(JournalError) {
-    // Asked before the events, so that what was written before the owner left is read.
+    // Read the summary before the events, so that the owner's last events are not missed.
     var now = try await store.summary(of: summary.id)
     var printed: [AttemptKey: (stream: OutputStream, end: OutputPosition)] = [:]
     while true {
@@ -102,7 +102,7 @@ import Runbook
     readAt = clock.now()
   }
 
-  /// Of the few actions that a page shows.
+  /// Reads the latest output of the few running actions that a page shows.
   private func readLastLines(
     _ printed: [AttemptKey: (stream: OutputStream, end: OutputPosition)]
   ) async throws(JournalError) {

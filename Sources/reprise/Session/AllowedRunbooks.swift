@@ -1,18 +1,18 @@
 import Glibc
 import Runbook
 
-/// What a person has read, so that an assistant may plan it: a plan runs a runbook's checks, and the commands
-/// that give its secrets.
+/// The runbooks that a person has reviewed and allowed assistants to plan. Planning needs consent because it
+/// runs a runbook's checks and the commands of its secrets.
 ///
-/// A line `HASH PATH` for each, in the user's state directory. The hash is of all that the runbook is made of: its own
-/// file, its parts, the site's, the files it takes texts from, the inventory.
+/// Stored as one line `HASH PATH` each, in the user's state directory. The hash covers the runbook's file,
+/// its parts, the site file, the files of `content from file` and the inventory.
 enum AllowedRunbooks {
   private static var directory: String {
     Path.join(Path.directory(of: DefaultPlaces.userState), "reprise-allowed")
   }
   private static var file: String { Path.join(directory, "runbooks") }
 
-  /// - Returns: the files whose bytes are allowed.
+  /// - Returns: the files that the hash covers.
   static func allow(
     _ sources: [SourceFile], _ inventory: Inventory?, as runbook: String
   ) throws(CommandError) -> [SourceFile] {
@@ -41,7 +41,7 @@ enum AllowedRunbooks {
     return bytes.split(separator: 0x0A).contains { $0.starts(with: wanted) }
   }
 
-  /// Of the files with their whole paths: what they name lies beside them.
+  /// Hashes the contents and the absolute paths. Paths count because relative names resolve against them.
   private static func hash(_ files: [SourceFile]) -> String {
     var pieces = files.map { (path: Path.whole($0.name), bytes: $0.bytes) }
       .sorted { $0.path < $1.path }

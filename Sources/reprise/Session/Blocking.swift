@@ -1,6 +1,6 @@
 import Dispatch
 
-/// Does work that blocks its thread on one that may be blocked.
+/// Runs blocking work on a dispatch queue, off the cooperative thread pool.
 func blocking<Success: Sendable>(
   _ work: @escaping @Sendable () -> Success
 ) async -> Success {

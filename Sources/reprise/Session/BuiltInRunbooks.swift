@@ -1,29 +1,28 @@
 import Glibc
 import Runbook
 
-/// The runbooks that `make release` put into this program, so that one file is all that has to be
+/// The runbooks that `make release` embeds in this program, so that only one file has to be
 /// copied to a machine.
 ///
-/// They stand behind the program in its own file: for each one a line `BYTES NAME`, then its bytes;
-/// at the very end, in 32 bytes, how long all of that is. A program that was only built has none. The
-/// first one tells the program's version.
+/// They are appended to the executable: for each a line `BYTES NAME`, then its bytes. The last 32 bytes give
+/// the total length. The first entry is the program's version. A plain build has no entries.
 enum BuiltInRunbooks {
-  /// What their paths begin with: `reprise:/parts/precheck.runbook`.
+  /// The prefix of their paths: `reprise:/parts/precheck.runbook`.
   static let directory = "reprise:"
 
   static var isEmpty: Bool { files.isEmpty }
 
-  /// The commit that this program was made of and its day.
+  /// The commit that this program was built from, and its date.
   static var version: String {
     files["version"].map { String(decoding: $0, as: UTF8.self) } ?? "built from its sources"
   }
 
-  /// The text of one by its path; nil for every other path.
+  /// The content of an embedded file; nil for any other path.
   static func file(_ path: String) -> [UInt8]? {
     path.hasPrefix(directory + "/") ? files[String(path.dropFirst(directory.count + 1))] : nil
   }
 
-  /// What lies in a directory of theirs; nil for every other directory.
+  /// The file names in an embedded directory; nil for any other directory.
   static func names(in path: String) -> [String]? {
     guard path == directory || path.hasPrefix(directory + "/") else { return nil }
     return files.keys.filter { Path.directory(of: "\(directory)/\($0)") == path }.map(Path.name)
@@ -72,7 +71,7 @@ enum BuiltInRunbooks {
   private static let markStart = "\nreprise runbooks "
   private static let markLength = 32
 
-  /// Fewer where the file ends, none where it can't be read.
+  /// Reads up to `count` bytes: fewer at the end of the file, none if it can't be read.
   private static func bytes(_ descriptor: Int32, at offset: Int, count: Int) -> [UInt8] {
     guard offset >= 0 else { return [] }
     return [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in

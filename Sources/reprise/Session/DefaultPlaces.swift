@@ -2,24 +2,24 @@ import Glibc
 
 /// Where runbooks are and where runs are kept, unless an option or a variable says otherwise.
 ///
-/// They lie beside each other, `runbooks/` and `state/`, in the current directory or the nearest one
-/// above it, as git looks for its repository. So whoever takes over finds the runs from anywhere
-/// below. Where there is no such directory, runs are kept with the user.
+/// `runbooks/` and `state/` are siblings, found by searching upwards from the current directory as git does.
+/// So an operator who takes over finds the runs from any subdirectory. If there is no such directory, runs
+/// are kept in the user's state directory.
 enum DefaultPlaces {
   static let runbooks =
     nearest(hasRunbooks).map { Path.join($0, "runbooks") }
     ?? (BuiltInRunbooks.isEmpty ? "runbooks" : BuiltInRunbooks.directory)
 
-  /// The same as it is called from everywhere.
+  /// `runbooks` as an absolute path.
   static let wholeRunbooks = Path.absolute(runbooks)
 
   static let state =
     nearest { directory in
-      // Runs of a single file, `run ./x.runbook`, may have been kept where no runbooks/ is.
+      // Runs of a single file, `run ./x.runbook`, may be in a state/ that has no runbooks/ beside it.
       hasRunbooks(directory) || isTrusted("state/reprise.sqlite", in: directory)
     }.map { Path.join($0, "state") } ?? userState
 
-  /// Beside the directory `reprise`, which the supervisor has on this machine as on every host.
+  /// A sibling of the directory `reprise`, which the supervisor uses on this machine as on every host.
   static var userState: String {
     let home = Terminal.environment("HOME") ?? "."
     return Path.join(
@@ -41,8 +41,9 @@ enum DefaultPlaces {
       && !TextFile.runbooks(in: Path.join(directory, "runbooks")).isEmpty
   }
 
-  /// It exists, and above the current directory it belongs to root, to this user or to the owner of
-  /// the current directory: somebody else's `/tmp/runbooks` is not run in `/tmp/mine`.
+  /// Whether the entry exists and can be trusted. Above the current directory it must belong to
+  /// root, this user or the owner of the current directory, so that a stranger's `/tmp/runbooks`
+  /// is not run from `/tmp/mine`.
   private static func isTrusted(_ name: String, in directory: String) -> Bool {
     guard let owner = owner(of: Path.join(directory, name)) else { return false }
     return directory == "." || [0, geteuid(), self.owner(of: ".")].contains(owner)

@@ -1,19 +1,19 @@
 import Runbook
 
-/// What is known of earlier runs of a runbook when one begins or goes on. Best effort: a run never
-/// fails because its past can't be read.
+/// Facts about a runbook's earlier runs, read when a run starts or resumes. Best effort: a run never fails
+/// because they can't be read.
 @MainActor struct EarlierRuns {
   /// The latest one.
   var last: RunSummary?
-  /// Places where actions of the latest one may still be at work, as far as its journal knows.
+  /// On how many machines actions of the latest run may still be running, according to its journal.
   var placesAtWork = 0
-  /// Milliseconds that each step took in the latest one that was done, else in the latest.
+  /// Milliseconds that each step took in the latest successful run, or else in the latest run.
   var lengths: [StepPath: Int] = [:]
 
-  /// A run with more events is not read only to tell how long its steps took.
+  /// A run with more events is too costly to read just for its step durations.
   private static let mostEvents = 100_000
 
-  /// - Parameter run: one that is not looked at: the one that goes on.
+  /// - Parameter run: the current run, which is left out.
   static func of(
     _ runbook: String, in store: any RunStore, but run: String? = nil
   ) async -> EarlierRuns {
@@ -33,7 +33,7 @@ import Runbook
     return result
   }
 
-  /// Said first where the last run is not over.
+  /// The notice printed first if the last run is not over.
   func notice(_ commands: Commands) -> [Line] {
     guard let last, !last.isOver else { return [] }
     var line = Line("The last run of \(last.runbook), ")
@@ -46,9 +46,10 @@ import Runbook
 
   enum Choice { case another, goOn, neither }
 
-  /// Asks whether another run is to begin while the last one is at work: it would do the same beside it.
+  /// Asks whether to start another run while the last one is still running, since both would do
+  /// the same work.
   ///
-  /// - Parameter isSame: nothing was given that the last one would not go on with.
+  /// - Parameter isSame: whether no inputs or inventory were given, which resuming would ignore.
   func choose(on output: Output, isSame: Bool) -> Choice {
     guard let last, last.owner != nil || placesAtWork > 0 else { return .another }
     let place = placesAtWork == 1 ? "one machine" : "\(placesAtWork) machines"
@@ -56,7 +57,7 @@ import Runbook
       last.owner != nil
         ? "It is still at work.\n" : "What it began may still be at work on \(place).\n")
     let mayGoOn = last.isResumable && isSame
-    // No letter: an `n` is a no.
+    // A whole word, because a user who types `n` means "no", not "new".
     let choices = "another: begin one beside it, Enter: do nothing"
     switch Terminal.answer(
       to: (mayGoOn ? "r: go on with that run, " : "") + choices, on: output)

@@ -1,19 +1,19 @@
 import Runbook
 
-/// The runbook of a run as its file says now, with the hosts and inputs that the run would have.
+/// The current version of a run's runbook file, with the hosts and inputs that the run would get.
 struct EditedRunbook: Sendable {
   var plan: Plan
   var binding: Binding
   var sources: [String: String]
-  /// The one that is given now.
+  /// The inventory given with `--adopt`, if any.
   var inventory: String?
   var warnings: [Diagnostic]
 
-  /// Reads the file that the run was started from anew.
+  /// Rereads the file that the run was started from.
   ///
-  /// Inputs keep the values that the run was given; one that had its default has the default of now.
+  /// Inputs keep their values, except that one whose value equals the old default gets the current default.
   ///
-  /// - Parameter given: inputs, and an inventory, in the place of those of the run.
+  /// - Parameter given: inputs and an inventory that override those of the run.
   static func of(
     _ state: RunState, given: InputOptions
   ) throws(CommandError) -> EditedRunbook {
@@ -45,7 +45,8 @@ struct EditedRunbook: Sendable {
       accepted: accepted, by: Person.current.description)
   }
 
-  /// As the run knows it, where that is the same file seen from here; else by its whole path.
+  /// The runbook's recorded path, if that still leads to the same file from here; otherwise its
+  /// absolute path.
   private static func file(of state: RunState) -> String {
     let known = state.plan.origin.file
     guard let directory = state.description?.directory,

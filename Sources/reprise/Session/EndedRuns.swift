@@ -1,10 +1,10 @@
 import Glibc
 import Runbook
 
-/// Runs that this machine knows to have ended for good: a file `ended` in the directory that a run's
-/// supervisor has here, also where the run had no step here. `reprise gc` removes it.
+/// Records on this machine which runs have finally ended: a file `ended` in the run's local supervisor
+/// directory, even if the run had no local step. `reprise gc` removes it.
 ///
-/// By it an old copy of a state directory is found out that was put back after the run's end.
+/// This detects an old copy of the state directory that was restored after the run ended.
 enum EndedRuns {
   private static func directory(of run: String) -> String? {
     let home = Terminal.environment("HOME").map { $0 + "/.local/state" }
@@ -18,7 +18,7 @@ enum EndedRuns {
     return file.bytes == Array((mark + "\n").utf8)
   }
 
-  /// Where it can't be written this machine knows nothing; the hosts of the run still do.
+  /// Best effort: if the file can't be written, the run's hosts still know that it ended.
   static func add(_ run: String, _ mark: String) {
     guard let directory = directory(of: run) else { return }
     for (position, character) in directory.enumerated() where character == "/" && position > 0 {

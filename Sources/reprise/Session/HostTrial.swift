@@ -1,8 +1,8 @@
 import Glibc
 import Runbook
 
-/// A runbook on real test hosts: run, killed while it works, resumed and rolled back by processes like any
-/// other, with a look at what that left in the files of the hosts.
+/// Tests a runbook on real test hosts. Ordinary `reprise` processes run it, are killed midway, resume it and
+/// roll it back; then the files on the hosts are compared.
 @MainActor struct HostTrial {
   struct Manner {
     /// Absolute.
@@ -16,7 +16,7 @@ import Runbook
     var confirmsAll: Bool
   }
 
-  /// Steps without hosts run here, where nobody expects a trial to change anything.
+  /// Asks for consent if steps without hosts would change this machine, which nobody expects of a trial.
   static func agree(to plan: Plan, _ manner: Manner) throws(CommandError) {
     var steps: [StepPath] = []
     plan.forEachStep { if $0.group == nil, $0.changesHost { steps.append($0.path) } }
@@ -34,7 +34,7 @@ import Runbook
   /// Absolute.
   private let file: String
   private let manner: Manner
-  /// Where the runs of the trial are kept, until it has gone well.
+  /// The temporary state directory of the trial. It is removed if the trial passes.
   private let state: String
 
   static func findings(
@@ -67,10 +67,10 @@ import Runbook
   }
 
   private static let patience = 3600
-  /// Tells `run` that it is one of a trial.
+  /// The environment variable that tells `run` that it is part of a trial.
   static let variable = "REPRISE_TRIAL"
 
-  /// Looks at the hosts have numbers: before anything, after a run, and after its rollback.
+  /// The numbers of the file snapshots taken on the hosts.
   private enum Look { static let before = 0, run = 1, rollback = 2, secondRun = 3, twice = 4 }
 
   private func findings() async throws -> [RehearsalFinding] {
@@ -84,7 +84,7 @@ import Runbook
     guard let run, await look(Look.run) != nil else { return findings + [Self.unreachable] }
     let whole = try await state(of: run)
     findings += try await rolledBack(run, whole, clocks, timed: Look.run)
-    // Where the rollback leaves something, each further run would begin with it.
+    // Stop if the rollback left changes behind: every further run would start from them.
     guard !findings.contains(where: \.isError) else { return findings }
 
     var hasDied = false
@@ -107,7 +107,7 @@ import Runbook
 
   // MARK: - Runs
 
-  /// A run to its end: where it is killed after an event, it is resumed.
+  /// Runs the runbook to its end. With `event`, the engine is killed after that event and the run is resumed.
   private func run(
     crashAfter event: Int?
   ) async throws -> (run: String?, problem: RehearsalFinding?) {
@@ -157,7 +157,7 @@ import Runbook
     try await CommonOptions.openStore(state).state(of: run)
   }
 
-  /// Events after which an action is at work, spread over the run.
+  /// Picks the events to crash after: starts of actions, spread over the run.
   private func eventsToDieAfter(_ run: RunState) async -> [Int] {
     var found: [Int] = []
     var count = 0
@@ -176,7 +176,7 @@ import Runbook
 
   // MARK: - What is left
 
-  /// Rolls a run back, and compares the hosts with how they were before all.
+  /// Rolls a run back, and compares the hosts with the first snapshot.
   private func rolledBack(
     _ run: String, _ whole: RunState, _ clocks: [String: Int], timed: Int
   ) async throws -> [RehearsalFinding] {
@@ -197,8 +197,8 @@ import Runbook
     what == "new" ? "still there" : what == "gone" ? "still gone" : "not what it was"
   }
 
-  /// What came of changes, by the steps that were at work when they were made; what was made by nobody of the
-  /// run is the business of others.
+  /// Attributes each change to the step that was running when it was made, and collects the findings. Changes
+  /// that no step of the run made are ignored.
   private func findings(
     _ changes: [(host: String, FileSurvey.Change)], _ run: RunState, _ clocks: [String: Int],
     _ finding: (Step, String, FileSurvey.Change) -> RehearsalFinding?
@@ -206,13 +206,13 @@ import Runbook
     var findings: [RehearsalFinding] = []
     for (host, change) in changes {
       let time = change.time.milliseconds - (clocks[host] ?? 0)
-      /// Milliseconds between the change and what was at work.
+      /// Milliseconds between the change and the attempt; 0 if the change was made during it.
       func distance(_ attempt: AttemptState) -> Int {
         max(
           0, attempt.startedAt.milliseconds - time,
           time - (attempt.endedAt ?? attempt.startedAt).milliseconds)
       }
-      // An answer that took long makes the clock of a host look slow.
+      // Allow one second of error: a slow reply makes the host's clock seem behind.
       let attempt = run.attempts.values.filter {
         $0.task.host == host && $0.attempt.purpose == .forward && distance($0) < 1000
       }.min { (distance($0), $1.startedAt) < (distance($1), $0.startedAt) }
@@ -238,9 +238,9 @@ import Runbook
     return status == .done
   }
 
-  /// Keeps how the hosts are now. Nil where one of them can't be asked.
+  /// Takes a snapshot of every host.
   ///
-  /// - Returns: by how many milliseconds the clock of each is ahead of this one.
+  /// - Returns: how many milliseconds each host's clock is ahead of ours; nil if a snapshot failed.
   private func look(_ number: Int) async -> [String: Int]? {
     var clocks: [String: Int] = [:]
     let clock = SystemClock()
@@ -263,7 +263,7 @@ import Runbook
 
   // MARK: - Other plans
 
-  /// Drives a plan that is none of a file; its journal goes with this process.
+  /// Drives a modified plan in this process, with a journal in memory.
   private func drive(_ plan: Plan, thenRollBack: () async -> Void = {}) async throws -> RunState {
     let clock = SystemClock()
     let transport = SessionTransport(manner.hosts, hiding: plan.secretVariables)
@@ -316,12 +316,12 @@ import Runbook
     }
   }
 
-  /// What runs twice without harm leaves the same files as what ran once.
+  /// Checks `if interrupted rerun` steps: running twice must leave the same files as running once.
   private func differencesAfterTwo(_ clocks: [String: Int]) async throws -> [RehearsalFinding] {
     let twice = plan.runningTwice
     guard twice != plan else { return [] }
     let run = try await drive(twice) { _ = await look(Look.twice) }
-    // What two runs have written otherwise is another time or process, say.
+    // Ignore files that differ between two normal runs, for example by a timestamp or a process id.
     let usual = await changes(from: Look.run, to: Look.secondRun, timed: Look.secondRun)
     let known = Set(usual.map { $0.host + "\t" + $0.1.path })
     let changes = await changes(from: Look.run, to: Look.twice, timed: Look.twice)
@@ -346,7 +346,8 @@ extension Plan {
 }
 
 extension TestCase {
-  /// Real hosts answer by themselves: only what goes well can be tried on them.
+  /// Whether the test can run on real hosts. Their answers can't be scripted, so everything must
+  /// go well in it.
   var fitsRealHosts: Bool {
     let endsWell = expectations.allSatisfy { expectation in
       if case .ending(let ending) = expectation.subject { ending == .done } else { true }

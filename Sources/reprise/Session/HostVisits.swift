@@ -5,11 +5,11 @@ import Runbook
 @MainActor struct HostVisits {
   let hosts: HostOptions
   let common: CommonOptions
-  /// What this is for: names the directory of the visit on each host, which goes with it.
+  /// Names the temporary directory that the visit uses on each host.
   let purpose: String
   var patience = Patience()
 
-  /// Visits each place; nil is this machine. What can't be reached is named on standard error.
+  /// Visits each host; nil is this machine. Unreachable hosts are reported on standard error.
   ///
   /// - Returns: `done`, or `unreachable`.
   func forEach(
@@ -46,7 +46,7 @@ import Runbook
     return status
   }
 
-  /// Hosts of several runs, each account of a machine once, as the newest run knows it.
+  /// This machine and the hosts of several runs. Each login appears once, with the newest run's details.
   static func places(of bindings: [Binding]) -> [Runbook.Host?] {
     var seen: Set<String> = []
     let all = bindings.flatMap(\.hosts).filter {

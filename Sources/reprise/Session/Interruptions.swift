@@ -3,12 +3,11 @@ import Glibc
 import Runbook
 import Synchronization
 
-/// Ctrl-C, SIGTERM, the terminal that goes away, its size, what is typed: from the system to the
-/// driver and the screen, without signal handlers.
+/// Passes signals, terminal resizes and typed input to the driver and the screen, without signal handlers.
 ///
-/// The first Ctrl-C, SIGTERM or SIGHUP detaches: nothing new starts, what runs on the hosts goes
-/// on. A second one ends this process at once. A terminal that is gone counts as SIGHUP, unless
-/// that is ignored (`nohup`): then the run goes on unseen.
+/// The first Ctrl-C, SIGTERM or SIGHUP detaches: nothing new starts, and actions on the hosts keep running. A
+/// second one ends this process at once. A lost terminal counts as SIGHUP, unless SIGHUP is ignored
+/// (`nohup`): then the run continues without a display.
 final class Interruptions: Sendable {
   private let queue = DispatchQueue(label: "interruptions")
   private let sources = Mutex<[EventSource]>([])
@@ -17,9 +16,9 @@ final class Interruptions: Sendable {
   private enum Stage {
     /// The run is driven.
     case driven
-    /// It is not any more, and how it stands is being told.
+    /// Driving has ended, and the closing lines are being printed.
     case over
-    /// That was told: with this status the process ends.
+    /// The closing lines are printed. The process will exit with this status.
     case told(ExitStatus)
   }
   private let stage = Mutex(Stage.driven)
@@ -48,8 +47,8 @@ final class Interruptions: Sendable {
     }
   }
 
-  /// Hands every line that is typed to `answer`, and nil for an end of input, after which a terminal
-  /// may give more lines.
+  /// Passes every typed line to `answer`, and nil for end of input. A terminal may deliver more
+  /// lines after that.
   func readLines(_ answer: @escaping @Sendable (String?) -> Void) {
     let source = DispatchSource.makeReadSource(fileDescriptor: 0, queue: queue)
     source.setEventHandler { [self] in
@@ -69,7 +68,7 @@ final class Interruptions: Sendable {
     reader.withLock { $0 = kept }
   }
 
-  /// As the first Ctrl-C.
+  /// Handles a signal: the first detaches, the second exits.
   func interrupt() {
     switch stage.withLock(\.self) {
     case .driven: break
@@ -85,24 +84,24 @@ final class Interruptions: Sendable {
     _exit(ExitStatus.stopped.rawValue)
   }
 
-  /// As the first Ctrl-C, however often it is told.
+  /// Detaches like the first Ctrl-C. Repeated calls do not count as a second one.
   func leave() {
     if !isDetaching.withLock({ $0 }) { interrupt() }
   }
 
-  /// As the first SIGHUP, however often it is told.
+  /// Detaches unless SIGHUP is ignored. Safe to call repeatedly.
   func terminalIsGone() {
     if hangsUp.withLock({ $0 }) { leave() }
   }
 
-  /// The run is not driven any more: nothing that is typed is read, and a signal does nothing until `end`.
+  /// Stops reading input and ignores signals until `end`, since the run is no longer driven.
   func runIsOver() {
     reader.withLock { $0 }?.source.cancel()
     stage.withLock { $0 = .over }
   }
 
-  /// From now on a signal ends this process at once, with that status. The sources stay the same: one that is
-  /// made while another of its signal is being cancelled gets nothing.
+  /// From now on a signal exits at once with `status`. The dispatch sources are reused, because a new source
+  /// receives nothing if it is created while another for the same signal is being cancelled.
   func end(with status: ExitStatus) { stage.withLock { $0 = .told(status) } }
 
   func stop() {
@@ -112,14 +111,14 @@ final class Interruptions: Sendable {
     }
   }
 
-  /// After `stop`: a signal ends this process again, while it asks what comes next.
+  /// Restores the default signal actions after `stop`, so that Ctrl-C works at the prompt that follows.
   func letGo() {
     for number in watched.withLock({ $0 }) { signal(number, SIG_DFL) }
   }
 
   private func watch(_ number: Int32, _ handle: @escaping @Sendable () -> Void) {
     watched.withLock { $0.append(number) }
-    // The default disposition would act first; children get it back when they are started.
+    // Otherwise the default action would come first. Child processes get the default back when they start.
     signal(number, SIG_IGN)
     let source = DispatchSource.makeSignalSource(signal: number, queue: queue)
     source.setEventHandler(handler: handle)
@@ -139,7 +138,7 @@ final class Interruptions: Sendable {
   }
 }
 
-/// A dispatch source that several threads know.
+/// A dispatch source that several threads share.
 ///
 /// Unchecked: libdispatch's objects are thread-safe; only `cancel` is called on one after it was
 /// resumed, which may be done from any thread.

@@ -1,21 +1,21 @@
 import Glibc
 
-/// The heap in pages of 2 MiB, for a text so long that the kernel's work for thousands of small ones
-/// is felt: compiling takes about 22 times the text's bytes, and each 4 KiB of it is an interruption.
-/// It only advises; where the kernel has no such pages everything stays as it is.
+/// Asks for 2 MiB heap pages before a very long text is compiled. Compiling takes about 22 times the text's
+/// size in memory, and each 4 KiB page costs a page fault. It is only a hint: on a kernel without huge pages
+/// nothing changes.
 enum LargePages {
-  /// Bytes of a text below which there is nothing to gain.
+  /// Texts with fewer bytes gain nothing.
   private static let least = 256 << 10
-  /// A larger block never lies in the heap (mallopt(3), M_MMAP_THRESHOLD).
+  /// glibc never allocates a larger block from the heap (mallopt(3), M_MMAP_THRESHOLD).
   private static let most = 31 << 20
   private static let size = 2 << 20
 
-  /// Gives the heap room for compiling a text before anything of it is touched.
+  /// Grows the heap for compiling a text, and requests huge pages before that memory is touched.
   static func prepare(forText bytes: Int) {
     guard bytes >= least else { return }
     let room = min(bytes * 24, most)
-    // Once a block of this size was given back, glibc takes the next one from the heap, and keeps
-    // the heap that large: the second round is the one that counts.
+    // Only after a block of this size is freed does glibc take the next from the heap and keep the heap that
+    // large. So it is the second round that has the effect.
     for _ in 1...2 {
       guard let block = malloc(room) else { return }
       let start = block.alignedUp(toMultipleOf: size)

@@ -8,11 +8,11 @@ struct LiveRenderer: Renderer {
   var view: LiveView
   let style: Style
   var output = Output.standard
-  /// Columns of the lines of the frame that stands on the screen.
+  /// The width of each line of the frame that is on the screen.
   var drawn: [Int] = []
-  /// Lines that were typed below it since.
+  /// The number of lines typed below the frame since it was drawn.
   var typedLines = 0
-  /// Lines to leave above the frame for good.
+  /// Lines to print permanently above the frame.
   var notices: [Line] = []
   var isDirty = true
   var lastDrawn = Timestamp(milliseconds: 0)
@@ -50,7 +50,7 @@ struct LiveRenderer: Renderer {
   }
 
   mutating func tick(at now: Timestamp) {
-    // What is being typed below the frame would be wiped out: only news are worth that.
+    // Redrawing erases a half-typed answer, so during a question redraw only if something changed.
     let pause = view.question == nil ? 1000 : 3_600_000
     guard isDirty || now.milliseconds - lastDrawn.milliseconds >= pause else { return }
     draw(at: now)
@@ -75,7 +75,7 @@ struct LiveRenderer: Renderer {
     var text = "\r"
     let rows = rowsDrawn(width) + typedLines
     if rows > 0 { text += "\u{1B}[\(min(rows, height - 1))A" }
-    // What stays for good may take several rows: it is not cut.
+    // Notices are not truncated and may wrap over several rows.
     if !notices.isEmpty { text += "\u{1B}[J" }
     for line in notices { text += line.rendered(style) + "\n" }
     for line in frame { text += line.rendered(style, width: room) + "\u{1B}[K\n" }

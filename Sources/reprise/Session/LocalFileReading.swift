@@ -50,7 +50,7 @@ struct LocalFileReading: LocalFiles {
     return try result.get()
   }
 
-  /// Without waiting: a pipe that nobody writes to must not hold a run up.
+  /// Opens without blocking: a pipe that has no writer must not stall the run.
   private static func open(_ path: String) throws(LocalFileProblem) -> Int32 {
     let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { throw problem(path) }

@@ -1,7 +1,7 @@
 import Glibc
 import Runbook
 
-/// What the machine that runs the engine has for it.
+/// Checks that this machine has the tools and keys that the engine needs.
 enum MachineHealth {
   static var findings: [Finding] { [shell, ssh, agent] + keys + [knownHosts, dot] }
 

@@ -1,44 +1,44 @@
 import Runbook
 
-/// Tells the receivers of runs (`notify`) what becomes of them, as the journal has it.
+/// Sends the `notify` messages of runs, derived from their journals.
 ///
-/// Any process that works with the state may do it: that of the run, `serve`, `standby`. Who moves the
-/// receiver's place first sends the message; where that process dies, another one does, so that a message may
-/// come twice, with the same id. No run waits for it.
+/// Any process that uses the state may send them: the run's own, `serve` or `standby`. The first to take the
+/// lease on a receiver sends the message. If it dies, another takes over, so a message may arrive twice with
+/// the same id. No run waits for a message.
 ///
-/// A class because it keeps what it has read of runs.
+/// A class because it caches the events that it has read.
 @MainActor final class Messenger {
   private let store: any RunStore
   private let state: String
   private let say: (String) -> Void
   private let clock = SystemClock()
   private var runs: [String: Notices] = [:]
-  /// Receivers that are being told something, by their runs and numbers.
+  /// Receivers with a message in flight, as `[run, receiver number]`.
   private var atWork: Set<[String]> = []
-  /// Receivers whose address can't be read here, and until when that is believed.
+  /// Receivers whose address can't be read on this machine, and when to try again.
   private var resting: [[String]: Timestamp] = [:]
-  /// Runs that nobody drives without having said so, since when that is known here.
+  /// Runs whose owner died, and when this process first noticed.
   private var lost: [String: Timestamp] = [:]
-  /// Each complaint is made once.
+  /// Problems already reported, so that each is reported once.
   private var complaints: Set<String> = []
   private var lacksCurl = false
   private var rounds: Task<Void, Never>?
 
   /// Milliseconds that a process has for one message.
   private static let lease = 60_000
-  /// A message that nobody could be told for so long is news no more.
+  /// An undelivered message is dropped after this many milliseconds.
   private static let patience = 24 * 3_600_000
 
   /// - Parameters:
-  ///   - state: where the runs are, and who may see them in a browser.
-  ///   - say: tells a person what keeps messages from being sent.
+  ///   - state: the location of the state, used to find the web page's address for links.
+  ///   - say: reports to the operator why messages can't be sent.
   init(_ store: any RunStore, state: String, say: @escaping (String) -> Void) {
     self.store = store
     self.state = state
     self.say = say
   }
 
-  /// - Parameter isUrgent: false where only what others have left is to be told.
+  /// - Parameter isUrgent: false to poll slowly, when only messages left by other processes are expected.
   func start(isUrgent: Bool) {
     rounds = Task {
       while !Task.isCancelled {
@@ -48,12 +48,13 @@ import Runbook
     }
   }
 
-  /// The last messages of a run get a few seconds; the next process tells what is left.
+  /// Spends a few seconds on the last messages of a run. The next process sends any that remain.
   func finish(_ run: String) async {
     rounds?.cancel()
     let deadline = clock.now() + 5_000
     repeat {
-      // What was still being sent during a look has hidden what comes after it.
+      // `tell` skips a receiver with a message in flight, so only a round that began idle proves
+      // that all is sent.
       let wasIdle = !isTelling(run)
       await tell()
       if wasIdle, !isTelling(run) { return }
@@ -63,19 +64,19 @@ import Runbook
 
   private func isTelling(_ run: String) -> Bool { atWork.contains { $0[0] == run } }
 
-  /// Begins to send what can be sent now.
+  /// Starts sending every message that is due.
   private func tell() async {
-    // A state that does not answer is told of by those who need it more.
+    // Ignore store errors: the code that depends on the state reports them.
     guard !lacksCurl, let receivers = try? await store.untold() else { return }
     let now = clock.now()
     for receiver in receivers where receiver.until <= now {
       let key = [receiver.run, String(receiver.number)]
       guard !atWork.contains(key), resting[key] ?? now <= now else { continue }
-      // Nobody would wait for what begins once the rounds are over.
+      // Start nothing after the loop is cancelled: `finish` would not wait for it.
       guard let notices = try? await read(receiver), !Task.isCancelled else { continue }
       var next = notices.all.first { $0.event > receiver.event }
       if next == nil, !notices.isLeft {
-        // As long as somebody drives the run, what follows may be news.
+        // While the run has an owner, more messages may follow.
         guard await isLost(receiver.run) else { continue }
         next = notices.death
       }
@@ -87,7 +88,7 @@ import Runbook
     }
   }
 
-  /// For a minute: until then somebody may go on with it as if nothing had been.
+  /// Whether the run has been interrupted for over a minute. One that is resumed sooner needs no message.
   private func isLost(_ run: String) async -> Bool {
     guard let summary = try? await store.summary(of: run), summary.state == .interrupted else {
       lost[run] = nil
@@ -115,7 +116,7 @@ import Runbook
     return notices
   }
 
-  /// - Parameter next: nil where nothing of the rest is news.
+  /// - Parameter next: nil if none of the remaining events needs a message.
   private func tell(
     _ receiver: ToldReceiver, _ next: Notice?, _ notices: Notices
   ) async throws(JournalError) {
@@ -146,7 +147,7 @@ import Runbook
     case .problem(let problem):
       let place = declared.origin.place
       complain(once: "the receiver of messages in \(place) \(problem); it is tried again for a day")
-      // The longer it has not answered, the longer it is let alone.
+      // Back off: the older the message, the longer the pause.
       let age = clock.now().milliseconds - notice.time.milliseconds
       told.until = clock.now() + min(max(age / 2, 2_000), 600_000)
     }
@@ -157,7 +158,7 @@ import Runbook
     if complaints.insert(text).inserted { say(text) }
   }
 
-  /// With its secrets, which are read for each message; nil where it can't be known here.
+  /// The receiver's URL, with its secrets read afresh for each message; nil if it can't be built here.
   private func address(_ receiver: ReceiverDeclaration, _ state: RunState) async -> String? {
     let reader = SecretReading(directory: state.description?.directory ?? "")
     var address = ""
@@ -192,12 +193,12 @@ import Runbook
 
   private enum Sending {
     case arrived, lacksCurl
-    /// In words that hold nothing of the address.
+    /// A description that reveals nothing of the address.
     case problem(String)
   }
 
-  /// The address may be a secret, and everybody can read the arguments of a program: curl has it from its
-  /// standard input.
+  /// Passes the address to curl on standard input: it may be secret, and anyone can read a
+  /// process's arguments.
   nonisolated private static func post(_ message: String, to address: String) -> Sending {
     func quoted(_ text: String) -> String {
       "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""

@@ -1,8 +1,8 @@
 import Runbook
 
-/// What `reprise` alone says: what one can do here and now.
+/// The output of `reprise` without arguments: waiting runs, available runbooks and first commands.
 @MainActor enum Overview {
-  /// More are listed by `reprise runs` and `reprise list`.
+  /// The most entries per list. `reprise runs` and `reprise list` show the rest.
   private static let most = 12
 
   static func lines() async -> [Line] {
@@ -18,7 +18,7 @@ import Runbook
     return lines + ["", "Usage: reprise COMMAND"]
   }
 
-  /// Runs that somebody has to go on with or to answer, each with the command that does.
+  /// The runs that wait to be resumed or answered, each with the command to do so.
   private static func waitingRuns() async -> [Line] {
     let state = Terminal.environment("REPRISE_STATE") ?? DefaultPlaces.state
     let commands = Commands()
@@ -62,7 +62,7 @@ import Runbook
     return [Line("Runbooks in \(place):")] + table.lines + rest
   }
 
-  /// What stands behind its name, without compiling it: this page is there at once.
+  /// Reads a runbook's title without compiling it, so that the overview appears at once.
   static func title(of file: String) -> String {
     let lines = (try? TextFile.read(file).bytes)?.split(separator: 0x0A) ?? []
     guard let header = lines.first(where: { $0.starts(with: "runbook ".utf8) }) else { return "" }

@@ -1,26 +1,26 @@
 import Runbook
 
-/// Something asked of the process that drives a run, and its answer.
+/// Sends a request to the process that drives a run, and waits for the answer.
 @MainActor struct OwnerRequest {
   let store: any RunStore
   let run: String
-  /// Milliseconds that an answer, and then what follows from it, is waited for.
+  /// Milliseconds to wait for the answer, and again for its effect.
   var patience = 60_000
 
   enum Answer {
-    /// It became an event of the run.
+    /// The owner recorded the request as an event.
     case taken
-    /// Nothing of the run waits for it.
+    /// The run is not waiting for such a request.
     case refused
     /// The owner went away without an answer; the request is taken back.
     case ownerLeft
-    /// It is still there and has not answered.
+    /// The owner is still alive but has not answered.
     case none(process: Int)
   }
 
-  /// Leaves the request, and waits until the owner has taken it.
+  /// Stores the request and waits until the owner has handled it.
   ///
-  /// - Parameter name: who asks for it.
+  /// - Parameter name: the person who makes the request.
   func make(
     _ kind: OperatorRequest.Kind, by name: String = Person.current.signature
   ) async throws(JournalError) -> Answer {
@@ -28,13 +28,13 @@ import Runbook
     _ = try await wait { () async throws(JournalError) in
       answer = try await ask(kind, by: name)
       guard case .refused = answer else { return true }
-      // A process that takes the run over refuses what was asked of the one before it.
+      // Ask again if the request still applies: a new owner refuses requests made to the previous one.
       return try await !isOpen(kind)
     }
     return answer
   }
 
-  /// Whether there is still something to be asked for.
+  /// Whether the request still applies to the run.
   private func isOpen(_ kind: OperatorRequest.Kind) async throws(JournalError) -> Bool {
     let state = try await store.state(of: run)
     if state.outcome != nil { return false }
@@ -60,13 +60,13 @@ import Runbook
     case .refused?: return .refused
     case nil: if !isOver, let owner { return .none(process: owner) }
     }
-    // Nobody must find it later and take it for an answer of then.
+    // Withdraw the request, so that a later owner does not mistake it for a current one.
     try await store.withdraw(number)
     if case .event? = try await store.answer(to: number) { return .taken }
     return .ownerLeft
   }
 
-  /// Asks ten times a second until `condition` holds; false where it never did in time.
+  /// Polls ten times a second until `condition` holds. Returns false on timeout.
   func wait(
     until condition: () async throws(JournalError) -> Bool
   ) async throws(JournalError) -> Bool {

@@ -1,8 +1,8 @@
 import Runbook
 
-/// Says on standard error what is at work, once nothing was said for a second.
+/// Prints the current activity on standard error after a second of silence.
 ///
-/// A class, since it knows when it spoke last.
+/// A class, since it remembers when it last printed.
 @MainActor final class Patience {
   private var lastWord = ContinuousClock.now
   private var teller: Task<Void, Never>?

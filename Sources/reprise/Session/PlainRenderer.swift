@@ -6,11 +6,11 @@ struct PlainRenderer: Renderer {
   let style: Style
   /// A person is there and can be asked.
   var isAttended = false
-  /// Nobody is, and the answers are waited for all the same.
+  /// Nobody is at the terminal, but the run waits for answers anyway (`--wait-for-answers`).
   var isPatient = false
-  /// The question that stands there.
+  /// The question currently shown.
   var asked: TaskID?
-  /// Questions that were told to whoever reads the log.
+  /// Questions already written to the log.
   var told: Set<TaskID> = []
 
   var question: TaskID? { isAttended ? log.state.question : nil }

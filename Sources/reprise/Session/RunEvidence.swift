@@ -1,9 +1,9 @@
 import Runbook
 
 extension RunStore {
-  /// What the journal holds of failed and doubtful actions, for the last lines of a command.
+  /// Collects the output of failed and in-doubt actions for the closing lines of a command.
   ///
-  /// Best effort: a failure is told even where its output can't be read.
+  /// Best effort: a failure is still reported if its output can't be read.
   @MainActor func evidence(of state: RunState) async -> ClosingText.Evidence {
     var evidence = ClosingText.Evidence()
     let failed = state.tasks.values.filter(\.hasFailed)
@@ -24,7 +24,8 @@ extension RunStore {
     return evidence
   }
 
-  /// Whether what failed is the `apply` of a step whose file was written: `write.sh` says so before.
+  /// Whether the file was written and only the step's `apply` failed. `write.sh` prints a line
+  /// before applying.
   @MainActor private func hasWritten(_ task: TaskState, _ state: RunState) async -> Bool {
     guard state.index.step(task.id.step)?.apply != nil,
       let key = task.attempts.last(where: { state.attempts[$0]?.attempt.purpose == .forward }),
@@ -38,7 +39,7 @@ extension RunStore {
     }
   }
 
-  /// Of its last attempt for that purpose; nil where that printed nothing.
+  /// The last lines of the task's latest attempt with this purpose; nil if it printed nothing.
   @MainActor private func lastLines(
     of task: TaskState, _ purpose: Attempt.Purpose, _ state: RunState
   ) async -> [String]? {
@@ -88,7 +89,7 @@ extension RunStore {
 }
 
 extension RunStore {
-  /// What a report says of a run: the fold over its events, whose chain is intact up to the last of them.
+  /// Builds the report of a run from its events, after verifying their hash chain.
   ///
   /// - Parameter path: the directory of the state, for the error.
   @MainActor func document(
@@ -102,7 +103,7 @@ extension RunStore {
     case .broken(let breach): throw .damaged(path: path, detail: breach.detail(run.id))
     case .intact(let events, let head):
       var state = RunState(plan: source.plan, binding: source.binding)
-      // What a run that is being driven appended since is left to the next report.
+      // Events appended after the verification are left to the next report.
       let proven = Array(facts.prefix(events))
       for fact in proven { state.apply(fact) }
       let hash = head.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()

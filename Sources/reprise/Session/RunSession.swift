@@ -10,22 +10,22 @@ struct RunSession {
   let eventCount: Int
   var opening: RunOpening
   let options: DriveOptions
-  /// An operator asked for everything to be undone: then that is no failure.
+  /// Whether an operator requested the rollback. Ending rolled back is then not a failure.
   var undoesByWish = false
-  /// What is at work is ended, and nothing is started.
+  /// Whether this session only ends running actions and starts nothing.
   var isCancelling = false
   var secrets: SecretVault?
 
   var run: String { opening.state.runID }
 
-  /// Begins a run of a compiled and bound runbook; nothing is journaled before it is driven.
+  /// Begins a run of a compiled and bound runbook. No event is journaled until it is driven.
   ///
   /// - Parameters:
-  ///   - sources: every file of the runbook by its path: stored with the run.
-  ///   - inventory: the one that was given instead of the declared one.
-  ///   - connection: what later owners need to reach its hosts, as words of a command line.
-  ///   - place: what a standby has to serve to go on with it.
-  ///   - isQueued: it is left to a standby.
+  ///   - sources: every file of the runbook by path, to be stored with the run.
+  ///   - inventory: the path that overrides the declared inventory.
+  ///   - connection: the command-line options that later owners need to reach the hosts.
+  ///   - place: the place that a standby must serve to take this run.
+  ///   - isQueued: whether the run is left to a standby.
   static func begin(
     _ store: any RunStore, plan: Plan, sources: [String: String], binding: Binding,
     inventory: String? = nil, limit: [String] = [], connection: [String] = [],
@@ -50,8 +50,8 @@ struct RunSession {
 
   /// Takes a run over where it stopped.
   ///
-  /// - Parameter wishes: what the operator says of a run in that state; what does not fit is the
-  ///   failure of the result, and nothing is journaled then.
+  /// - Parameter resumeOptions: the operator's options for the given state. If they don't fit the run, the
+  ///   result is a failure and nothing is journaled.
   static func resume(
     _ store: any RunStore, run: String, _ resumeOptions: @Sendable (RunState) -> ResumeOptions,
     options: DriveOptions
@@ -70,16 +70,17 @@ struct RunSession {
 
   /// How a run is brought to an end.
   enum Ending {
-    /// With what it has at work; nobody drives it.
+    /// Ends the running actions of a run that has no owner.
     case cancelled
     case undone
-    /// For good: nobody will go on with it.
+    /// Final: the run can't be resumed.
     case closed
   }
 
-  /// Takes a run over to bring it to an end; nil where it has that end already.
+  /// Takes a run over to end it; nil if it has already ended that way.
   ///
-  /// - Parameter copyIsLost: the operator says so of a run that goes on elsewhere.
+  /// - Parameter copyIsLost: the run was copied to another state, and the operator says that the
+  ///   copy is lost.
   static func end(
     _ run: String, as ending: Ending, in store: any RunStore, copyIsLost: Bool = false,
     _ manner: WatchedRun.Manner
@@ -102,7 +103,7 @@ struct RunSession {
     return session
   }
 
-  /// Leaves a person's answer in a run that nobody drives. False: the question does not wait for one any more.
+  /// Records a person's answer in a run that has no owner. Returns false if the question is no longer open.
   static func answer(
     _ question: Instance, of run: String, isApproved: Bool, comment: String? = nil,
     by name: String = Person.current.signature, in store: any RunStore
@@ -123,11 +124,11 @@ struct RunSession {
     return true
   }
 
-  /// Takes a run over; `open` says with which events.
+  /// Takes a run over.
   ///
   /// - Parameters:
-  ///   - copyIsLost: the operator says so of a run that goes on elsewhere.
-  ///   - open: what it throws is the failure of the result; nothing is journaled then.
+  ///   - copyIsLost: the run was copied to another state, and the operator says that the copy is lost.
+  ///   - open: makes the opening events. If it throws, the result is that failure and nothing is journaled.
   private static func takeOver<Problem: Error>(
     _ run: String, in store: any RunStore, options: DriveOptions,
     by name: String? = nil,
@@ -157,7 +158,7 @@ struct RunSession {
     }
   }
 
-  /// Whether the rollback of the run was begun by an owner that came for it, not by a failure.
+  /// Whether the run's rollback was requested by an operator, and not triggered by a failure.
   private static func undoesByWish(_ facts: [Fact]) -> Bool {
     guard let start = facts.lastIndex(where: { $0.event == .rollbackStarted(Instance("")) }) else {
       return false
@@ -172,11 +173,11 @@ struct RunSession {
     return false
   }
 
-  /// Reads every secret, so that one that can't be used is known before anything starts, and
-  /// everything is masked from the beginning.
+  /// Reads every secret, so that an unusable one is found before anything starts, and all are
+  /// masked from the beginning.
   ///
-  /// Who cancels starts nothing, and a rollback needs few of them: there what can't be read is passed over,
-  /// and the output of actions that took it is withheld.
+  /// Cancelling starts nothing and a rollback needs few secrets, so both skip those that can't be read. The
+  /// output of actions that used such a secret is withheld.
   mutating func readSecrets() async throws(SecretProblem) {
     let declared = opening.state.plan.secrets
     let directory = opening.state.description?.directory ?? ""

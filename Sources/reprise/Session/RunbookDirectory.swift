@@ -1,7 +1,6 @@
 import Runbook
 
-/// A directory of runbooks: `NAME.runbook`, `site.runbook`, `parts/`. The only place that knows how
-/// they lie beside each other.
+/// A directory of runbooks: `NAME.runbook`, `site.runbook`, `parts/`.
 struct RunbookDirectory {
   let path: String
   /// Texts that an editor has not saved yet, by the paths of their files.
@@ -17,7 +16,7 @@ struct RunbookDirectory {
 
   var names: [String] { TextFile.runbooks(in: path).filter { $0 != "site" } }
 
-  /// The directory and the file that a person means: a name, or a path that ends in `.runbook`.
+  /// Resolves a runbook argument, which is a name or a path that ends in `.runbook`.
   static func find(
     _ runbook: String, in directory: String
   ) throws(CommandError) -> (directory: RunbookDirectory, file: String) {
@@ -31,8 +30,8 @@ struct RunbookDirectory {
     let own = RunbookDirectory(path: directory)
     let file = Path.join(directory, runbook + ".runbook")
     guard TextFile.exists(file) else {
-      // Whoever begins a directory of their own still has the first example of the documents, and
-      // nothing else that the program brought along: it may be meant for another site.
+      // The documentation's first example must work even with a runbooks directory of one's own. Other
+      // embedded runbooks are no fallback: they may be meant for another site.
       let brought = Path.join(BuiltInRunbooks.directory, "hello.runbook")
       if runbook == "hello", TextFile.exists(brought) {
         return (RunbookDirectory(of: brought), brought)
@@ -44,19 +43,19 @@ struct RunbookDirectory {
 
   init(path: String) { self.path = path }
 
-  /// What is typed or piped in, as if it were a file of the directory.
+  /// Compiles standard input as if it were a file in this directory.
   func compileInput() throws(CommandError) -> Compiler.Result {
     let bytes = try TextFile.read("/dev/stdin").bytes
     return try compile(SourceFile(name: Path.join(path, "-"), bytes: bytes))
   }
 
-  /// The directory that a file belongs to: for one in `parts/`, that around it.
+  /// The runbooks directory of a file. For a file in `parts/`, that is the parent directory.
   init(of file: String) {
     let around = Path.directory(of: file)
     path = Path.name(of: around) == "parts" ? Path.directory(of: around) : around
   }
 
-  /// Compiles a file with the site's and the parts that it uses.
+  /// Compiles a file together with the site file and the parts that it uses.
   ///
   /// - Throws: `unreadable`; mistakes are part of the result.
   func compile(_ file: String) throws(CommandError) -> Compiler.Result {
@@ -97,7 +96,7 @@ struct RunbookDirectory {
 
   private func exists(_ path: String) -> Bool { unsaved[path] != nil || TextFile.exists(path) }
 
-  /// What the hosts of its inventory make wrong in a compiled file.
+  /// Checks a compiled file against its inventory.
   static func examine(
     _ result: Compiler.Result, inventory override: String? = nil
   ) throws(CommandError) -> [Diagnostic] {
@@ -107,15 +106,15 @@ struct RunbookDirectory {
     return mistakes + Binder.examine(result, inventory: found)
   }
 
-  /// The plan of a runbook without mistakes.
+  /// Compiles a runbook, and throws if it has errors.
   func load(_ file: String) throws(CommandError) -> Loaded {
     let result = try compile(file)
     guard let plan = result.plan else { throw .mistakes(result.diagnostics) }
     return Loaded(plan: plan, sources: result.sources, diagnostics: result.diagnostics)
   }
 
-  /// The inventory of a plan: the declared one, as seen from the file that declares it, or
-  /// `override`, as seen from here. A plan without groups needs none.
+  /// Reads the inventory of a plan. The declared path is relative to the declaring file, `override` to the
+  /// current directory. A plan without groups needs no inventory.
   static func inventory(
     of plan: Plan, sources: [SourceFile], override: String?
   ) throws(CommandError) -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
@@ -134,16 +133,16 @@ struct RunbookDirectory {
     return Inventory.parse(file, declaration: declared, sources: sources)
   }
 
-  /// A plan with its hosts and inputs; warnings beside it.
+  /// Binds a plan to its hosts and inputs, and returns any warnings.
   ///
-  /// - Parameter onlyAllowed: refuses what no person has allowed as it is now.
+  /// - Parameter onlyAllowed: refuse unless `reprise allow` covers the files exactly as they are now.
   static func bind(
     _ loaded: Loaded, inventory override: String?, inputs: [String: String],
     onlyAllowed: Bool = false
   ) throws(CommandError) -> (binding: Binding, warnings: [Diagnostic]) {
     let (inventory, mistakes) = try inventory(
       of: loaded.plan, sources: loaded.sources, override: override)
-    // The bytes at hand are judged, not those that the files have a moment later.
+    // Check the bytes already loaded: the files may change before a second read.
     if onlyAllowed, !AllowedRunbooks.contains(loaded.sources, inventory) {
       throw .usage(
         "nobody has allowed \(loaded.plan.name) as its files are now",

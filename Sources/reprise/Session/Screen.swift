@@ -2,16 +2,16 @@ import Dispatch
 import Runbook
 import Synchronization
 
-/// What a face is told.
+/// An update for a renderer.
 enum ScreenUpdate: Sendable {
   case engine(RunUpdate)
   /// The person asked to detach.
   case detaching
-  /// The terminal has another size.
+  /// The terminal was resized.
   case resized
   /// A line was typed.
   case typed(String)
-  /// What was typed is no answer to the question.
+  /// The typed line is not a valid answer.
   case unclear
 }
 
@@ -26,10 +26,10 @@ protocol Renderer: Sendable {
   var question: TaskID? { get }
 }
 
-/// Hands updates of a run to its face, on a queue of its own: a terminal or pipe that takes nothing
-/// never holds the engine up.
+/// Passes the updates of a run to its renderer on a separate queue, so that a blocked terminal or pipe never
+/// stalls the engine.
 ///
-/// A class because it stands for the place that is written to.
+/// A class because it represents the output device.
 final class Screen: Sendable {
   private let queue = DispatchQueue(label: "screen")
   /// Touched on `queue` only; the mutex says so to the compiler.
@@ -57,7 +57,7 @@ final class Screen: Sendable {
     if mustDrain { queue.async { self.drain() } }
   }
 
-  /// Shows everything that was told and ends.
+  /// Renders all pending updates and closes the renderer.
   func close() async {
     await withCheckedContinuation { continuation in
       queue.async { [self] in
@@ -81,14 +81,14 @@ final class Screen: Sendable {
   }
 }
 
-/// What waits to be shown. Output is dropped where too much of it waits, because the place that is
-/// written to takes nothing (Ctrl-S, a pipe that nobody reads): it is in the journal.
+/// Updates waiting to be rendered. If the terminal or pipe is blocked (Ctrl-S, no reader), action output over
+/// the limit is dropped; the journal still has it.
 private struct Inbox {
   private(set) var updates: [ScreenUpdate] = []
   private var outputSize = 0
   private static let mostOutput = 4 << 20
 
-  /// - Returns: true where nothing waited before.
+  /// - Returns: true if the inbox was empty before.
   mutating func add(_ update: ScreenUpdate) -> Bool {
     if case .engine(.output(_, _, let bytes)) = update {
       guard outputSize + bytes.count <= Self.mostOutput else { return false }

@@ -7,7 +7,7 @@ enum SecretPrompt {
   /// Longer than what a terminal takes as one line.
   private static let longest = 8192
 
-  /// The values of those that are to be asked for; none where nobody is at a terminal.
+  /// Prompts for each `from prompt` secret. Returns no values if nobody is at a terminal.
   static func ask(_ secrets: [SecretDeclaration]) throws(SecretProblem) -> [SecretID: [UInt8]] {
     var values: [SecretID: [UInt8]] = [:]
     guard Terminal.isAttended else { return values }

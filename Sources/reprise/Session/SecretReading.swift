@@ -3,7 +3,7 @@ import Runbook
 
 /// Reads secrets on the machine that runs the engine.
 struct SecretReading: SecretReader {
-  /// What a person typed when the run began or was resumed: it is not asked again.
+  /// The values typed when the run began or was resumed, so that they are not asked for again.
   var prompted: [SecretID: [UInt8]] = [:]
   /// How long a command may take, in seconds.
   private let patience =
@@ -12,7 +12,7 @@ struct SecretReading: SecretReader {
     }
     ?? 60
 
-  /// Where the paths of files begin: the runbook's directory.
+  /// The base for relative file paths: the runbook's directory.
   let directory: String
 
   func read(_ secret: SecretDeclaration) async throws(SecretProblem) -> [UInt8] {
@@ -60,7 +60,7 @@ struct SecretReading: SecretReader {
     return value
   }
 
-  /// On a thread of its own: it may take as long as `patience` says. Then all of it is ended.
+  /// Runs the command on a separate thread. After `patience` seconds it is killed, with all its children.
   private func command(_ name: String, _ code: Code) async throws(SecretProblem) -> [UInt8] {
     let seconds = patience
     let ended = await blocking {
@@ -70,7 +70,7 @@ struct SecretReading: SecretReader {
     }
     switch ended {
     case .success(let program):
-      // For the person who is there. What it says may hold anything: it goes nowhere else.
+      // Show its stderr to the operator, but store it nowhere: it may contain secrets.
       for line in program.errors.split(separator: "\n") {
         Output.error.write(Printable.text(line) + "\n")
       }

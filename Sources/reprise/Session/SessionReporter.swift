@@ -17,7 +17,7 @@ struct SessionReporter: Reporter {
     }
   }
 
-  /// Local time with its zone, as people of the place write it.
+  /// Formats a timestamp as local time with its zone.
   static func local(_ time: Timestamp) -> String {
     var seconds = time.milliseconds / 1000
     var parts = tm()

@@ -1,7 +1,7 @@
 import Logging
 import Runbook
 
-/// The machine that runs the engine through a child shell, everything else over SSH.
+/// Reaches this machine through a child shell, and all other hosts over SSH.
 struct SessionTransport: Transport {
   private let remote: SupervisedTransport
   private let local: SupervisedTransport
@@ -19,7 +19,7 @@ struct SessionTransport: Transport {
     local = SupervisedTransport(dialer: LocalDialer(hiding: secrets.union(Self.ownSecrets)))
   }
 
-  /// Who is there, and the password of a database.
+  /// Our own variables to hide from local steps: the operator's token, and the state if it has a password.
   private static var ownSecrets: [String] {
     let state = Terminal.environment(CommonOptions.stateVariable) ?? ""
     return [Person.variable]

@@ -3,9 +3,9 @@ import Glibc
 import Runbook
 import Synchronization
 
-/// Goes on with runs that nobody drives, each in a process of its own: `reprise resume RUN`.
+/// Resumes runs that have no owner, each in its own `reprise resume RUN` process.
 ///
-/// A class because it stands for those processes.
+/// A class because it owns those processes.
 @MainActor final class Standby {
   private struct Work {
     var process: ChildProcess
@@ -14,7 +14,7 @@ import Synchronization
 
   let store: any RunStore
   private let options: [String]
-  /// The state: in the environment of the processes, since everybody may read their arguments.
+  /// The state's location. Passed in the environment, since anyone can read a process's arguments.
   private let place: String
   private let atMost: Int
   private let serves: Set<String>
@@ -22,15 +22,15 @@ import Synchronization
   private let clock = SystemClock()
   private let beginning: Timestamp
   private var atWork: [String: Work] = [:]
-  /// Runs that did not go on here, with how many events they had, and when they are tried again.
+  /// Runs that this standby does not retry until the given time, unless their event count changes.
   private var refused: [String: (events: Int, until: Timestamp)] = [:]
   private var problem: String?
 
-  /// An interrupted run is nobody's forgotten one for so long: after that a person decides.
+  /// Milliseconds for which an interrupted run is resumed automatically. After that a person must decide.
   private static let memory = 24 * 3_600_000
   private static let machine = Person.current.machine
 
-  /// - Parameter options: words for the command that goes on with a run.
+  /// - Parameter options: extra arguments for `reprise resume`.
   init(
     store: any RunStore, options: [String], place: String, atMost: Int, serves: Set<String>,
     style: Style
@@ -44,7 +44,7 @@ import Synchronization
     beginning = clock.now()
   }
 
-  /// Until the process is to end; then the runs are given back.
+  /// Resumes runs until a signal arrives, then makes the child processes detach from theirs.
   func stand() async throws {
     let isEnding = Ending()
     say("Standing by" + (serves.isEmpty ? "" : " for " + serves.sorted().joined(separator: ", ")))
@@ -55,7 +55,7 @@ import Synchronization
         if problem != nil { say("The state answers again") }
         problem = nil
       } catch {
-        // Once, however long it lasts.
+        // Report an error once, however long it lasts.
         let text = ErrorText(commands: Commands(), style: .plain).text(CommandError(error))
         if text != problem { say(text.split(separator: "\n").first.map(String.init) ?? "") }
         problem = text
@@ -69,14 +69,14 @@ import Synchronization
     for work in atWork.values { work.process.end() }
     let deadline = clock.now() + 30_000
     while !atWork.isEmpty {
-      // A second signal ends it at once, as a second Ctrl-C does.
+      // A second signal ends a child at once, like a second Ctrl-C.
       if clock.now() > deadline { for work in atWork.values { work.process.end() } }
       await takeStock()
       await clock.sleep(until: clock.now() + 50)
     }
   }
 
-  /// Says how runs ended, and makes room for others.
+  /// Collects the children that have exited, reports their runs and frees their slots.
   private func takeStock() async {
     for (id, work) in atWork {
       guard let status = work.process.exitStatus else { continue }
@@ -84,7 +84,7 @@ import Synchronization
       work.reservation.giveUp()
       guard let now = try? await store.summary(of: id) else { continue }
       say("run \(id) of \(now.runbook): " + now.word)
-      // Its lock is held by another run, say: that may pass.
+      // Retry sooner if a lock was held, since it may be released any moment.
       let pause = status == ExitStatus.locked.rawValue ? 5_000 : 60_000
       refused[id] = (now.eventCount, clock.now() + pause)
     }
@@ -102,7 +102,7 @@ import Synchronization
       guard try await isForUs(run), let reservation = try await store.reserve(run.id) else {
         continue
       }
-      // Since the list was read, another one may have gone on with it, and left it to a person.
+      // Since the list was read, another standby may have resumed the run and left it for a person.
       guard try await store.summary(of: run.id).eventCount == run.eventCount else {
         reservation.giveUp()
         continue
@@ -116,10 +116,10 @@ import Synchronization
     case .interrupted: if clock.now() > run.lastEvent + Self.memory { return false }
     case .stopped(.queued): break
     case .stopped(.lacking), .stopped(.hostUnreachable):
-      // What it lacks may be there now: it is tried again by a new standby, and every five minutes.
+      // The cause may be gone by now: retry when a standby starts, and every five minutes.
       let isNews = run.lastEvent >= beginning && clock.now() < run.lastEvent + 300_000
       if try await hasGivenUp(run.id, isNews: isNews) {
-        // Its events say the same until there are more of them.
+        // Cache the decision, instead of rereading the same events every round.
         refused[run.id] = (
           run.eventCount, isNews ? run.lastEvent + 300_000 : clock.now() + Self.memory
         )
@@ -131,7 +131,8 @@ import Synchronization
     return serves.contains(place)
   }
 
-  /// Whether a person stopped it, or a standby of this machine after the last person.
+  /// Whether to leave the run alone: its last owner was a person, or the stop is recent (`isNews`) and this
+  /// machine's standby has already tried it since a person last owned it.
   private func hasGivenUp(_ run: String, isNews: Bool) async throws -> Bool {
     var owner = ""
     var machines: Set<String> = []

@@ -32,7 +32,7 @@ import Runbook
 
   private var directory: String { common.state }
 
-  /// Reading takes less: a run can't even begin where nothing can be written.
+  /// Checked separately: a read-only directory can be opened, but no run can start in it.
   private var writable: [Finding] {
     if access(directory, W_OK | X_OK) == 0 { return [] }
     return [
@@ -57,7 +57,7 @@ import Runbook
     return [Finding(area: .disk, grade: .good, text: "\(Words.size(free)) free in \(directory)")]
   }
 
-  /// Runbooks that change the very hosts on which the state lies, by their newest runs.
+  /// Warns about runbooks whose newest run works on a host that stores the state.
   private func ownGround(
     _ runs: [RunSummary], _ store: any RunStore
   ) async throws(JournalError) -> [Finding] {
@@ -79,7 +79,7 @@ import Runbook
     return findings
   }
 
-  /// Every event of every run against its hash.
+  /// Verifies the hash of every event of every run.
   private func chains(_ store: any RunStore) async throws(JournalError) -> [Finding] {
     let runs = try await store.runs(limit: .max)
     var events = 0

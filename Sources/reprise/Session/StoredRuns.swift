@@ -5,10 +5,10 @@ extension CommonOptions {
     try await Self.openStore(state, forNewRun: forNewRun)
   }
 
-  /// Where runs are kept. The only place in the command line that knows which store that is.
+  /// Opens the store. The only place in the command line that knows its concrete type.
   ///
-  /// - Parameter forNewRun: makes it where it is missing.
-  /// - Throws: `noRuns` where there is no state yet.
+  /// - Parameter forNewRun: create the store if it is missing.
+  /// - Throws: `noRuns` if there is no state yet.
   @MainActor static func openStore(
     _ state: String, forNewRun: Bool = false
   ) async throws(CommandError) -> any RunStore {
@@ -29,15 +29,15 @@ extension CommonOptions {
 }
 
 extension CommonOptions {
-  /// The state lies in a database, not in a directory.
+  /// Whether the state is in a database server, not in a directory.
   var isDatabase: Bool { Self.isDatabase(state) }
 
   static func isDatabase(_ state: String) -> Bool { PostgresAddress(state) != nil }
 
-  /// As everybody may read it: without a password.
+  /// The state's location without a password, safe to display.
   static func shown(_ state: String) -> String { PostgresAddress.shown(state) }
 
-  /// Those among a run's hosts that its state lies on: what is to be repaired there may take the run with it.
+  /// The hosts of a run that also store its state. Trouble on such a host may take the journal down with it.
   func hostsOfState(among hosts: [Host]) -> [String] {
     let servers = PostgresAddress(state)?.hosts ?? []
     return hosts.filter { servers.contains($0.name) || servers.contains($0.address) }.map(\.name)
@@ -45,7 +45,7 @@ extension CommonOptions {
 }
 
 extension RunStore {
-  /// All events of a run applied.
+  /// The state of a run, computed from all its events.
   @MainActor func state(of run: String) async throws(JournalError) -> RunState {
     let source = try await source(of: run)
     var state = RunState(plan: source.plan, binding: source.binding)
@@ -66,8 +66,7 @@ extension RunStore {
     }
   }
 
-  /// A run that is not over, with what only its events tell. Where there are very many, they are not read
-  /// for that.
+  /// Adds the details that only the events provide. Skips runs that are over or have very many events.
   @MainActor func detailed(_ run: RunSummary) async throws(JournalError) -> RunSummary {
     if run.isOver || run.eventCount > 100_000 { return run }
     let state = try await state(of: run.id)
@@ -81,7 +80,7 @@ extension RunStore {
 }
 
 extension RunSummary {
-  /// A process drives it, or a standby is about to: of one whose machine is lost nothing is heard for a while.
+  /// Whether a process drives the run or a standby soon may. Noticing a lost machine takes a while.
   var mayGoOnByItself: Bool {
     switch state {
     case .stopped(.queued): true
@@ -90,7 +89,7 @@ extension RunSummary {
     }
   }
 
-  /// The error of who wants to do what only its owner may.
+  /// The error for an operation that is not possible while another process owns the run.
   func isOwned(by owner: RunOwner) -> JournalError {
     .owned(
       run: id, process: owner.process, isStopped: owner.isStopped, machine: owner.machine)

@@ -1,15 +1,15 @@
 import Glibc
 import Runbook
 
-/// The clock of this machine: its wall time when the process first asked, and the time that has passed
-/// since, suspended or not. Whoever sets the wall clock moves no deadline.
+/// A monotonic clock: the wall time at first use plus the time elapsed since, including suspend. Setting the
+/// wall clock therefore moves no deadline.
 struct SystemClock: RunClock {
   private static let start = (wall: read(CLOCK_REALTIME), uptime: read(CLOCK_BOOTTIME))
   private let lead: Int
 
-  /// - Parameter earliest: what the clock shows at least. A run whose earlier owner had a clock that
-  ///   was ahead goes on from there: its times don't go backwards, and its deadlines are not farther
-  ///   away than they were.
+  /// - Parameter earliest: the minimum time to show. If the previous owner's clock was ahead, this one
+  ///   continues from there, so that the run's timestamps don't go backwards and its deadlines don't move
+  ///   further away.
   init(notBefore earliest: Timestamp? = nil) {
     lead = max(0, (earliest?.milliseconds ?? 0) - Self.milliseconds)
   }

@@ -1,11 +1,11 @@
 import Runbook
 
-/// A runbook with what became of its tests.
+/// A runbook with the results of its tests.
 struct TestedRunbook {
   struct Test {
     var test: TestCase
     var examination: Examination?
-    /// Of tests that could not begin.
+    /// All findings, including the reasons why a test could not start.
     var findings: [RehearsalFinding]
     var milliseconds: Int
 
@@ -14,7 +14,7 @@ struct TestedRunbook {
 
   let name: String
   private(set) var tests: [Test] = []
-  /// Of the runbook, its inventory or its tests: where there are any, nothing was run.
+  /// Errors in the runbook, its inventory or its tests that kept tests from running.
   private(set) var mistakes: [Diagnostic] = []
   private let isOnHosts: Bool
   private var plan: Plan?
@@ -23,7 +23,7 @@ struct TestedRunbook {
 
   var isPassed: Bool { mistakes.isEmpty && tests.allSatisfy(\.errors.isEmpty) }
 
-  /// - Parameter trial: on real hosts, in the place of simulated ones.
+  /// - Parameter trial: set to test on real hosts instead of simulated ones.
   @MainActor init(
     _ runbook: String, in directory: String, inventory override: String?,
     trial: HostTrial.Manner? = nil
@@ -74,7 +74,7 @@ struct TestedRunbook {
     }
   }
 
-  /// Those of its file; without one, one in which everything works.
+  /// The tests in `file`. Without a file, one default test in which everything works.
   private static func compile(
     _ file: SourceFile?, for loaded: RunbookDirectory.Loaded, inventory: String?
   ) throws(CommandError) -> [TestCase] {
@@ -100,7 +100,7 @@ struct TestedRunbook {
 
   var lines: [Line] {
     var lines = tests.flatMap(lines)
-    // What many steps have in common is said once.
+    // Print a warning that applies to several steps only once.
     var advice: [String: (finding: RehearsalFinding, steps: Set<StepPath>)] = [:]
     for finding in tests.flatMap(\.findings) where !finding.isError {
       advice[finding.text, default: (finding, [])].steps.formUnion(
@@ -130,7 +130,7 @@ struct TestedRunbook {
     return [line] + test.errors.flatMap { Self.lines($0, .failed) } + missingFile(test)
   }
 
-  /// Where to write what is missing.
+  /// Says which test file to write, if the default test lacked a value.
   private func missingFile(_ test: Test) -> [Line] {
     guard !isOnHosts, test.test.origin == plan?.origin,
       test.examination?.interruptions ?? 0 == 0

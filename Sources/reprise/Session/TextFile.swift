@@ -1,15 +1,15 @@
 import Glibc
 import Runbook
 
-/// Reads the files that a person wrote: runbooks, parts, inventories; from this program where their
-/// path says that they are in it.
+/// Reads and writes text files: runbooks, parts, inventories. A `reprise:` path names an embedded file.
 enum TextFile {
-  /// Nothing that a person writes is longer; a device that never ends is not read for ever.
+  /// The size limit. No hand-written file is larger, and it stops the reading of an endless device.
   private static let limit = 64 << 20
 
   /// - Parameters:
-  ///   - isTyped: false for what a runbook names, which may be a stranger's: nobody waits at a pipe for that.
-  ///   - help: what to do where it can't be read.
+  ///   - isTyped: false for a path from a runbook, which may be untrusted. Pipes and devices are
+  ///     then refused.
+  ///   - help: the advice to show if the file can't be read.
   static func read(
     _ path: String, isTyped: Bool = true, help: String = "check its name and its permissions"
   ) throws(CommandError) -> SourceFile {
@@ -21,7 +21,7 @@ enum TextFile {
     }
   }
 
-  /// All that is in a file of this machine.
+  /// The whole content of a local file.
   static func bytes(
     of path: String, mayWait: Bool = true
   ) throws(LocalFileProblem) -> [UInt8] {
@@ -48,11 +48,10 @@ enum TextFile {
     }
   }
 
-  /// Puts a whole text in the place of a file, or leaves what was there: never a part of it. Owner and
-  /// mode stay. What is no file, such as a device or a pipe, is written to.
+  /// Replaces a file atomically, keeping its owner and mode. A device or pipe is written to directly.
   ///
-  /// The directory may be a checkout of strangers: no link in it decides what is written, neither one
-  /// in the place of the file, which is refused, nor one in the place of the new file.
+  /// The directory may be an untrusted checkout, so a symbolic link must not redirect the write to another
+  /// file. Such a link is refused, both at `path` and at the temporary file's path.
   static func write(_ text: String, to path: String) throws(CommandError) {
     var status = stat()
     let isThere = stat(path, &status) == 0
@@ -76,7 +75,7 @@ enum TextFile {
       isThere ? status.st_mode & 0o777 : 0o666)
     guard descriptor >= 0 else { throw unwritable(errno == EEXIST ? part : path, errno) }
     if isThere {
-      // Only root can give a file away; everybody else keeps what they are allowed to keep.
+      // Best effort: only root can change a file's owner.
       _ = fchown(descriptor, status.st_uid, status.st_gid)
       _ = fchmod(descriptor, status.st_mode & 0o777)
     }
@@ -87,7 +86,7 @@ enum TextFile {
     throw unwritable(path, failure)
   }
 
-  /// Writes a file that is not there yet; what is there, be it a link, stays as it is.
+  /// Creates a new file. Fails if anything exists at the path, even a link.
   static func create(_ text: String, at path: String) throws(CommandError) {
     let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o666)
     guard descriptor >= 0 else { throw unwritable(path, errno) }
@@ -96,7 +95,7 @@ enum TextFile {
     throw unwritable(path, failure)
   }
 
-  /// Writes all of it and closes the descriptor; the error where that fails.
+  /// Writes the whole text and closes the descriptor. Returns `errno` on failure.
   private static func write(_ text: String, to descriptor: Int32) -> Int32? {
     var bytes = Array(text.utf8)[...]
     var failure: Int32?
@@ -116,13 +115,13 @@ enum TextFile {
     BuiltInRunbooks.file(path) != nil || access(path, F_OK) == 0
   }
 
-  /// Something that is no directory is there.
+  /// Whether the path exists and is not a directory.
   static func isFile(_ path: String) -> Bool {
     var status = stat()
     return stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR
   }
 
-  /// Names in a directory that end in `.runbook`, without that, sorted; none where it can't be read.
+  /// The sorted names of the `.runbook` files in a directory, without extension; empty if it can't be read.
   static func runbooks(in directory: String) -> [String] {
     names(in: directory).filter { $0.hasSuffix(".runbook") }
       .map { String($0.dropLast(".runbook".count)) }.sorted()
@@ -151,9 +150,9 @@ enum TextFile {
   }
 }
 
-/// Paths as they are written, so that they are shown as the person knows them.
+/// Path operations that keep the user's spelling, so that messages show paths as they were written.
 enum Path {
-  /// What stands before the last slash; "" for a name alone.
+  /// The part before the last slash; "" for a bare name.
   static func directory(of path: String) -> String {
     guard let slash = path.lastIndex(of: "/") else { return "" }
     return slash == path.startIndex ? "/" : String(path[..<slash])
@@ -163,19 +162,19 @@ enum Path {
     path.split(separator: "/").last.map(String.init) ?? path
   }
 
-  /// Of a directory as seen from here, without symbolic links; as it is where it can't be found.
+  /// The absolute path of a directory, with symbolic links resolved; unchanged if it does not exist.
   static func absolute(_ directory: String) -> String {
     guard let real = realpath(directory.isEmpty ? "." : directory, nil) else { return directory }
     defer { free(real) }
     return String(cString: real)
   }
 
-  /// Of a file as seen from here; what begins with `~` is left to whoever knows the home.
+  /// The absolute path of a file. A path that begins with `~` is left for its consumer to expand.
   static func whole(_ path: String) -> String {
     path.hasPrefix("~") ? path : join(absolute(directory(of: path)), name(of: path))
   }
 
-  /// `name` as seen from `directory`.
+  /// Resolves `name` relative to `directory`.
   static func join(_ directory: String, _ name: String) -> String {
     if name.hasPrefix("/") || directory.isEmpty || directory == "." { return name }
     return directory.hasSuffix("/") ? directory + name : directory + "/" + name

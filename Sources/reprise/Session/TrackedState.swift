@@ -7,12 +7,12 @@ import Runbook
 
   static func refuse(_ directory: String) throws(JournalError) {
     guard !cleared.contains(directory), isInRepository(Path.absolute(directory)) else { return }
-    // Variables of a hook would name another repository, its configuration another program.
+    // In a git hook these variables would select another repository. `core.fsmonitor` could run any program.
     let variables = ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"].flatMap { ["-u", $0] }
     let question = [
       "git", "-C", directory, "-c", "core.fsmonitor=false", "ls-files", "reprise.sqlite*",
     ]
-    // Without git, nobody has cloned anything here.
+    // If git is not installed, nothing was cloned here.
     if let answer = try? Program.run("env", variables + question), !answer.output.isEmpty {
       throw .tracked(path: Path.join(directory, "reprise.sqlite"))
     }

@@ -4,12 +4,12 @@ import Synchronization
 /// A run that this process drives, with its screen and its signals.
 @MainActor struct WatchedRun {
   var session: RunSession
-  /// What each step took in an earlier run.
+  /// Milliseconds that each step took in an earlier run.
   var expected: [StepPath: Int]
-  /// What is told of it before anything happens.
+  /// Lines to print before driving starts.
   var introduction: [Line] = []
 
-  /// How this one is shown and reached.
+  /// How the run is displayed and how its hosts are reached.
   struct Manner {
     var common: CommonOptions
     var hosts: HostOptions
@@ -17,9 +17,9 @@ import Synchronization
     /// Every question is answered with yes.
     var confirmsAll: Bool
     var isJSON: Bool
-    /// Nothing but the last lines: a command that prints JSON of its own.
+    /// Show only the closing lines. For commands that print their own JSON.
     var isQuiet = false
-    /// What the run keeps of how its hosts are reached: nobody has to type that again.
+    /// The connection options stored with the run. Suggested commands need not repeat them.
     var kept: [String] = []
 
     var commands: Commands {
@@ -27,7 +27,7 @@ import Synchronization
         stateFlags: common.stateFlags, hostFlags: hosts.kept == kept ? [] : hosts.flags,
         runFlags: hosts.flags, runbooks: DefaultPlaces.wholeRunbooks)
     }
-    /// The same with what the run keeps where nothing else is given.
+    /// A copy with missing connection options filled in from the run.
     func knowing(_ run: RunDescription?) -> Manner {
       var manner = self
       manner.kept = run?.connection ?? []
@@ -39,14 +39,14 @@ import Synchronization
     var driveOptions: DriveOptions {
       driving.options(confirmsAll: confirmsAll, isAttended: isAttended)
     }
-    /// What `--verbose` tells would tear a picture that is drawn again and again.
+    /// Whether to use the live view. `--verbose` output would corrupt a frame that is redrawn in place.
     var isLive: Bool { !isJSON && !hosts.verbose && Terminal.isCapable(.standard) }
-    /// Where the last lines go: out of the way of JSON.
+    /// The stream for the closing lines: standard error if standard output carries JSON.
     var output: Output { isJSON ? .error : .standard }
     var style: Style { isJSON ? common.errorStyle : common.style }
   }
 
-  /// Drives until the run ends or stops, says how it stands, and what goes on.
+  /// Drives the run until it ends or stops, then prints its status and how to continue.
   func drive(_ manner: Manner) async throws -> ExitStatus {
     let manner = manner.knowing(session.opening.state.description)
     var session = session
@@ -88,7 +88,7 @@ import Synchronization
     await close(end, state, manner, hasRecorded: hasRecorded.withLock(\.self))
     let status =
       session.undoesByWish && end == .ended(.rolledBack) ? ExitStatus.done : ExitStatus(end)
-    // Receivers of messages may take their time: who does not want to wait for them knows how the run stands.
+    // Notifications may be slow. The result is already printed, so a signal may now end the process.
     interruptions.end(with: status)
     await messenger.finish(session.run)
     interruptions.stop()
@@ -101,8 +101,8 @@ import Synchronization
     return status
   }
 
-  /// Asks once what becomes of everything that somebody has changed since the run left it; nil where
-  /// that is decided later.
+  /// Asks once whether to restore or leave all files that were changed after the run left them. Returns the
+  /// resumed run, or nil if the decision is postponed.
   private func decideAboutChanges(
     _ state: RunState, _ manner: Manner
   ) async throws -> WatchedRun? {
@@ -125,7 +125,7 @@ import Synchronization
         if answer == "b" { resumeOptions.rerun = names } else { resumeOptions.accepted = names }
         return resumeOptions
       }, options: manner.driveOptions)
-    // Somebody else was faster: what is shown above still says how to go on.
+    // If somebody else took the run first, the closing lines above still say how to continue.
     return (try? resumed.get()).map { WatchedRun(session: $0, expected: expected) }
   }
 
@@ -155,7 +155,7 @@ import Synchronization
     interruptions.readLines { text in
       if let text { screen.show(.typed(text)) }
       guard let question = screen.question() else { return }
-      // Nobody is there to decide: as without a terminal.
+      // End of input: nobody will answer, so stop as if there were no terminal.
       guard let text else { return interruptions.leave() }
       let answer = text.lowercased().filter { !$0.isWhitespace }
       if ["y", "yes", "n", "no"].contains(answer), !state.mayAnswerHere(question.step) {
@@ -176,7 +176,7 @@ import Synchronization
     _ end: DriveEnd, _ state: RunState, _ manner: Manner, hasRecorded: Bool
   ) async {
     var evidence = ClosingText.Evidence()
-    // Who reads a file that was cut short may be ended by that.
+    // Don't read a damaged journal again: a truncated file may crash this process.
     if case .journalFailed(.damaged) = end {
     } else {
       evidence = await session.store.evidence(of: state)
@@ -208,11 +208,11 @@ import Synchronization
     }
   }
 
-  /// Of a process that recorded nothing: nothing was started, and the command is the same one.
+  /// The closing lines if nothing was recorded: nothing was started, so suggest the same command again.
   private static func again(_ error: JournalError, _ common: CommonOptions) -> [Line] {
     var lead = "Nothing was started. To try again:  "
     if case .lockHeld = error { lead = "Nothing was started. When that run has ended:  " }
-    // No password is repeated.
+    // Don't print the state's password.
     let words = CommandLine.arguments.dropFirst().map { word in
       let state = common.stateOption
       return Commands.quoted(

@@ -1,10 +1,10 @@
 import Glibc
 import Runbook
 
-/// JSON-RPC 2.0 over standard input and output, which editors and assistants speak.
+/// JSON-RPC 2.0 over standard input and output, for editors and assistants.
 ///
-/// What is no message is answered with an error and passed over. Nothing that comes in ends the program
-/// or takes more memory than one long message.
+/// Invalid input gets an error response and is skipped. No input can crash the program or take more memory
+/// than one message of the maximum size.
 struct MessageWire {
   enum Framing {
     /// Editors put `Content-Length: BYTES` and an empty line before each message.
@@ -14,13 +14,13 @@ struct MessageWire {
   }
   struct Message {
     var method: String
-    /// nil where nobody waits for an answer.
+    /// nil for a notification, which gets no response.
     var id: JSON?
     var parameters: JSON
   }
   enum Input {
     case message(Message)
-    /// Nothing has come for as long as was to be waited.
+    /// The timeout passed without input.
     case quiet
     case end
   }
@@ -37,7 +37,7 @@ struct MessageWire {
     static func failed(_ message: String) -> Refusal { Refusal(code: -32803, message: message) }
   }
 
-  /// No file that a person writes is longer, and nothing else is sent here.
+  /// The size limit of a message. The largest carry one hand-written file, which is never longer.
   static let limit = 64 << 20
 
   private let framing: Framing
@@ -68,7 +68,8 @@ struct MessageWire {
     }
   }
 
-  /// nil where it is none, which is answered, or an answer to us, who never ask.
+  /// Parses a message. Returns nil for invalid input, after sending an error, and for a response, since we
+  /// send no requests.
   private func message(_ bytes: [UInt8]) -> Message? {
     let value: JSON
     do {
@@ -88,7 +89,7 @@ struct MessageWire {
     return Message(method: method, id: id, parameters: value["params"] ?? .object([]))
   }
 
-  /// What stands behind a header; nil at the end.
+  /// Reads the headers and returns the body; nil at the end of input.
   private mutating func framed() -> [UInt8]? {
     var length: Int?
     while let bytes = line() {
@@ -104,7 +105,7 @@ struct MessageWire {
     return nil
   }
 
-  /// To the next line break, without it; nil at the end.
+  /// Reads one line, without its line break; nil at the end of input.
   private mutating func line() -> [UInt8]? {
     var line: [UInt8] = []
     while position < buffer.count || refill() {
