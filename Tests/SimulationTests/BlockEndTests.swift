@@ -1,4 +1,3 @@
-import GeneratedRuns
 import RunbookTestSupport
 import Synchronization
 import Testing
@@ -7,14 +6,6 @@ import Testing
 
 @Suite("Ends of blocks, and what is undone there")
 struct BlockEndTests {
-  private func simulation(
-    _ body: String, _ fleet: SimulatedFleet
-  ) throws -> Simulation {
-    let (plan, binding) = try GeneratedRunbook.compile(
-      "runbook generated {\ninventory \"hosts.tsv\"\nhosts db where role == \"db\"\n\(body)\n}\n")
-    return Simulation(plan, binding: binding, fleet: fleet)
-  }
-
   /// A fleet on which that script fails the first time on `db2`.
   private func fleet(failingOnce script: String) -> SimulatedFleet {
     SimulatedFleet { host, own, before in
@@ -29,13 +20,13 @@ struct BlockEndTests {
       return SimulatedFleet.Result(
         status: script == "restart" && host == "db2" && before == 0 ? 1 : 0)
     }
-    let simulation = try simulation(
+    let simulation = try Simulation(
       """
       phase work {
         step out on db { run `out` rollback at end `in` }
         step restart on db { run `restart` no rollback "a test" on failure continue }
       }
-      """, fleet)
+      """, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(done.withLock { $0 } == ["out", "restart", "in", "out", "restart", "in"])
@@ -44,19 +35,19 @@ struct BlockEndTests {
 
   @Test func whatCouldNotBeUndoneIsTriedAgainByARollback() async throws {
     let fleet = fleet(failingOnce: "in")
-    let simulation = try simulation(
+    let simulation = try Simulation(
       """
       on failure continue
       phase work { step out on db { run `out` rollback at end `in` } }
       step ask { confirm "Go on?" }
-      """, fleet)
+      """, fleet: fleet)
     #expect(try await simulation.drive() == .stopped(.waitingForPerson))
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
     #expect(fleet.started["in@db1"] == 1 && fleet.started["in@db2"] == 2)
   }
 
   @Test func filesThatAreBackLaterAreAppliedAsWell() async throws {
-    let simulation = try simulation(
+    let simulation = try Simulation(
       """
       on failure rollback
       phase work {
@@ -65,7 +56,7 @@ struct BlockEndTests {
         apply `load`
       }
       step bad on db { run `bad` no rollback "a test" }
-      """, fleet(failingOnce: "bad"))
+      """, fleet: fleet(failingOnce: "bad"))
     #expect(try await simulation.drive() == .ended(.rolledBack))
     let applied = await simulation.journal.facts.count { fact in
       if case .attemptStarted(let id, let attempt) = fact.event {
@@ -83,14 +74,11 @@ struct BlockEndTests {
       if script.hasSuffix("reprise_compare_write") { compared.withLock { $0 += 1 } }
       return SimulatedFleet.Result(status: script == "undo" && before == 0 ? 1 : 0)
     }
-    let plan = TestPlan.make([
-      TestPlan.step("conf") {
-        $0.action = .write(
-          path: Template(text: "/a"), content: .text(Template(text: "a")), mode: nil, owner: nil)
-        $0.rollback = .byAction
-      }, TestPlan.step("later", rollback: "undo"),
-    ])
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let runbook = """
+      step conf on db { write "/a" { content "a" } }
+      step later on db { run `later` rollback `undo` }
+      """
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(try await simulation.rollBack() == .ended(.rollbackFailed))
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
@@ -100,13 +88,15 @@ struct BlockEndTests {
   /// A run whose only step is about to be undone because its phase has ended.
   private func ending(
     _ last: Event? = nil, onFailure: FailurePolicy = .stop
-  ) -> (RunState, Decisions) {
-    let plan = TestPlan.make([
-      TestPlan.phase(
-        "work", onFailure: onFailure,
-        [TestPlan.step("work/out", rollback: "in") { $0.isUndoneAtEnd = true }])
-    ])
-    var state = RunState(plan: plan, binding: TestPlan.binding(hosts: 1))
+  ) throws -> (RunState, Decisions) {
+    let runbook = try TestRunbook(
+      """
+      phase work {
+        on failure \(onFailure)
+        step out on db { run `out` rollback at end `in` }
+      }
+      """, hosts: 1)
+    var state = runbook.initialState
     let description = RunDescription(
       id: "sim", runbook: "test", title: nil, operator: "test", machine: "here")
     let events: [Event] = [
@@ -125,21 +115,21 @@ struct BlockEndTests {
     return (state, decisions)
   }
 
-  @Test func aCancelWaitsForWhatIsBeingUndone() {
-    var (state, decisions) = ending()
+  @Test func aCancelWaitsForWhatIsBeingUndone() throws {
+    var (state, decisions) = try ending()
     #expect(decisions.effects == [.follow("2.1")])
     state.apply(Fact(time: Timestamp(milliseconds: 3), event: .cancelRequested(by: "eve")))
     decisions = Scheduler.advance(&state, at: Timestamp(milliseconds: 4))
     #expect(decisions.effects == [.follow("2.1")])
   }
 
-  @Test func aHostThatIsGoneThenStopsTheRun() {
-    let (_, decisions) = ending(.hostGivenUp(host: "db1", reason: "no route"))
+  @Test func aHostThatIsGoneThenStopsTheRun() throws {
+    let (_, decisions) = try ending(.hostGivenUp(host: "db1", reason: "no route"))
     #expect(decisions.stop == .hostUnreachable(["db1"]))
   }
 
-  @Test func underContinueAHostThatIsGoneThenHasFailed() {
-    let (state, _) = ending(.hostGivenUp(host: "db1", reason: "no route"), onFailure: .continue)
+  @Test func underContinueAHostThatIsGoneThenHasFailed() throws {
+    let (state, _) = try ending(.hostGivenUp(host: "db1", reason: "no route"), onFailure: .continue)
     let undo = state.tasks[TaskID("work/out", host: "db1")]?.undo
     #expect(undo == .ended(.failed(.unreachable("no route"))))
     #expect(state.outcome == .failed)
@@ -147,26 +137,30 @@ struct BlockEndTests {
   }
 
   @Test func aFailureStopsAlsoTheBranchesBeforeIt() async throws {
-    let plan = TestPlan.make([
-      .parallel(
-        Parallel(
-          branches: [
-            Parallel.Branch(TestPlan.phase("a", [TestPlan.step("a/one"), TestPlan.step("a/two")])),
-            Parallel.Branch(TestPlan.step("bad")),
-          ], origin: TestPlan.origin))
-    ])
+    let runbook = """
+      parallel {
+        phase a {
+          step one on db { run `a/one` no rollback "a test" }
+          step two on db { run `a/two` no rollback "a test" }
+        }
+        step bad on db { run `bad` no rollback "a test" }
+      }
+      """
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "bad" ? 1 : 0, looks: script == "a/one" ? 9 : 0)
     }
-    #expect(try await Simulation(plan, hosts: 1, fleet: fleet).drive() == .ended(.failed))
+    #expect(try await Simulation(runbook, hosts: 1, fleet: fleet).drive() == .ended(.failed))
     #expect(fleet.started == ["a/one@db1": 1, "bad@db1": 1])
   }
 
   @Test func noAlternativeIsAFailureThatIsSaid() async throws {
-    var scope = TestPlan.scope("one", [TestPlan.step("one/a")])
-    scope.when = .literal(.bool(false))
-    let plan = TestPlan.make([.firstOf(FirstOf(alternatives: [scope], origin: TestPlan.origin))])
-    let simulation = Simulation(plan, fleet: SimulatedFleet())
+    let runbook = """
+      first of {
+        phase one when false { step a on db { run `a` no rollback "a test" } }
+        phase two when false { step b on db { run `b` no rollback "a test" } }
+      }
+      """
+    let simulation = try Simulation(runbook)
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(await simulation.state.steps[Instance("(first-of 1)")]?.failure != nil)
     #expect(try await simulation.drive() == .ended(.failed), "it can be resumed")

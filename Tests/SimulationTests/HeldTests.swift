@@ -7,17 +7,6 @@ import Testing
 /// Locks, drifts, lost hosts and people keep anything from starting; nothing has failed for that.
 @Suite("What keeps attempts from starting")
 struct HeldTests {
-  private let base = TestPlan.step("base", check: "look-base", rollback: "undo-base") {
-    $0.checks[0].isLasting = true
-  }
-
-  private func confirm(_ path: String) -> Statement {
-    TestPlan.step(path, on: nil) {
-      $0.action = .confirm(Template(text: "go on?"))
-      $0.rollback = .notNeeded
-    }
-  }
-
   private func fleet(failing: Set<String> = []) -> SimulatedFleet {
     SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: failing.contains(script) ? 1 : 0)
@@ -37,25 +26,25 @@ struct HeldTests {
   }
 
   @Test func aQuestionBesideAFailureIsAskedAgainByAResume() async throws {
-    let alternatives = [
-      TestPlan.scope(
-        "one", onFailure: .continue,
-        [
-          TestPlan.step("one/pre", rollback: "undo-pre"),
-          .parallel(
-            Parallel(
-              branches: [
-                Parallel.Branch(TestPlan.step("one/bad")), Parallel.Branch(confirm("one/ask")),
-              ], origin: TestPlan.origin)),
-        ]), TestPlan.scope("two", [TestPlan.step("two/other")]),
-    ]
-    var plan = TestPlan.make([
-      base, .firstOf(FirstOf(alternatives: alternatives, origin: TestPlan.origin)),
-    ])
-    // As runs of earlier versions do: the present ones would not ask any more.
-    plan.leavesFailedHostsOut = nil
+    var runbook = try TestRunbook(
+      """
+      step base on db { run `base` check `look-base` lasting rollback `undo-base` }
+      first of {
+        phase one {
+          on failure continue
+          step pre on db { run `one/pre` rollback `undo-pre` }
+          parallel {
+            step bad on db { run `one/bad` no rollback "a test" }
+            step ask { confirm "go on?" }
+          }
+        }
+        phase two { step other on db { run `two/other` no rollback "a test" } }
+      }
+      """, hosts: 1)
+    // The language can't say this: only plans of earlier versions still ask after the failure.
+    runbook.plan.leavesFailedHostsOut = nil
     let fleet = fleet(failing: ["one/bad"])
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = Simulation(runbook.plan, binding: runbook.binding, fleet: fleet)
     for _ in 0..<3 { #expect(try await simulation.drive() == .stopped(.waitingForPerson)) }
     #expect(fleet.started["undo-pre@db1"] == nil && fleet.started["two/other@db1"] == nil)
     var resumeOptions = ResumeOptions()
@@ -66,22 +55,19 @@ struct HeldTests {
 
   @Test func aDriftStopsARetryThatWaitsAndOneThatMayRunTwice() async throws {
     for isInterrupted in [false, true] {
-      let plan = TestPlan.make([
-        base,
-        TestPlan.step("act") {
-          $0.retry = Retry(attempts: .literal(5), every: .literal(2000))
-          $0.rerunIfInterrupted = true
-        },
-      ])
+      let runbook = """
+        step base on db { run `base` check `look-base` lasting rollback `undo-base` }
+        step act on db { run `act` no rollback "a test" retry 5 every 2s if interrupted rerun }
+        """
       let isDrifted = Mutex(false)
       let fleet = SimulatedFleet { _, script, _ in
         let fails = script == "look-base" ? isDrifted.withLock { $0 } : script == "act"
         return SimulatedFleet.Result(
           status: fails ? 1 : 0, looks: script == "act" && isInterrupted ? 9 : 0)
       }
-      let whole = Simulation(plan, hosts: 1, fleet: self.fleet(failing: ["act"]))
+      let whole = try Simulation(runbook, hosts: 1, fleet: self.fleet(failing: ["act"]))
       #expect(try await whole.drive() == .ended(.failed))
-      let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+      let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
       try await dies(
         simulation,
         at: try await index(of: whole) { event in
@@ -103,14 +89,17 @@ struct HeldTests {
   }
 
   @Test func aDriftHoldsBackWhatNoHostHasBegun() async throws {
-    let plan = TestPlan.make([base, TestPlan.step("act")])
-    let whole = Simulation(plan, hosts: 2, fleet: fleet())
+    let runbook = """
+      step base on db { run `base` check `look-base` lasting rollback `undo-base` }
+      step act on db { run `act` no rollback "a test" }
+      """
+    let whole = try Simulation(runbook, hosts: 2, fleet: fleet())
     #expect(try await whole.drive() == .ended(.succeeded))
     let isDrifted = Mutex(false)
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "look-base" && isDrifted.withLock { $0 } ? 1 : 0)
     }
-    let simulation = Simulation(plan, hosts: 2, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 2, fleet: fleet)
     try await dies(
       simulation,
       at: try await index(of: whole) { event in
@@ -126,27 +115,22 @@ struct HeldTests {
 
   /// It has begun; only for what has not the failure beside it is the end.
   @Test func aRetryBesideAFailureComesAlsoAfterAResume() async throws {
-    let plan = TestPlan.make([
-      base,
-      .parallel(
-        Parallel(
-          branches: [
-            Parallel.Branch(TestPlan.step("bad")),
-            Parallel.Branch(
-              TestPlan.step("flaky") {
-                $0.retry = Retry(attempts: .literal(3), every: .literal(4000))
-              }),
-          ], origin: TestPlan.origin)),
-    ])
+    let runbook = """
+      step base on db { run `base` check `look-base` lasting rollback `undo-base` }
+      parallel {
+        step bad on db { run `bad` no rollback "a test" }
+        step flaky on db { run `flaky` no rollback "a test" retry 3 every 4s }
+      }
+      """
     func fleet() -> SimulatedFleet {
       SimulatedFleet { _, script, before in
         SimulatedFleet.Result(status: script == "bad" || script == "flaky" && before == 0 ? 1 : 0)
       }
     }
-    let whole = Simulation(plan, hosts: 1, fleet: fleet())
+    let whole = try Simulation(runbook, hosts: 1, fleet: fleet())
     #expect(try await whole.drive() == .ended(.failed))
     let fleet = fleet()
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     try await dies(
       simulation,
       at: try await index(of: whole) { if case .retryScheduled = $0 { true } else { false } })
@@ -155,11 +139,9 @@ struct HeldTests {
   }
 
   @Test func aRollbackDoesNotWaitForAnAnswerThatChangesNothing() async throws {
-    let plan = TestPlan.make([
-      TestPlan.step("a", check: "never", within: 600_000, rollback: "undo-a")
-    ])
+    let runbook = "step a on db { run `a` check `never` within 10m rollback `undo-a` }"
     let fleet = fleet(failing: ["never"])
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     try await dies(simulation, at: 8)
     let before = simulation.clock.now()
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
@@ -168,13 +150,14 @@ struct HeldTests {
   }
 
   @Test func aRollbackStartsNothingThatHadNotBegun() async throws {
-    let plan = TestPlan.make([
-      TestPlan.step("a", rollback: "undo-a"), TestPlan.step("wipe"),
-    ])
-    let whole = Simulation(plan, hosts: 1, fleet: fleet())
+    let runbook = """
+      step a on db { run `a` rollback `undo-a` }
+      step wipe on db { run `wipe` no rollback "a test" }
+      """
+    let whole = try Simulation(runbook, hosts: 1, fleet: fleet())
     #expect(try await whole.drive() == .ended(.succeeded))
     let fleet = fleet()
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     try await dies(
       simulation,
       at: try await index(of: whole) { event in
@@ -185,37 +168,35 @@ struct HeldTests {
   }
 
   @Test func aParallelGoesOnAfterAStepThatSaysSo() async throws {
-    let plan = TestPlan.make([
-      .parallel(
-        Parallel(
-          branches: [
-            Parallel.Branch(TestPlan.step("c"), after: [2]), Parallel.Branch(TestPlan.step("b")),
-            Parallel.Branch(TestPlan.step("a") { $0.onFailure = .continue }),
-          ], origin: TestPlan.origin)), TestPlan.step("d"),
-    ])
+    let runbook = """
+      parallel {
+        step c on db after a { run `c` no rollback "a test" }
+        step b on db { run `b` no rollback "a test" }
+        step a on db { run `a` no rollback "a test" on failure continue }
+      }
+      step d on db { run `d` no rollback "a test" }
+      """
     for failing in [["a"], ["a", "b"]] {
       let fleet = fleet(failing: Set(failing))
-      #expect(try await Simulation(plan, hosts: 1, fleet: fleet).drive() == .ended(.failed))
+      #expect(try await Simulation(runbook, hosts: 1, fleet: fleet).drive() == .ended(.failed))
       let isStopped = failing.contains("b")
       #expect(fleet.started["d@db1"] == (isStopped ? nil : 1), "\(failing)")
       #expect(fleet.started["b@db1"] == 1 && fleet.started["a@db1"] == 1)
     }
     let fleet = fleet(failing: ["a"])
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(fleet.started == ["a@db1": 1, "b@db1": 1, "c@db1": 1, "d@db1": 1])
   }
 
   /// The one who drives gives up, the next owner begins again.
-  @Test(arguments: [(nil, 2), (3, 3)] as [(Int?, Int)])
-  func interruptionsCountAsAttempts(_ retry: Int?, _ most: Int) {
-    let plan = TestPlan.make([
-      TestPlan.step("act") {
-        $0.rerunIfInterrupted = true
-        $0.retry = retry.map { Retry(attempts: .literal($0)) }
-      }
-    ])
-    var state = RunState(plan: plan, binding: TestPlan.binding(hosts: 1))
+  @Test(arguments: [("", 2), ("retry 3", 3)])
+  func interruptionsCountAsAttempts(_ retry: String, _ most: Int) throws {
+    let runbook = try TestRunbook(
+      """
+      step act on db { run `act` no rollback "a test" \(retry) if interrupted rerun }
+      """, hosts: 1)
+    var state = runbook.initialState
     var now = Timestamp(milliseconds: 1_700_000_000_000)
     func tell(_ event: Event) { state.apply(Fact(time: now, event: event)) }
     tell(

@@ -1,4 +1,3 @@
-import GeneratedRuns
 import Runbook
 import RunbookTestSupport
 import Testing
@@ -13,19 +12,16 @@ struct HostLimitTests {
     _ body: String, limit: [String] = [],
     behave: @escaping @Sendable (String, Int) -> String? = { _, _ in "" }
   ) throws -> Simulation {
-    let compiled = try GeneratedRunbook.compile(
-      "runbook generated {\n  inventory \"hosts.tsv\"\n  hosts db where role == \"db\"\n\(body)\n}\n"
-    )
-    let plan = compiled.plan
-    var binding = compiled.binding
+    let runbook = try TestRunbook(body)
+    var binding = runbook.binding
     if !limit.isEmpty {
-      binding = binding.limited(to: try RunState(plan: plan, binding: binding).hosts(named: limit))
+      binding = binding.limited(to: try runbook.initialState.hosts(named: limit))
     }
     let fleet = SimulatedFleet { host, script, before in
       let output = behave("\(script)@\(host)", before)
       return SimulatedFleet.Result(status: output == nil ? 1 : 0, output: output ?? "")
     }
-    return Simulation(plan, binding: binding, fleet: fleet)
+    return Simulation(runbook.plan, binding: binding, fleet: fleet)
   }
 
   @Test func everyGroupHasTheNamedHostsAlone() async throws {
@@ -72,9 +68,13 @@ struct HostLimitTests {
   }
 
   @Test func aWordIsAHostOrAGroup() throws {
-    let simulation = try simulation(
-      "  hosts last is \"db3\"\n  step a on last { check `true` }\n  step b on db { check `true` }")
-    let state = RunState(plan: simulation.plan, binding: simulation.binding)
+    let state = try TestRunbook(
+      """
+      hosts last is "db3"
+      step a on last { check `true` }
+      step b on db { check `true` }
+      """
+    ).initialState
     #expect(try state.hosts(named: ["last", "db1"]) == ["db1", "db3"])
     #expect(throws: NeitherHostNorGroup.self) { try state.hosts(named: ["db1", "db4"]) }
   }
@@ -107,7 +107,7 @@ struct HostLimitTests {
   /// Also those whose batch has not begun.
   @Test func allHostsThatArePutOffAreNamed() async throws {
     let simulation = try simulation(
-      "  rolling db by 1 { step roll on db { run `roll` no rollback \"x\" } }"
+      #"rolling db by 1 { step roll on db { run `roll` no rollback "x" } }"#
     ) { script, before in script == "roll@db1" && before == 0 ? nil : "" }
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(try await simulation.drive(only("db1")) == .stopped(.detached))

@@ -6,11 +6,11 @@ import Testing
 @Suite("Locks on hosts")
 struct LockTests {
   @Test func areTakenBeforeAnythingStartsAndReleasedOnceBeforeTheFinalEvent() async throws {
-    var plan = TestPlan.make([TestPlan.step("a")])
-    plan.locks = [
-      LockDeclaration(name: Template(text: "cluster"), group: "db", origin: TestPlan.origin)
-    ]
-    let simulation = Simulation(plan, fleet: SimulatedFleet())
+    let runbook = """
+      lock "cluster" on db
+      step a on db { run `a` no rollback "a test" }
+      """
+    let simulation = try Simulation(runbook)
     #expect(try await simulation.drive() == .ended(.succeeded))
     let names = await simulation.journal.facts.compactMap { fact -> String? in
       switch fact.event {
@@ -27,13 +27,14 @@ struct LockTests {
   }
 
   @Test func ofAPartAreNamedByItsParameters() async throws {
-    var plan = TestPlan.make([TestPlan.step("a")])
-    plan.environments.append(NameTable(meanings: ["cluster": .literal(.string("one"))]))
-    var lock = LockDeclaration(
-      name: Template([.text("cluster:"), .name("cluster")]), group: "db", origin: TestPlan.origin)
-    lock.environment = 1
-    plan.locks = [lock]
-    let state = RunState(plan: plan, binding: TestPlan.binding(hosts: 1))
+    let part = """
+      part locked(cluster) {
+        lock "cluster:$cluster" on db
+        step a on db { run `a` no rollback "a test" }
+      }
+      """
+    let runbook = try TestRunbook(#"use locked(cluster: "one")"#, hosts: 1, parts: ["locked": part])
+    let state = runbook.initialState
     #expect(state.lockNamesOfPlan == ["cluster:one"])
     #expect(state.lockNames(on: "db1") == ["cluster:one"])
   }

@@ -1,4 +1,3 @@
-import GeneratedRuns
 import RunbookTestSupport
 import Synchronization
 import Testing
@@ -11,14 +10,12 @@ struct ReadingTests {
   private func run(
     _ body: String, behave: @escaping @Sendable (SimulatedFleet.Call) -> SimulatedFleet.Result
   ) async throws -> (DriveEnd, SimulatedFleet, told: [[String: String]]) {
-    let (plan, binding) = try GeneratedRunbook.compile(
-      "runbook generated {\ninventory \"hosts.tsv\"\nhosts db where role == \"db\"\n\(body)\n}\n")
     let told = Mutex<[[String: String]]>([])
     let fleet = SimulatedFleet(answer: { call, _ in
       if call.script.hasPrefix("told") { told.withLock { $0.append(call.values) } }
       return behave(call)
     })
-    let end = try await Simulation(plan, binding: binding, fleet: fleet).drive()
+    let end = try await Simulation(body, fleet: fleet).drive()
     return (end, fleet, told.withLock { $0 })
   }
 
@@ -57,15 +54,23 @@ struct ReadingTests {
     #expect(fleet.started.filter { $0.key.hasPrefix("promote") } == ["promote@db2": 1])
   }
 
-  @Test func ofAlternativesTheLastOneCounts() {
-    var state = RunState(plan: TestPlan.make([]), binding: TestPlan.binding(hosts: 1))
+  @Test func ofAlternativesTheLastOneCounts() throws {
+    var state = try TestRunbook(
+      """
+      first of {
+        phase one { step find { check `true` output value from `one` } }
+        phase two { step find { check `true` output value from `two` } }
+      }
+      """
+    ).initialState
     for name in ["one", "two"] {
       state.apply(
         Fact(
           time: Timestamp(milliseconds: 1),
-          event: .outputSet(TaskID(name), name: "value", value: .string(name))))
+          event: .outputSet(TaskID("\(name)/find"), name: "value", value: .string(name))))
     }
-    let reference = OutputReference(writers: ["one", "two"], name: "value", isByHost: false)
+    let reference = OutputReference(
+      writers: ["one/find", "two/find"], name: "value", isByHost: false)
     #expect(state.value(of: reference, host: nil, at: nil) == .string("two"))
   }
 }
