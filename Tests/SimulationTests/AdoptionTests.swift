@@ -1,4 +1,3 @@
-import GeneratedRuns
 import RunbookTestSupport
 import Testing
 
@@ -6,24 +5,32 @@ import Testing
 
 @Suite("A run that goes on by an edited runbook")
 struct AdoptionTests {
-  private static let old = TestPlan.make([
-    TestPlan.step("one"),
-    TestPlan.phase("middle", [TestPlan.step("middle/two", check: "two-check", within: 5000)]),
-    TestPlan.step("three"), TestPlan.step("four"),
-  ])
+  private static let old = """
+    step one on db { run `one` no rollback "a test" }
+    phase middle {
+      step two on db { run `middle/two` check `two-check` within 5s no rollback "a test" }
+    }
+    step three on db { run `three` no rollback "a test" }
+    step four on db { run `four` no rollback "a test" }
+    """
   /// A step added in front, one renamed, one changed, one removed, one added behind.
-  private static let new = TestPlan.make([
-    TestPlan.step("zero"), TestPlan.step("one"),
-    TestPlan.phase(
-      "middle", [TestPlan.step("middle/2", run: "middle/two", check: "two-check", within: 5000)]),
-    TestPlan.step("three", run: "three-b"), TestPlan.step("five"),
-  ])
+  private static let new = """
+    step zero on db { run `zero` no rollback "a test" }
+    step one on db { run `one` no rollback "a test" }
+    phase middle {
+      step second on db { run `middle/two` check `two-check` within 5s no rollback "a test" }
+    }
+    step three on db { run `three-b` no rollback "a test" }
+    step five on db { run `five` no rollback "a test" }
+    """
 
   private func review(
-    _ state: RunState, _ plan: Plan, rerun: [String] = [], accepted: [String] = []
-  ) -> AdoptionReview {
-    AdoptionReview(
-      state, plan: plan, binding: TestPlan.binding(hosts: 3), sources: [:],
+    _ state: RunState, _ edited: String, hosts: Int = 3, rerun: [String] = [],
+    accepted: [String] = []
+  ) throws -> AdoptionReview {
+    let edited = try TestRunbook(edited, hosts: hosts)
+    return AdoptionReview(
+      state, plan: edited.plan, binding: edited.binding, sources: [:],
       rerun: rerun.map { TaskName($0) }, accepted: accepted.map { TaskName($0) }, by: "test")
   }
 
@@ -34,8 +41,8 @@ struct AdoptionTests {
   }
 
   @Test func namesEveryKindOfDifference() async throws {
-    let difference = PlanDifference(
-      from: Self.old, TestPlan.binding(hosts: 3), to: Self.new, TestPlan.binding(hosts: 3))
+    let (old, new) = try (TestRunbook(Self.old), TestRunbook(Self.new))
+    let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
     #expect(difference.added == ["zero", "five"])
     #expect(difference.removed == ["four"])
     #expect(difference.renamed.map(\.old) == ["middle/two"])
@@ -44,17 +51,13 @@ struct AdoptionTests {
       difference.changed.first?.parts == [
         PlanDifference.Part(name: "run", before: "three", after: "three-b")
       ])
-    #expect(
-      PlanDifference(
-        from: Self.old, TestPlan.binding(hosts: 3), to: Self.old, TestPlan.binding(hosts: 3)
-      ).isEmpty)
-    let fewer = PlanDifference(
-      from: Self.old, TestPlan.binding(hosts: 3), to: Self.old, TestPlan.binding(hosts: 2))
+    #expect(PlanDifference(from: old.plan, old.binding, to: old.plan, old.binding).isEmpty)
+    let twoHosts = try TestRunbook(Self.old, hosts: 2).binding
+    let fewer = PlanDifference(from: old.plan, old.binding, to: old.plan, twoHosts)
     #expect(fewer.changed.count == 4, "other hosts make another step")
-    var moved = TestPlan.binding(hosts: 3)
+    var moved = old.binding
     moved.hosts[1].port = 2222
-    let elsewhere = PlanDifference(
-      from: Self.old, TestPlan.binding(hosts: 3), to: Self.old, moved)
+    let elsewhere = PlanDifference(from: old.plan, old.binding, to: old.plan, moved)
     #expect(
       elsewhere.around == [
         PlanDifference.Part(
@@ -66,19 +69,19 @@ struct AdoptionTests {
   /// end by the edited runbook, or by its own where that is refused.
   @Test(arguments: [false, true])
   func takesOverAtEveryEvent(reruns: Bool) async throws {
-    let whole = Simulation(Self.old, fleet: fleet)
+    let whole = try Simulation(Self.old, fleet: fleet)
     #expect(try await whole.drive() == .ended(.succeeded))
     let length = await whole.journal.facts.count
     var adoptions = 0
     for crash in 1..<length {
       let fleet = fleet
-      let simulation = Simulation(Self.old, fleet: fleet)
+      let simulation = try Simulation(Self.old, fleet: fleet)
       await simulation.journal.crash(at: crash)
       _ = try await simulation.drive()
       await simulation.journal.crash(at: nil)
       let state = await simulation.state
       let review =
-        reruns
+        try reruns
         ? review(state, Self.new, rerun: ["three"], accepted: ["four"])
         : review(state, Self.new, accepted: ["three", "four"])
       var resumeOptions = ResumeOptions()
@@ -116,13 +119,13 @@ struct AdoptionTests {
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "four" ? 1 : 0)
     }
-    let simulation = Simulation(Self.old, fleet: fleet)
+    let simulation = try Simulation(Self.old, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
-    let review = review(await simulation.state, Self.new)
+    let review = try review(await simulation.state, Self.new)
     #expect(review.undecided.map(\.step) == ["three", "four"])
     #expect(review.undecided.map(\.isGone) == [false, true])
     #expect(review.undecided.allSatisfy { $0.tasks.count == 3 })
-    let named = self.review(
+    let named = try self.review(
       await simulation.state, Self.new, rerun: ["three"], accepted: ["three@db2", "four"])
     #expect(named.adoption.rerun.map(\.host) == ["db1", "db3"])
     var resumeOptions = ResumeOptions()
@@ -132,24 +135,26 @@ struct AdoptionTests {
   }
 
   @Test func leavesBatchesThatHaveBegunAsTheyAre() async throws {
-    func plan(by size: Int, _ script: String) -> Plan {
-      var block = Rolling(
-        group: "db", size: .literal(size), environment: 0, origin: TestPlan.origin)
-      block.body = [TestPlan.step("drain"), TestPlan.step("restart", run: script)]
-      return TestPlan.make([.rolling(block)])
+    func runbook(by size: Int, _ script: String) -> String {
+      """
+      rolling db by \(size) {
+        step drain on db { run `drain` no rollback "a test" }
+        step restart on db { run `\(script)` no rollback "a test" }
+      }
+      """
     }
     let fleet = SimulatedFleet { host, script, _ in
       SimulatedFleet.Result(status: script == "restart" && host == "db2" ? 1 : 0)
     }
-    let simulation = Simulation(plan(by: 1, "restart"), fleet: fleet)
+    let simulation = try Simulation(runbook(by: 1, "restart"), fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     let state = await simulation.state
     #expect(
-      review(state, plan(by: 2, "restart"), accepted: ["drain", "restart"]).problems == [
+      try review(state, runbook(by: 2, "restart"), accepted: ["drain", "restart"]).problems == [
         .rolling("(rolling 1)")
       ])
     var resumeOptions = ResumeOptions()
-    resumeOptions.review = review(state, plan(by: 1, "restart-b"), accepted: ["restart"])
+    resumeOptions.review = try review(state, runbook(by: 1, "restart-b"), accepted: ["restart"])
     #expect(try await simulation.drive(resumeOptions) == .ended(.succeeded))
     #expect(fleet.started["drain@db2"] == 1)
     #expect(fleet.started["restart@db1"] == 1)
@@ -159,40 +164,41 @@ struct AdoptionTests {
   }
 
   @Test func leavesWhatWasRolledBackAsItIs() async throws {
-    func plan(_ script: String) -> Plan {
-      TestPlan.make([
-        TestPlan.phase(
-          "work", onFailure: .rollback,
-          [
-            TestPlan.step("work/a", run: script, rollback: "undo-a"),
-            TestPlan.step("work/b", rollback: "undo-b"),
-          ])
-      ])
+    func runbook(_ script: String) -> String {
+      """
+      phase work {
+        on failure rollback
+        step a on db { run `\(script)` rollback `undo-a` }
+        step b on db { run `work/b` rollback `undo-b` }
+      }
+      """
     }
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "work/b" ? 1 : 0)
     }
-    let simulation = Simulation(plan("a"), fleet: fleet)
+    let simulation = try Simulation(runbook("a"), fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
-    let review = review(await simulation.state, plan("a-b"), accepted: ["work/a"])
+    let review = try review(await simulation.state, runbook("a-b"), accepted: ["work/a"])
     #expect(review.problems == [.rolledBack("work")])
   }
 
   @Test func mendsARollbackThatFailed() async throws {
-    func plan(_ undo: String, and other: String = "undo-a") -> Plan {
-      TestPlan.make(
-        [
-          TestPlan.step("a", rollback: other), TestPlan.step("b", rollback: undo),
-          TestPlan.step("c", rollback: "undo-c"),
-        ], onFailure: .rollback)
+    func runbook(_ undo: String, and other: String = "undo-a") -> String {
+      """
+      on failure rollback
+      step a on db { run `a` rollback `\(other)` }
+      step b on db { run `b` rollback `\(undo)` }
+      step c on db { run `c` rollback `undo-c` }
+      """
     }
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "c" || script == "tpyo" ? 1 : 0)
     }
-    let simulation = Simulation(plan("tpyo"), fleet: fleet)
+    let simulation = try Simulation(runbook("tpyo"), fleet: fleet)
     #expect(try await simulation.drive() == .ended(.rollbackFailed))
     var resumeOptions = ResumeOptions()
-    resumeOptions.review = review(await simulation.state, plan("undo-b", and: "undo-a-better"))
+    resumeOptions.review = try review(
+      await simulation.state, runbook("undo-b", and: "undo-a-better"))
     #expect(resumeOptions.review?.isSettled == true)
     #expect(try await simulation.drive(resumeOptions) == .ended(.rolledBack))
     #expect(fleet.started["undo-b@db1"] == 1)
@@ -202,15 +208,16 @@ struct AdoptionTests {
   }
 
   @Test func keepsTheRowsOfHostsThatTheEditedInventoryLacks() async throws {
-    let plan = TestPlan.make([TestPlan.step("one", rollback: "undo"), TestPlan.step("two")])
+    let runbook = """
+      step one on db { run `one` rollback `undo` }
+      step two on db { run `two` no rollback "a test" }
+      """
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "two" ? 1 : 0)
     }
-    let simulation = Simulation(plan, fleet: fleet)
+    let simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
-    let review = AdoptionReview(
-      await simulation.state, plan: plan, binding: TestPlan.binding(hosts: 2), sources: [:],
-      rerun: [], accepted: [TaskName("one")], by: "test")
+    let review = try review(await simulation.state, runbook, hosts: 2, accepted: ["one"])
     #expect(review.isSettled)
     #expect(review.adoption.binding.hosts.map(\.name) == ["db1", "db2", "db3"])
     var resumeOptions = ResumeOptions()
@@ -222,29 +229,23 @@ struct AdoptionTests {
 
   /// `first` failed on the host that one output names, `extra` was left out.
   @Test func decidesAnewWhatBeginsAndWhere() async throws {
-    func compile(from output: String) throws -> (plan: Plan, binding: Binding) {
-      try GeneratedRunbook.compile(
-        """
-        runbook generated {
-          inventory "hosts.tsv"
-          input mode = "a"
-          hosts db where role == "db"
-          step ask { check `true` output one from `db1` output two from `db2` }
-          step see { check `see $one $two` }
-          hosts primary in db from output \(output)
-          phase extra when mode == "b" { step more on db { run `more` no rollback "a test" } }
-          step first on primary { run `first` no rollback "a test" }
-        }
-        """)
+    func runbook(from output: String) -> String {
+      """
+      input mode = "a"
+      step ask { check `true` output one from `db1` output two from `db2` }
+      step see { check `see $one $two` }
+      hosts primary in db from output \(output)
+      phase extra when mode == "b" { step more on db { run `more` no rollback "a test" } }
+      step first on primary { run `first` no rollback "a test" }
+      """
     }
     let fleet = SimulatedFleet { host, script, _ in
       SimulatedFleet.Result(status: script == "first" && host == "db1" ? 1 : 0, output: script)
     }
-    let old = try compile(from: "one")
-    let simulation = Simulation(old.plan, binding: old.binding, fleet: fleet)
+    let simulation = try Simulation(runbook(from: "one"), fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(fleet.started == ["first@db1": 1])
-    var new = try compile(from: "two")
+    var new = try TestRunbook(runbook(from: "two"))
     new.binding.inputs["mode"] = .string("b")
     var resumeOptions = ResumeOptions()
     resumeOptions.review = AdoptionReview(

@@ -6,12 +6,6 @@ import Testing
 /// Runs that a person ends or undoes: nothing starts then that was not asked for.
 @Suite("Cancelled and undone runs")
 struct CancelTests {
-  private func step(
-    _ path: String, _ change: (inout Step) -> Void = { _ in }
-  ) -> Statement {
-    TestPlan.step(path, rollback: "undo-" + path, change)
-  }
-
   /// A fleet on which the named script takes many looks the first time.
   private func fleet(long: String, failing: Set<String> = []) -> SimulatedFleet {
     SimulatedFleet { _, script, before in
@@ -26,25 +20,27 @@ struct CancelTests {
   }
 
   @Test func aCancelIsNoFailureThatAScopeActsUpon() async throws {
-    let plan = TestPlan.make(
-      [step("one"), step("two")], onFailure: .rollback)
+    let runbook = """
+      on failure rollback
+      step one on db { run `one` rollback `undo-one` }
+      step two on db { run `two` rollback `undo-two` }
+      """
     let fleet = fleet(long: "two")
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     try await cancel(simulation, during: "two")
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["one@db1": 1, "two@db1": 2])
   }
 
   @Test func aCancelLeadsToNoOtherAlternative() async throws {
-    let plan = TestPlan.make([
-      .firstOf(
-        FirstOf(
-          alternatives: ["a", "b"].map { name in
-            TestPlan.scope(name, [step("\(name)/x")])
-          }, origin: TestPlan.origin))
-    ])
+    let runbook = """
+      first of {
+        phase a { step x on db { run `a/x` rollback `undo-a` } }
+        phase b { step x on db { run `b/x` rollback `undo-b` } }
+      }
+      """
     let fleet = fleet(long: "a/x")
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     try await cancel(simulation, during: "a/x")
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["a/x@db1": 2])
@@ -52,15 +48,18 @@ struct CancelTests {
 
   /// The next owner sees the cancel through; the one after it goes on.
   @Test func anEngineThatDiesWhileItCancelsLeavesNoFailureEither() async throws {
-    let plan = TestPlan.make(
-      [step("one"), step("two")], onFailure: .rollback)
-    let whole = Simulation(plan, hosts: 1, fleet: fleet(long: "two"))
+    let runbook = """
+      on failure rollback
+      step one on db { run `one` rollback `undo-one` }
+      step two on db { run `two` rollback `undo-two` }
+      """
+    let whole = try Simulation(runbook, hosts: 1, fleet: fleet(long: "two"))
     try await cancel(whole, during: "two")
     let facts = await whole.journal.facts
     let asked = facts.firstIndex { if case .cancelRequested = $0.event { true } else { false } }
     for crash in (try #require(asked) + 1)..<facts.count {
       let fleet = fleet(long: "two")
-      let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+      let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
       await simulation.journal.request(.cancel, by: "eve", during: "two")
       await simulation.journal.crash(at: crash)
       #expect(try await simulation.drive() == .journalFailed(.other("crash")))
@@ -72,13 +71,14 @@ struct CancelTests {
   }
 
   @Test func aCancelledRollbackStartsNoFurtherOne() async throws {
-    let plan = TestPlan.make(
-      [
-        step("one"), step("two"),
-        step("three"),
-      ], onFailure: .rollback)
+    let runbook = """
+      on failure rollback
+      step one on db { run `one` rollback `undo-one` }
+      step two on db { run `two` rollback `undo-two` }
+      step three on db { run `three` rollback `undo-three` }
+      """
     let fleet = fleet(long: "undo-three", failing: ["three"])
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     try await cancel(simulation)
     #expect(fleet.started["undo-two@db1"] == nil)
     #expect(try await simulation.drive() == .ended(.rolledBack))
@@ -87,9 +87,10 @@ struct CancelTests {
   }
 
   /// A question that `cancel` ended says nothing of an action that had ended well.
-  @Test func aCancelledCheckIsAskedAgainAndItsActionIsNot() {
-    let plan = TestPlan.make([TestPlan.step("one", on: nil, check: "look")])
-    var state = RunState(plan: plan, binding: TestPlan.binding(hosts: 1))
+  @Test func aCancelledCheckIsAskedAgainAndItsActionIsNot() throws {
+    let runbook = try TestRunbook(
+      #"step one { run `one` check `look` no rollback "a test" }"#, hosts: 1)
+    var state = runbook.initialState
     let description = RunDescription(
       id: "sim", runbook: "test", title: nil, operator: "test", machine: "here")
     let id = TaskID("one")
@@ -119,19 +120,17 @@ struct CancelTests {
   }
 
   @Test func aRunThatIsUndoneTriesNothingAgain() async throws {
-    let plan = TestPlan.make([
-      step("one"),
-      step("two") {
-        $0.retry = Retry(attempts: .literal(5), every: .literal(60_000))
-      },
-    ])
-    let whole = Simulation(plan, hosts: 1, fleet: fleet(long: "", failing: ["two"]))
+    let runbook = """
+      step one on db { run `one` rollback `undo-one` }
+      step two on db { run `two` rollback `undo-two` retry 5 every 1m }
+      """
+    let whole = try Simulation(runbook, hosts: 1, fleet: fleet(long: "", failing: ["two"]))
     #expect(try await whole.drive() == .ended(.failed))
     let pause = await whole.journal.facts.firstIndex {
       if case .retryScheduled = $0.event { true } else { false }
     }
     let fleet = fleet(long: "", failing: ["two"])
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     await simulation.journal.crash(at: try #require(pause) + 1)
     _ = try await simulation.drive()
     await simulation.journal.crash(at: nil)
@@ -141,15 +140,12 @@ struct CancelTests {
   }
 
   /// The step's host loses its power in mid-action.
-  private func interrupted(_ change: (inout Step) -> Void) async throws
-    -> (Simulation, SimulatedFleet)
-  {
-    let plan = TestPlan.make([step("long", change)])
+  private func interrupted(_ runbook: String) async throws -> (Simulation, SimulatedFleet) {
     let fleet = SimulatedFleet { _, script, before in
       let isLong = (script == "long" || script == "undo") && before == 0
       return SimulatedFleet.Result(output: "abcd", looks: isLong ? 50 : 0)
     }
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     // With the first output that is journaled.
     await simulation.journal.crash(at: 6)
     _ = try await simulation.drive()
@@ -160,16 +156,17 @@ struct CancelTests {
   }
 
   @Test func whatMayRunTwiceIsNotRunAgainToBeUndone() async throws {
-    let (simulation, fleet) = try await interrupted { $0.rerunIfInterrupted = true }
+    let (simulation, fleet) = try await interrupted(
+      "step long on db { run `long` rollback `undo-long` if interrupted rerun }")
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
     #expect(fleet.started == ["long@db1": 1, "undo-long@db1": 1])
   }
 
   @Test func theCheckOfAnInterruptedRollbackDecides() async throws {
-    let (simulation, fleet) = try await interrupted {
-      $0.rerunIfInterrupted = true
-      $0.rollback = .code(TestPlan.code("undo"), checks: [TestPlan.check("look")])
-    }
+    let (simulation, fleet) = try await interrupted(
+      """
+      step long on db { run `long` rollback { run `undo` check `look` } if interrupted rerun }
+      """)
     // The owner, the rollback, the host, the doubt about `long`, the intent, the first output.
     await simulation.journal.crash(at: await simulation.journal.facts.count + 6)
     _ = try await simulation.rollBack()

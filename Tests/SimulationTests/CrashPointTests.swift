@@ -5,26 +5,22 @@ import Testing
 
 @Suite("A run whose engine dies at each of its events")
 struct CrashPointTests {
-  static let plan = TestPlan.make([
-    TestPlan.step("one"),
-    TestPlan.phase(
-      "middle",
-      [
-        TestPlan.step("middle/two", check: "two-check", within: 5000),
-        .parallel(
-          Parallel(
-            branches: [
-              Parallel.Branch(TestPlan.step("middle/left")),
-              Parallel.Branch(TestPlan.step("middle/right", on: nil)),
-              Parallel.Branch(TestPlan.step("middle/last"), after: [0, 1]),
-            ], origin: TestPlan.origin)),
-      ]),
-    TestPlan.step("three"),
-  ])
+  static let runbook = """
+    step one on db { run `one` no rollback "a test" }
+    phase middle {
+      step two on db { run `two` check `two-check` within 5s no rollback "a test" }
+      parallel {
+        step left on db { run `left` no rollback "a test" }
+        step right { run `right` no rollback "a test" }
+        step last on db after left, right { run `last` no rollback "a test" }
+      }
+    }
+    step three on db { run `three` no rollback "a test" }
+    """
 
   @Test func runsEachActionOnce() async throws {
     let fleet = SimulatedFleet()
-    let simulation = Simulation(Self.plan, fleet: fleet)
+    let simulation = try Simulation(Self.runbook, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started.count == 16)
     #expect(fleet.started.values.allSatisfy { $0 == 1 })
@@ -32,7 +28,7 @@ struct CrashPointTests {
   }
 
   @Test func resumesAtEveryEventWithoutStartingAnythingTwice() async throws {
-    let whole = Simulation(Self.plan, fleet: SimulatedFleet())
+    let whole = try Simulation(Self.runbook)
     _ = try await whole.drive()
     let length = await whole.journal.facts.count
     #expect(length > 60)
@@ -40,7 +36,7 @@ struct CrashPointTests {
       let fleet = SimulatedFleet { _, script, _ in
         SimulatedFleet.Result(output: "printed by \(script)", looks: script == "three" ? 3 : 0)
       }
-      let simulation = Simulation(Self.plan, fleet: fleet)
+      let simulation = try Simulation(Self.runbook, fleet: fleet)
       await simulation.journal.crash(at: crash)
       let first = try await simulation.drive()
       #expect(first == .journalFailed(.other("crash")), "crash at event \(crash)")
@@ -60,7 +56,7 @@ struct CrashPointTests {
     ) { _, script, _ in
       SimulatedFleet.Result(output: script, looks: script.count % 3)
     }
-    let simulation = Simulation(Self.plan, fleet: fleet)
+    let simulation = try Simulation(Self.runbook, fleet: fleet)
     var end = DriveEnd.stopped(.detached)
     for _ in 0..<40 {
       let known = await simulation.journal.facts.count
@@ -83,8 +79,8 @@ struct CrashPointTests {
     let fleet = SimulatedFleet(accidents: SimulatedFleet.Accidents(endsDuringLooks: true)) {
       _, _, _ in SimulatedFleet.Result(output: printed, looks: 3)
     }
-    let simulation = Simulation(
-      TestPlan.make([TestPlan.step("long", check: "look")]), hosts: 1, fleet: fleet)
+    let simulation = try Simulation(
+      #"step long on db { run `long` check `look` no rollback "a test" }"#, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     let key = try #require(await simulation.state.attempts.keys.first)
     let kept = try await simulation.journal.output(of: key, .output, limit: 1000)

@@ -6,20 +6,21 @@ import Testing
 
 @Suite("Outcomes that can't be known, and people who decide")
 struct DoubtTests {
+  /// Kills the engine and reboots the host while `long` runs, then resumes.
   private func interrupted(
-    check: String? = nil, rerun: Bool = false, checkStatus: Int = 1
+    with clauses: String = "", checkStatus: Int = 1
   ) async throws -> (Simulation, SimulatedFleet, DriveEnd) {
-    let plan = TestPlan.make([
-      TestPlan.step("long", check: check) { $0.rerunIfInterrupted = rerun },
-      TestPlan.step("after"),
-    ])
+    let runbook = """
+      step long on db { run `long` \(clauses) no rollback "a test" }
+      step after on db { run `after` no rollback "a test" }
+      """
     let fleet = SimulatedFleet { _, script, before in
       if script == "long" {
         return SimulatedFleet.Result(output: "abcd", looks: before == 0 ? 100 : 0)
       }
       return SimulatedFleet.Result(status: script == "look" ? checkStatus : 0)
     }
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     await simulation.journal.crash(at: 6)
     _ = try await simulation.drive()
     #expect(fleet.started["long@db1"] == 1)
@@ -65,37 +66,40 @@ struct DoubtTests {
   }
 
   @Test func itsCheckDecides() async throws {
-    let (simulation, fleet, end) = try await interrupted(check: "look", checkStatus: 0)
+    let (simulation, fleet, end) = try await interrupted(with: "check `look`", checkStatus: 0)
     #expect(end == .ended(.succeeded))
     #expect(fleet.started["long@db1"] == 1)
     #expect(await simulation.state.tasks[TaskID("long", host: "db1")]?.outcome == .doneByCheck)
   }
 
   @Test func aCheckThatDoesNotHoldLeavesTheDoubt() async throws {
-    let (_, fleet, end) = try await interrupted(check: "look")
+    let (_, fleet, end) = try await interrupted(with: "check `look`")
     #expect(end == .stopped(.inDoubt))
     #expect(fleet.started["long@db1"] == 1)
   }
 
   /// Whatever a person said, it would be undone: by what knows on the host how far it came.
-  @Test(arguments: [true, false])
-  func nobodyIsAskedAboutWhatIsUndoneAsItIs(_ isApply: Bool) async throws {
-    let step = TestPlan.step("long", rollback: "long") {
-      $0.isApply = isApply
-      if isApply { return }
-      $0.action = .write(
-        path: Template(text: "/a"), content: .text(Template(text: "a")), mode: nil, owner: nil)
-      $0.rollback = .byAction
-    }
+  @Test(arguments: [
+    ("conf", #"step conf on db { write "/a" { content "a" } }"#),
+    ("work/apply", #"phase work { step conf on db { write "/a" { content "a" } } apply `load` }"#),
+  ])
+  func nobodyIsAskedAboutWhatIsUndoneAsItIs(_ step: String, _ runbook: String) async throws {
     let fleet = SimulatedFleet { _, _, before in
       SimulatedFleet.Result(output: "abcd", looks: before == 0 ? 100 : 0)
     }
-    let simulation = Simulation(TestPlan.make([step]), hosts: 1, fleet: fleet)
-    await simulation.journal.crash(at: 6)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
+    // The engine dies with the first output of that step.
+    await simulation.journal.setWatch { contents, _ in
+      let sinceStart = contents.facts.drop {
+        if case .attemptStarted(let id, _) = $0.event { id.step != step } else { true }
+      }
+      return !sinceStart.contains { if case .outputReceived = $0.event { true } else { false } }
+    }
     _ = try await simulation.drive()
     fleet.powerCut("db1")
-    await simulation.journal.crash(at: nil)
+    await simulation.journal.setWatch(nil)
     #expect(try await simulation.drive() == .stopped(.inDoubt))
+    #expect(await simulation.state.unsettled.map(\.step) == [step])
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
   }
 
@@ -107,7 +111,7 @@ struct DoubtTests {
   }
 
   @Test func ifInterruptedRerunStartsItAgainByItself() async throws {
-    let (_, fleet, end) = try await interrupted(check: nil, rerun: true)
+    let (_, fleet, end) = try await interrupted(with: "if interrupted rerun")
     #expect(end == .ended(.succeeded))
     #expect(fleet.started["long@db1"] == 2)
   }
@@ -115,12 +119,13 @@ struct DoubtTests {
   /// What could not be ended is still there: another one would be at work beside it.
   @Test(arguments: [Doubt.wrapperDied, .overdue])
   func ifInterruptedRerunStartsNothingBesideIt(_ doubt: Doubt) throws {
-    let plan = TestPlan.make([TestPlan.step("long", on: nil) { $0.rerunIfInterrupted = true }])
+    let runbook = try TestRunbook(
+      #"step long { run `long` no rollback "a test" if interrupted rerun }"#, hosts: 1)
     let now = Timestamp(milliseconds: 1)
     var state = RunOpening(
       beginning: RunDescription(
         id: "sim", runbook: "test", title: nil, operator: "test", machine: "here"),
-      plan: plan, binding: TestPlan.binding(hosts: 1),
+      plan: runbook.plan, binding: runbook.binding,
       by: RunOpening.Opener(process: 1, epoch: 1, operator: "test", now: now)
     ).state
     func starts(after event: Event) -> Bool {
@@ -137,11 +142,8 @@ struct DoubtTests {
   /// Also where an engine was killed while it asked a check about it, and another one while it looked.
   @Test(arguments: [Attempt.Purpose.forward, .rollback])
   func whatIsOverdueIsLookedForBeforeItIsStartedAgain(_ purpose: Attempt.Purpose) throws {
-    let plan = TestPlan.make([
-      TestPlan.step("long", on: nil, check: "look") {
-        $0.rollback = .code(TestPlan.code("undo"), checks: [TestPlan.check("look")])
-      }
-    ])
+    let runbook = try TestRunbook(
+      "step long { run `long` check `look` rollback { run `undo` check `look` } }", hosts: 1)
     let now = Timestamp(milliseconds: 1)
     func opener(_ epoch: Int) -> RunOpening.Opener {
       RunOpening.Opener(process: 1, epoch: epoch, operator: "test", now: now)
@@ -149,7 +151,7 @@ struct DoubtTests {
     var state = RunOpening(
       beginning: RunDescription(
         id: "sim", runbook: "test", title: nil, operator: "test", machine: "here"),
-      plan: plan, binding: TestPlan.binding(hosts: 1), by: opener(1)
+      plan: runbook.plan, binding: runbook.binding, by: opener(1)
     ).state
     let id = TaskID("long")
     var events: [Event] = [.stepStarted(Instance("long"), hosts: [nil])]
@@ -173,11 +175,11 @@ struct DoubtTests {
 
   /// An earlier engine had waited two hours for it.
   @Test func whatIsOverdueHasNoFurtherTime() async throws {
-    let plan = TestPlan.make([TestPlan.step("long") { $0.timeout = .literal(7_200_000) }])
+    let runbook = #"step long on db { run `long` no rollback "a test" timeout 2h }"#
     let fleet = SimulatedFleet { _, _, _ in
       SimulatedFleet.Result(output: "abcd", looks: 100_000)
     }
-    var simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    var simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     await simulation.journal.crash(at: 6)
     _ = try await simulation.drive()
     #expect(fleet.started["long@db1"] == 1)
@@ -191,14 +193,12 @@ struct DoubtTests {
   }
 
   @Test func aConfirmWaitsForAPerson() async throws {
-    let plan = TestPlan.make([
-      TestPlan.step("ask", on: nil) {
-        $0.action = .confirm(Template(text: "go on?"))
-        $0.rollback = .notNeeded
-      }, TestPlan.step("after"),
-    ])
+    let runbook = """
+      step ask { confirm "go on?" }
+      step after on db { run `after` no rollback "a test" }
+      """
     let fleet = SimulatedFleet()
-    let simulation = Simulation(plan, fleet: fleet)
+    let simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .stopped(.waitingForPerson))
     #expect(fleet.started.isEmpty)
     await simulation.journal.request(.deny(Instance("ask")), by: "eve")
@@ -210,7 +210,8 @@ struct DoubtTests {
 
   @Test func aRequestThatFitsNothingIsDropped() async throws {
     let fleet = SimulatedFleet { _, _, _ in SimulatedFleet.Result(looks: 20) }
-    let simulation = Simulation(TestPlan.make([TestPlan.step("long")]), fleet: fleet)
+    let simulation = try Simulation(
+      #"step long on db { run `long` no rollback "a test" }"#, fleet: fleet)
     await simulation.journal.request(.approve(Instance("long")), by: "eve")
     await simulation.journal.request(.deny(Instance("nowhere")), by: "eve")
     #expect(try await simulation.drive() == .ended(.succeeded))
@@ -219,15 +220,7 @@ struct DoubtTests {
 
   /// Two people say yes to the same question: the second yes begins no batch that nobody has seen.
   @Test func anAnswerIsForTheBatchThatWasAskedAbout() async throws {
-    var rolling = Rolling(
-      group: "db", size: .literal(1), environment: 0, origin: TestPlan.origin)
-    rolling.body = [
-      TestPlan.step("ask", on: nil) {
-        $0.action = .confirm(Template(text: "go on?"))
-        $0.rollback = .notNeeded
-      }
-    ]
-    var simulation = Simulation(TestPlan.make([.rolling(rolling)]), fleet: SimulatedFleet())
+    var simulation = try Simulation(#"rolling db by 1 { step ask { confirm "go on?" } }"#)
     simulation.options.isAttended = true
     await simulation.journal.request(.approve(Instance("ask", batch: [2])), by: "eve")
     await simulation.journal.request(.cancel, by: "eve")
@@ -236,12 +229,13 @@ struct DoubtTests {
   }
 
   @Test func nothingStartsOnAHostWithoutSpaceAndWhatRunsThereIsFollowed() async throws {
-    let plan = TestPlan.make([
-      TestPlan.step("a", rollback: "undo-a"), TestPlan.step("b"),
-    ])
+    let runbook = """
+      step a on db { run `a` rollback `undo-a` }
+      step b on db { run `b` no rollback "a test" }
+      """
     let fleet = SimulatedFleet { _, _, before in SimulatedFleet.Result(looks: before == 0 ? 3 : 0) }
     fleet.setFree((32 << 20) - 1, on: "db2")
-    let simulation = Simulation(plan, fleet: fleet)
+    let simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(fleet.started == ["a@db1": 1, "a@db3": 1])
     fleet.setFree(32 << 20, on: "db2")
@@ -262,9 +256,9 @@ struct DoubtTests {
 
   /// What is undone may be what filled the disk.
   @Test func aRollbackStartsOnAHostWithoutSpace() async throws {
-    let plan = TestPlan.make([TestPlan.step("a", rollback: "undo-a")])
+    let runbook = "step a on db { run `a` rollback `undo-a` }"
     let fleet = SimulatedFleet()
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     fleet.setFree(0, on: "db1")
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
@@ -274,7 +268,7 @@ struct DoubtTests {
   @Test func aHostThatCannotBeReachedIsTriedAgainAfterEverLongerPauses() async throws {
     let fleet = SimulatedFleet()
     fleet.setReachable("db2", false)
-    var simulation = Simulation(TestPlan.make([TestPlan.step("a")]), fleet: fleet)
+    var simulation = try Simulation(#"step a on db { run `a` no rollback "a test" }"#, fleet: fleet)
     let pauses = Mutex<[Int]>([])
     simulation.observe = { update in
       if case .reconnecting(_, _, let pause, _) = update { pauses.withLock { $0.append(pause) } }
@@ -290,10 +284,13 @@ struct DoubtTests {
   }
 
   @Test func anUnreachableHostStopsTheRunAndNothingIsLost() async throws {
-    let plan = TestPlan.make([TestPlan.step("a"), TestPlan.step("b")])
+    let runbook = """
+      step a on db { run `a` no rollback "a test" }
+      step b on db { run `b` no rollback "a test" }
+      """
     let fleet = SimulatedFleet()
     fleet.setReachable("db2", false)
-    let simulation = Simulation(plan, fleet: fleet)
+    let simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .stopped(.hostUnreachable(["db2"])))
     fleet.setReachable("db2", true)
     #expect(try await simulation.drive() == .ended(.succeeded))

@@ -5,13 +5,11 @@ import Testing
 
 @Suite("Journals that are older than what their hosts have done")
 struct OutdatedTests {
-  private let plan = TestPlan.make([
-    TestPlan.step("one"),
-    TestPlan.step("ask", on: nil) {
-      $0.action = .confirm(Template(text: "go on?"))
-      $0.rollback = .notNeeded
-    }, TestPlan.step("two"),
-  ])
+  private let runbook = """
+    step one on db { run `one` no rollback "a test" }
+    step ask { confirm "go on?" }
+    step two on db { run `two` no rollback "a test" }
+    """
 
   private var approval: ResumeOptions {
     var resumeOptions = ResumeOptions()
@@ -26,7 +24,7 @@ struct OutdatedTests {
 
   @Test func oneOfARunThatHasEndedStartsNothing() async throws {
     let fleet = SimulatedFleet()
-    var simulation = Simulation(plan, fleet: fleet)
+    var simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .stopped(.waitingForPerson))
     let backup = await simulation.journal.facts
     #expect(try await simulation.drive(approval) == .ended(.succeeded))
@@ -47,22 +45,20 @@ struct OutdatedTests {
 
   /// Whatever was under way: what only looks is no reason to believe the copy.
   @Test func oneThatWasCopiedWhileAStepLookedStartsNothing() async throws {
-    let plan = TestPlan.make([
-      TestPlan.step("one"), TestPlan.step("look", check: "look") { $0.action = nil },
-      TestPlan.step("two"),
-    ])
-    try await expectNothingTwice(plan, hosts: 1) {
+    let runbook = """
+      step one on db { run `one` no rollback "a test" }
+      step look on db { check `look` }
+      step two on db { run `two` no rollback "a test" }
+      """
+    try await expectNothingTwice(runbook, hosts: 1) {
       if case .attemptStarted(TaskID("look", host: "db1"), _) = $0 { true } else { false }
     }
   }
 
   /// The hosts that still have something to do know nothing of the run.
   @Test func oneThatOnlyHostsWithoutWorkKnowOfStartsNothing() async throws {
-    var rolling = Rolling(
-      group: "db", size: .literal(1), environment: 0, origin: TestPlan.origin)
-    rolling.body = [TestPlan.step("one")]
-    let plan = TestPlan.make([.rolling(rolling)])
-    try await expectNothingTwice(plan, hosts: 2) {
+    let runbook = #"rolling db by 1 { step one on db { run `one` no rollback "a test" } }"#
+    try await expectNothingTwice(runbook, hosts: 2) {
       if case .taskEnded(TaskID("one", host: "db1", batch: [1]), _) = $0 {
         true
       } else {
@@ -73,9 +69,12 @@ struct OutdatedTests {
 
   /// What a cancel finds on hosts is not taken for what the journal knows of them.
   @Test func oneThatIsCancelledStaysAsOldAsItIs() async throws {
-    let plan = TestPlan.make([TestPlan.step("one"), TestPlan.step("two")])
+    let runbook = """
+      step one on db { run `one` no rollback "a test" }
+      step two on db { run `two` no rollback "a test" }
+      """
     let fleet = SimulatedFleet()
-    var simulation = Simulation(plan, hosts: 2, fleet: fleet)
+    var simulation = try Simulation(runbook, hosts: 2, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     let facts = await simulation.journal.facts
     let second = try #require(
@@ -95,10 +94,10 @@ struct OutdatedTests {
   }
 
   private func expectNothingTwice(
-    _ plan: Plan, hosts: Int, after isLast: (Event) -> Bool
+    _ runbook: String, hosts: Int, after isLast: (Event) -> Bool
   ) async throws {
     let fleet = SimulatedFleet()
-    var simulation = Simulation(plan, hosts: hosts, fleet: fleet)
+    var simulation = try Simulation(runbook, hosts: hosts, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     let facts = await simulation.journal.facts
     let last = try #require(facts.firstIndex { isLast($0.event) })
@@ -117,7 +116,7 @@ struct OutdatedTests {
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "two" ? 1 : 0)
     }
-    var simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    var simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .stopped(.waitingForPerson))
     let backup = await simulation.journal.facts
     for _ in 0..<3 { #expect(try await simulation.drive(approval) == .ended(.failed)) }

@@ -8,24 +8,12 @@ import Testing
 struct SettlingTests {
   /// `long` prints a colour; its host loses its power while it runs. Whatever reads the colour in a
   /// `when` comes after it.
-  private func interrupted(
-    check: String? = nil, source: String? = nil, default value: Value? = nil, rerun: Bool = false
-  ) async throws -> (Simulation, SimulatedFleet) {
-    let isRed = Expression.compare(.equal, .name("colour"), .literal(.string("red")))
-    var plan = TestPlan.make([
-      TestPlan.step("long", on: nil, check: check) {
-        $0.rerunIfInterrupted = rerun
-        $0.outputs = [
-          OutputDeclaration(
-            name: "colour", defaultValue: value, source: source.map(TestPlan.code),
-            isByHost: false, origin: TestPlan.origin)
-        ]
-      },
-      TestPlan.step("red", on: nil) { $0.when = isRed },
-      TestPlan.step("other", on: nil) { $0.when = .not(isRed) },
-    ])
-    plan.environments[0].meanings["colour"] = .output(
-      OutputReference(writers: ["long"], name: "colour", defaultValue: value, isByHost: false))
+  private func interrupted(with clauses: String) async throws -> (Simulation, SimulatedFleet) {
+    let runbook = """
+      step long { run `long` \(clauses) no rollback "a test" }
+      step red when colour == "red" { run `red` no rollback "a test" }
+      step other when not colour == "red" { run `other` no rollback "a test" }
+      """
     let fleet = SimulatedFleet { _, script, before in
       switch script {
       case "long": SimulatedFleet.Result(output: "redred", looks: before == 0 ? 100 : 0)
@@ -33,7 +21,7 @@ struct SettlingTests {
       default: SimulatedFleet.Result()
       }
     }
-    let simulation = Simulation(plan, fleet: fleet)
+    let simulation = try Simulation(runbook, fleet: fleet)
     await simulation.journal.crash(at: 6)
     _ = try await simulation.drive()
     #expect(fleet.started["long@local"] == 1)
@@ -43,7 +31,7 @@ struct SettlingTests {
   }
 
   @Test func staysInDoubtWhereItsCheckHoldsAndWhatItPrintedMayBeAPart() async throws {
-    let (simulation, fleet) = try await interrupted(check: "look")
+    let (simulation, fleet) = try await interrupted(with: "check `look` output colour")
     #expect(try await simulation.drive() == .stopped(.inDoubt))
     #expect(fleet.started == ["long@local": 1])
     #expect(
@@ -51,19 +39,20 @@ struct SettlingTests {
   }
 
   @Test func itsCheckDecidesWhereTheOutputHasCodeOfItsOwn() async throws {
-    let (simulation, fleet) = try await interrupted(check: "look", source: "source")
+    let (simulation, fleet) = try await interrupted(
+      with: "check `look` output colour from `source`")
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["long@local": 1, "red@local": 1])
   }
 
   @Test func itsCheckDecidesWhereTheOutputHasADefault() async throws {
-    let (simulation, fleet) = try await interrupted(check: "look", default: .string("blue"))
+    let (simulation, fleet) = try await interrupted(with: #"check `look` output colour = "blue""#)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["long@local": 1, "other@local": 1])
   }
 
   @Test func whoTakesItAsDoneTakesWhatWasKeptOfItsOutput() async throws {
-    let (simulation, fleet) = try await interrupted()
+    let (simulation, fleet) = try await interrupted(with: "output colour")
     #expect(try await simulation.drive() == .stopped(.inDoubt))
     var resumeOptions = ResumeOptions()
     resumeOptions.accepted = [TaskName("long")]
@@ -76,7 +65,7 @@ struct SettlingTests {
 
   @Test func whoTakesItAsDoneHasItsOutputAskedForAlsoAfterAKill() async throws {
     for crash in 0..<6 {
-      let (simulation, fleet) = try await interrupted(source: "source")
+      let (simulation, fleet) = try await interrupted(with: "output colour from `source`")
       #expect(try await simulation.drive() == .stopped(.inDoubt))
       var resumeOptions = ResumeOptions()
       resumeOptions.accepted = [TaskName("long")]
@@ -91,16 +80,13 @@ struct SettlingTests {
     }
   }
 
-  @Test func aConditionWithoutAValueFailsAndLeavesNothingOut() {
-    var plan = TestPlan.make([
-      TestPlan.step("long", on: nil),
-      TestPlan.step("red", on: nil) {
-        $0.when = .compare(.equal, .name("colour"), .literal(.string("red")))
-      },
-    ])
-    plan.environments[0].meanings["colour"] = .output(
-      OutputReference(writers: ["long"], name: "colour", isByHost: false))
-    var state = RunState(plan: plan, binding: TestPlan.binding(hosts: 1))
+  @Test func aConditionWithoutAValueFailsAndLeavesNothingOut() throws {
+    let runbook = try TestRunbook(
+      """
+      step long { run `long` output colour no rollback "a test" }
+      step red when colour == "red" { run `red` no rollback "a test" }
+      """, hosts: 1)
+    var state = runbook.initialState
     let description = RunDescription(
       id: "sim", runbook: "test", title: nil, operator: "test", machine: "here")
     for event in [
@@ -117,16 +103,14 @@ struct SettlingTests {
 
   /// An expression says nothing of what a host did; what a host says is not all where there is one, too.
   @Test(arguments: [false, true])
-  func anExpressionSettlesNoDoubt(_ hasCheckOnHost: Bool) {
-    let plan = TestPlan.make([
-      TestPlan.step("long", on: nil, check: hasCheckOnHost ? "look" : nil) {
-        $0.checks.append(
-          Check(
-            subject: .expression(.literal(.bool(!hasCheckOnHost))), text: "sure",
-            origin: TestPlan.origin))
-      }
-    ])
-    var state = RunState(plan: plan, binding: TestPlan.binding(hosts: 1))
+  func anExpressionSettlesNoDoubt(_ hasCheckOnHost: Bool) throws {
+    let checks = hasCheckOnHost ? "check `look` check not sure" : "check sure"
+    let runbook = try TestRunbook(
+      """
+      input sure = true
+      step long { run `long` \(checks) no rollback "a test" }
+      """)
+    var state = runbook.initialState
     let description = RunDescription(
       id: "sim", runbook: "test", title: nil, operator: "test", machine: "here")
     let id = TaskID("long")

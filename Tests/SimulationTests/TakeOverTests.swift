@@ -1,4 +1,3 @@
-import GeneratedRuns
 import RunbookTestSupport
 import Testing
 
@@ -13,22 +12,6 @@ struct TakeOverTests {
     }
   }
 
-  private func compile(_ body: String) throws -> (plan: Plan, binding: Binding) {
-    try GeneratedRunbook.compile(
-      "runbook generated {\n  inventory \"hosts.tsv\"\n  hosts db where role == \"db\"\n\(body)\n}\n"
-    )
-  }
-
-  private func simulation(
-    _ body: String,
-    behave: @escaping @Sendable (String, String, Int) -> SimulatedFleet.Result = { _, _, _ in
-      SimulatedFleet.Result()
-    }
-  ) throws -> Simulation {
-    let (plan, binding) = try compile(body)
-    return Simulation(plan, binding: binding, fleet: SimulatedFleet(behave: behave))
-  }
-
   /// Drives it until these events are committed; then its engine dies.
   private func kill(
     _ simulation: Simulation, after isDue: @escaping @Sendable ([Event]) -> Bool
@@ -40,17 +23,17 @@ struct TakeOverTests {
 
   /// `conf` writes the value into a file, which the code of `show` does not tell.
   @Test func aSecretOutputIsMaskedWhereverItIsPrinted() async throws {
-    var simulation = try simulation(
-      """
+    let runbook = """
       secret seed from env "SEED"
       step gen { check `true` output tok from `gen $seed` }
       step conf on db { run `conf $tok` no rollback "x" }
       step ask { confirm "go on?" }
       step show on db { run `show` no rollback "x" }
       """
-    ) { _, script, _ in
+    let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(output: script == "true" || script == "conf $tok" ? "" : "the-token")
     }
+    var simulation = try Simulation(runbook, fleet: fleet)
     simulation.secrets = Seed()
     #expect(try await simulation.drive() == .stopped(.waitingForPerson))
     var resumeOptions = ResumeOptions()
@@ -62,8 +45,7 @@ struct TakeOverTests {
   }
 
   @Test func noBranchGoesOnAfterAnotherOneHasFailed() async throws {
-    let simulation = try simulation(
-      """
+    let runbook = """
       parallel {
         phase a {
           step one on db { run `one` no rollback "x" }
@@ -72,10 +54,11 @@ struct TakeOverTests {
         step bad { run `bad` no rollback "x" }
       }
       """
-    ) { _, script, _ in
+    let fleet = SimulatedFleet { _, script, _ in
       // It fails once all hosts have begun, and while they are at work.
       SimulatedFleet.Result(status: script == "bad" ? 1 : 0, looks: script == "one" ? 10 : 3)
     }
+    let simulation = try Simulation(runbook, fleet: fleet)
     let count = simulation.binding.hosts.count + 1
     try await kill(simulation) { events in
       events.count { if case .taskEnded = $0 { true } else { false } } == count
@@ -86,7 +69,7 @@ struct TakeOverTests {
 
   @Test(arguments: [("lock \"x\" on db", ""), ("", "check `look` lasting")])
   func goesOnWithoutAHostUnderContinue(_ lock: String, _ check: String) async throws {
-    let simulation = try simulation(
+    let simulation = try Simulation(
       """
       \(lock)
       on failure continue
@@ -111,12 +94,13 @@ struct TakeOverTests {
       step a on db { run `a` check `look` lasting no rollback "x" }
       step b on db { run `b` no rollback "x" }
       """
-    let simulation = try simulation(body) { _, script, before in
+    let fleet = SimulatedFleet { _, script, before in
       SimulatedFleet.Result(status: script == "b" && before == 0 ? 1 : 0)
     }
+    let simulation = try Simulation(body, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     simulation.fleet.setReachable("db2", false)
-    let edited = try compile(body + "\nstep c on db { run `c` no rollback \"x\" }")
+    let edited = try TestRunbook(body + "\nstep c on db { run `c` no rollback \"x\" }")
     var resumeOptions = ResumeOptions()
     resumeOptions.only = ["db1"]
     resumeOptions.review = AdoptionReview(
