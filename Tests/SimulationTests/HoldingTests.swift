@@ -1,4 +1,3 @@
-import GeneratedRuns
 import RunbookTestSupport
 import Synchronization
 import Testing
@@ -13,21 +12,13 @@ struct HoldingTests {
     _ check: String, _ statuses: [Int] = [], accidents: SimulatedFleet.Accidents = .init(),
     seed: UInt64 = 1
   ) throws -> Simulation {
-    let (plan, binding) = try GeneratedRunbook.compile(
-      """
-      runbook generated {
-        inventory "hosts.tsv"
-        hosts db is "db1"
-        step a on db { run `change` \(check) }
-      }
-      """)
     let asked = Counter()
     let fleet = SimulatedFleet(seed: seed, accidents: accidents) { _, script, _ in
       guard script == "healthy" else { return SimulatedFleet.Result() }
       let number = asked.next()
       return SimulatedFleet.Result(status: number < statuses.count ? statuses[number] : 0)
     }
-    return Simulation(plan, binding: binding, fleet: fleet)
+    return try Simulation("step a on db { run `change` \(check) }", hosts: 1, fleet: fleet)
   }
 
   private final class Counter: Sendable {

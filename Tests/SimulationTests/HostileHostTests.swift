@@ -20,8 +20,8 @@ struct HostileHostTests {
             hasLog: false)
         }
     }
-    let plan = TestPlan.make([TestPlan.step("backup")])
-    #expect(await drive(plan, transport) == .ended(.succeeded))
+    let runbook = #"step backup on db { run `backup` no rollback "a test" }"#
+    #expect(try await drive(runbook, transport) == .ended(.succeeded))
   }
 
   @Test func anActionThatIsNotEndedAtItsTimeoutIsNotWaitedForForEver() async throws {
@@ -32,8 +32,8 @@ struct HostileHostTests {
       statusReport.wrapperIsAlive = true
       return [.looked(statusReport)]
     }
-    let plan = TestPlan.make([TestPlan.step("backup") { $0.timeout = .literal(5000) }])
-    #expect(await drive(plan, transport) == .stopped(.inDoubt))
+    let runbook = #"step backup on db { run `backup` no rollback "a test" timeout 5s }"#
+    #expect(try await drive(runbook, transport) == .stopped(.inDoubt))
   }
 
   /// As behind a closed lid: what the hosts said meanwhile was not read yet.
@@ -44,18 +44,18 @@ struct HostileHostTests {
       return SimulatedFleet.Result(looks: 3)
     }
     let transport = LyingTransport(fleet, host: "db1") { [$0] }
-    let plan = TestPlan.make([TestPlan.step("backup") { $0.timeout = .literal(5000) }])
-    #expect(await drive(plan, transport, clock) == .ended(.succeeded))
+    let runbook = #"step backup on db { run `backup` no rollback "a test" timeout 5s }"#
+    #expect(try await drive(runbook, transport, clock) == .ended(.succeeded))
   }
 
   private func drive(
-    _ plan: Plan, _ transport: LyingTransport, _ clock: ManualClock = ManualClock()
-  ) async -> DriveEnd {
-    let binding = TestPlan.binding(hosts: 3)
+    _ body: String, _ transport: LyingTransport, _ clock: ManualClock = ManualClock()
+  ) async throws -> DriveEnd {
+    let runbook = try TestRunbook(body)
     let opening = RunOpening(
       beginning: RunDescription(
         id: "sim", runbook: "test", title: nil, operator: "test", machine: "here"),
-      plan: plan, binding: binding,
+      plan: runbook.plan, binding: runbook.binding,
       by: RunOpening.Opener(process: 1, epoch: 1, operator: "test", now: clock.now()))
     let driver = RunDriver(
       opening: opening, journal: MemoryJournal(), transport: transport, clock: clock,

@@ -24,11 +24,13 @@ struct RehearsalTests {
   /// An interrupted run is followed until it stands where another one stood, and not to its end.
   @Test func whatATestTakesGrowsWithTheRunbook() async throws {
     func events(_ steps: Int) async throws -> Int {
-      let plan = TestPlan.make(
-        (0..<steps).map { TestPlan.step("s\($0)", check: "c", rollback: "undo \($0)") })
-      let test = TestCase(name: "all", origin: plan.origin)
+      let lines = (0..<steps).map {
+        "step s\($0) on db { run `s\($0)` check `c` rollback `undo \($0)` }"
+      }
+      let runbook = try TestRunbook(lines.joined(separator: "\n"), hosts: 1)
+      let test = TestCase(name: "all", origin: runbook.plan.origin)
       let examination = try await Examination(
-        Rehearsal(test, plan, TestPlan.binding(hosts: 1)))
+        Rehearsal(test, runbook.plan, runbook.binding))
       #expect(examination.findings.filter(\.isError).isEmpty)
       #expect(examination.interruptions > 5 * steps)
       return examination.events
@@ -39,22 +41,22 @@ struct RehearsalTests {
 
   /// The power fails for a neighbour too, and an attempt that failed has left nothing to see.
   @Test func noCheckIsBlamedForWhatWasNotDone() async throws {
-    let steps = ["a", "b"].map { name in
-      TestPlan.step(name, check: "c") {
-        $0.rollback = .code(TestPlan.code("undo"), checks: [TestPlan.check("undone")])
-        $0.retry = Retry(attempts: .literal(2))
+    let runbook = try TestRunbook(
+      """
+      parallel {
+        step a on db { run `a` check `c` rollback { run `undo` check `undone` } retry 2 }
+        step b on db { run `b` check `c` rollback { run `undo` check `undone` } retry 2 }
       }
-    }
-    let branches = steps.map { Parallel.Branch($0) }
-    let plan = TestPlan.make([.parallel(Parallel(branches: branches, origin: TestPlan.origin))])
-    var test = TestCase(name: "all", origin: plan.origin)
+      """, hosts: 1)
+    var test = TestCase(name: "all", origin: runbook.plan.origin)
     test.answers = [.init(step: "a")]
     test.answers[0].actions = [.bad(status: 1), .good(after: 0)]
-    let examination = try await Examination(Rehearsal(test, plan, TestPlan.binding(hosts: 1)))
+    let examination = try await Examination(Rehearsal(test, runbook.plan, runbook.binding))
     #expect(examination.findings == [])
   }
 
-  /// Something that somebody might have written, and what is said of it.
+  /// A mistake that somebody might make, and the finding that reports it. It is planted into the
+  /// compiled plan: the text of a shipped runbook can't be changed step by step.
   private struct Fault {
     var isPossible: (Step) -> Bool
     var make: (inout Step) -> Void
@@ -68,7 +70,7 @@ struct RehearsalTests {
       isPossible: { step in
         guard case .code = step.rollback else { return false }
         return step.changesHost && !(step.isApply ?? false)
-      }, make: { $0.rollback = .code(TestPlan.code("true"), checks: []) },
+      }, make: { $0.rollback = .code(Code(text: "true", origin: $0.origin), checks: []) },
       found: "what it did is still there")
     _ = try await plant(fault, in: runbook)
   }
@@ -81,15 +83,20 @@ struct RehearsalTests {
         guard case .run? = step.action, !(step.isApply ?? false) else { return false }
         return !step.rerunIfInterrupted
           && step.outputs.allSatisfy { $0.source != nil || $0.defaultValue != nil }
-      }, make: { $0.checks = [TestPlan.check("true")] }, found: "it counts as done")
+      },
+      make: { step in
+        let code = Code(text: "true", origin: step.origin)
+        step.checks = [Check(subject: .code(code, says: nil), text: "`true`", origin: step.origin)]
+      }, found: "it counts as done")
     _ = try await plant(fault, in: runbook)
   }
 
   @Test func findAStepThatNeverRuns() async throws {
-    let step = TestPlan.step("a", check: "c") { $0.unless = [TestPlan.check("grep x y || true")] }
-    let plan = TestPlan.make([step])
-    let test = TestCase(name: "all", origin: plan.origin)
-    let examination = try await Examination(Rehearsal(test, plan, TestPlan.binding(hosts: 1)))
+    let runbook = try TestRunbook(
+      #"step a on db { unless `grep x y || true` run `a` check `c` no rollback "a test" }"#,
+      hosts: 1)
+    let test = TestCase(name: "all", origin: runbook.plan.origin)
+    let examination = try await Examination(Rehearsal(test, runbook.plan, runbook.binding))
     #expect(examination.findings == [.neverRuns("a")])
   }
 

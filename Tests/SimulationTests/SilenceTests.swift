@@ -55,12 +55,13 @@ private struct OneReport: Reporter {
 
 @Suite("Hosts that say nothing, and what is left on those that do")
 struct SilenceTests {
-  private func drive(_ plan: Plan, _ transport: WatchedTransport) async -> DriveEnd {
+  private func drive(_ body: String, _ transport: WatchedTransport) async throws -> DriveEnd {
+    let runbook = try TestRunbook(body)
     let clock = ManualClock()
     let opening = RunOpening(
       beginning: RunDescription(
         id: "sim", runbook: "test", title: nil, operator: "test", machine: "here"),
-      plan: plan, binding: TestPlan.binding(hosts: 3),
+      plan: runbook.plan, binding: runbook.binding,
       by: RunOpening.Opener(process: 1, epoch: 1, operator: "test", now: clock.now()))
     let driver = RunDriver(
       opening: opening, journal: MemoryJournal(), transport: transport, clock: clock,
@@ -68,22 +69,16 @@ struct SilenceTests {
     return await driver.drive()
   }
 
-  @Test(.timeLimit(.minutes(1))) func anUploadOfWhichNothingArrivesIsGivenUp() async {
-    let plan = TestPlan.make([
-      TestPlan.step("put") {
-        $0.action = .upload(local: Template(text: "/a"), path: Template(text: "/b"))
-        $0.rollback = .byAction
-      }
-    ])
-    #expect(await drive(plan, WatchedTransport()) == .ended(.failed))
+  @Test(.timeLimit(.minutes(1))) func anUploadOfWhichNothingArrivesIsGivenUp() async throws {
+    let runbook = #"step put on db { upload "/a" to "/b" }"#
+    #expect(try await drive(runbook, WatchedTransport()) == .ended(.failed))
   }
 
-  @Test(.timeLimit(.minutes(1))) func hostsAreReachedForReportsSideBySide() async {
-    var plan = TestPlan.make([TestPlan.step("act", on: nil)])
-    plan.reports = [
-      ReportDeclaration(
-        path: Template(text: "/r"), language: "en", group: "db", origin: TestPlan.origin)
-    ]
+  @Test(.timeLimit(.minutes(1))) func hostsAreReachedForReportsSideBySide() async throws {
+    let runbook = """
+      report "/r" on db
+      step act { run `act` no rollback "a test" }
+      """
     let begun = Atomic(0)
     let together = Atomic(0)
     var transport = WatchedTransport()
@@ -94,30 +89,27 @@ struct SilenceTests {
         together.add(1, ordering: .relaxed)
       }
     }
-    #expect(await drive(plan, transport) == .ended(.succeeded))
+    #expect(try await drive(runbook, transport) == .ended(.succeeded))
     #expect(together.load(ordering: .relaxed) == 3)
   }
 
-  @Test func whatWasReadIsDiscardedWhileTheRunGoesOn() async {
+  @Test func whatWasReadIsDiscardedWhileTheRunGoesOn() async throws {
     let discarded = Mutex<[Int]>([])
     var transport = WatchedTransport()
     transport.sees = { frame in
       if case .discard(let keys) = frame { discarded.withLock { $0.append(keys.count) } }
     }
-    let plan = TestPlan.make((1...101).map { TestPlan.step("s\($0)", on: nil) })
-    #expect(await drive(plan, transport) == .ended(.succeeded))
+    let runbook = (1...101).map { #"step s\#($0) { run `s\#($0)` no rollback "a test" }"# }
+      .joined(separator: "\n")
+    #expect(try await drive(runbook, transport) == .ended(.succeeded))
     #expect(discarded.withLock { $0 } == [100])
   }
 
   /// Else what it has just started would be ended as overdue.
-  @Test func theQuestionsOfARollbackHaveTimeOfTheirOwn() {
-    let plan = TestPlan.make([
-      TestPlan.step("act") {
-        $0.rollback = .code(
-          TestPlan.code("undo"), checks: [TestPlan.check("look", within: 120_000)])
-      }
-    ])
-    let state = RunState(plan: plan, binding: TestPlan.binding(hosts: 1))
+  @Test func theQuestionsOfARollbackHaveTimeOfTheirOwn() throws {
+    let runbook = try TestRunbook(
+      "step act on db { run `act` rollback { run `undo` check `look` within 2m } }", hosts: 1)
+    let state = runbook.initialState
     let builder = ExchangeBuilder(state, SecretVault([], reader: nil))
     let id = TaskID("act", host: "db1")
     #expect(builder.limitOfQuestions(of: id, .rollback) == 120_000)

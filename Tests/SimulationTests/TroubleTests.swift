@@ -8,9 +8,12 @@ import Testing
 struct TroubleTests {
   @Test(.timeLimit(.minutes(1)))
   func answersThatAFullDiskDidNotTakeAreNotWaitedFor() async throws {
-    let plan = TestPlan.make([TestPlan.step("act", check: "look"), TestPlan.step("after")])
+    let runbook = """
+      step act on db { run `act` check `look` no rollback "a test" }
+      step after on db { run `after` no rollback "a test" }
+      """
     let fleet = SimulatedFleet(accidents: SimulatedFleet.Accidents(tearsLogs: true))
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["act@db1": 1, "after@db1": 1])
   }
@@ -20,7 +23,8 @@ struct TroubleTests {
     let fleet = SimulatedFleet(accidents: SimulatedFleet.Accidents(hidesOutput: true)) { _, _, _ in
       SimulatedFleet.Result(output: "abcd")
     }
-    let simulation = Simulation(TestPlan.make([TestPlan.step("act")]), hosts: 1, fleet: fleet)
+    let simulation = try Simulation(
+      #"step act on db { run `act` no rollback "a test" }"#, hosts: 1, fleet: fleet)
     let begin = simulation.clock.now()
     // The host mends itself after a while.
     async let end = simulation.drive()
@@ -33,7 +37,7 @@ struct TroubleTests {
 
   @Test(.timeLimit(.minutes(1)), arguments: 1...3)
   func aQuestionWhoseWrapperWasKilledIsAskedAgain(_ killed: Int) async throws {
-    let plan = TestPlan.make([TestPlan.step("act", check: "look", within: 60_000)])
+    let runbook = #"step act on db { run `act` check `look` within 1m no rollback "a test" }"#
     let asked = Mutex(0)
     let fleet = SimulatedFleet { _, script, _ in
       guard script == "look" else { return SimulatedFleet.Result() }
@@ -45,7 +49,7 @@ struct TroubleTests {
       return SimulatedFleet.Result(status: isFirst ? 1 : 0)
     }
     fleet.killWrappers(ofQuestions: killed)
-    let simulation = Simulation(plan, hosts: 1, fleet: fleet)
+    let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["act@db1": 1])
     #expect(asked.withLock { $0 } == 2)
@@ -53,13 +57,13 @@ struct TroubleTests {
 
   @Test(.timeLimit(.minutes(1)))
   func locksWhoseWrapperWasKilledAreTakenAndGivenBack() async throws {
-    var plan = TestPlan.make([TestPlan.step("act")])
-    plan.locks = [
-      LockDeclaration(name: Template(text: "cluster"), group: "db", origin: TestPlan.origin)
-    ]
+    let runbook = """
+      lock "cluster" on db
+      step act on db { run `act` no rollback "a test" }
+      """
     let fleet = SimulatedFleet()
     fleet.killWrappers(ofQuestions: 4)
-    let simulation = Simulation(plan, fleet: fleet)
+    let simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(await simulation.state.unreleasedHosts.isEmpty)
   }

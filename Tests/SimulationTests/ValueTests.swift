@@ -17,35 +17,19 @@ struct ValueTests {
     }
   }
 
-  private func plan(_ body: [Statement]) -> Plan {
-    var plan = TestPlan.make(body)
-    plan.secrets = [
-      SecretDeclaration(
-        id: "token", name: "token", source: .environment("TOKEN"), origin: TestPlan.origin)
-    ]
-    plan.environments[0].meanings["token"] = .secret("token")
-    return plan
-  }
-
   /// Its journal has stars in the place of the secret's text.
   @Test(arguments: [true, false]) func aMaskedValueIsNone(_ isPrinted: Bool) async throws {
-    var plan = plan([
-      TestPlan.step("login", on: nil, run: "login $token"),
-      TestPlan.step("find", on: nil) {
-        $0.outputs = [
-          OutputDeclaration(
-            name: "unit", source: isPrinted ? nil : TestPlan.code("source"), isByHost: false,
-            origin: TestPlan.origin)
-        ]
-      }, TestPlan.step("use", on: nil, run: "use $unit"),
-    ])
-    plan.environments[0].meanings["unit"] = .output(
-      OutputReference(writers: ["find"], name: "unit", isByHost: false))
+    let runbook = """
+      secret token from env "TOKEN"
+      step login { run `login $token` no rollback "a test" }
+      step find { run `find` output unit \(isPrinted ? "" : "from `source`") no rollback "a test" }
+      step restart { run `restart $unit` no rollback "a test" }
+      """
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(
         output: script == (isPrinted ? "find" : "source") ? "postgres.service" : "")
     }
-    var simulation = Simulation(plan, fleet: fleet)
+    var simulation = try Simulation(runbook, fleet: fleet)
     simulation.secrets = OneSecret(value: "postgres")
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(fleet.started == ["login $token@local": 1, "find@local": 1])
@@ -59,8 +43,11 @@ struct ValueTests {
 
   /// The engine dies between the intent and the start, and the next one does not have the secret.
   @Test func anActionWithoutItsSecretIsNotStarted() async throws {
-    let plan = plan([TestPlan.step("act", on: nil, run: "act $token")])
-    var whole = Simulation(plan, fleet: SimulatedFleet())
+    let runbook = """
+      secret token from env "TOKEN"
+      step act { run `act $token` no rollback "a test" }
+      """
+    var whole = try Simulation(runbook)
     whole.secrets = OneSecret(value: "the-token")
     #expect(try await whole.drive() == .ended(.succeeded))
     let index = await whole.journal.facts.firstIndex { fact in
@@ -69,7 +56,7 @@ struct ValueTests {
     let intent = try #require(index)
 
     let fleet = SimulatedFleet()
-    var simulation = Simulation(plan, fleet: fleet)
+    var simulation = try Simulation(runbook, fleet: fleet)
     simulation.secrets = OneSecret(value: "the-token")
     await simulation.journal.crash(at: intent + 1)
     #expect(try await simulation.drive() == .journalFailed(.other("crash")))
@@ -88,23 +75,18 @@ struct ValueTests {
 
   /// A process takes 128 KiB for one value: with it no later step would start.
   @Test func whatIsTooLongForAnEnvironmentComesOnlyWhereItIsRead() async throws {
-    var plan = TestPlan.make([
-      TestPlan.step("list") {
-        $0.outputs = [
-          OutputDeclaration(
-            name: "files", source: TestPlan.code("source"), isByHost: true, origin: TestPlan.origin)
-        ]
-      }, TestPlan.step("other"), TestPlan.step("read", run: "read $files_by_host"),
-    ])
-    plan.environments[0].meanings["files"] = .output(
-      OutputReference(writers: ["list"], name: "files", isByHost: true))
+    let runbook = """
+      step list on db { run `list` output files from `source` no rollback "a test" }
+      step other on db { run `other` no rollback "a test" }
+      step read on db { run `read $files_by_host` no rollback "a test" }
+      """
     let lengths = Mutex<[String: Int]>([:])
     let fleet = SimulatedFleet(answer: { call, _ in
       lengths.withLock { $0[call.script] = call.values["files_by_host"]?.utf8.count }
       return SimulatedFleet.Result(
         output: call.script == "source" ? String(repeating: "x", count: 50_000) : "")
     })
-    #expect(try await Simulation(plan, fleet: fleet).drive() == .ended(.succeeded))
+    #expect(try await Simulation(runbook, fleet: fleet).drive() == .ended(.succeeded))
     #expect(lengths.withLock { $0["other"] } == nil)
     #expect(lengths.withLock { $0["read $files_by_host"] ?? 0 } > 150_000)
   }
