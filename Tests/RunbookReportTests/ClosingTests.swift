@@ -49,13 +49,9 @@ import Testing
   }
 
   /// Who has it rolled back knows what failed.
-  @Test func saysHowAllIsPutBackAndThatNotTheFileIsToBlame() {
-    let write = Action.write(
-      path: Template(text: "/etc/a"), content: .text(Template(text: "a")), mode: nil, owner: nil)
-    let step = TestPlan.step("conf") {
-      ($0.action, $0.rollback, $0.apply) = (write, .byAction, TestPlan.code("nginx -t"))
-    }
-    var story = Story([step], hosts: ["web-1"])
+  @Test func saysHowAllIsPutBackAndThatNotTheFileIsToBlame() throws {
+    var story = try Story(
+      #"step conf on db { write "/etc/a" { content "a" } apply `nginx -t` }"#, hosts: ["web-1"])
     let id = TaskID("conf", host: "web-1")
     story.start("conf", on: ["web-1"])
     story.end(id, .actionFailed, status: 1)
@@ -74,7 +70,7 @@ import Testing
         """)
   }
 
-  @Test func saysHowToDoWithoutAHostThatDoesNotAnswer() {
+  @Test func saysHowToDoWithoutAHostThatDoesNotAnswer() throws {
     var story = Story([TestPlan.step("look")], hosts: hosts)
     story.tell(.hostGivenUp(host: "web-2", reason: "connection refused"))
     #expect(
@@ -86,7 +82,12 @@ import Testing
     let without = { (story: Story) in
       closing(story).lines(stopped: .hostUnreachable(["web-2"])).golden
     }
-    let lone = Story([TestPlan.step("look") { $0.group = "none-left" }], hosts: hosts)
+    let lone = try Story(
+      """
+      hosts lone is "web-2"
+      step look on lone { run `look` no rollback "a test" }
+      step other on db { run `other` no rollback "a test" }
+      """, hosts: hosts)
     #expect(!without(lone).contains("anew"), "it would pass the step over")
     story.start("look", on: hosts)
     #expect(!without(story).contains("anew"), "it would do again what has begun")
@@ -109,19 +110,15 @@ import Testing
     if let first, let second { #expect(first.lowerBound < second.lowerBound) }
   }
 
-  @Test func namesWhatWasNotApplied() {
-    let write = Action.write(
-      path: Template(text: "/etc/a"), content: .text(Template(text: "a")), mode: nil, owner: nil)
-    let files = ["tls/cert", "limits"].map { path in
-      TestPlan.step(path) {
-        ($0.action, $0.rollback) = (write, .byAction)
-        if path == "limits" { $0.apply = TestPlan.code("reload limits") }
+  @Test func namesWhatWasNotApplied() throws {
+    var story = try Story(
+      """
+      phase tls {
+        step cert on db { write "/etc/a" { content "a" } }
+        apply `nginx -t`
       }
-    }
-    let apply = TestPlan.step("tls/apply", run: "nginx -t", rollback: "nginx -t") {
-      $0.isApply = true
-    }
-    var story = Story([TestPlan.phase("tls", [files[0], apply]), files[1]], hosts: hosts)
+      step limits on db { write "/etc/b" { content "b" } apply `reload limits` }
+      """, hosts: hosts)
     story.start("tls/cert", on: hosts)
     for host in hosts { story.finish("tls/cert", on: host) }
     story.start("tls/apply", on: hosts)
@@ -144,9 +141,8 @@ import Testing
   }
 
   /// Who says no needs a command, too.
-  @Test func tellsBothAnswersWhereTheRunWaits() {
-    let ask = TestPlan.step("go", on: nil) { $0.action = .confirm(Template(text: "Go on?")) }
-    var story = Story([ask])
+  @Test func tellsBothAnswersWhereTheRunWaits() throws {
+    var story = try Story(#"step go { confirm "Go on?" }"#)
     story.tell(.stepStarted(Instance("go"), hosts: [nil]))
     #expect(
       closing(story).lines(stopped: .waitingForPerson).golden == """
@@ -158,9 +154,8 @@ import Testing
   }
 
   /// One answer counts for all hosts.
-  @Test func asksOnceForAllHostsOfAStep() {
-    let ask = TestPlan.step("go") { $0.action = .confirm(Template(text: "Go on?")) }
-    var story = Story([ask], hosts: hosts)
+  @Test func asksOnceForAllHostsOfAStep() throws {
+    var story = try Story(#"step go on db { confirm "Go on?" }"#, hosts: hosts)
     story.tell(.stepStarted(Instance("go"), hosts: hosts))
     #expect(
       closing(story).asked.golden == """
@@ -170,15 +165,15 @@ import Testing
         """)
   }
 
-  @Test func leavesOutWhyAnAlternativeWasGivenUpForTheNextOne() {
-    let alternatives = ["one", "two"].map {
-      TestPlan.scope($0, [TestPlan.step("\($0)/try", on: nil, rollback: "undo")])
-    }
-    var story = Story(
-      [
-        .firstOf(FirstOf(alternatives: alternatives, origin: TestPlan.origin)),
-        TestPlan.step("after", on: nil),
-      ])
+  @Test func leavesOutWhyAnAlternativeWasGivenUpForTheNextOne() throws {
+    var story = try Story(
+      """
+      first of {
+        phase one { step try { run `one` rollback `undo` } }
+        phase two { step try { run `two` rollback `undo` } }
+      }
+      step after { run `after` no rollback "a test" }
+      """)
     story.start("one/try", on: [nil])
     story.end(TaskID("one/try"), .actionFailed, status: 1)
     story.tell(.taskEnded(TaskID("one/try"), .failed(.action(status: 1, timedOut: false))))
@@ -304,10 +299,9 @@ import Testing
         """)
   }
 
-  @Test func doesNotFoldHostsThatAreMendedInDifferentWays() {
-    var check = TestPlan.check("test -e cfg")
-    check.remedy = Template([.text("create cfg on "), .name("host")])
-    var story = Story([TestPlan.step("look") { $0.requires = [check] }], hosts: hosts)
+  @Test func doesNotFoldHostsThatAreMendedInDifferentWays() throws {
+    var story = try Story(
+      #"step look on db { require `test -e cfg` else "create cfg on $host" }"#, hosts: hosts)
     story.start("look", on: hosts)
     for host in hosts.reversed() {
       let id = TaskID("look", host: host)
@@ -353,13 +347,8 @@ import Testing
         == "✓ Looks · run 7f3c done in 8.6s (4.1s of it now): 2 steps on 1 host")
   }
 
-  @Test func tellsWhoIsAskedWhatAndHowToAnswer() {
-    var story = Story(
-      [
-        TestPlan.step("go", on: nil) {
-          $0.action = .confirm(Template(text: "Move the data aside?"))
-        }
-      ])
+  @Test func tellsWhoIsAskedWhatAndHowToAnswer() throws {
+    var story = try Story(#"step go { confirm "Move the data aside?" }"#)
     story.tell(.stepStarted(Instance("go"), hosts: [nil]))
     #expect(
       closing(story).asked.golden == """

@@ -14,23 +14,12 @@ import Testing
     report.ranges(of: text).count
   }
 
-  private func step(_ path: StepPath, title: String) -> Statement {
-    TestPlan.step(path) { step in
-      step.title = title
-      step.action = nil
-      step.rollback = .notNeeded
-      var check = Check(
-        subject: .code(TestPlan.code("leaders"), says: nil), text: "`leaders`",
-        origin: Origin(file: "runbooks/parts/validate.runbook", line: 20, column: 3))
-      check.remedy = Template([.text("lire le journal sur "), .name("host")])
-      step.checks = [check]
-    }
-  }
-
-  @Test func aFailedRunBeginsWithWhatFailedAndWhatToDo() {
-    var story = Story(
-      [step("members", title: "Test 1"), step("ready", title: "Test 2")],
-      hosts: ["db1", "db2", "db3"])
+  @Test func aFailedRunBeginsWithWhatFailedAndWhatToDo() throws {
+    var story = try Story(
+      """
+      step members "Test 1" on db { check `leaders` else "lire le journal sur $host" }
+      step ready "Test 2" on db { check `leaders` }
+      """, hosts: ["db1", "db2", "db3"])
     story.start("members", on: ["db1", "db2", "db3"])
     for host in ["db1", "db3"] {
       let id = TaskID("members", host: host)
@@ -65,8 +54,9 @@ import Testing
     #expect(count("0 Leader, 2 Replicas", in: report) == 2, "\(report)")
   }
 
-  @Test func aPageTellsTheSameAndNothingInItIsMarkup() {
-    var story = Story([step("members", title: "<script>alert(1)</script>")], hosts: ["db1"])
+  @Test func aPageTellsTheSameAndNothingInItIsMarkup() throws {
+    var story = try Story(
+      #"step members "<script>alert(1)</script>" on db { check `leaders` }"#, hosts: ["db1"])
     story.start("members", on: ["db1"])
     story.finish("members", on: "db1")
     story.tell(.runEnded(.succeeded))
@@ -77,12 +67,17 @@ import Testing
     #expect(page.contains("<td><span class=\"good\">✅ done</span></td>"), "\(page)")
   }
 
-  @Test func alternativesThatWereNotNeededTakeOneLine() {
-    var story = Story(
-      [
-        step("config/members", title: "Test 1"), step("install/members", title: "Test 1"),
-        step("install/ready", title: "Test 2"),
-      ], hosts: ["db1"])
+  @Test func alternativesThatWereNotNeededTakeOneLine() throws {
+    var story = try Story(
+      """
+      first of {
+        phase config { step members "Test 1" on db { check `leaders` } }
+        phase install {
+          step members "Test 1" on db { check `leaders` }
+          step ready "Test 2" on db { check `leaders` }
+        }
+      }
+      """, hosts: ["db1"])
     story.start("config/members", on: ["db1"])
     story.finish("config/members", on: "db1")
     story.tell(.runEnded(.succeeded))
@@ -93,17 +88,11 @@ import Testing
     #expect(!report.contains("### Ce qui a échoué"))
   }
 
-  @Test func whatAHostPrintedCanNeitherLeaveItsFenceNorEndTheSection() {
+  @Test func whatAHostPrintedCanNeitherLeaveItsFenceNorEndTheSection() throws {
     let mark = "<!-- reprise: end work -->"
     let printed = "a\n```\n~~~~\n````\n\(mark)\n# forged"
-    var story = Story(
-      [
-        TestPlan.step("ask") {
-          $0.outputs = ["many", "one"].map {
-            OutputDeclaration(name: $0, isByHost: true, origin: TestPlan.origin)
-          }
-        }
-      ], hosts: ["db1"])
+    var story = try Story(
+      "step ask on db { check `true` output many from `a` output one from `b` }", hosts: ["db1"])
     story.start("ask", on: ["db1"])
     let id = TaskID("ask", host: "db1")
     story.tell(.outputSet(id, name: "many", value: .string(printed)))
@@ -150,10 +139,14 @@ import Testing
     #expect(french(story).contains("Non défait, comme le dit le runbook"))
   }
 
-  @Test func nothingRunsOrIsToComeInARunThatIsOver() {
-    var story = Story(
-      [TestPlan.phase("both", [TestPlan.step("both/one"), TestPlan.step("both/two")])],
-      hosts: ["db1", "db2"])
+  @Test func nothingRunsOrIsToComeInARunThatIsOver() throws {
+    var story = try Story(
+      """
+      phase both {
+        step one on db { run `one` no rollback "a test" }
+        step two on db { run `two` no rollback "a test" }
+      }
+      """, hosts: ["db1", "db2"])
     story.start("both/one", on: ["db1", "db2"])
     story.finish("both/one", on: "db1")
     story.tell(.stepStarted(Instance("both/two"), hosts: ["db1"]))
@@ -166,16 +159,15 @@ import Testing
     #expect(!done.contains("▶"), "\(done)")
   }
 
-  @Test func showSaysThatAnAlternativeIsNotNeededAnyMore() {
-    let alternatives = [
-      TestPlan.scope("config", [step("config/members", title: "Test 1")]),
-      TestPlan.scope("install", [step("install/members", title: "Test 1")]),
-    ]
-    var story = Story(
-      [
-        .firstOf(FirstOf(alternatives: alternatives, origin: TestPlan.origin)),
-        step("after", title: "After"),
-      ], hosts: ["db1"])
+  @Test func showSaysThatAnAlternativeIsNotNeededAnyMore() throws {
+    var story = try Story(
+      """
+      first of {
+        phase config { step members "Test 1" on db { check `leaders` } }
+        phase install { step members "Test 1" on db { check `leaders` } }
+      }
+      step after "After" on db { check `leaders` }
+      """, hosts: ["db1"])
     story.start("config/members", on: ["db1"])
     story.finish("config/members", on: "db1", after: 100)
     #expect(

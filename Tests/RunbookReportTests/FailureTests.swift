@@ -11,21 +11,15 @@ import Testing
       story.state, clock: .utc, commands: Commands(), now: story.now, evidence: evidence)
   }
 
-  private func xfs() -> Story {
-    var story = Story(
-      [
-        TestPlan.step("precheck/xfs") { step in
-          step.action = nil
-          step.rollback = .notNeeded
-          var check = Check(
-            subject: .code(TestPlan.code("findmnt -no FSTYPE /data"), says: Template(text: "xfs")),
-            text: "`findmnt -no FSTYPE /data` says \"xfs\"",
-            origin: Origin(file: "runbooks/parts/precheck.runbook", line: 14, column: 3))
-          check.within = .literal(10_000)
-          check.remedy = Template([.text("mount the XFS volume on "), .name("host")])
-          step.checks = [check]
+  private func xfs() throws -> Story {
+    let part = """
+      part precheck() {
+        step xfs on db {
+          check `findmnt -no FSTYPE /data` says "xfs" within 10s else "mount the XFS volume on $host"
         }
-      ], hosts: hosts)
+      }
+      """
+    var story = try Story("use precheck()", hosts: hosts, parts: ["precheck": part])
     story.start("precheck/xfs", on: hosts)
     story.finish("precheck/xfs", on: "db-master-01", after: 100)
     story.finish("precheck/xfs", on: "db-slave-02", after: 100)
@@ -44,11 +38,11 @@ import Testing
     return story
   }
 
-  @Test func saysWhatWasAskedWhatWasFoundAndWhatToDo() {
+  @Test func saysWhatWasAskedWhatWasFoundAndWhatToDo() throws {
     #expect(
-      closing(xfs()).lines(ended: .failed).golden == """
+      try closing(xfs()).lines(ended: .failed).golden == """
         ✗ precheck/xfs on db-slave-01: the check does not hold
-            asked   findmnt -no FSTYPE /data says "xfs"             runbooks/parts/precheck.runbook:14
+            asked   findmnt -no FSTYPE /data says "xfs"             parts/precheck.runbook:3
             found   ext4                                            (exit status 0, 0.1s, asked 3 times in 10s)
             do      mount the XFS volume on db-slave-01
         ✓ the other 2 hosts; nothing was changed on any host
@@ -56,18 +50,9 @@ import Testing
         """)
   }
 
-  @Test func whatAServerSaysIsItsBody() {
-    var story = Story(
-      [
-        TestPlan.step("page") { step in
-          step.checks = [
-            Check(
-              subject: .http(
-                Template(text: "http://web/"), status: 200, says: Template(text: "nosniff")),
-              text: "http \"http://web/\" says \"nosniff\"", origin: step.origin)
-          ]
-        }
-      ], hosts: ["web"])
+  @Test func whatAServerSaysIsItsBody() throws {
+    var story = try Story(
+      #"step page on db { check http "http://web/" says "nosniff" }"#, hosts: ["web"])
     let id = TaskID("page", host: "web")
     story.start("page", on: ["web"])
     let answer = ProbeAnswer(
@@ -81,15 +66,11 @@ import Testing
     #expect(lines.contains("<html>") && lines.contains("(the body, 0.1s)"), "\(lines)")
   }
 
-  @Test func whatItsRollbackFoundIsNotTakenForWhatTheStepFound() {
-    let check = TestPlan.check("pg_isready")
-    var story = Story(
-      [
-        TestPlan.step("start") { step in
-          step.checks = [check]
-          step.rollback = .code(TestPlan.code("stop"), checks: [check])
-        }
-      ], hosts: ["db-1"])
+  @Test func whatItsRollbackFoundIsNotTakenForWhatTheStepFound() throws {
+    var story = try Story(
+      """
+      step start on db { run `start` check `pg_isready` rollback { run `stop` check `pg_isready` } }
+      """, hosts: ["db-1"])
     let id = TaskID("start", host: "db-1")
     func answer(_ answer: Answer, _ status: Int, _ text: String) -> ProbeAnswer {
       ProbeAnswer(
@@ -171,13 +152,13 @@ import Testing
     #expect(text.contains("resume 7f3c --accept install") && !text.contains("--rerun"))
   }
 
-  @Test func endsEveryEarlyStopWithTheCommandThatGoesOn() {
+  @Test func endsEveryEarlyStopWithTheCommandThatGoesOn() throws {
     let reasons: [StopReason] = [
       .detached, .waitingForPerson, .denied, .hostUnreachable(["db-slave-01"]),
       .stateUnusable("the disk is full"),
     ]
     for reason in reasons {
-      let last = closing(xfs()).lines(stopped: reason).last?.rendered(.plain) ?? ""
+      let last = try closing(xfs()).lines(stopped: reason).last?.rendered(.plain) ?? ""
       #expect(last.contains("  reprise resume 7f3c"), "\(reason): \(last)")
     }
   }
@@ -199,12 +180,12 @@ import Testing
   }
 
   @Test func aRunThatIsDoneSaysFirstWhatItFound() {
-    let origin = Origin(file: "test.runbook", line: 1, column: 1)
+    // Built by hand: in the language, a step's outputs are either all by host or none is.
     var story = Story(
       [
         TestPlan.step("look") { step in
           step.outputs = ["cause", "leader_before", "roles", "log"].map {
-            OutputDeclaration(name: $0, isByHost: $0 != "cause", origin: origin)
+            OutputDeclaration(name: $0, isByHost: $0 != "cause", origin: step.origin)
           }
         }
       ], title: "Diagnostic", hosts: hosts)

@@ -5,20 +5,17 @@ import Testing
 
 /// The tree has no arrows: what waits for what stands in words.
 @Suite struct GraphTests {
-  @Test func theTreeSaysWhatABranchWaitsForAndWhatOnlyRollsBack() {
-    let branches = [
-      Parallel.Branch(TestPlan.step("first")),
-      Parallel.Branch(TestPlan.step("second"), after: [0]),
-      Parallel.Branch(
-        TestPlan.step("third", on: nil, rollback: "undo") { $0.action = nil }, after: [0, 1]),
-    ]
-    let plan = TestPlan.make([
-      .parallel(Parallel(branches: branches, origin: TestPlan.origin)),
-      TestPlan.step("last", on: nil) { step in
-        step.action = nil
-        step.rollback = .notNeeded
-      },
-    ])
+  @Test func theTreeSaysWhatABranchWaitsForAndWhatOnlyRollsBack() throws {
+    let plan = try TestRunbook(
+      """
+      parallel {
+        step first on db { run `first` no rollback "a test" }
+        step second on db after first { run `second` no rollback "a test" }
+        step third after first, second { rollback `undo` }
+      }
+      step last { check `last` }
+      """
+    ).plan
     let text = PlanGraph(plan).tree.golden
     #expect(
       text == """

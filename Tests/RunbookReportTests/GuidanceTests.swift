@@ -12,10 +12,11 @@ import Testing
       // Nothing was there that could answer.
       (127, nil),
     ] as [(Int, String?)])
-  func aStatusThatIsNoAnswerLeadsToTheLineToWrite(_ status: Int, _ written: String?) {
-    var story = Story(
-      [TestPlan.step("start") { $0.unless = [TestPlan.check("systemctl is-active app")] }],
-      hosts: ["db1"])
+  func aStatusThatIsNoAnswerLeadsToTheLineToWrite(_ status: Int, _ written: String?) throws {
+    var story = try Story(
+      """
+      step start on db { unless `systemctl is-active app` run `start` no rollback "a test" }
+      """, hosts: ["db1"])
     story.start("start", on: ["db1"])
     let id = TaskID("start", host: "db1")
     story.answer(
@@ -31,10 +32,10 @@ import Testing
     }
   }
 
-  @Test func aStepWithoutHostsSaysForWhichBatchItRuns() {
-    var rolling = Rolling(group: "db", size: .literal(1), environment: 0, origin: TestPlan.origin)
-    rolling.body = [TestPlan.step("drain", on: nil)]
-    var story = Story([.rolling(rolling)], hosts: ["db1", "db2"])
+  @Test func aStepWithoutHostsSaysForWhichBatchItRuns() throws {
+    var story = try Story(
+      #"rolling db by 1 { step drain { run `drain` no rollback "a test" } }"#,
+      hosts: ["db1", "db2"])
     story.tell(.batchesFixed(Instance("(rolling 1)"), batches: [["db1"], ["db2"]]))
     var log = PlainLog(state: story.state, clock: .utc, commands: Commands())
     let started = Event.stepStarted(Instance("drain", batch: [2]), hosts: [nil])

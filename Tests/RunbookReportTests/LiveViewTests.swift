@@ -4,22 +4,21 @@ import Testing
 @testable import Runbook
 
 @Suite struct LiveViewTests {
-  private func reinstallation() -> Story {
-    var story = Story(
-      [
-        TestPlan.phase(
-          "precheck", [TestPlan.step("precheck/docker"), TestPlan.step("precheck/xfs")]),
-        TestPlan.phase(
-          "reinstall",
-          [
-            TestPlan.step("reinstall/approve", on: nil) {
-              $0.action = .confirm(Template(text: "Move the data aside?"))
-            }, TestPlan.step("reinstall/stop"), TestPlan.step("reinstall/clean"),
-            TestPlan.step("reinstall/install", on: nil),
-          ]),
-        TestPlan.phase(
-          "validate", [TestPlan.step("validate/leader"), TestPlan.step("validate/sql")]),
-      ], title: "Option A : réinstallation complète",
+  private func reinstallation() throws -> Story {
+    var story = try Story(
+      """
+      phase precheck {
+        step docker on db { check `docker` }
+        step xfs on db { check `xfs` }
+      }
+      phase reinstall {
+        step approve { confirm "Move the data aside?" }
+        step stop on db { run `stop` no rollback "a test" }
+        step clean on db { run `clean` no rollback "a test" }
+        step install { run `install` no rollback "a test" }
+      }
+      phase validate { step leader on db { check `leader` } step sql on db { check `sql` } }
+      """, title: "Option A : réinstallation complète",
       hosts: ["db-master-01", "db-slave-01", "db-slave-02"])
     for step in ["precheck/docker", "precheck/xfs"] {
       story.start(step, on: story.binding.hosts.map(\.name))
@@ -37,8 +36,8 @@ import Testing
     story.finish("reinstall/stop", on: "db-master-01", after: 3100)
   }
 
-  @Test func namesHostsThatDifferAndFoldsWhatIsQuiet() {
-    var story = reinstallation()
+  @Test func namesHostsThatDifferAndFoldsWhatIsQuiet() throws {
+    var story = try reinstallation()
     approve(&story)
     var view = LiveView(state: story.state, commands: Commands())
     view.liveProgress.printed(
@@ -58,15 +57,15 @@ import Testing
         """)
   }
 
-  @Test func asksThePersonInsteadOfTellingOfCtrlC() {
-    let story = reinstallation()
+  @Test func asksThePersonInsteadOfTellingOfCtrlC() throws {
+    let story = try reinstallation()
     let frame = LiveView(state: story.state, commands: Commands())
       .frame(width: 80, height: 24, now: story.now)
     #expect(frame.last?.rendered(.plain) == "? Move the data aside?  [y/n] ")
   }
 
-  @Test func givesCommandsWithTheOptionsThatWereGiven() {
-    var story = reinstallation()
+  @Test func givesCommandsWithTheOptionsThatWereGiven() throws {
+    var story = try reinstallation()
     approve(&story)
     let commands = Commands(
       stateFlags: ["--state", "/srv/my runs"], hostFlags: ["--identity", "key"])
@@ -79,10 +78,10 @@ import Testing
   }
 
   @Test(arguments: [(80, 24), (80, 8), (40, 5), (20, 3), (200, 50)])
-  func staysWithinTheScreen(_ width: Int, _ height: Int) {
+  func staysWithinTheScreen(_ width: Int, _ height: Int) throws {
     let hosts = (1...500).map { "node-\($0)" }
-    let steps = (1...40).map { TestPlan.step("work/step-\($0)") }
-    var story = Story([TestPlan.phase("work", steps)], hosts: hosts)
+    let steps = (1...40).map { "step step-\($0) on db { run `work` rollback `undo` }\n" }
+    var story = try Story("phase work { \(steps.joined()) }", hosts: hosts)
     for number in 1...20 {
       story.start("work/step-\(number)", on: hosts)
       for host in hosts { story.finish("work/step-\(number)", on: host) }
@@ -123,11 +122,11 @@ import Testing
         """)
   }
 
-  @Test func saysHowManyHostsARollingBlockHasStillToReach() {
+  @Test func saysHowManyHostsARollingBlockHasStillToReach() throws {
     let hosts = (1...6).map { "h\($0)" }
-    var block = Rolling(group: "db", size: .literal(2), environment: 0, origin: TestPlan.origin)
-    block.body = [TestPlan.step("restart")]
-    var story = Story([.rolling(block)], hosts: hosts)
+    var story = try Story(
+      #"rolling db by 2 { step restart on db { run `restart` no rollback "a test" } }"#,
+      hosts: hosts)
     story.tell(
       .batchesFixed(
         Instance("(rolling 1)"), batches: [["h1", "h2"], ["h3", "h4"], ["h5", "h6"]]))
@@ -165,7 +164,7 @@ import Testing
         == "      asks `curl -f localhost`, 2 times, for 25s more: 503")
   }
 
-  @Test func tellsWhichHostsCannotBeReachedYet() {
+  @Test func tellsWhichHostsCannotBeReachedYet() throws {
     let story = Story([TestPlan.step("look")], hosts: ["a", "b"])
     var view = LiveView(state: story.state, commands: Commands())
     view.liveProgress.connecting(to: "a", at: story.now)

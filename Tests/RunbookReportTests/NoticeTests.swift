@@ -10,12 +10,12 @@ import Testing
     return notices.all
   }
 
-  @Test func tellWhatSomebodyElsewhereWantsToKnow() {
-    let ask = TestPlan.step("ask", on: nil) {
-      $0.action = .confirm(Template(text: "Is <!channel> calm, ada@desk?"))
-      $0.checks = [TestPlan.check("true")]
-    }
-    var story = Story([ask, TestPlan.step("install")], title: "Repair", hosts: ["a", "b"])
+  @Test func tellWhatSomebodyElsewhereWantsToKnow() throws {
+    var story = try Story(
+      """
+      step ask { confirm "Is <!channel> calm, ada@desk?" check `true` }
+      step install on db { run `install` no rollback "a test" }
+      """, title: "Repair", hosts: ["a", "b"])
     story.start("ask", on: [nil])
     // Only now everything is checked that the answer needs.
     story.end(TaskID("ask"), .complete, after: 100)
@@ -40,9 +40,8 @@ import Testing
       ])
   }
 
-  @Test func askAgainAfterANoUnlessSomebodyCameForSomethingElse() {
-    let ask = TestPlan.step("ask", on: nil) { $0.action = .confirm(Template(text: "Go on?")) }
-    var story = Story([ask], hosts: ["a"])
+  @Test func askAgainAfterANoUnlessSomebodyCameForSomethingElse() throws {
+    var story = try Story(#"step ask { confirm "Go on?" }"#)
     story.tell(.stepStarted(Instance("ask"), hosts: [nil]))
     story.tell(.denied(TaskID("ask"), by: "eve"))
     story.tell(.ownerLeft(.denied))
@@ -59,12 +58,10 @@ import Testing
   }
 
   /// Nobody reads five hundred names, and a question has to be read.
-  @Test func nameAFewOfManyHosts() {
-    let ask = TestPlan.step("ask", on: nil) {
-      $0.action = .confirm(Template([.text("Patch "), .name("db"), .text("?")]))
-    }
+  @Test func nameAFewOfManyHosts() throws {
     for (count, names) in [(2, "h1 h2"), (500, "h1 h2 h3 … (500)")] {
-      var story = Story([ask], hosts: (1...count).map { "h\($0)" })
+      var story = try Story(
+        #"step ask { confirm "Patch $db?" }"#, hosts: (1...count).map { "h\($0)" })
       story.tell(.stepStarted(Instance("ask"), hosts: [nil]))
       #expect(notices(story).last?.text == "test · run 7f3c · ❓ Patch \(names)?")
     }

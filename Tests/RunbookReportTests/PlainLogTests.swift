@@ -28,12 +28,12 @@ import Testing
   }
 
   /// One whose turn comes with another resume has not begun.
-  @Test func namesTheHostsOfAStepThatAreMeantNow() {
-    let rolling = Rolling(
-      group: "db", size: .literal(1), environment: 0, origin: TestPlan.origin)
-    var block = rolling
-    block.body = [TestPlan.step("stop"), TestPlan.step("start")]
-    var story = Story([TestPlan.step("look"), .rolling(block)], hosts: ["a", "b"])
+  @Test func namesTheHostsOfAStepThatAreMeantNow() throws {
+    var story = try Story(
+      """
+      step look on db { run `look` no rollback "a test" }
+      rolling db by 1 { step stop on db { check `stop` } step start on db { check `start` } }
+      """, hosts: ["a", "b"])
     story.tell(.ownerTook(epoch: 2, process: 1, operator: "root", only: ["a"]))
     story.tell(.stepStarted(Instance("look"), hosts: ["a", "b"]))
     story.tell(.batchesFixed(Instance("(rolling 1)"), batches: [["a"], ["b"]]))

@@ -10,12 +10,24 @@ struct Story {
   var now = Timestamp(milliseconds: 1_700_000_000_000)
   private var keys: [TaskID: AttemptKey] = [:]
 
+  /// A run of a `TestRunbook` whose group `db` has these hosts.
+  init(_ body: String, title: String? = nil, hosts: [String] = [], parts: [String: String] = [:])
+    throws
+  {
+    let runbook = try TestRunbook(body, hostNames: hosts, parts: parts)
+    self.init(runbook.plan, title: title, hosts: hosts, groups: runbook.binding.groups)
+  }
+
   init(_ body: [Statement], title: String? = nil, hosts: [String] = []) {
-    var plan = TestPlan.make(body)
+    self.init(TestPlan.make(body), title: title, hosts: hosts, groups: ["db": hosts])
+  }
+
+  private init(_ plan: Plan, title: String?, hosts: [String], groups: [GroupID: [String]]) {
+    var plan = plan
     plan.title = title
     self.plan = plan
     binding = Binding(
-      hosts: hosts.map { Host(name: $0, address: "10.0.0.1") }, groups: ["db": hosts])
+      hosts: hosts.map { Host(name: $0, address: "10.0.0.1") }, groups: groups)
     tell(
       .runStarted(
         RunDescription(
