@@ -40,7 +40,7 @@ struct AdoptionTests {
     }
   }
 
-  @Test func namesEveryKindOfDifference() async throws {
+  @Test func theDifferenceNamesAddedRemovedRenamedAndChangedSteps() async throws {
     let (old, new) = try (TestRunbook(Self.old), TestRunbook(Self.new))
     let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
     #expect(difference.added == ["zero", "five"])
@@ -54,7 +54,7 @@ struct AdoptionTests {
     #expect(PlanDifference(from: old.plan, old.binding, to: old.plan, old.binding).isEmpty)
     let twoHosts = try TestRunbook(Self.old, hosts: 2).binding
     let fewer = PlanDifference(from: old.plan, old.binding, to: old.plan, twoHosts)
-    #expect(fewer.changed.count == 4, "other hosts make another step")
+    #expect(fewer.changed.count == 4, "a step on other hosts counts as changed")
     var moved = old.binding
     moved.hosts[1].port = 2222
     let elsewhere = PlanDifference(from: old.plan, old.binding, to: old.plan, moved)
@@ -65,10 +65,10 @@ struct AdoptionTests {
       ])
   }
 
-  /// Whatever had happened by then: no action runs twice that nobody named, and the run reaches its
-  /// end by the edited runbook, or by its own where that is refused.
+  /// No action runs twice unless the operator names it. Where a changed step is still at work, the
+  /// edit is refused and the run ends by the old runbook.
   @Test(arguments: [false, true])
-  func takesOverAtEveryEvent(reruns: Bool) async throws {
+  func anEditIsAdoptedAfterACrashAtAnyEvent(reruns: Bool) async throws {
     let whole = try Simulation(Self.old, fleet: fleet)
     #expect(try await whole.drive() == .ended(.succeeded))
     let length = await whole.journal.facts.count
@@ -115,7 +115,7 @@ struct AdoptionTests {
     #expect(adoptions > length / 2)
   }
 
-  @Test func asksAboutEveryStepThatRanAndIsNotWhatItWas() async throws {
+  @Test func aChangedOrRemovedStepThatRanNeedsADecision() async throws {
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "four" ? 1 : 0)
     }
@@ -134,7 +134,7 @@ struct AdoptionTests {
     await #expect(throws: ResumeProblem.cannotAdopt) { try await simulation.drive(refused) }
   }
 
-  @Test func leavesBatchesThatHaveBegunAsTheyAre() async throws {
+  @Test func aRollingThatHasBegunTakesNewCodeButNoNewBatchSize() async throws {
     func runbook(by size: Int, _ script: String) -> String {
       """
       rolling db by \(size) {
@@ -163,7 +163,7 @@ struct AdoptionTests {
     #expect(fleet.started["restart-b@db3"] == 1)
   }
 
-  @Test func leavesWhatWasRolledBackAsItIs() async throws {
+  @Test func anEditOfARolledBackPhaseIsRefused() async throws {
     func runbook(_ script: String) -> String {
       """
       phase work {
@@ -182,7 +182,7 @@ struct AdoptionTests {
     #expect(review.problems == [.rolledBack("work")])
   }
 
-  @Test func mendsARollbackThatFailed() async throws {
+  @Test func aFailedRollbackGoesOnWithTheEditedCode() async throws {
     func runbook(_ undo: String, and other: String = "undo-a") -> String {
       """
       on failure rollback
@@ -207,7 +207,7 @@ struct AdoptionTests {
     #expect(fleet.started["b@db1"] == 1)
   }
 
-  @Test func keepsTheRowsOfHostsThatTheEditedInventoryLacks() async throws {
+  @Test func aHostRemovedFromTheInventoryStaysKnownButIsNotRetried() async throws {
     let runbook = """
       step one on db { run `one` rollback `undo` }
       step two on db { run `two` no rollback "a test" }
@@ -227,8 +227,8 @@ struct AdoptionTests {
     #expect(fleet.started["two@db2"] == 2)
   }
 
-  /// `first` failed on the host that one output names, `extra` was left out.
-  @Test func decidesAnewWhatBeginsAndWhere() async throws {
+  /// Before the edit, `first` fails on db1 and `extra` is left out.
+  @Test func conditionsAndFoundGroupsAreDecidedAgainAfterAnEdit() async throws {
     func runbook(from output: String) -> String {
       """
       input mode = "a"

@@ -33,7 +33,7 @@ struct BlockEndTests {
     #expect(fleet.started["out@db1"] == 1)
   }
 
-  @Test func whatCouldNotBeUndoneIsTriedAgainByARollback() async throws {
+  @Test func aFailedRollbackAtEndIsRetriedWhenTheRunIsRolledBack() async throws {
     let fleet = fleet(failingOnce: "in")
     let simulation = try Simulation(
       """
@@ -46,7 +46,8 @@ struct BlockEndTests {
     #expect(fleet.started["in@db1"] == 1 && fleet.started["in@db2"] == 2)
   }
 
-  @Test func filesThatAreBackLaterAreAppliedAsWell() async throws {
+  /// `/one` is put back at the end of the phase, `/two` by the rollback of the run.
+  @Test func applyRunsAgainEachTimeFilesArePutBack() async throws {
     let simulation = try Simulation(
       """
       on failure rollback
@@ -68,7 +69,7 @@ struct BlockEndTests {
     #expect(applied == 2)
   }
 
-  @Test func aRollbackThatGoesOnLaterLooksAgainForNewerWork() async throws {
+  @Test func aResumedRollbackChecksAgainWhetherFilesWereChanged() async throws {
     let compared = Mutex(0)
     let fleet = SimulatedFleet { host, script, before in
       if script.hasSuffix("reprise_compare_write") { compared.withLock { $0 += 1 } }
@@ -115,7 +116,7 @@ struct BlockEndTests {
     return (state, decisions)
   }
 
-  @Test func aCancelWaitsForWhatIsBeingUndone() throws {
+  @Test func aCancelWaitsForARollbackAtEnd() throws {
     var (state, decisions) = try ending()
     #expect(decisions.effects == [.follow("2.1")])
     state.apply(Fact(time: Timestamp(milliseconds: 3), event: .cancelRequested(by: "eve")))
@@ -123,20 +124,20 @@ struct BlockEndTests {
     #expect(decisions.effects == [.follow("2.1")])
   }
 
-  @Test func aHostThatIsGoneThenStopsTheRun() throws {
+  @Test func aHostUnreachableAtTheEndOfABlockStopsTheRun() throws {
     let (_, decisions) = try ending(.hostGivenUp(host: "db1", reason: "no route"))
     #expect(decisions.stop == .hostUnreachable(["db1"]))
   }
 
-  @Test func underContinueAHostThatIsGoneThenHasFailed() throws {
+  @Test func underContinueAHostUnreachableAtTheEndOfABlockFails() throws {
     let (state, _) = try ending(.hostGivenUp(host: "db1", reason: "no route"), onFailure: .continue)
     let undo = state.tasks[TaskID("work/out", host: "db1")]?.undo
     #expect(undo == .ended(.failed(.unreachable("no route"))))
     #expect(state.outcome == .failed)
-    #expect(!FailureText(state: state, commands: Commands()).lines.isEmpty, "it is told")
+    #expect(!FailureText(state: state, commands: Commands()).lines.isEmpty, "the failure is shown")
   }
 
-  @Test func aFailureStopsAlsoTheBranchesBeforeIt() async throws {
+  @Test func aFailedBranchAlsoStopsTheBranchesWrittenBeforeIt() async throws {
     let runbook = """
       parallel {
         phase a {
@@ -153,7 +154,7 @@ struct BlockEndTests {
     #expect(fleet.started == ["a/one@db1": 1, "bad@db1": 1])
   }
 
-  @Test func noAlternativeIsAFailureThatIsSaid() async throws {
+  @Test func aFirstOfFailsWhenNoConditionHolds() async throws {
     let runbook = """
       first of {
         phase one when false { step a on db { run `a` no rollback "a test" } }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Runbook
 
-/// Runs that a person ends or undoes: nothing starts then that was not asked for.
+/// A cancel or a rollback starts no action that the person did not ask for.
 @Suite("Cancelled and undone runs")
 struct CancelTests {
   /// A fleet on which the named script takes many looks the first time.
@@ -19,7 +19,7 @@ struct CancelTests {
     #expect(try await simulation.drive() == .ended(.cancelled))
   }
 
-  @Test func aCancelIsNoFailureThatAScopeActsUpon() async throws {
+  @Test func aCancelDoesNotTriggerOnFailureRollback() async throws {
     let runbook = """
       on failure rollback
       step one on db { run `one` rollback `undo-one` }
@@ -32,7 +32,7 @@ struct CancelTests {
     #expect(fleet.started == ["one@db1": 1, "two@db1": 2])
   }
 
-  @Test func aCancelLeadsToNoOtherAlternative() async throws {
+  @Test func aCancelDoesNotStartTheNextAlternative() async throws {
     let runbook = """
       first of {
         phase a { step x on db { run `a/x` rollback `undo-a` } }
@@ -46,8 +46,8 @@ struct CancelTests {
     #expect(fleet.started == ["a/x@db1": 2])
   }
 
-  /// The next owner sees the cancel through; the one after it goes on.
-  @Test func anEngineThatDiesWhileItCancelsLeavesNoFailureEither() async throws {
+  /// The first resume finishes the cancel; the second one goes on with the run.
+  @Test func aCrashDuringACancelDoesNotTriggerARollback() async throws {
     let runbook = """
       on failure rollback
       step one on db { run `one` rollback `undo-one` }
@@ -70,7 +70,7 @@ struct CancelTests {
     }
   }
 
-  @Test func aCancelledRollbackStartsNoFurtherOne() async throws {
+  @Test func aCancelledRollbackUndoesNoFurtherStepUntilItIsResumed() async throws {
     let runbook = """
       on failure rollback
       step one on db { run `one` rollback `undo-one` }
@@ -86,8 +86,8 @@ struct CancelTests {
     #expect(fleet.started["undo-one@db1"] == 1)
   }
 
-  /// A question that `cancel` ended says nothing of an action that had ended well.
-  @Test func aCancelledCheckIsAskedAgainAndItsActionIsNot() throws {
+  /// The action had ended well when `cancel` ended its check.
+  @Test func aCancelledCheckIsAskedAgainWithoutRepeatingTheAction() throws {
     let runbook = try TestRunbook(
       #"step one { run `one` check `look` no rollback "a test" }"#, hosts: 1)
     var state = runbook.initialState
@@ -119,7 +119,7 @@ struct CancelTests {
     #expect(decisions.effects == [.poll(id)])
   }
 
-  @Test func aRunThatIsUndoneTriesNothingAgain() async throws {
+  @Test func aRollbackDropsAPendingRetry() async throws {
     let runbook = """
       step one on db { run `one` rollback `undo-one` }
       step two on db { run `two` rollback `undo-two` retry 5 every 1m }
@@ -146,7 +146,7 @@ struct CancelTests {
       return SimulatedFleet.Result(output: "abcd", looks: isLong ? 50 : 0)
     }
     let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
-    // With the first output that is journaled.
+    // The sixth event is the first output of `long`.
     await simulation.journal.crash(at: 6)
     _ = try await simulation.drive()
     #expect(fleet.started["long@db1"] == 1)
@@ -155,19 +155,19 @@ struct CancelTests {
     return (simulation, fleet)
   }
 
-  @Test func whatMayRunTwiceIsNotRunAgainToBeUndone() async throws {
+  @Test func aRollbackDoesNotRerunAnInterruptedAction() async throws {
     let (simulation, fleet) = try await interrupted(
       "step long on db { run `long` rollback `undo-long` if interrupted rerun }")
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
     #expect(fleet.started == ["long@db1": 1, "undo-long@db1": 1])
   }
 
-  @Test func theCheckOfAnInterruptedRollbackDecides() async throws {
+  @Test func anInterruptedRollbackCountsAsDoneWhenItsCheckHolds() async throws {
     let (simulation, fleet) = try await interrupted(
       """
       step long on db { run `long` rollback { run `undo` check `look` } if interrupted rerun }
       """)
-    // The owner, the rollback, the host, the doubt about `long`, the intent, the first output.
+    // Six events on, `undo` has started and printed its first output.
     await simulation.journal.crash(at: await simulation.journal.facts.count + 6)
     _ = try await simulation.rollBack()
     #expect(fleet.started["undo@db1"] == 1)

@@ -18,7 +18,7 @@ struct CrashPointTests {
     step three on db { run `three` no rollback "a test" }
     """
 
-  @Test func runsEachActionOnce() async throws {
+  @Test func anUninterruptedRunStartsEachActionOnce() async throws {
     let fleet = SimulatedFleet()
     let simulation = try Simulation(Self.runbook, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
@@ -27,7 +27,7 @@ struct CrashPointTests {
     #expect(fleet.farewelled == ["db1", "db2", "db3", "local"])
   }
 
-  @Test func resumesAtEveryEventWithoutStartingAnythingTwice() async throws {
+  @Test func noActionStartsTwiceAfterACrashAtAnyEvent() async throws {
     let whole = try Simulation(Self.runbook)
     _ = try await whole.drive()
     let length = await whole.journal.facts.count
@@ -49,7 +49,7 @@ struct CrashPointTests {
   }
 
   @Test(arguments: 0..<300)
-  func survivesAnyMixtureOfCrashesAndBrokenConnections(seed: Int) async throws {
+  func noActionStartsTwiceUnderRandomCrashesAndBrokenConnections(seed: Int) async throws {
     var choices = Choices(seed: UInt64(seed))
     let fleet = SimulatedFleet(
       seed: UInt64(seed), accidents: SimulatedFleet.Accidents(dropsInHundred: 15)
@@ -73,8 +73,8 @@ struct CrashPointTests {
     #expect(fleet.started.count == 16, "seed \(seed)")
   }
 
-  /// The sizes of a look are those of when it was asked.
-  @Test func takesAllOutputOfAnActionThatEndsDuringALook() async throws {
+  /// The host's answer has the size that the output had when the engine asked.
+  @Test func allOutputIsKeptOfAnActionThatEndsDuringAStatusRequest() async throws {
     let printed = "first half, second half"
     let fleet = SimulatedFleet(accidents: SimulatedFleet.Accidents(endsDuringLooks: true)) {
       _, _, _ in SimulatedFleet.Result(output: printed, looks: 3)

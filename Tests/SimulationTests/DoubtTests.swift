@@ -29,7 +29,7 @@ struct DoubtTests {
     return (simulation, fleet, try await simulation.drive())
   }
 
-  @Test func aRebootInMidActionIsADoubt() async throws {
+  @Test func aRebootInMidActionLeavesTheTaskInDoubtUntilItIsAccepted() async throws {
     let (simulation, fleet, end) = try await interrupted()
     #expect(end == .stopped(.inDoubt))
     #expect(fleet.started["long@db1"] == 1)
@@ -41,7 +41,7 @@ struct DoubtTests {
     #expect(fleet.started["after@db1"] == 1)
   }
 
-  @Test func onlyTheOperatorStartsItAgain() async throws {
+  @Test func aTaskInDoubtStartsAgainOnlyWhenTheOperatorSaysRerun() async throws {
     let (simulation, fleet, _) = try await interrupted()
     #expect(try await simulation.drive() == .stopped(.inDoubt))
     #expect(fleet.started["long@db1"] == 1)
@@ -51,7 +51,7 @@ struct DoubtTests {
     #expect(fleet.started["long@db1"] == 2)
   }
 
-  @Test func whoNamesTheHostMeansThatOne() async throws {
+  @Test func aDecisionForOneHostOverridesTheDecisionForItsStep() async throws {
     let (simulation, fleet, _) = try await interrupted()
     var resumeOptions = ResumeOptions()
     resumeOptions.accepted = [TaskName("long@db1")]
@@ -65,7 +65,7 @@ struct DoubtTests {
     #expect(fleet.started["long@db1"] == 1)
   }
 
-  @Test func itsCheckDecides() async throws {
+  @Test func aCheckThatHoldsSettlesTheDoubt() async throws {
     let (simulation, fleet, end) = try await interrupted(with: "check `look`", checkStatus: 0)
     #expect(end == .ended(.succeeded))
     #expect(fleet.started["long@db1"] == 1)
@@ -78,12 +78,13 @@ struct DoubtTests {
     #expect(fleet.started["long@db1"] == 1)
   }
 
-  /// Whatever a person said, it would be undone: by what knows on the host how far it came.
+  /// The host knows how far the action came, so a person's answer would change nothing.
   @Test(arguments: [
     ("conf", #"step conf on db { write "/a" { content "a" } }"#),
     ("work/apply", #"phase work { step conf on db { write "/a" { content "a" } } apply `load` }"#),
   ])
-  func nobodyIsAskedAboutWhatIsUndoneAsItIs(_ step: String, _ runbook: String) async throws {
+  func aWriteOrApplyInDoubtIsRolledBackWithoutAsking(_ step: String, _ runbook: String) async throws
+  {
     let fleet = SimulatedFleet { _, _, before in
       SimulatedFleet.Result(output: "abcd", looks: before == 0 ? 100 : 0)
     }
@@ -103,22 +104,22 @@ struct DoubtTests {
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
   }
 
-  @Test func aNameThatIsNotInDoubtIsRefused() async throws {
+  @Test func aRerunOfATaskThatIsNotInDoubtIsRefused() async throws {
     let (simulation, _, _) = try await interrupted()
     var resumeOptions = ResumeOptions()
     resumeOptions.rerun = [TaskName("after")]
     await #expect(throws: ResumeProblem.self) { try await simulation.drive(resumeOptions) }
   }
 
-  @Test func ifInterruptedRerunStartsItAgainByItself() async throws {
+  @Test func ifInterruptedRerunRestartsTheActionWithoutAsking() async throws {
     let (_, fleet, end) = try await interrupted(with: "if interrupted rerun")
     #expect(end == .ended(.succeeded))
     #expect(fleet.started["long@db1"] == 2)
   }
 
-  /// What could not be ended is still there: another one would be at work beside it.
+  /// An overdue action could not be ended: a second one would run beside it.
   @Test(arguments: [Doubt.wrapperDied, .overdue])
-  func ifInterruptedRerunStartsNothingBesideIt(_ doubt: Doubt) throws {
+  func ifInterruptedRerunDoesNotRestartAnActionThatMayStillRun(_ doubt: Doubt) throws {
     let runbook = try TestRunbook(
       #"step long { run `long` no rollback "a test" if interrupted rerun }"#, hosts: 1)
     let now = Timestamp(milliseconds: 1)
@@ -139,9 +140,9 @@ struct DoubtTests {
     #expect(starts(after: .doubtRaised(TaskID("long"), doubt)) == (doubt == .wrapperDied))
   }
 
-  /// Also where an engine was killed while it asked a check about it, and another one while it looked.
+  /// This also holds after two kills: one during the step's check, one while the host was asked.
   @Test(arguments: [Attempt.Purpose.forward, .rollback])
-  func whatIsOverdueIsLookedForBeforeItIsStartedAgain(_ purpose: Attempt.Purpose) throws {
+  func anOverdueActionIsLookedForOnItsHostBeforeARerun(_ purpose: Attempt.Purpose) throws {
     let runbook = try TestRunbook(
       "step long { run `long` check `look` rollback { run `undo` check `look` } }", hosts: 1)
     let now = Timestamp(milliseconds: 1)
@@ -173,8 +174,8 @@ struct DoubtTests {
     #expect(try RunOpening(resuming: state, resumeOptions, by: opener(4)).state.inFlight.isEmpty)
   }
 
-  /// An earlier engine had waited two hours for it.
-  @Test func whatIsOverdueHasNoFurtherTime() async throws {
+  /// An earlier engine has already waited the two hours.
+  @Test func aResumeGivesAnOverdueActionNoNewTimeout() async throws {
     let runbook = #"step long on db { run `long` no rollback "a test" timeout 2h }"#
     let fleet = SimulatedFleet { _, _, _ in
       SimulatedFleet.Result(output: "abcd", looks: 100_000)
@@ -208,7 +209,7 @@ struct DoubtTests {
     #expect(try await simulation.drive(resumeOptions) == .ended(.succeeded))
   }
 
-  @Test func aRequestThatFitsNothingIsDropped() async throws {
+  @Test func anAnswerToAQuestionThatNobodyAskedIsDropped() async throws {
     let fleet = SimulatedFleet { _, _, _ in SimulatedFleet.Result(looks: 20) }
     let simulation = try Simulation(
       #"step long on db { run `long` no rollback "a test" }"#, fleet: fleet)
@@ -228,7 +229,7 @@ struct DoubtTests {
     #expect(await simulation.state.tasks.values.allSatisfy { $0.confirmedBy == nil })
   }
 
-  @Test func nothingStartsOnAHostWithoutSpaceAndWhatRunsThereIsFollowed() async throws {
+  @Test func aFullHostStartsNoActionButItsRunningActionIsFollowed() async throws {
     let runbook = """
       step a on db { run `a` rollback `undo-a` }
       step b on db { run `b` no rollback "a test" }
@@ -254,7 +255,7 @@ struct DoubtTests {
     #expect(fleet.started.values.allSatisfy { $0 == 1 })
   }
 
-  /// What is undone may be what filled the disk.
+  /// The step to undo may be the one that filled the disk.
   @Test func aRollbackStartsOnAHostWithoutSpace() async throws {
     let runbook = "step a on db { run `a` rollback `undo-a` }"
     let fleet = SimulatedFleet()

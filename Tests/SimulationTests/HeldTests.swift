@@ -4,7 +4,7 @@ import Testing
 
 @testable import Runbook
 
-/// Locks, drifts, lost hosts and people keep anything from starting; nothing has failed for that.
+/// An attempt that a drift, a rollback or an open question holds back has not failed.
 @Suite("What keeps attempts from starting")
 struct HeldTests {
   private func fleet(failing: Set<String> = []) -> SimulatedFleet {
@@ -53,7 +53,7 @@ struct HeldTests {
     #expect(fleet.started["undo-pre@db1"] == 1 && fleet.started["two/other@db1"] == 1)
   }
 
-  @Test func aDriftStopsARetryThatWaitsAndOneThatMayRunTwice() async throws {
+  @Test func aDriftHoldsBackRetriesAndReruns() async throws {
     for isInterrupted in [false, true] {
       let runbook = """
         step base on db { run `base` check `look-base` lasting rollback `undo-base` }
@@ -88,7 +88,7 @@ struct HeldTests {
     }
   }
 
-  @Test func aDriftHoldsBackWhatNoHostHasBegun() async throws {
+  @Test func aDriftHoldsBackAnAttemptThatIsJournaledButNotSent() async throws {
     let runbook = """
       step base on db { run `base` check `look-base` lasting rollback `undo-base` }
       step act on db { run `act` no rollback "a test" }
@@ -113,8 +113,8 @@ struct HeldTests {
     #expect(fleet.started["act@db1"] == 1 && fleet.started["act@db2"] == 1)
   }
 
-  /// It has begun; only for what has not the failure beside it is the end.
-  @Test func aRetryBesideAFailureComesAlsoAfterAResume() async throws {
+  /// A failed branch stops only steps that have not begun, and `flaky` has begun.
+  @Test func aPendingRetryBesideAFailedBranchSurvivesACrash() async throws {
     let runbook = """
       step base on db { run `base` check `look-base` lasting rollback `undo-base` }
       parallel {
@@ -138,7 +138,7 @@ struct HeldTests {
     #expect(fleet.started == ["base@db1": 1, "bad@db1": 1, "flaky@db1": 2])
   }
 
-  @Test func aRollbackDoesNotWaitForAnAnswerThatChangesNothing() async throws {
+  @Test func aRollbackDoesNotWaitForAPendingCheck() async throws {
     let runbook = "step a on db { run `a` check `never` within 10m rollback `undo-a` }"
     let fleet = fleet(failing: ["never"])
     let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
@@ -149,7 +149,7 @@ struct HeldTests {
     #expect(fleet.started == ["a@db1": 1, "undo-a@db1": 1])
   }
 
-  @Test func aRollbackStartsNothingThatHadNotBegun() async throws {
+  @Test func aRollbackDoesNotSendAnAttemptThatIsOnlyJournaled() async throws {
     let runbook = """
       step a on db { run `a` rollback `undo-a` }
       step wipe on db { run `wipe` no rollback "a test" }
@@ -167,7 +167,7 @@ struct HeldTests {
     #expect(fleet.started == ["a@db1": 1, "undo-a@db1": 1])
   }
 
-  @Test func aParallelGoesOnAfterAStepThatSaysSo() async throws {
+  @Test func aParallelGoesOnOnlyAfterAFailedStepThatSaysContinue() async throws {
     let runbook = """
       parallel {
         step c on db after a { run `c` no rollback "a test" }
@@ -189,7 +189,7 @@ struct HeldTests {
     #expect(fleet.started == ["a@db1": 1, "b@db1": 1, "c@db1": 1, "d@db1": 1])
   }
 
-  /// The one who drives gives up, the next owner begins again.
+  /// An engine gives up after that many attempts; the next resume counts from zero.
   @Test(arguments: [("", 2), ("retry 3", 3)])
   func interruptionsCountAsAttempts(_ retry: String, _ most: Int) throws {
     let runbook = try TestRunbook(

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Runbook
 
-/// `check … for D`: it holds without a break, and what nobody looked at counts for nothing.
+/// `check … for D`: the check holds without a break, and only time that an engine watched counts.
 @Suite("Checks that have to hold for some time")
 struct HoldingTests {
   /// One step with this check; `healthy` answers with these statuses, and with 0 once they are over.
@@ -41,15 +41,15 @@ struct HoldingTests {
     // After two seconds it is too late to begin.
     ("for 3s within 5s", [1, 1, 1], false),
   ])
-  func holdWithoutABreak(_ words: String, _ statuses: [Int], _ holds: Bool) async throws {
+  func aCheckMustHoldWithoutABreak(_ words: String, _ statuses: [Int], _ holds: Bool) async throws {
     let simulation = try simulation("check `healthy` \(words) no rollback \"x\"", statuses)
     #expect(try await simulation.drive() == .ended(holds ? .succeeded : .failed))
     let length = words.hasPrefix("for 30s") ? 30_000 : 3000
     #expect(await lengths(simulation.journal.facts).allSatisfy { $0 >= length })
   }
 
-  /// For how long somebody saw it hold before each end of a task: no owner looks while there is none, and
-  /// nobody while the connection is lost.
+  /// For each task that ended well, how long its check was seen to hold. Time without an engine or
+  /// without a connection does not count.
   private func lengths(_ facts: [Fact]) -> [Int] {
     var since: Timestamp?
     var lengths: [Int] = []
@@ -72,7 +72,7 @@ struct HoldingTests {
     "check `healthy` for 5s within 1m no rollback \"x\"",
     "check `healthy` for 5s rollback { run `undo` check `healthy` for 5s }",
   ])
-  func beginAnewAfterAKill(_ words: String) async throws {
+  func theTimeBeginsAnewAfterAKill(_ words: String) async throws {
     func drive(killedAt event: Int?) async throws -> [Fact] {
       let simulation = try simulation(words)
       await simulation.journal.crash(at: event)
@@ -100,7 +100,7 @@ struct HoldingTests {
   }
 
   @Test(arguments: 0..<50 as Range<UInt64>)
-  func beginAnewAfterALostConnection(seed: UInt64) async throws {
+  func theTimeBeginsAnewAfterALostConnection(seed: UInt64) async throws {
     let simulation = try simulation(
       "check `healthy` for 5s within 1m no rollback \"x\"", accidents: .init(dropsInHundred: 15),
       seed: seed)
@@ -110,7 +110,7 @@ struct HoldingTests {
   }
 
   /// An engine that was stopped, as by Ctrl-Z, has seen nothing in between.
-  @Test func beginAnewWhereTheEngineStoodStill() throws {
+  @Test func theTimeBeginsAnewAfterTheEngineWasSuspended() throws {
     let simulation = try simulation("check `healthy` for 10m no rollback \"x\"")
     var state = RunState(plan: simulation.plan, binding: simulation.binding)
     let id = TaskID("a", host: "db1")

@@ -24,7 +24,7 @@ struct HostLimitTests {
     return Simulation(runbook.plan, binding: binding, fleet: fleet)
   }
 
-  @Test func everyGroupHasTheNamedHostsAlone() async throws {
+  @Test func aLimitLeavesOnlyTheNamedHostsInEveryGroup() async throws {
     let simulation = try simulation(
       """
       hosts last is "db3"
@@ -43,7 +43,7 @@ struct HostLimitTests {
   }
 
   /// A list of addresses in a file must not lose hosts.
-  @Test func aGroupAsAValueStillHasAllOfThem() async throws {
+  @Test func theVariableOfAGroupStillListsAllHosts() async throws {
     let simulation = try simulation(
       """
       step ask { run `ask` output found no rollback "x" }
@@ -67,7 +67,7 @@ struct HostLimitTests {
     #expect(values(rolled)["db"] == "db2")
   }
 
-  @Test func aWordIsAHostOrAGroup() throws {
+  @Test func aLimitNamesHostsOrGroups() throws {
     let state = try TestRunbook(
       """
       hosts last is "db3"
@@ -85,7 +85,7 @@ struct HostLimitTests {
     return options
   }
 
-  @Test func aResumePutsTheOthersOff() async throws {
+  @Test func aLimitedResumePutsTheOtherHostsOff() async throws {
     let simulation = try simulation(
       """
       step a on db { run `a` no rollback "x" }
@@ -93,7 +93,7 @@ struct HostLimitTests {
       """
     ) { script, before in script.hasPrefix("a") && before == 0 ? nil : "" }
     #expect(try await simulation.drive() == .ended(.failed))
-    // What is put off need not answer.
+    // A host that is put off need not answer.
     simulation.fleet.setReachable("db3", false)
     #expect(try await simulation.drive(only("db1")) == .stopped(.detached))
     #expect(simulation.fleet.started == ["a@db1": 2, "a@db2": 1, "a@db3": 1])
@@ -104,8 +104,7 @@ struct HostLimitTests {
     #expect(simulation.fleet.started["b@db2"] == 1)
   }
 
-  /// Also those whose batch has not begun.
-  @Test func allHostsThatArePutOffAreNamed() async throws {
+  @Test func hostsOfLaterBatchesAreListedAsPutOff() async throws {
     let simulation = try simulation(
       #"rolling db by 1 { step roll on db { run `roll` no rollback "x" } }"#
     ) { script, before in script == "roll@db1" && before == 0 ? nil : "" }
@@ -115,7 +114,7 @@ struct HostLimitTests {
   }
 
   /// A step without hosts works for its whole batch.
-  @Test func aBatchThatIsPutOffIsLeftAlone() async throws {
+  @Test func aLocalStepDoesNotRunForABatchThatIsPutOff() async throws {
     let simulation = try simulation(
       """
       step a on db { run `a` no rollback "x" }

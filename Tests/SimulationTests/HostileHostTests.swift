@@ -5,7 +5,7 @@ import Testing
 
 @Suite("A simulated host that lies")
 struct HostileHostTests {
-  @Test func itsReportsCountForItsOwnTasksAlone() async throws {
+  @Test func aHostCannotReportOnTheTasksOfOtherHosts() async throws {
     // With its own end db1 says that everybody else has failed.
     let fleet = SimulatedFleet { host, _, _ in
       SimulatedFleet.Result(output: host, looks: host == "db1" ? 0 : 5)
@@ -24,7 +24,7 @@ struct HostileHostTests {
     #expect(try await drive(runbook, transport) == .ended(.succeeded))
   }
 
-  @Test func anActionThatIsNotEndedAtItsTimeoutIsNotWaitedForForEver() async throws {
+  @Test func anActionThatOutlivesItsTimeoutEndsInDoubt() async throws {
     let fleet = SimulatedFleet { _, _, _ in SimulatedFleet.Result(looks: 1_000_000) }
     let transport = LyingTransport(fleet, host: "db1") { report in
       guard case .looked(var statusReport) = report else { return [] }
@@ -36,7 +36,7 @@ struct HostileHostTests {
     #expect(try await drive(runbook, transport) == .stopped(.inDoubt))
   }
 
-  /// As behind a closed lid: what the hosts said meanwhile was not read yet.
+  /// As when a laptop's lid is closed: the hosts have answered, but the engine has not read it yet.
   @Test func noHostIsBlamedForTheTimeInWhichTheEngineSlept() async throws {
     let clock = ManualClock()
     let fleet = SimulatedFleet { _, _, _ in

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Locks on hosts")
 struct LockTests {
-  @Test func areTakenBeforeAnythingStartsAndReleasedOnceBeforeTheFinalEvent() async throws {
+  @Test func locksAreTakenBeforeAnyActionAndReleasedOnceBeforeTheRunEnds() async throws {
     let runbook = """
       lock "cluster" on db
       step a on db { run `a` no rollback "a test" }
@@ -26,7 +26,7 @@ struct LockTests {
         + Array(repeating: "unlocked", count: 3) + ["ended"])
   }
 
-  @Test func ofAPartAreNamedByItsParameters() async throws {
+  @Test func theLockOfAPartIsNamedByItsParameters() async throws {
     let part = """
       part locked(cluster) {
         lock "cluster:$cluster" on db

@@ -22,7 +22,7 @@ struct OutdatedTests {
     return false
   }
 
-  @Test func oneOfARunThatHasEndedStartsNothing() async throws {
+  @Test func aBackupOfARunThatHasSinceEndedStartsNothing() async throws {
     let fleet = SimulatedFleet()
     var simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .stopped(.waitingForPerson))
@@ -36,15 +36,15 @@ struct OutdatedTests {
         })
     }
     #expect(fleet.started.count == 6 && fleet.started.values.allSatisfy { $0 == 1 })
-    // The hosts were set up anew: somebody says so.
+    // The operator overrides the refusal, as after the hosts were set up anew.
     var resumeOptions = ResumeOptions()
     resumeOptions.ignoresDrift = true
     #expect(try await simulation.drive(resumeOptions) == .ended(.succeeded))
     #expect(fleet.started["one@db1"] == 1 && fleet.started["two@db1"] == 2)
   }
 
-  /// Whatever was under way: what only looks is no reason to believe the copy.
-  @Test func oneThatWasCopiedWhileAStepLookedStartsNothing() async throws {
+  /// The check could safely be asked again, but that is no reason to trust the backup.
+  @Test func aBackupMadeDuringACheckStartsNothing() async throws {
     let runbook = """
       step one on db { run `one` no rollback "a test" }
       step look on db { check `look` }
@@ -55,8 +55,8 @@ struct OutdatedTests {
     }
   }
 
-  /// The hosts that still have something to do know nothing of the run.
-  @Test func oneThatOnlyHostsWithoutWorkKnowOfStartsNothing() async throws {
+  /// The backup has never met db2. Only db1, which has no work left, can show that it is old.
+  @Test func aBackupMadeBetweenBatchesStartsNothing() async throws {
     let runbook = #"rolling db by 1 { step one on db { run `one` no rollback "a test" } }"#
     try await expectNothingTwice(runbook, hosts: 2) {
       if case .taskEnded(TaskID("one", host: "db1", batch: [1]), _) = $0 {
@@ -67,8 +67,8 @@ struct OutdatedTests {
     }
   }
 
-  /// What a cancel finds on hosts is not taken for what the journal knows of them.
-  @Test func oneThatIsCancelledStaysAsOldAsItIs() async throws {
+  /// The cancel connects to the hosts. That must not make the backup look up to date.
+  @Test func aBackupIsStillRefusedAfterACancel() async throws {
     let runbook = """
       step one on db { run `one` no rollback "a test" }
       step two on db { run `two` no rollback "a test" }
@@ -112,7 +112,7 @@ struct OutdatedTests {
     #expect(fleet.started == started)
   }
 
-  @Test func oneThatANewerOwnerLeftBehindIsToldAsThatAtOnce() async throws {
+  @Test func aBackupIsRefusedByAHostThatHasSeenANewerOwner() async throws {
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(status: script == "two" ? 1 : 0)
     }
@@ -128,7 +128,7 @@ struct OutdatedTests {
     #expect(fleet.started["two@db1"] == 3)
   }
 
-  @Test func noLinkOfAnEarlierOwnerIsNewerHoweverOftenItDialled() {
+  @Test func reconnectingNeverLiftsAnOwnersEpochAboveTheNextOwners() {
     let often = Handshake.epoch(owner: 1, link: 1_000_000)
     #expect(often < Handshake.epoch(owner: 2, link: 1))
     #expect(Handshake.epoch(owner: 1, link: 65_535) < often)

@@ -4,9 +4,9 @@ import Testing
 
 @testable import Runbook
 
-@Suite("What names mean to those who read them")
+@Suite("Outputs and groups in batches and alternatives")
 struct ReadingTests {
-  /// Runs a runbook over three hosts; returns it and what the code that begins with `told` was told.
+  /// Runs a runbook on three hosts. `told` has the variables of each script that begins with `told`.
   private func run(
     _ body: String, behave: @escaping @Sendable (SimulatedFleet.Call) -> SimulatedFleet.Result
   ) async throws -> (DriveEnd, SimulatedFleet, told: [[String: String]]) {
@@ -19,7 +19,7 @@ struct ReadingTests {
     return (end, fleet, told.withLock { $0 })
   }
 
-  @Test func anOutputIsThatOfTheBatch() async throws {
+  @Test func aRollbackReadsTheOutputOfItsOwnBatch() async throws {
     let (end, _, told) = try await run(
       """
       on failure rollback
@@ -38,7 +38,7 @@ struct ReadingTests {
     #expect(told.map { $0["target"] } == ["id-of-db2", "id-of-db1"])
   }
 
-  @Test func aFoundGroupHasInABatchWhoIsInIt() async throws {
+  @Test func aStepOnAFoundGroupRunsOnlyInTheBatchOfItsHost() async throws {
     let (end, fleet, told) = try await run(
       """
       step ask { check `true` output leader from `leader` }
@@ -54,7 +54,7 @@ struct ReadingTests {
     #expect(fleet.started.filter { $0.key.hasPrefix("promote") } == ["promote@db2": 1])
   }
 
-  @Test func ofAlternativesTheLastOneCounts() throws {
+  @Test func anOutputOfSeveralAlternativesHasTheLastValue() throws {
     var state = try TestRunbook(
       """
       first of {

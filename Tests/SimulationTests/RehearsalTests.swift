@@ -21,8 +21,8 @@ struct RehearsalTests {
     #expect(missing.steps.isEmpty && missing.alternatives.isEmpty && missing.rollbacks.isEmpty)
   }
 
-  /// An interrupted run is followed until it stands where another one stood, and not to its end.
-  @Test func whatATestTakesGrowsWithTheRunbook() async throws {
+  /// An interrupted run is followed only until it reaches a state that another run has had.
+  @Test func theCostOfARehearsalGrowsLinearlyWithTheRunbook() async throws {
     func events(_ steps: Int) async throws -> Int {
       let lines = (0..<steps).map {
         "step s\($0) on db { run `s\($0)` check `c` rollback `undo \($0)` }"
@@ -39,8 +39,8 @@ struct RehearsalTests {
     #expect(long < 6 * short, "\(short) and \(long) events")
   }
 
-  /// The power fails for a neighbour too, and an attempt that failed has left nothing to see.
-  @Test func noCheckIsBlamedForWhatWasNotDone() async throws {
+  /// A power cut also hits the parallel step, and a failed attempt leaves nothing for a check to see.
+  @Test func aCheckIsNotBlamedForAnActionThatNeverTookEffect() async throws {
     let runbook = try TestRunbook(
       """
       parallel {
@@ -63,9 +63,9 @@ struct RehearsalTests {
     var found: String
   }
 
-  /// Every rollback that is code, in every runbook.
+  /// The fault is planted into each rollback that is code.
   @Test(arguments: RehearsedRunbook.some)
-  func findARollbackThatUndoesNothing(_ runbook: RehearsedRunbook) async throws {
+  func aRehearsalFindsARollbackThatUndoesNothing(_ runbook: RehearsedRunbook) async throws {
     let fault = Fault(
       isPossible: { step in
         guard case .code = step.rollback else { return false }
@@ -76,10 +76,10 @@ struct RehearsalTests {
   }
 
   @Test(arguments: RehearsedRunbook.some)
-  func findACheckThatAlwaysHolds(_ runbook: RehearsedRunbook) async throws {
+  func aRehearsalFindsACheckThatAlwaysHolds(_ runbook: RehearsedRunbook) async throws {
     let fault = Fault(
       isPossible: { step in
-        // One that starts again by itself asks no check.
+        // A step that starts again by itself asks no check.
         guard case .run? = step.action, !(step.isApply ?? false) else { return false }
         return !step.rerunIfInterrupted
           && step.outputs.allSatisfy { $0.source != nil || $0.defaultValue != nil }
@@ -91,7 +91,7 @@ struct RehearsalTests {
     _ = try await plant(fault, in: runbook)
   }
 
-  @Test func findAStepThatNeverRuns() async throws {
+  @Test func aRehearsalFindsAStepThatNeverRuns() async throws {
     let runbook = try TestRunbook(
       #"step a on db { unless `grep x y || true` run `a` check `c` no rollback "a test" }"#,
       hosts: 1)
@@ -100,9 +100,9 @@ struct RehearsalTests {
     #expect(examination.findings == [.neverRuns("a")])
   }
 
-  /// Those of which the tests say `run once`.
+  /// The fault is planted into each step of which a test says `run once`.
   @Test(arguments: ["if interrupted rerun", "retry"])
-  func findAStepThatMustNotRunTwice(_ cause: String) async throws {
+  func aRehearsalFindsARepeatOfAStepThatMustRunOnce(_ cause: String) async throws {
     var planted = 0
     for runbook in RehearsedRunbook.some {
       let plan = try runbook.plan()

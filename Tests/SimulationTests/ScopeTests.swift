@@ -14,7 +14,7 @@ struct ScopeTests {
     }
   }
 
-  @Test func stopsAtTheFirstFailureAndResumesOnlyWhatFailed() async throws {
+  @Test func aRunStopsAtTheFirstFailureAndAResumeRetriesOnlyTheFailedTask() async throws {
     let runbook = """
       step a on db { run `a` no rollback "a test" }
       step b on db { run `b` no rollback "a test" }
@@ -46,7 +46,7 @@ struct ScopeTests {
     #expect(text == "db1\tdb1\ndb2\tdb2")
   }
 
-  @Test func undoesAScopeInReverseOrderOfItsEnds() async throws {
+  @Test func aFailedPhaseUndoesItsOwnStepsInReverseOrder() async throws {
     let runbook = """
       step before on db { run `before` rollback `undo-before` }
       phase work {
@@ -73,7 +73,7 @@ struct ScopeTests {
     #expect(fleet.started["undo-before@db1"] == 1 && fleet.started["undo-a@db1"] == 1)
   }
 
-  @Test func aRollbackOfAPartThatFailedIsResumed() async throws {
+  @Test func aFailedRollbackOfAPhaseIsResumed() async throws {
     let runbook = """
       phase work {
         on failure rollback
@@ -244,7 +244,7 @@ struct ScopeTests {
     #expect(fleet.started.values.allSatisfy { $0 == 1 })
   }
 
-  @Test func aPersonMayTakeWhatAnUnreachableHostLeftInDoubtAsDone() async throws {
+  @Test func aTaskInDoubtOnAnUnreachableHostCanBeAccepted() async throws {
     let (simulation, fleet) = try await diedInMidAction(looks: 100)
     fleet.setReachable("db2", false)
     #expect(try await simulation.drive() == .stopped(.inDoubt))
@@ -257,7 +257,7 @@ struct ScopeTests {
     #expect(fleet.started.values.allSatisfy { $0 == 1 })
   }
 
-  @Test func nothingIsStartedAgainWhereItMayStillBeAtWork() async throws {
+  @Test func aRerunDoesNotRestartAnActionThatIsStillRunning() async throws {
     let (simulation, fleet) = try await diedInMidAction(looks: 100)
     fleet.setReachable("db2", false)
     #expect(try await simulation.drive() == .stopped(.inDoubt))
@@ -268,7 +268,7 @@ struct ScopeTests {
     #expect(fleet.started["gather/a@db2"] == 1)
   }
 
-  @Test func aHostThatSomethingElseNeedsStillStopsTheRun() async throws {
+  @Test func anUnreachableHostStopsTheRunWhenAStepOutsideContinueNeedsIt() async throws {
     let runbook = """
       parallel {
         phase gather {
@@ -293,7 +293,7 @@ struct ScopeTests {
       (["one/x", "two/x@db1"], "none", .failed),
       (["one/x@db1", "undo-one"], "none", .rollbackFailed),
     ] as [([String], String, RunOutcome)])
-  func takesTheFirstAlternativeThatSucceeds(
+  func aFirstOfTakesTheFirstAlternativeThatSucceeds(
     failing: [String], taken: String, outcome: RunOutcome
   ) async throws {
     let runbook = """
@@ -311,7 +311,7 @@ struct ScopeTests {
     if taken == "two" { #expect(fleet.started["undo-one@db1"] == 1) }
   }
 
-  @Test func rollsBatchAfterBatchAndStopsAtTheFirstThatFails() async throws {
+  @Test func aRollingStopsAfterTheFirstBatchThatFails() async throws {
     let runbook = """
       rolling db by 3 {
         step drain on db { run `drain` no rollback "a test" }
@@ -327,12 +327,12 @@ struct ScopeTests {
     #expect(bad.started["restart@db6"] == 1)
   }
 
-  /// One host after the other; what fails there is `restart` on these. `db2` fails once.
+  /// `restart` fails on the hosts in `failing`: on db2 once, on the others each time.
   @Test(arguments: [
     (["db1"], 7, true), (["db1", "db4"], 7, true), (["db1", "db2", "db4"], 4, true),
     (["db1", "db2", "db4", "db5"], 4, false),
   ])
-  func rollsOnWhileFewHostsHaveDroppedOut(
+  func aRollingGoesOnUntilTooManyHostsHaveDroppedOut(
     _ failing: [String], _ begun: Int, _ resumes: Bool
   ) async throws {
     let runbook = """
@@ -354,13 +354,13 @@ struct ScopeTests {
     #expect(fleet.started["drain@local"] == begun)
     #expect(fleet.started["add@db1"] == nil && fleet.started["after@db3"] == nil)
     #expect(fleet.started["add@db3"] == 1)
-    // Only those count that fail again.
+    // A resume counts only the hosts that fail again.
     #expect(try await simulation.drive() == .ended(.failed))
     #expect((fleet.started["restart@db7"] == 1) == resumes)
     #expect(fleet.started["restart@db3"] == 1 && fleet.started["restart@db1"] == 2)
   }
 
-  @Test func whatLookedAfterAFailureIsAskedAgainByAResume() async throws {
+  @Test func aResumeRepeatsTheChecksThatFollowedAFailureOnThatHost() async throws {
     let runbook = """
       on failure continue
       step before on db { check `before` }
@@ -381,8 +381,8 @@ struct ScopeTests {
     #expect(attempts("act", "db2") == 2 && attempts("before", "db2") == 1)
   }
 
-  /// The new primary is found before the action that failed halfway is tried again.
-  @Test func whatFailedHalfwayIsTriedAgainWhateverItHasChanged() async throws {
+  /// `promote` makes db2 the primary and then fails. The resume finds the new primary first.
+  @Test func aFailedTaskIsRetriedEvenIfItsWhereNoLongerHolds() async throws {
     let runbook = """
       on failure continue
       step backup on db { run `backup` no rollback "a test" }
@@ -403,9 +403,9 @@ struct ScopeTests {
     #expect(fleet.started["promote@db2"] == 2)
   }
 
-  /// What looks after the failure counts two; after the resume it counts three.
+  /// `count` finds two healthy hosts after the failure, and three after the resume.
   @Test(arguments: [true, false])
-  func whatWasLeftOutAfterAFailureIsDecidedAgain(_ stepGoesOn: Bool) async throws {
+  func aResumeDecidesAgainTheConditionsThatFollowedAFailure(_ stepGoesOn: Bool) async throws {
     let goesOn = "on failure continue"
     let runbook = """
       \(stepGoesOn ? "" : goesOn)
@@ -434,8 +434,8 @@ struct ScopeTests {
     #expect(fleet.started["one@local"] == nil, "another alternative has taken its place")
   }
 
-  /// Two hosts have done it when the third can: nothing is bad any more then.
-  @Test func whoSatOutBeginsNothingWhoseConditionIsFalseByThen() async throws {
+  /// db1 and db3 run the steps while `bad` is 1. When db2 catches up, `bad` is 0.
+  @Test func aHostThatCatchesUpSkipsStepsWhoseConditionNoLongerHolds() async throws {
     let runbook = """
       on failure continue
       step act on db { run `act` no rollback "a test" }
@@ -462,11 +462,13 @@ struct ScopeTests {
     }
   }
 
-  /// The first two batches fail, also where only one may.
+  /// The first two batches fail: that is within a limit of 2, and beyond a limit of 1.
   @Test(arguments: [
     (2, ["patch@local": 3, "look@db3": 1, "tidy@db3": 1]), (1, ["patch@local": 2]),
   ])
-  func underContinueARollingGoesOnAsItSays(_ most: Int, _ started: [String: Int]) async throws {
+  func underContinueARollingKeepsItsOwnLimitOfFailures(_ most: Int, _ started: [String: Int])
+    async throws
+  {
     let runbook = """
       on failure continue
       rolling db by 1 {
@@ -530,7 +532,7 @@ struct ScopeTests {
     #expect(fleet.started["start@db2"] == 1 && fleet.started["after@db2"] == nil)
   }
 
-  @Test func aHostThatIsNotPutBackHasDroppedOut() async throws {
+  @Test func aHostWhoseRollbackAtEndFailsCountsAsDroppedOut() async throws {
     let runbook = """
       rolling db by 1 {
         on failure continue up to 1
@@ -542,7 +544,7 @@ struct ScopeTests {
     #expect(fleet.started == ["out@db1": 1, "in@db1": 1, "out@db2": 1, "in@db2": 1])
   }
 
-  @Test func aHostThatIsNotPutBackKeepsNoOtherOneOut() async throws {
+  @Test func aFailedRollbackAtEndOnOneHostDoesNotStopItOnOthers() async throws {
     let runbook = """
       rolling db by 2 {
         on failure continue up to 1
@@ -556,7 +558,7 @@ struct ScopeTests {
     #expect(fleet.started["in@db3"] == 1)
   }
 
-  /// All tasks were looked through for each batch before, whenever anything happened.
+  /// Guards against a scheduler that goes through all tasks for each batch at every event.
   @Test(.timeLimit(.minutes(1))) func manyBatchesThatUndoSomethingAtTheirEndTakeLittleTime()
     async throws
   {
@@ -573,7 +575,7 @@ struct ScopeTests {
     #expect(fleet.started.count == 598)
   }
 
-  @Test func retriesWithinItsBound() async throws {
+  @Test func aStepIsTriedNoMoreOftenThanRetrySays() async throws {
     let runbook = #"step flaky on db { run `flaky` no rollback "a test" retry 3 every 2s }"#
     let fleet = SimulatedFleet { _, _, before in SimulatedFleet.Result(status: before < 2 ? 1 : 0) }
     #expect(try await Simulation(runbook, hosts: 1, fleet: fleet).drive() == .ended(.succeeded))
@@ -583,7 +585,7 @@ struct ScopeTests {
     #expect(hopeless.started["flaky@db1"] == 3)
   }
 
-  @Test func killedAtEachEventARollbackUndoesEverythingOnce() async throws {
+  @Test func aRollbackUndoesEachStepOnceAfterACrashAtAnyEvent() async throws {
     let runbook = """
       on failure rollback
       step a on db { run `a` rollback `undo-a` }

@@ -3,11 +3,10 @@ import Testing
 
 @testable import Runbook
 
-/// What a task that counts as done without having ended is worth to those that read its outputs.
+/// Which outputs later steps get from a task that was interrupted and then counted as done.
 @Suite("Outputs of tasks whose outcome can't be known")
 struct SettlingTests {
-  /// `long` prints a colour; its host loses its power while it runs. Whatever reads the colour in a
-  /// `when` comes after it.
+  /// The engine dies and the power fails while `long` runs. `clauses` declare its output `colour`.
   private func interrupted(with clauses: String) async throws -> (Simulation, SimulatedFleet) {
     let runbook = """
       step long { run `long` \(clauses) no rollback "a test" }
@@ -30,7 +29,7 @@ struct SettlingTests {
     return (simulation, fleet)
   }
 
-  @Test func staysInDoubtWhereItsCheckHoldsAndWhatItPrintedMayBeAPart() async throws {
+  @Test func aCheckSettlesNoDoubtWhenThePrintedOutputMayBeIncomplete() async throws {
     let (simulation, fleet) = try await interrupted(with: "check `look` output colour")
     #expect(try await simulation.drive() == .stopped(.inDoubt))
     #expect(fleet.started == ["long@local": 1])
@@ -38,20 +37,20 @@ struct SettlingTests {
       await simulation.state.steps[Instance("other")] == nil, "no guess")
   }
 
-  @Test func itsCheckDecidesWhereTheOutputHasCodeOfItsOwn() async throws {
+  @Test func aCheckSettlesTheDoubtWhenTheOutputHasItsOwnCode() async throws {
     let (simulation, fleet) = try await interrupted(
       with: "check `look` output colour from `source`")
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["long@local": 1, "red@local": 1])
   }
 
-  @Test func itsCheckDecidesWhereTheOutputHasADefault() async throws {
+  @Test func aCheckSettlesTheDoubtWhenTheOutputHasADefault() async throws {
     let (simulation, fleet) = try await interrupted(with: #"check `look` output colour = "blue""#)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started == ["long@local": 1, "other@local": 1])
   }
 
-  @Test func whoTakesItAsDoneTakesWhatWasKeptOfItsOutput() async throws {
+  @Test func anAcceptedTaskHasTheOutputThatWasKept() async throws {
     let (simulation, fleet) = try await interrupted(with: "output colour")
     #expect(try await simulation.drive() == .stopped(.inDoubt))
     var resumeOptions = ResumeOptions()
@@ -63,14 +62,14 @@ struct SettlingTests {
     #expect(fleet.started == ["long@local": 1, "red@local": 1])
   }
 
-  @Test func whoTakesItAsDoneHasItsOutputAskedForAlsoAfterAKill() async throws {
+  @Test func theOutputCodeOfAnAcceptedTaskRunsEvenAfterAKill() async throws {
     for crash in 0..<6 {
       let (simulation, fleet) = try await interrupted(with: "output colour from `source`")
       #expect(try await simulation.drive() == .stopped(.inDoubt))
       var resumeOptions = ResumeOptions()
       resumeOptions.accepted = [TaskName("long")]
       let known = await simulation.journal.facts.count
-      // The owner's first events are one commit: what is killed later keeps the decision.
+      // The owner's first events are one commit: a later kill does not lose the decision.
       await simulation.journal.crash(at: known + 2 + crash)
       var end = try await simulation.drive(resumeOptions)
       await simulation.journal.crash(at: nil)
@@ -80,7 +79,7 @@ struct SettlingTests {
     }
   }
 
-  @Test func aConditionWithoutAValueFailsAndLeavesNothingOut() throws {
+  @Test func aConditionOnAMissingOutputFailsItsStep() throws {
     let runbook = try TestRunbook(
       """
       step long { run `long` output colour no rollback "a test" }
@@ -101,7 +100,8 @@ struct SettlingTests {
     #expect(state.outcome == .failed)
   }
 
-  /// An expression says nothing of what a host did; what a host says is not all where there is one, too.
+  /// A true expression says nothing of what the host did. A false one fails the task, even where the
+  /// check on the host holds.
   @Test(arguments: [false, true])
   func anExpressionSettlesNoDoubt(_ hasCheckOnHost: Bool) throws {
     let checks = hasCheckOnHost ? "check `look` check not sure" : "check sure"

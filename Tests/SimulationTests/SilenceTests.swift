@@ -28,7 +28,7 @@ private struct WatchedTransport: Transport {
     return (Link(link: made.link, sees: sees), made.facts)
   }
 
-  /// They leave this machine, and stay in a buffer on the way.
+  /// The bytes leave this machine and never arrive.
   func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
     uploadData.begins(0)
     _ = uploadData.progress(uploadData.size)
@@ -53,7 +53,7 @@ private struct OneReport: Reporter {
   }
 }
 
-@Suite("Hosts that say nothing, and what is left on those that do")
+@Suite("Stalled uploads, slow hosts, and cleaning up on hosts")
 struct SilenceTests {
   private func drive(_ body: String, _ transport: WatchedTransport) async throws -> DriveEnd {
     let runbook = try TestRunbook(body)
@@ -93,7 +93,7 @@ struct SilenceTests {
     #expect(together.load(ordering: .relaxed) == 3)
   }
 
-  @Test func whatWasReadIsDiscardedWhileTheRunGoesOn() async throws {
+  @Test func aHostDiscardsFinishedAttemptsWhileTheRunGoesOn() async throws {
     let discarded = Mutex<[Int]>([])
     var transport = WatchedTransport()
     transport.sees = { frame in
@@ -105,8 +105,8 @@ struct SilenceTests {
     #expect(discarded.withLock { $0 } == [100])
   }
 
-  /// Else what it has just started would be ended as overdue.
-  @Test func theQuestionsOfARollbackHaveTimeOfTheirOwn() throws {
+  /// Otherwise a rollback that waits for its check would be ended as overdue.
+  @Test func theChecksOfARollbackHaveTheirOwnTimeLimit() throws {
     let runbook = try TestRunbook(
       "step act on db { run `act` rollback { run `undo` check `look` within 2m } }", hosts: 1)
     let state = runbook.initialState

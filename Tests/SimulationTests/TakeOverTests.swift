@@ -12,7 +12,7 @@ struct TakeOverTests {
     }
   }
 
-  /// Drives it until these events are committed; then its engine dies.
+  /// Drives the run until `isDue` holds for the committed events; then the engine dies.
   private func kill(
     _ simulation: Simulation, after isDue: @escaping @Sendable ([Event]) -> Bool
   ) async throws {
@@ -21,7 +21,7 @@ struct TakeOverTests {
     await simulation.journal.setWatch(nil)
   }
 
-  /// `conf` writes the value into a file, which the code of `show` does not tell.
+  /// `show` prints the token without naming it, as if from a file that `conf` wrote.
   @Test func aSecretOutputIsMaskedWhereverItIsPrinted() async throws {
     let runbook = """
       secret seed from env "SEED"
@@ -55,7 +55,7 @@ struct TakeOverTests {
       }
       """
     let fleet = SimulatedFleet { _, script, _ in
-      // It fails once all hosts have begun, and while they are at work.
+      // `bad` fails once all hosts have begun, and while they are at work.
       SimulatedFleet.Result(status: script == "bad" ? 1 : 0, looks: script == "one" ? 10 : 3)
     }
     let simulation = try Simulation(runbook, fleet: fleet)
@@ -68,7 +68,9 @@ struct TakeOverTests {
   }
 
   @Test(arguments: [("lock \"x\" on db", ""), ("", "check `look` lasting")])
-  func goesOnWithoutAHostUnderContinue(_ lock: String, _ check: String) async throws {
+  func underContinueAResumeGoesOnWithoutAnUnreachableHost(_ lock: String, _ check: String)
+    async throws
+  {
     let simulation = try Simulation(
       """
       \(lock)

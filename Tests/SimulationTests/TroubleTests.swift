@@ -4,10 +4,10 @@ import Testing
 
 @testable import Runbook
 
-@Suite("Hosts whose supervisor can't do what it is there for")
+@Suite("Hosts whose supervisor loses answers or is killed")
 struct TroubleTests {
   @Test(.timeLimit(.minutes(1)))
-  func answersThatAFullDiskDidNotTakeAreNotWaitedFor() async throws {
+  func aRunDoesNotWaitForAnswersLostToAFullDisk() async throws {
     let runbook = """
       step act on db { run `act` check `look` no rollback "a test" }
       step after on db { run `after` no rollback "a test" }
@@ -19,7 +19,7 @@ struct TroubleTests {
   }
 
   @Test(.timeLimit(.minutes(2)))
-  func whatDoesNotComeIsLookedForNowAndThen() async throws {
+  func missingOutputIsAskedForAboutOnceASecond() async throws {
     let fleet = SimulatedFleet(accidents: SimulatedFleet.Accidents(hidesOutput: true)) { _, _, _ in
       SimulatedFleet.Result(output: "abcd")
     }
@@ -31,7 +31,7 @@ struct TroubleTests {
     #expect(await waitUntil(.seconds(90)) { simulation.clock.now() >= begin + 60_000 })
     fleet.setAccidents(SimulatedFleet.Accidents())
     #expect(try await end == .ended(.succeeded))
-    // One a second, once the pauses have grown.
+    // One request a second, once the pauses have grown.
     #expect(fleet.looks <= 20 + (simulation.clock.now().milliseconds - begin.milliseconds) / 1000)
   }
 
@@ -41,7 +41,7 @@ struct TroubleTests {
     let asked = Mutex(0)
     let fleet = SimulatedFleet { _, script, _ in
       guard script == "look" else { return SimulatedFleet.Result() }
-      // By the action's own exchange first, then by itself.
+      // The check is first asked together with the action, then alone.
       let isFirst = asked.withLock { count in
         count += 1
         return count == 1

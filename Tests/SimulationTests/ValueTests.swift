@@ -4,7 +4,7 @@ import Testing
 
 @testable import Runbook
 
-/// What steps get to read, and that nothing starts with a part of it.
+/// No step starts with a value that is missing or masked.
 @Suite("Values that steps read")
 struct ValueTests {
   private struct OneSecret: SecretReader {
@@ -17,8 +17,10 @@ struct ValueTests {
     }
   }
 
-  /// Its journal has stars in the place of the secret's text.
-  @Test(arguments: [true, false]) func aMaskedValueIsNone(_ isPrinted: Bool) async throws {
+  /// The journal could hold the value only with stars in place of the secret.
+  @Test(arguments: [true, false]) func anOutputThatContainsASecretFailsItsTask(_ isPrinted: Bool)
+    async throws
+  {
     let runbook = """
       secret token from env "TOKEN"
       step login { run `login $token` no rollback "a test" }
@@ -73,8 +75,8 @@ struct ValueTests {
     #expect(fleet.started == ["act $token@local": 1])
   }
 
-  /// A process takes 128 KiB for one value: with it no later step would start.
-  @Test func whatIsTooLongForAnEnvironmentComesOnlyWhereItIsRead() async throws {
+  /// A process takes at most 128 KiB for one variable: if all steps got it, none would start.
+  @Test func aVeryLongValueReachesOnlyTheCodeThatReadsIt() async throws {
     let runbook = """
       step list on db { run `list` output files from `source` no rollback "a test" }
       step other on db { run `other` no rollback "a test" }
