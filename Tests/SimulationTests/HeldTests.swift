@@ -176,13 +176,10 @@ struct HeldTests {
       }
       step d on db { run `d` no rollback "a test" }
       """
-    for failing in [["a"], ["a", "b"]] {
-      let fleet = fleet(failing: Set(failing))
-      #expect(try await Simulation(runbook, hosts: 1, fleet: fleet).drive() == .ended(.failed))
-      let isStopped = failing.contains("b")
-      #expect(fleet.started["d@db1"] == (isStopped ? nil : 1), "\(failing)")
-      #expect(fleet.started["b@db1"] == 1 && fleet.started["a@db1"] == 1)
-    }
+    let both = fleet(failing: ["a", "b"])
+    #expect(try await Simulation(runbook, hosts: 1, fleet: both).drive() == .ended(.failed))
+    #expect(both.started["d@db1"] == nil)
+    #expect(both.started["b@db1"] == 1 && both.started["a@db1"] == 1)
     let fleet = fleet(failing: ["a"])
     let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
