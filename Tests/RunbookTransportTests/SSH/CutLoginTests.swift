@@ -1,3 +1,4 @@
+import FoundationEssentials
 import RunbookTestSupport
 import Testing
 
@@ -41,6 +42,48 @@ import Testing
       #expect(!reason.contains("wrong-3"))
     }
   }
+
+  @Test func aServerThatDisconnectsAfterTheLoginOnlyClosesTheChannel() async throws {
+    try await LoopbackSSHD.run { servers in
+      let log = servers[0].directory + "/port"
+      let server = try SpawnedProcess(
+        "/usr/bin/python3", ["-c", Self.disconnectingServer], log: log, errors: log + ".errors")
+      defer { server.end() }
+      func port() -> Int? {
+        (try? String(contentsOfFile: log, encoding: .utf8)).flatMap { Int($0) }
+      }
+      try #require(await waitUntil(.seconds(60)) { port() != nil })
+      var options = servers[0].options
+      options.acceptNewHostKeys = true
+      let dialer = SSHImplementation.libssh2.dialer(options: options) { _ in }
+      let recorder = ChannelRecorder()
+      let channel = try await dialer.dial(
+        Host(name: "a", address: "127.0.0.1", port: port()), command: "exec cat",
+        receive: recorder.receive)
+      channel.write([10])
+      #expect(await recorder.waitForClose())
+      await dialer.shutDown()
+    }
+  }
+
+  /// Lets anyone in, and answers the first byte with SSH_MSG_DISCONNECT. OpenSSH can't be made to do that.
+  private static let disconnectingServer = """
+    import paramiko, socket
+    class Server(paramiko.ServerInterface):
+        def get_allowed_auths(self, user): return "publickey"
+        def check_auth_publickey(self, user, key): return paramiko.AUTH_SUCCESSFUL
+        def check_channel_request(self, kind, number): return paramiko.OPEN_SUCCEEDED
+        def check_channel_exec_request(self, channel, command): return True
+    listener = socket.create_server(("127.0.0.1", 0))
+    print(listener.getsockname()[1], end="", flush=True)
+    link = paramiko.Transport(listener.accept()[0])
+    link.add_server_key(paramiko.ECDSAKey.generate())
+    link.start_server(server=Server())
+    channel = link.accept(60)
+    channel.recv(1)
+    link._send_message(paramiko.Message().add_byte(bytes([1])).add_int(11).add_string("bye").add_string(""))
+    link.join(60)
+    """
 }
 
 extension SSHImplementation {

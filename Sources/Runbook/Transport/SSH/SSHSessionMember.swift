@@ -37,6 +37,8 @@ final class SSHSessionMember: IOMember {
   ) {
     self.handover = handover
     self.receive = receive
+    // The login's disconnect callback writes to `abstract`, which from here on points to this object.
+    libssh2_session_callback_set(handover.session, LIBSSH2_CALLBACK_DISCONNECT, nil)
     libssh2_session_abstract(handover.session)?.pointee =
       Unmanaged.passUnretained(self).toOpaque()
     libssh2_session_callback_set(
