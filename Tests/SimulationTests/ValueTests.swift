@@ -92,4 +92,17 @@ struct ValueTests {
     #expect(lengths.withLock { $0["other"] } == nil)
     #expect(lengths.withLock { $0["read $files_by_host"] ?? 0 } > 150_000)
   }
+
+  @Test func keepNothingAlsoHoldsWhenAResumeAsksALastingCheckAgain() async throws {
+    let simulation = try Simulation(
+      """
+      step key on db { check `show-key` lasting keep nothing }
+      step ask { confirm "Go on?" }
+      """, hosts: 1, fleet: SimulatedFleet { _, _, _ in SimulatedFleet.Result(output: "private") })
+    for _ in 1...2 { #expect(try await simulation.drive() == .stopped(.waitingForPerson)) }
+    let answers = await simulation.journal.facts.flatMap { fact in
+      if case .rechecked(_, _, let answers) = fact.event { answers } else { [ProbeAnswer]() }
+    }
+    #expect(answers.map(\.text) == [[]])
+  }
 }

@@ -322,7 +322,7 @@ package actor Forecaster {
     switch reply {
     case .failure(let error): return Forecast.Item(task: id, verdict: .noAnswer(error.reason))
     case .success(let reply):
-      let answers = reply.answers.map(redact)
+      let answers = reply.answers.map { vault.redactor.redact(step.kept(of: $0)) }
       func found(_ stage: ProbeStage, _ index: Int) -> ProbeAnswer? {
         answers.last { $0.stage == stage && $0.index == index }
       }
@@ -372,18 +372,11 @@ package actor Forecaster {
       // A forecast does not keep secret outputs.
       if state.index.secretFlow.contains(step.path, output.name) { continue }
       // A value that contains a secret is unusable once masked.
-      if redact(answer).text != answer.text { continue }
+      if vault.redactor.redact(answer).text != answer.text { continue }
       if let value = try? Value(output: answer.text, as: output.type) {
         apply(.outputSet(id, name: output.name, value: value))
       }
     }
-  }
-
-  private func redact(_ answer: ProbeAnswer) -> ProbeAnswer {
-    var answer = answer
-    answer.text = vault.redactor.redact(answer.text, isFinal: true)
-    answer.errorText = vault.redactor.redact(answer.errorText, isFinal: true)
-    return answer
   }
 
   private func leaveOut(_ scope: Int, _ batch: [Int]) {

@@ -768,9 +768,10 @@ extension RunDriver {
   private func conclude(_ question: Question, _ end: ExchangeEnd) {
     let answers: [ProbeAnswer]
     switch question.subject {
-    case .poll(let id), .reloadSecretOutputs(let id):
+    case .poll(let id), .recheck(let id), .reloadSecretOutputs(let id):
       answers = conceal(question.inquiry.answers, of: id)
-    case .recheck, .compare, .lock, .unlock, .upload: answers = question.inquiry.answers.map(redact)
+    case .compare, .lock, .unlock, .upload:
+      answers = question.inquiry.answers.map(vault.redactor.redact)
     }
     switch question.subject {
     case .poll(let id): record(.polled(id, end, answers: answers))
@@ -916,21 +917,6 @@ extension RunDriver {
     if answer.stage != .output { answer.text = [] }
     answer.errorText = Array("withheld: a secret has changed since".utf8)
     return answer
-  }
-
-  func redact(_ answer: ProbeAnswer) -> ProbeAnswer {
-    var answer = answer
-    answer.text = redact(answer.text, isCut: answer.isTruncated)
-    answer.errorText = redact(
-      answer.errorText, isCut: answer.errorText.count >= ProbeAnswer.mostErrorText)
-    return answer
-  }
-
-  /// - Parameter isCut: the host truncated the text, possibly inside a secret. Trailing bytes that may start
-  ///   a secret are then masked too.
-  private func redact(_ bytes: [UInt8], isCut: Bool) -> [UInt8] {
-    let shown = vault.redactor.redact(bytes, isFinal: !isCut)
-    return shown + [UInt8](repeating: Redactor.mask, count: bytes.count - shown.count)
   }
 
   /// Frees disk space on the host in steps of 4 MiB, once the bytes are journaled or recorded as skipped.
@@ -1705,19 +1691,15 @@ extension RunDriver {
 
   /// Makes answers safe to journal. The value of a secret output moves to the vault and is kept nowhere else.
   private func conceal(_ answers: [ProbeAnswer], of id: TaskID) -> [ProbeAnswer] {
-    guard let step = state.index.step(id.step) else { return answers.map(redact) }
+    guard let step = state.index.step(id.step) else { return answers.map(vault.redactor.redact) }
     return answers.map { answer in
-      var answer = answer
-      if step.keepsNothing ?? false {
-        answer.errorText = []
-        if answer.stage != .output { answer.text = [] }
-      }
+      let answer = step.kept(of: answer)
       guard answer.stage == .output, answer.index < step.outputs.count else {
-        return redact(answer)
+        return vault.redactor.redact(answer)
       }
       let output = step.outputs[answer.index]
       guard state.index.secretFlow.contains(id.step, output.name) else {
-        let shown = redact(answer)
+        let shown = vault.redactor.redact(answer)
         if answer.answer == .holds, !answer.isTruncated, shown.text != answer.text {
           record(.outputUnreadable(id, name: output.name, problem: Self.masked))
         }
@@ -1732,7 +1714,7 @@ extension RunDriver {
       }
       var shown = answer
       shown.text = []
-      return redact(shown)
+      return vault.redactor.redact(shown)
     }
   }
 

@@ -128,6 +128,20 @@ package struct Redactor: Sendable {
     return String(decoding: redact(Array(text.utf8), isFinal: true), as: UTF8.self)
   }
 
+  /// Masks both texts of an answer. The host may have truncated one inside a secret, so trailing bytes that
+  /// could start a secret are then masked too.
+  func redact(_ answer: ProbeAnswer) -> ProbeAnswer {
+    func masked(_ bytes: [UInt8], isCut: Bool) -> [UInt8] {
+      let shown = redact(bytes, isFinal: !isCut)
+      return shown + [UInt8](repeating: Self.mask, count: bytes.count - shown.count)
+    }
+    var answer = answer
+    answer.text = masked(answer.text, isCut: answer.isTruncated)
+    answer.errorText = masked(
+      answer.errorText, isCut: answer.errorText.count >= ProbeAnswer.mostErrorText)
+    return answer
+  }
+
   private func readings(
     of bytes: [UInt8], isFinal: Bool
   ) -> [(Reading, PatternMatcher)] {
