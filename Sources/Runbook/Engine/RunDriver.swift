@@ -922,8 +922,8 @@ extension RunDriver {
   /// Frees disk space on the host in steps of 4 MiB, once the bytes are journaled or recorded as skipped.
   private func punch(_ key: AttemptKey, _ stream: OutputStream, from start: Int, upTo end: Int) {
     let step = 4 << 20
-    guard end / step > start / step, let host = state.attempts[key]?.task.host,
-      let link = links[host]
+    guard end / step > start / step, let task = state.attempts[key]?.task,
+      let link = links[task.host]
     else { return }
     afterCommit.append { link.link.send(.punch(key: key, stream: stream, offset: end)) }
   }
