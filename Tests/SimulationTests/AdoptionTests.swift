@@ -255,4 +255,11 @@ struct AdoptionTests {
     #expect(fleet.started["first@db2"] == 1 && fleet.started["first@db1"] == 1)
     #expect(fleet.started["more@db1"] == 1 && fleet.started["more@db3"] == 1)
   }
+
+  @Test func anEditBelowTheFirstLineOfACheckIsADifference() throws {
+    let text = "step look on db { check ```\n  cd /srv\n  test -e raedy\n```\n}"
+    let (old, new) = try (TestRunbook(text), TestRunbook(text.replacing("raedy", with: "ready")))
+    let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
+    #expect(difference.changed.map(\.step) == ["look"])
+  }
 }

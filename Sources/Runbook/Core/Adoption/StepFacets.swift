@@ -54,6 +54,10 @@ struct StepFacets {
 
   private func text(of check: Check) -> String {
     var text = check.text
+    // `check.text` has only the first line of the code.
+    if case .code(let code, let says) = check.subject {
+      text = (check.isNegated ? "not " : "") + code.text + (says.map { " says " + $0.source } ?? "")
+    }
     if let length = check.length { text += " for " + length.duration }
     if let within = check.within { text += " within " + within.duration }
     if let every = check.every { text += " every " + every.duration }
