@@ -166,4 +166,34 @@ struct BlockEndTests {
     #expect(await simulation.state.steps[Instance("(first-of 1)")]?.failure != nil)
     #expect(try await simulation.drive() == .ended(.failed), "it can be resumed")
   }
+
+  @Test(arguments: ["on balancer", ""])
+  func aResumeDrainsOnAnotherMachineAgainBeforeItRetriesAnyHost(place: String) async throws {
+    let done = Mutex<[String]>([])
+    let fleet = SimulatedFleet { _, script, before in
+      SimulatedFleet.Result(
+        status: script == "restart" && before == 0 ? 1 : 0, looks: script == "out" ? 3 : 0
+      ) {
+        done.withLock { $0.append(script) }
+      }
+    }
+    let simulation = try Simulation(
+      """
+      hosts balancer is "db1"
+      hosts web is "db2", "db3"
+      lock "traffic" on balancer
+      phase work {
+        step out \(place) { run `out` rollback at end `in` }
+        step restart on web { run `restart` no rollback "a test" on failure continue }
+      }
+      """, fleet: fleet)
+    #expect(try await simulation.drive() == .ended(.failed))
+    #expect(try await simulation.drive() == .ended(.succeeded))
+    let round = ["out", "restart", "restart", "in"]
+    #expect(done.withLock { $0 } == round + round)
+    let intents = await simulation.journal.facts.compactMap { fact in
+      if case .attemptStarted(let id, _) = fact.event { id.step } else { nil }
+    }
+    #expect(intents.suffix(4) == ["work/out", "work/restart", "work/restart", "work/out"])
+  }
 }

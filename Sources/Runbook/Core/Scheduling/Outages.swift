@@ -179,18 +179,23 @@ extension RunState {
     return result
   }
 
-  /// The earlier tasks in enclosing blocks that `rollback at end` has undone. They must be in effect again
-  /// before this task's action starts.
-  func undoneAround(_ id: TaskID) -> [TaskID] {
+  /// The earlier `rollback at end` tasks in enclosing blocks that must be in effect while this task's action
+  /// runs. If such a step's group has the task's host, only that host's task counts. Otherwise all its tasks
+  /// count: the step may run on a load balancer, for example.
+  func temporaryChanges(around id: TaskID) -> [TaskID] {
     guard let node = index.node(of: id.step), index[node].acts else { return [] }
     return surroundings(of: node, batch: id.batch).flatMap { _, parent, scope in
       index[parent].undoneAtEnd.flatMap { path -> [TaskID] in
         guard let own = index.node(of: path), own < node else { return [] }
-        let hosts =
-          id.host == nil ? steps[Instance(path, batch: scope.batch)]?.hosts ?? [] : [nil, id.host]
-        return hosts.map { TaskID(path, host: $0, batch: scope.batch) }
+        let step = Instance(path, batch: scope.batch)
+        let hosts = steps[step]?.hosts ?? []
+        let isMember =
+          hosts.contains(id.host)
+          || index.step(path)?.group.map { members(of: $0, at: step).contains { $0 == id.host } }
+            ?? false
+        return (isMember ? [id.host] : hosts).map { TaskID(path, host: $0, batch: scope.batch) }
       }
-    }.filter { tasks[$0]?.isUndoneWell ?? false && !isUndone($0) }
+    }.filter { !isUndone($0) }
   }
 
   /// The tasks that an outage kept from starting, in reading order. A step without tasks is

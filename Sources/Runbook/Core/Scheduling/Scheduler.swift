@@ -30,6 +30,8 @@ package struct Scheduler {
   var missingHosts: Set<String?> = []
   /// The `parallel` blocks, as `[node] + batch`, in which every failed step says `on failure continue`.
   var passed: Set<[Int]> = []
+  /// Tasks that this pass reopened. The walk is already past them, so the next pass starts them.
+  var reopened: Set<TaskID> = []
   /// Whether secret outputs are still being reloaded. Computed on first use in each pass.
   var isReloading: Bool?
 
@@ -67,6 +69,7 @@ package struct Scheduler {
     isBarred = bars
     isHeld = isBarred || !state.doubts.isEmpty
     passed = []
+    reopened = []
     isReloading = nil
     let progress = run(state.index.root, batch: [], mayStart: true, goesOn: false)
     if state.closedBy != nil {
@@ -671,16 +674,23 @@ extension Scheduler {
       case .rollback: return endUndo(id, .failed(failure))
       }
     }
-    let undone = purpose == .forward ? state.undoneAround(id) : []
-    guard undone.isEmpty else {
-      for id in undone { record(.taskReopened(id, by: state.owner.name)) }
-      return .active
-    }
+    if purpose == .forward, waitsForTemporaryChanges(id) { return .active }
     let number = (state.tasks[id]?.attempts.count ?? 0) + 1
     let attempt = Attempt(key: state.nextAttemptKey, number: number, purpose: purpose)
     record(.attemptStarted(id, attempt))
     effects.insert(.follow(attempt.key))
     return .active
+  }
+
+  /// A resume may start a task in a block that had ended. The changes that `rollback at end` undid there are
+  /// made again first.
+  private mutating func waitsForTemporaryChanges(_ id: TaskID) -> Bool {
+    let changes = state.temporaryChanges(around: id)
+    for change in changes where state.tasks[change]?.isUndoneWell ?? false {
+      record(.taskReopened(change, by: state.owner.name))
+      reopened.insert(change)
+    }
+    return changes.contains(where: reopened.contains)
   }
 
   private func isGivenUp(_ host: String?) -> Bool { state.owner.hasGivenUp(host) }
