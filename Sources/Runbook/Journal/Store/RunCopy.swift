@@ -97,7 +97,10 @@ extension DatabaseStore {
     let locks = try await read { db in
       try db.all("SELECT name FROM held WHERE run = ?", number) { try $0.text(0) }
     }
-    let receivers = try await source(of: run).plan.receivers?.count ?? 0
+    // An adopted runbook may have added receivers.
+    let receivers = try await read { db in
+      try db.all("SELECT receiver FROM told WHERE run = ?", number) { try $0.count(0) }.count
+    }
     try await target.write { db in
       try HeldLocks.apply(.locksTaken(locks), run: newNumber, db)
       for rows in rest { try rows.insert(newNumber, db) }
