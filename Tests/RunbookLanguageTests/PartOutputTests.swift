@@ -66,4 +66,31 @@ import Testing
     #expect(writers.contains(["one/q/a"]))
     #expect(!writers.contains(["q/a"]))
   }
+
+  @Test func twoTypesOfOneOutputAreReportedAtTheUseOfThePart() {
+    let file = SourceFile(name: "r.runbook", text: "runbook r { first of { use a use b } }")
+    let result = Compiler.compile(file: file) { name in
+      SourceFile(
+        name: "parts/\(name).runbook",
+        text:
+          "part \(name) { step ask \"A long title\" { output x: \(name == "a" ? "int" : "bool") from `ask` } }"
+      )
+    }
+    #expect(result.diagnostics.map(\.code) == [.typeMismatch])
+    #expect(DiagnosticRenderer.render(result.diagnostics).contains("r.runbook:1:3"))
+  }
+
+  @Test(arguments: ["check `ping \"$p_addresses\"`", "confirm \"Stop $p_addresses?\""])
+  func theAddressesOfAGroupCannotBeReadBeforeItIsFound(reading: String) {
+    let text = """
+      runbook r {
+        hosts db is "h1", "h2"
+        step early { \(reading) }
+        step ask { output leader from `ask` }
+        hosts p in db from output leader
+      }
+      """
+    let result = Compiler.compile(file: SourceFile(name: "r.runbook", text: text))
+    #expect(DiagnosticRenderer.render(result.diagnostics).contains("error[R308]"))
+  }
 }

@@ -1801,7 +1801,8 @@ extension Lowering {
         report(
           .typeMismatch,
           "`\(name)` is \(shown(writer.reference.type)) here and \(shown(first.reference.type)) "
-            + "in another alternative", writer.name.range, help: "give both the same type")
+            + "in another alternative", writer.use.map { useRange($0) } ?? writer.name.range,
+          help: "give both the same type")
       }
       output.reference.writers += writer.reference.writers
       output.reference.defaultValue =
@@ -1969,11 +1970,11 @@ extension Lowering {
     case .byHost(let output):
       base = output
       isList = true
-    case .group(let group):
-      guard let found = group.foundIn, !scope.brokenGroups.contains(name) else { return }
-      base = found.text
+    case .group, .addresses:
+      guard let found = outputThatFinds(name) else { return }
+      base = found
       isList = true
-    case .value, .secret, .addresses: return
+    case .value, .secret: return
     }
     guard case .output(let output)? = scope.values[base]?.kind else { return }
     if context.role == .shell {
@@ -2077,15 +2078,22 @@ extension Lowering {
       if case .output(let output)? = scope.values[base]?.kind {
         readInText(base, output, name.range, context, isList: true)
       }
-    case .group(let group):
-      if let found = group.foundIn, !scope.brokenGroups.contains(text),
-        case .output(let output)? = scope.values[found.text]?.kind
-      {
-        readInText(found.text, output, name.range, context, isList: true)
+    case .group, .addresses:
+      if let found = outputThatFinds(text), case .output(let output)? = scope.values[found]?.kind {
+        readInText(found, output, name.range, context, isList: true)
       }
-    case .value, .addresses: break
+    case .value: break
     }
     return symbol.isUntyped ? nil : symbol.type
+  }
+
+  /// For `G` or `G_addresses` of a group `from output`: the name of that output.
+  private func outputThatFinds(_ name: String) -> String? {
+    switch scope.values[name]?.kind {
+    case .addresses(let group)?: outputThatFinds(group)
+    case .group(let group)? where !scope.brokenGroups.contains(name): group.foundIn?.text
+    default: nil
+    }
   }
 
   private mutating func readInText(
