@@ -307,10 +307,8 @@ package actor Forecaster {
   private func free(_ id: TaskID, _ step: Step) -> Forecast.Verdict {
     if let stop { return .unknown(.blocked(stop)) }
     if step.changesHost { return .wouldRun }
-    if !step.changesHost {
-      for (position, check) in step.checks.enumerated() where holds(check, id, step) == false {
-        return .stops(.check, position, .doesNotHold)
-      }
+    for (position, check) in step.checks.enumerated() where holds(check, id, step) == false {
+      return .stops(.check, position, .doesNotHold)
     }
     if case .confirm? = step.action { return .wouldAsk }
     return .holds

@@ -23,7 +23,7 @@ package struct HostInquiry: Sendable {
   ) async throws(TransportError) -> HostInquiry {
     let mailbox = Mailbox<HostReport?>()
     let handshake = Handshake(
-      run: name, hostName: Handshake.directory(of: host?.name), epoch: 1, isResumed: false)
+      run: name, hostName: Handshake.directory(of: host?.name), epoch: 1)
     let made = try await transport.connect(to: host, handshake: handshake) { mailbox.put($0) }
     return HostInquiry(
       link: made.link, clock: clock, reports: { await mailbox.takeAll().compactMap(\.self) },

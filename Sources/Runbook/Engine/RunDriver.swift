@@ -1521,7 +1521,7 @@ extension RunDriver {
     return Handshake(
       run: state.description?.id ?? "", hostName: Handshake.directory(of: host),
       epoch: Handshake.epoch(owner: state.owner.epoch, link: linkCount),
-      isResumed: state.hosts[host]?.directoryID != nil, owner: "\(state.owner.epoch).\(word)",
+      owner: "\(state.owner.epoch).\(word)",
       endMark: state.hadEnded ? "" : state.endMark)
   }
 }

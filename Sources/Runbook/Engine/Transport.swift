@@ -68,8 +68,6 @@ package struct Handshake: Hashable, Sendable {
   /// Directory of this host within the run (two inventory hosts may share one home).
   package var hostName: String
   package var epoch: Int
-  /// False on the first contact of a run: only then a state directory may be made anew silently.
-  package var isResumed: Bool
   /// `EPOCH.WORD`, with a random word. The host accepts only the first owner of each epoch.
   package var owner = ""
   /// The marker that the run leaves on hosts after a final outcome. A host that has it refuses the handshake.

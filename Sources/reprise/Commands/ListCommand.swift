@@ -90,7 +90,7 @@ private enum RunbookList {
 
   private static func line(_ input: InputDeclaration, column: Int) -> Line {
     var line = Line(String(repeating: " ", count: column))
-    let value = input.defaultValue.map(text) ?? input.type.rawValue.uppercased()
+    let value = input.defaultValue.map(\.inputText) ?? input.type.rawValue.uppercased()
     line.append("--input \(input.name)=" + Commands.quoted(value), .active)
     if input.defaultValue == nil { line.append("  must be given", .attention) }
     let words = firstLine(input.documentation)
@@ -115,17 +115,9 @@ private enum RunbookList {
       json.object {
         $0.fields(
           ("name", input.name), ("type", input.type.rawValue),
-          ("default", input.defaultValue.map(text)),
+          ("default", input.defaultValue.map(\.inputText)),
           ("documentation", input.documentation))
       }
-    }
-  }
-
-  /// The value as it is written after `--input`.
-  private static func text(_ value: Value) -> String {
-    switch value {
-    case .duration(let milliseconds): DurationText.written(milliseconds)
-    case .string, .int, .bool: value.environmentText
     }
   }
 

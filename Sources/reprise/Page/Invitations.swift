@@ -19,8 +19,7 @@ struct Invitations {
         defer { bytes = nil }
         return bytes
       }
-      return hash.prefix(16).map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
-        .joined()
+      return hash.prefix(16).hexadecimal
     }
   }
 

@@ -126,7 +126,7 @@ extension PageServer {
       [name, "--runbooks", options.runbooks.directory] + options.hosts.flags
     for input in try plan(name).inputs {
       guard let value = form["input-" + input.name],
-        value != input.defaultValue.map(StartPage.text)
+        value != input.defaultValue.map(\.inputText)
       else { continue }
       words += ["--input", "\(input.name)=\(value)"]
     }

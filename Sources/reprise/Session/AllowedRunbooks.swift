@@ -46,8 +46,6 @@ enum AllowedRunbooks {
     var pieces = files.map { (path: Path.whole($0.name), bytes: $0.bytes) }
       .sorted { $0.path < $1.path }
       .flatMap { [Array("\($0.path)\n\($0.bytes.count)\n".utf8), $0.bytes] }[...]
-    return SHA256.hash { pieces.popFirst() }.map { byte in
-      (byte < 16 ? "0" : "") + String(byte, radix: 16)
-    }.joined()
+    return SHA256.hash { pieces.popFirst() }.hexadecimal
   }
 }

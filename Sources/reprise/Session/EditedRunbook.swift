@@ -23,7 +23,7 @@ struct EditedRunbook: Sendable {
     for input in loaded.plan.inputs {
       guard let value = state.binding.inputs[input.name] else { continue }
       let old = state.plan.inputs.first { $0.name == input.name }
-      if old?.defaultValue != value { inputs[input.name] = text(of: value) }
+      if old?.defaultValue != value { inputs[input.name] = value.inputText }
     }
     inputs.merge(try given.values()) { $1 }
     let (binding, warnings) = try RunbookDirectory.bind(
@@ -53,15 +53,5 @@ struct EditedRunbook: Sendable {
       Path.absolute(Path.directory(of: known)) != directory
     else { return known }
     return Path.join(directory, Path.name(of: known))
-  }
-
-  /// A value as the command line takes it.
-  private static func text(of value: Value) -> String {
-    switch value {
-    case .string(let text): text
-    case .int(let number): String(number)
-    case .bool(let truth): String(truth)
-    case .duration(let milliseconds): DurationText.written(milliseconds)
-    }
   }
 }

@@ -15,13 +15,10 @@ struct LocalFileReading: LocalFiles {
         size += bytes.count
         return bytes.isEmpty ? nil : bytes
       }
-      let digits = hash.map { byte in
-        (byte < 16 ? "0" : "") + String(byte, radix: 16)
-      }
       var status = stat()
       guard fstat(descriptor, &status) == 0 else { throw Self.problem(path) }
       return FileDigest(
-        size: size, sha256: digits.joined(), mode: Int(status.st_mode & 0o777))
+        size: size, sha256: hash.hexadecimal, mode: Int(status.st_mode & 0o777))
     }
   }
 

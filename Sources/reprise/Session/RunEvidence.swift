@@ -106,8 +106,7 @@ extension RunStore {
       // Events appended after the verification are left to the next report.
       let proven = Array(facts.prefix(events))
       for fact in proven { state.apply(fact) }
-      let hash = head.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-      var document = RunDocument(state, facts: proven, chainHead: hash)
+      var document = RunDocument(state, facts: proven, chainHead: head.hexadecimal)
       document.isInterrupted = run.state == .interrupted
       return document
     }

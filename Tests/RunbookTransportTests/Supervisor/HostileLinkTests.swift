@@ -41,7 +41,7 @@ struct HostileLinkTests {
       let reports = Reports()
       let (link, _) = try await transport.connect(
         to: server.host("a"),
-        handshake: Handshake(run: "r", hostName: "a", epoch: 1, isResumed: false),
+        handshake: Handshake(run: "r", hostName: "a", epoch: 1),
         receive: { reports.take($0) })
       link.send(.exchange(Exchange(key: "1.1", items: [.run("true")], environment: [:])))
       link.send(.look(StatusRequest(key: "1.1")))

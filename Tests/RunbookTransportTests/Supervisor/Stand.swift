@@ -62,7 +62,7 @@ final class Stand: Sendable {
     do {
       let (link, facts) = try await transport.connect(
         to: nil,
-        handshake: Handshake(run: "r", hostName: host, epoch: epoch, isResumed: false),
+        handshake: Handshake(run: "r", hostName: host, epoch: epoch),
         receive: { reports.take($0) })
       let station = Station(link: link, facts: facts, reports: reports)
       open.withLock { $0.append((transport, station)) }

@@ -46,8 +46,7 @@ package struct PlanDifference: Hashable, Sendable {
     }
     added = fresh.map(\.path)
     around =
-      Self.parts(
-        Self.facets(old, before, renamed), Self.facets(new, after, [])) + order(before, after)
+      Self.parts(Self.facets(old, before), Self.facets(new, after)) + order(before, after)
       + Self.hosts(oldBinding, newBinding)
   }
 
@@ -84,9 +83,7 @@ package struct PlanDifference: Hashable, Sendable {
     return parts + come.map { Part(name: $0.name, before: nil, after: $0.text) }
   }
 
-  private static func facets(
-    _ plan: Plan, _ index: PlanIndex, _ renamed: [Renaming]
-  ) -> [Facet] {
+  private static func facets(_ plan: Plan, _ index: PlanIndex) -> [Facet] {
     var facets = [Facet("on failure", plan.onFailure.rawValue)]
     for node in index.nodes {
       switch node.kind {

@@ -130,6 +130,18 @@ extension Step {
       }
   }
 
+  /// The check that an answer or a failure names by its stage and position.
+  func check(_ stage: ProbeStage, _ position: Int, isRollback: Bool = false) -> Check? {
+    let list: [Check] =
+      switch stage {
+      case .require: requires
+      case .unless: unless
+      case .check: isRollback ? rollbackChecks : checks
+      case .output: []
+      }
+    return list.indices.contains(position) ? list[position] : nil
+  }
+
   /// The answer without the text that `keep nothing` forbids to store or show.
   func kept(of answer: ProbeAnswer) -> ProbeAnswer {
     guard keepsNothing ?? false else { return answer }

@@ -570,13 +570,7 @@ extension RunState {
   /// The index of the check to poll: one that failed and has `within`, or one that must keep holding (`for`).
   private func polledCheck(_ end: ExchangeEnd, of attempt: AttemptState) -> Int? {
     guard let step = index.step(attempt.task.step) else { return nil }
-    let checks: [Check]
-    switch attempt.attempt.purpose {
-    case .forward: checks = step.checks
-    case .rollback:
-      guard case .code(_, let own) = step.rollback else { return nil }
-      checks = own
-    }
+    let checks = attempt.attempt.purpose == .forward ? step.checks : step.rollbackChecks
     if end.verdict == .complete { return checks.firstIndex(where: \.mustGoOnHolding) }
     guard case .checkFailed(let position) = end.verdict, position < checks.count else { return nil }
     return checks[position].within == nil ? nil : position

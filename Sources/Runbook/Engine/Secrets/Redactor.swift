@@ -46,8 +46,7 @@ package struct Redactor: Sendable {
       let encoded = Base64.core(of: value, alignment: alignment)
       if encoded.count >= Self.shortestSecret { base64.add(encoded) }
     }
-    hexadecimal.add(
-      value.flatMap { Array(($0 < 16 ? "0" : "").utf8) + String($0, radix: 16).utf8 })
+    hexadecimal.add(Array(value.hexadecimal.utf8))
   }
 
   /// The trimmed lines of a value, except those that are too short or only punctuation.

@@ -1649,7 +1649,7 @@ extension Lowering {
     }
     let isEverything = pattern.hasPrefix("[") || pattern.utf8.allSatisfy { "*?.".utf8.contains($0) }
     let isSystem =
-      directory.isEmpty && isWhole || directory == "var" || directory == "usr"
+      directory.isEmpty && isWhole || directory == "var"
       || parts.first.map { Self.systemDirectories.contains(String($0)) } ?? false
     if isSystem || isEverything && Self.sharedDirectories.contains(directory) {
       return report(

@@ -162,7 +162,7 @@ struct Parser {
     while current.kind != .rightParenthesis {
       if isUnclosed(open) { return result }
       guard let name = valueName("the name of a parameter") else {
-        lose(untilClosing: true)
+        loseList()
         return result
       }
       var parameter = ParameterSyntax(name: name, kind: .value(.string))
@@ -187,7 +187,7 @@ struct Parser {
       } else if current.kind != .rightParenthesis {
         if isUnclosed(open) { return result }
         expected("`,` or `)`")
-        lose(untilClosing: true)
+        loseList()
         return result
       }
     }
@@ -369,10 +369,17 @@ extension Parser {
   // MARK: - What is lost
 
   /// Skips to the next form or the end of the block, and adds the skipped words to `lostWords`.
-  mutating func recover() {
+  ///
+  /// - Parameter kind: also stop at a line that seems to start with a misspelt keyword of such a block.
+  mutating func recover(to kind: BlockKind? = nil) {
     var depth = 0
     while current.kind != .end {
       if depth == 0, current.kind == .rightBrace || beginsForm { return }
+      if depth == 0, let kind, current.kind == .word, current.isFirstOnLine,
+        nearestForm(to: text(current), in: kind) != nil
+      {
+        return
+      }
       if current.kind == .leftBrace { depth += 1 }
       if current.kind == .rightBrace { depth -= 1 }
       lose(current)
@@ -387,7 +394,7 @@ extension Parser {
   }
 
   /// Skips the rest of a list in parentheses. Stops early at a form or a brace.
-  mutating func lose(untilClosing: Bool) {
+  mutating func loseList() {
     while current.kind != .end, current.kind != .leftBrace, current.kind != .rightBrace,
       !beginsForm
     {
@@ -1133,7 +1140,7 @@ extension Parser {
       let reported = diagnostics.count
       guard let name = oneOf(Self.roles) else {
         inventory.isDamaged = true
-        return lose(untilClosing: true)
+        return loseList()
       }
       if diagnostics.count > reported { inventory.isDamaged = true }
       guard current.kind == .word || current.kind == .string else {
@@ -1391,7 +1398,7 @@ extension Parser {
       }
       guard let argument = argument() else {
         use.isDamaged = true
-        return lose(untilClosing: true)
+        return loseList()
       }
       use.arguments.append(argument)
       if current.kind == .comma {
@@ -1401,7 +1408,7 @@ extension Parser {
         use.isDamaged = true
         if isUnclosed(open) { return }
         expected("`,` or `)`")
-        return lose(untilClosing: true)
+        return loseList()
       }
     }
     advance()
@@ -2571,24 +2578,6 @@ extension Parser {
       }
     }
     for token in tokens[start..<index] { lose(token) }
-  }
-
-  /// Like `recover()`, but also stops at a line that seems to start with a misspelt keyword.
-  private mutating func recover(to kind: BlockKind) {
-    var depth = 0
-    while current.kind != .end {
-      if depth == 0 {
-        if current.kind == .rightBrace || beginsForm { return }
-        let isMisspelt =
-          current.kind == .word && current.isFirstOnLine
-          && nearestForm(to: text(current), in: kind) != nil
-        if isMisspelt { return }
-      }
-      if current.kind == .leftBrace { depth += 1 }
-      if current.kind == .rightBrace { depth -= 1 }
-      lose(current)
-      advance()
-    }
   }
 
   private func listing(_ kind: BlockKind) -> String {

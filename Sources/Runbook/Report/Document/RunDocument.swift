@@ -232,18 +232,11 @@ package struct RunDocument: Sendable {
   /// The latest results of a task's `require`, `unless` and `check`.
   static func checks(of task: TaskState, _ step: Step) -> [CheckRow] {
     task.lastAnswers.compactMap { answer in
-      let list: [Check]
-      switch answer.stage {
-      case .require: list = step.requires
-      case .unless: list = step.unless
-      case .check: list = step.checks
-      case .output: return nil
-      }
-      guard answer.index < list.count else { return nil }
+      guard let check = step.check(answer.stage, answer.index) else { return nil }
       let bytes = answer.text.isEmpty ? answer.errorText : answer.text
       return CheckRow(
         task: task.id, name: step.title ?? step.path, stage: answer.stage,
-        text: list[answer.index].text, answer: answer.answer, status: answer.status,
+        text: check.text, answer: answer.answer, status: answer.status,
         found: String(decoding: bytes.prefix(600), as: UTF8.self))
     }
   }
@@ -278,14 +271,10 @@ extension RunDocument {
         .sorted { $0.id.description < $1.id.description }
       for task in tasks {
         if case .ended(.failed(let failure)) = task.phase, !task.wasCancelled {
-          add(row(failure, of: task, task.lastAnswers, step, step.checks, state), to: &rows)
+          add(row(failure, of: task, step, state, isRollback: false), to: &rows)
         }
         if case .ended(.failed(let failure)) = task.undo, failure != .cancelled {
-          var checks: [Check] = []
-          if case .code(_, let own) = step.rollback { checks = own }
-          var undone = row(failure, of: task, task.undoAnswers, step, checks, state)
-          undone.isRollback = true
-          add(undone, to: &rows)
+          add(row(failure, of: task, step, state, isRollback: true), to: &rows)
         }
       }
       for (instance, known) in state.steps where instance.path == step.path {
@@ -300,36 +289,22 @@ extension RunDocument {
   }
 
   private static func row(
-    _ failure: Failure, of task: TaskState, _ answers: [ProbeAnswer], _ step: Step,
-    _ checks: [Check], _ state: RunState
+    _ failure: Failure, of task: TaskState, _ step: Step, _ state: RunState, isRollback: Bool
   ) -> FailureRow {
-    let asked: (index: Int, list: [Check])?
-    switch failure {
-    case .require(let index): asked = (index, step.requires)
-    case .unlessCannotTell(let index): asked = (index, step.unless)
-    case .check(let index): asked = (index, checks)
-    case .action, .output, .notStarted, .group, .unreachable, .cancelled: asked = nil
-    }
-    let answer = failure.answer(among: answers)
-    var asking = ""
-    var found = ""
-    var remedy: String?
-    if let (index, list) = asked {
-      found =
-        [answer?.text ?? [], answer?.errorText ?? []]
-        .map { Printable.firstLine($0).0 }.first { !$0.isEmpty } ?? ""
-      asking = index < list.count ? list[index].text : ""
-      remedy =
-        index < list.count
-        ? list[index].remedy.map { state.text($0, for: task.id, environment: step.environment) }
-        : nil
-    } else if case .action = failure {
+    let check = failure.check(of: step, isRollback: isRollback)
+    let answer = failure.answer(among: isRollback ? task.undoAnswers : task.lastAnswers)
+    let found =
+      [answer?.text ?? [], answer?.errorText ?? []]
+      .map { Printable.firstLine($0).text }.first { !$0.isEmpty } ?? ""
+    var remedy = check?.remedy.map { state.text($0, for: task.id, environment: step.environment) }
+    if case .action = failure {
       remedy = Commands().logs(state.runID, state.commandName(of: task.id))
     }
     return FailureRow(
       step: step.path, title: step.title, hosts: [task.id.host].compactMap { $0 },
-      failure: failure, isUnknown: answer?.answer == .cannotTell, isRollback: false,
-      asked: asking, found: found, status: answer?.status, remedies: remedy.map { [$0] } ?? [])
+      failure: failure, isUnknown: answer?.answer == .cannotTell, isRollback: isRollback,
+      asked: check?.text ?? "", found: found, status: answer?.status,
+      remedies: remedy.map { [$0] } ?? [])
   }
 
   /// Merges hosts that failed in the same way into one row.

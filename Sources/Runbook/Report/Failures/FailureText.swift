@@ -151,7 +151,7 @@ package struct FailureText {
     var lines = [headline(what, state.place(group.tasks.map(\.id)), why)]
     switch group.failure {
     case .require, .unlessCannotTell, .check:
-      if let check = check(group.failure, step, isRollback: group.isRollback) {
+      if let check = group.failure.check(of: step, isRollback: group.isRollback) {
         lines += CheckText(state: state).lines(check, group.answer, of: task)
       }
     case .action: lines += action(task, step, isRollback: group.isRollback)
@@ -163,27 +163,9 @@ package struct FailureText {
     return lines
   }
 
-  /// The check that a failure names.
-  private func check(_ failure: Failure, _ step: Step, isRollback: Bool) -> Check? {
-    let (checks, position): ([Check], Int)
-    switch failure {
-    case .require(let index): (checks, position) = (step.requires, index)
-    case .unlessCannotTell(let index): (checks, position) = (step.unless, index)
-    case .check(let index):
-      position = index
-      if isRollback, case .code(_, let own) = step.rollback {
-        checks = own
-      } else {
-        checks = step.checks
-      }
-    case .action, .output, .notStarted, .group, .unreachable, .cancelled: return nil
-    }
-    return position < checks.count ? checks[position] : nil
-  }
-
   private func remedy(of failure: Failure, _ task: TaskState, isRollback: Bool) -> String {
     guard let step = state.index.step(task.id.step),
-      let text = check(failure, step, isRollback: isRollback)?.remedy
+      let text = failure.check(of: step, isRollback: isRollback)?.remedy
     else { return "" }
     return state.text(text, for: task.id, environment: step.environment)
   }

@@ -89,13 +89,21 @@ package enum FailureWords {
 extension Failure {
   /// The answer of the failed probe; nil if the failure was not a probe's, or `answers` lacks it.
   func answer(among answers: [ProbeAnswer]) -> ProbeAnswer? {
-    let (stage, position): (ProbeStage, Int)
-    switch self {
-    case .require(let index): (stage, position) = (.require, index)
-    case .unlessCannotTell(let index): (stage, position) = (.unless, index)
-    case .check(let index): (stage, position) = (.check, index)
-    case .action, .output, .notStarted, .group, .unreachable, .cancelled: return nil
-    }
+    guard let (stage, position) = probe else { return nil }
     return answers.last { $0.stage == stage && $0.index == position }
+  }
+
+  /// The check that failed; nil if the failure has another cause.
+  func check(of step: Step, isRollback: Bool) -> Check? {
+    probe.flatMap { step.check($0.stage, $0.position, isRollback: isRollback) }
+  }
+
+  private var probe: (stage: ProbeStage, position: Int)? {
+    switch self {
+    case .require(let index): (.require, index)
+    case .unlessCannotTell(let index): (.unless, index)
+    case .check(let index): (.check, index)
+    case .action, .output, .notStarted, .group, .unreachable, .cancelled: nil
+    }
   }
 }

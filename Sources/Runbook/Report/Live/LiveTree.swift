@@ -8,8 +8,6 @@ struct LiveTree {
     case brief
     /// Steps only, those that ended folded.
     case folded
-    /// Renders the same as `folded`.
-    case active
   }
 
   let picture: RunPicture
@@ -38,7 +36,7 @@ struct LiveTree {
       let isStep = state.index[id].children.isEmpty
       if isStep, own.state == .toCome {
         toCome.append(id)
-      } else if detail == .folded || detail == .active, isStep, own.isQuiet {
+      } else if detail == .folded, isStep, own.isQuiet {
         if !toCome.isEmpty { flush() }
         ended.append(id)
       } else {
@@ -52,7 +50,7 @@ struct LiveTree {
 
   /// `· clean     · install`, on as many lines as it takes; only a count where room is short.
   private func pending(_ ids: [Int], indent: Int) -> [Line] {
-    if detail == .active || detail == .folded, ids.count > 3 {
+    if detail == .folded, ids.count > 3 {
       return [Line(blanks(indent) + "· \(Words.count(ids.count, "step")) to come", .quiet)]
     }
     var lines: [Line] = []
@@ -138,7 +136,7 @@ struct LiveTree {
     switch detail {
     case .full: most = max(3, room / 2)
     case .brief: most = 1
-    case .folded, .active: return []
+    case .folded: return []
     }
     let told = tasks.compactMap { task in text.detail(of: task, step).map { (task, $0) } }
     let column = indent + min(20, told.prefix(most).map { $0.0.id.host?.count ?? 0 }.max() ?? 0)

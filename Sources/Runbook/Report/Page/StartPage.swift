@@ -56,7 +56,7 @@ package enum StartPage {
     _ input: InputDeclaration, _ given: [String: String], _ words: ReportWords
   ) -> Markup {
     let name = "input-" + input.name
-    let value = given[name] ?? input.defaultValue.map(text) ?? ""
+    let value = given[name] ?? input.defaultValue.map(\.inputText) ?? ""
     let required: Markup = input.defaultValue == nil ? " required" : ""
     let control: Markup
     switch input.type {
@@ -76,14 +76,6 @@ package enum StartPage {
     return """
       <p><label><b>\(input.name)</b> <span class="quiet">\(input.documentation)</span><br>\(control)</label></p>
       """
-  }
-
-  /// The value as it is written after `--input`.
-  package static func text(_ value: Value) -> String {
-    switch value {
-    case .duration(let milliseconds): DurationText.written(milliseconds)
-    case .string, .int, .bool: value.environmentText
-    }
   }
 }
 

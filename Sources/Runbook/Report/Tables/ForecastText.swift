@@ -233,15 +233,7 @@ package struct ForecastText {
   }
 
   private func check(_ task: TaskID, _ stage: ProbeStage, _ position: Int) -> Check? {
-    guard let step = index.step(task.step) else { return nil }
-    let list: [Check] =
-      switch stage {
-      case .require: step.requires
-      case .unless: step.unless
-      case .check: step.checks
-      case .output: []
-      }
-    return position < list.count ? list[position] : nil
+    index.step(task.step)?.check(stage, position)
   }
 
   private func said(_ row: ForecastRow) -> String? {

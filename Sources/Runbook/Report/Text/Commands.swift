@@ -30,7 +30,7 @@ package struct Commands: Hashable, Sendable {
       guard let value = state.binding.inputs[input.name], value != input.defaultValue else {
         continue
       }
-      words += ["--input", input.name + "=" + text(of: value)]
+      words += ["--input", input.name + "=" + value.inputText]
     }
     if let inventory = state.description?.inventory { words += ["--inventory", inventory] }
     let limit = hosts.map { [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
@@ -38,12 +38,6 @@ package struct Commands: Hashable, Sendable {
     // If this process got no connection options, use those stored with the run.
     if runFlags.isEmpty { words += state.description?.connection ?? [] }
     return "reprise run" + words.map { " " + Self.quoted($0) }.joined() + stateFlags + runFlags
-  }
-
-  /// As an input is written: durations with a unit.
-  private func text(of value: Value) -> String {
-    if case .duration(let milliseconds) = value { return DurationText.written(milliseconds) }
-    return value.environmentText
   }
 
   /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.
@@ -114,5 +108,13 @@ package struct Commands: Hashable, Sendable {
     }
     if isPlain, !word.isEmpty { return word }
     return "'" + word.replacing("'", with: #"'\''"#) + "'"
+  }
+}
+
+extension Value {
+  /// The value as it is written after `--input`: a duration has its unit.
+  package var inputText: String {
+    if case .duration(let milliseconds) = self { return DurationText.written(milliseconds) }
+    return environmentText
   }
 }
