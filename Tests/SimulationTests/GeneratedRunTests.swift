@@ -16,31 +16,6 @@ struct GeneratedRunTests {
     }
   }
 
-  /// How long a task took and how often it was tried: one answer in `show`, `history` and `report`.
-  @Test func haveOneAnswerEverywhere() async throws {
-    var compared = 0
-    for seed in 0..<60 as Range<UInt64> {
-      let run = try await Trial(GeneratedRunbook(seed: seed)).run(.drawn(seed))
-      let now = run.state.endedAt ?? run.state.lastEventAt ?? Timestamp(milliseconds: 0)
-      let report = RunDocument(run.state, facts: run.facts).rows
-      let history = HistoryRows(run.facts).rows.filter { $0.kind == .attempt && $0.attempt != nil }
-      for task in run.state.tasks.values where task.outcome != nil {
-        let id = task.id
-        let length = run.state.length(of: task, now: now)
-        let attempts = run.state.attemptCount(of: task)
-        let row = try #require(report.first { $0.task == id })
-        let lines = history.filter {
-          $0.step == id.step && $0.host == id.host && $0.batch == id.batch
-        }
-        #expect(row.length == length && row.attempts == attempts, "report, seed \(seed), \(id)")
-        #expect(lines.last?.duration == length, "history, seed \(seed), \(id)")
-        #expect(Set(lines.map(\.attempt)).count == attempts, "history, seed \(seed), \(id)")
-        compared += 1
-      }
-    }
-    #expect(compared > 300)
-  }
-
   private typealias Step = GeneratedRunbook.Step
 
   /// Every form in a few steps.

@@ -245,7 +245,10 @@ package struct RunState: Sendable {
       inFlight.subtract(tasks[id]?.attempts ?? [])
     case .rollbackTaskEnded(let id, let outcome):
       if !outcome.isGood { outages = nil }
-      update(id) { $0.undo = .ended(outcome) }
+      update(id) {
+        $0.undo = .ended(outcome)
+        $0.undoneAt = time
+      }
       inFlight.subtract(tasks[id]?.attempts ?? [])
       // This file was restored after `apply` had run for the other restored files: run `apply` again.
       for apply in applies(after: id) {

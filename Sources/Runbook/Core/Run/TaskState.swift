@@ -49,6 +49,8 @@ package struct TaskState: Hashable, Sendable {
   package var endOrder: Int?
   package var startedAt: Timestamp?
   package var endedAt: Timestamp?
+  /// When the rollback ended, its checks included.
+  package var undoneAt: Timestamp?
   /// The last answer of each question of the step.
   package var lastAnswers: [ProbeAnswer] = []
   /// The last answer of each check of its rollback.

@@ -167,7 +167,9 @@ package struct RunDocument: Sendable {
       for host in known.hosts {
         let id = TaskID(step.path, host: host, batch: instance.batch)
         guard let task = state.tasks[id] else { continue }
-        rows.append(row(id, step, task, rowState(task), state))
+        rows.append(
+          row(id, step, task, outcome == nil && state.asks(task) ? .waiting : rowState(task), state)
+        )
         checks += Self.checks(of: task, step)
       }
     }
@@ -187,7 +189,7 @@ package struct RunDocument: Sendable {
   private func row(
     _ id: TaskID, _ step: Step, _ task: TaskState?, _ rowState: RowState, _ state: RunState
   ) -> TaskRow {
-    let last = task?.attempts.last.flatMap { state.attempts[$0] }
+    let last = task.flatMap { state.forwardAttempts(of: $0).last }
     let now = ended ?? state.lastEventAt ?? Timestamp(milliseconds: 0)
     var undo: RowState?
     switch task?.undo {

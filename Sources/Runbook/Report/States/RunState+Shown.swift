@@ -80,7 +80,7 @@ extension RunState {
   /// How long the rollback of a task took, excluding the task itself.
   func undoLength(of task: TaskState) -> Int? {
     guard let undo = task.attempts.last.flatMap({ attempts[$0] }),
-      undo.attempt.purpose == .rollback, let end = undo.endedAt
+      undo.attempt.purpose == .rollback, let end = task.undoneAt
     else { return nil }
     return max(0, end.milliseconds - undo.startedAt.milliseconds)
   }
