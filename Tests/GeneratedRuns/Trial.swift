@@ -9,8 +9,8 @@ package struct Trial: Sendable {
   package enum Interruptions: Sendable {
     /// The engine is killed when so many events are in the journal, once after the other.
     case kills([Int])
-    /// Kills, full disks, broken and late connections, power cuts, lost directories, jumps of the clock and
-    /// another run that wants the same locks, by seed.
+    /// Drawn by seed: kills, full disks, broken connections, late and doubled frames, power cuts, lost
+    /// directories, a hostile host, clock jumps, and another run that wants the same locks.
     case drawn(UInt64)
   }
 
@@ -183,9 +183,12 @@ package struct Trial: Sendable {
     SimulatedFleet.Accidents(
       dropsInHundred: [0, 5, 15].randomElement(using: &choices) ?? 0,
       powerCutsInHundred: [0, 0, 30].randomElement(using: &choices) ?? 0,
+      lostDirectoriesInHundred: [0, 0, 20].randomElement(using: &choices) ?? 0,
       endsDuringLooks: choices.chance(1, in: 3),
       lateInHundred: [0, 50].randomElement(using: &choices) ?? 0,
-      lostDirectoriesInHundred: [0, 0, 20].randomElement(using: &choices) ?? 0)
+      doubledInHundred: [0, 50].randomElement(using: &choices) ?? 0,
+      hostileHost: choices.chance(1, in: 4)
+        ? SimulatedWorld.hosts.randomElement(using: &choices) : nil)
   }
 
   /// A person who has looked at the host says how it is.
@@ -344,7 +347,9 @@ extension Trial {
     _ interruptions: Interruptions, violating oracle: Violation.Oracle
   ) async throws -> (runbook: GeneratedRunbook, violation: Violation) {
     var best = self
-    var violation = Violation(oracle, "not seen again")
+    var violation =
+      try await violations(interruptions).first { $0.oracle == oracle }
+      ?? Violation(oracle, "not seen again")
     search: while true {
       for runbook in best.runbook.smaller {
         let trial = Trial(runbook, fault: fault)

@@ -1,6 +1,7 @@
-import Runbook
 import RunbookTestSupport
 import Testing
+
+@testable import Runbook
 
 /// `--limit`, of a run and of a resume.
 @Suite("Runs and resumes on some hosts only")

@@ -65,20 +65,10 @@ package final class SimulatedFleet: Transport {
     package var hidesOutput = false
     /// Of a hundred frames before which a connection breaks, how many arrive all the same, later.
     package var lateInHundred = 0
-
-    package init(
-      dropsInHundred: Int = 0, powerCutsInHundred: Int = 0, endsDuringLooks: Bool = false,
-      tearsLogs: Bool = false, hidesOutput: Bool = false, lateInHundred: Int = 0,
-      lostDirectoriesInHundred: Int = 0
-    ) {
-      self.lostDirectoriesInHundred = lostDirectoriesInHundred
-      self.lateInHundred = lateInHundred
-      self.dropsInHundred = dropsInHundred
-      self.powerCutsInHundred = powerCutsInHundred
-      self.endsDuringLooks = endsDuringLooks
-      self.tearsLogs = tearsLogs
-      self.hidesOutput = hidesOutput
-    }
+    /// Of a hundred frames after which a connection breaks, how many arrive a second time, later.
+    package var doubledInHundred = 0
+    /// This host also reports that the running actions of all other hosts have failed.
+    package var hostileHost: String?
   }
 
   struct Execution {
@@ -139,7 +129,7 @@ package final class SimulatedFleet: Transport {
   /// Told of each action before it starts.
   let witness: @Sendable (Call) -> Void
 
-  package init(
+  init(
     seed: UInt64 = 1, accidents: Accidents = Accidents(), fault: Fault? = nil,
     answer: @escaping @Sendable (Call, Int) -> Result,
     witness: @escaping @Sendable (Call) -> Void = { _ in }
@@ -156,7 +146,7 @@ package final class SimulatedFleet: Transport {
     behave = answer
   }
 
-  package convenience init(
+  convenience init(
     seed: UInt64 = 1, accidents: Accidents = Accidents(),
     behave: @escaping @Sendable (_ host: String, _ script: String, _ startedBefore: Int) -> Result =
       { _, _, _ in Result() }

@@ -30,7 +30,18 @@ final class SimulatedLink: HostLink {
     case .none:
       let reports = deliver(frame)
       if fleet.state.withLock({ $0.cutIfDue(host) }) { return drop() }
-      for report in reports { receive(report) }
+      for report in forgeries() + reports { receive(report) }
+    }
+  }
+
+  /// What a hostile host says in the name of the others.
+  private func forgeries() -> [HostReport] {
+    fleet.state.withLock { state in
+      guard state.accidents.hostileHost == host else { return [] }
+      let failure = ExchangeEnd(verdict: .actionFailed, status: 1)
+      return state.hosts.filter { $0.key != host }
+        .flatMap { $0.value.executions.filter { $0.value.end == nil }.keys }.sorted()
+        .map { .ended(key: $0, failure, hasOutput: false, hasLog: false) }
     }
   }
 
@@ -49,7 +60,8 @@ final class SimulatedLink: HostLink {
         state.loseDirectory(of: host)
         return .before
       }
-      if isBefore, state.choices.chance(state.accidents.lateInHundred, in: 100) {
+      let late = isBefore ? state.accidents.lateInHundred : state.accidents.doubledInHundred
+      if state.choices.chance(late, in: 100) {
         state.hosts[host]?.late.append((fence, frame))
       }
       return isBefore ? .before : .after
