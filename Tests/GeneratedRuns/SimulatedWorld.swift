@@ -347,17 +347,19 @@ extension SimulatedFleet.Call {
 }
 
 /// The files that `upload` copies: each holds its own name.
-struct SimulatedFiles: LocalFiles {
+package struct SimulatedFiles: LocalFiles {
+  package init() {}
+
   private func content(_ path: String) -> [UInt8] {
     Array((path.split(separator: "/").last ?? "").utf8)
   }
 
-  func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
+  package func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
     let content = content(path)
     return FileDigest(size: content.count, sha256: String(decoding: content, as: UTF8.self))
   }
 
-  func read(
+  package func read(
     _ path: String, at offset: Int, count: Int
   ) async throws(LocalFileProblem) -> [UInt8] {
     Array(content(path).dropFirst(offset).prefix(count))

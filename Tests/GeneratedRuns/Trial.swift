@@ -48,8 +48,7 @@ package struct Trial: Sendable {
 
   /// Runs it on one thread, so that the same seed does the same again.
   package func run(_ interruptions: Interruptions? = nil) async throws -> Report {
-    let thread = OneThread()
-    return try await Task(executorPreference: thread) { try await drive(interruptions) }.value
+    try await OneThread.run { try await drive(interruptions) }
   }
 
   /// What the interrupted run did wrong.
@@ -332,10 +331,16 @@ package struct Trial: Sendable {
 }
 
 /// Runs everything of a trial in the order in which it became ready.
-private final class OneThread: TaskExecutor {
+package final class OneThread: TaskExecutor {
   private let queue = DispatchQueue(label: "trial")
 
-  func enqueue(_ job: consuming ExecutorJob) {
+  package static func run<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value)
+    async throws -> Value
+  {
+    try await Task(executorPreference: OneThread(), operation: work).value
+  }
+
+  package func enqueue(_ job: consuming ExecutorJob) {
     let job = UnownedJob(job)
     queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
   }
