@@ -179,4 +179,21 @@ import Testing
         · after     1 host
         """)
   }
+
+  private func english(of body: String) async throws -> String {
+    let fleet = SimulatedFleet { host, _, _ in
+      SimulatedFleet.Result(output: host == "db2" ? "15" : "16")
+    }
+    let simulation = try Simulation(body, fleet: fleet)
+    _ = try await simulation.drive()
+    let document = await RunDocument(simulation.state, facts: simulation.journal.facts)
+    return MarkdownReport.render(document, ReportWords(.en), time: { _ in "04:00" })
+  }
+
+  @Test(arguments: ["", "check `true`"])
+  func aTestThatFailsByAnExpressionIsMarkedAsFailed(other: String) async throws {
+    let report = try await english(
+      of: "input status = 1 step script { \(other) check status == 0 }")
+    #expect(report.contains("| ❌ | script |"), "\(report)")
+  }
 }

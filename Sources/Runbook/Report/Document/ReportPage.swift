@@ -153,6 +153,11 @@ struct ReportPage {
       let step = tasks[0]
       let answers = document.checks.filter { $0.stage == .check && $0.task.step == step.task.step }
       let name = ReportBlock.Cell(step.title ?? step.task.step)
+      // The engine decides an expression itself, so no host's answer shows that it failed.
+      let failed = tasks.filter { if case .failed(.check, _) = $0.state { true } else { false } }
+      if !failed.isEmpty, answers.allSatisfy({ $0.answer == .holds }) {
+        return [.init("❌", .bad), name, hosts(failed.map(\.task)), found(answers)]
+      }
       guard answers.isEmpty else {
         return [sign(answers), name, hosts(answers.map(\.task)), found(answers)]
       }
