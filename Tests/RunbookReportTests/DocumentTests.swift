@@ -196,4 +196,15 @@ import Testing
       of: "input status = 1 step script { \(other) check status == 0 }")
     #expect(report.contains("| ❌ | script |"), "\(report)")
   }
+
+  @Test func hostsWithTheSameOutputShareALine() async throws {
+    let report = try await english(of: "step ask on db { output version from `version` }")
+    #expect(report.contains("db1, db3**: 16") && report.contains("db2**: 15"), "\(report)")
+  }
+
+  @Test func aFailedRunSaysHowManyTestsPassed() async throws {
+    let report = try await english(
+      of: #"step one { check `true` } step two { check `version` says "17" }"#)
+    #expect(report.contains("**Tests passed**: 1 of 2"), "\(report)")
+  }
 }

@@ -81,7 +81,7 @@ struct ReportPage {
         ["", words("condition", "condition"), words("hosts", "hôtes"), words("found", "constaté")],
         conditions))
     add(words("Decisions of people", "Décisions"), .items(decisions))
-    let evidence = document.outputs.filter { $0.value.contains("\n") }
+    let evidence = outputs.filter { $0.value.contains("\n") }
     if !evidence.isEmpty { blocks.append(.heading(words("Evidence", "Pièces"))) }
     for output in evidence {
       blocks.append(.subheading("\(words.name(of: output)), \(output.step)"))
@@ -104,6 +104,15 @@ struct ReportPage {
         words("Run", "Exécution"), "\(document.description.id) (\(document.description.runbook))"),
       item(words("By", "Par"), document.by),
     ]
+    // A run fails by one test. The reader should see at once how many others passed.
+    let signs = tests.map { $0[0].text }
+    if signs.contains("❌") {
+      let passed = signs.count { $0 == "✅" }
+      items.insert(
+        item(
+          words("Tests passed", "Tests réussis"),
+          words("\(passed) of \(signs.count)", "\(passed) sur \(signs.count)")), at: 0)
+    }
     if let started = document.started {
       items.append(item(words("Started", "Début"), time(started)))
       if let ended = document.ended {
@@ -142,8 +151,17 @@ struct ReportPage {
     return item
   }
 
+  /// Hosts that gave an output the same value share one entry.
+  private var outputs: [RunDocument.OutputRow] {
+    grouped(document.outputs) { "\($0.step) \($0.name) \($0.value)" }.map { same in
+      var output = same[0]
+      if same.count > 1 { output.host = hosts(same.map { TaskID($0.step, host: $0.host) }).text }
+      return output
+    }
+  }
+
   private var results: [ReportBlock.Item] {
-    document.outputs.filter { !$0.value.contains("\n") && !$0.value.isEmpty }
+    outputs.filter { !$0.value.contains("\n") && !$0.value.isEmpty }
       .map { item(words.name(of: $0), $0.value) }
   }
 
