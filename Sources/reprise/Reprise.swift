@@ -36,11 +36,11 @@ protocol Command: ParsableCommand {
   var common: CommonOptions { get }
   @MainActor func execute() async throws -> ExitStatus
   /// True for a command that is run for its output: it fails when that can't be written.
-  static var onlyTells: Bool { get }
+  static var isOutputOnly: Bool { get }
 }
 
 extension Command {
-  static var onlyTells: Bool { true }
+  static var isOutputOnly: Bool { true }
 }
 
 @main
@@ -75,7 +75,7 @@ enum Main {
     } catch {
       if let misspelt { refuse(misspelt) }
       let reason = Reprise.message(for: error)
-      if let meant = ForeignWords.meaning(of: Array(words), refused: reason) { refuse(meant) }
+      if let meant = OtherToolHints.meaning(of: Array(words), refused: reason) { refuse(meant) }
       Reprise.exit(withError: error)
     }
   }
@@ -131,7 +131,7 @@ enum Main {
     }
     return .usage(
       "reprise has no command `\(word)`",
-      help: (ForeignWords.commands[word] ?? Suggestion.nearest(to: word, among: names))
+      help: (OtherToolHints.commands[word] ?? Suggestion.nearest(to: word, among: names))
         .map { "did you mean `reprise \($0)`?" }
         ?? "usage: reprise COMMAND, one of " + Words.list(names, most: names.count))
   }
@@ -140,7 +140,7 @@ enum Main {
     Person.identify(in: command.common.state)
     do {
       let status = try await command.execute()
-      if type(of: command).onlyTells, let reason = Output.standard.failure {
+      if type(of: command).isOutputOnly, let reason = Output.standard.failure {
         throw CommandError.output(reason: reason)
       }
       return status

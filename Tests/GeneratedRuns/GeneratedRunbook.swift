@@ -245,13 +245,6 @@ extension GeneratedRunbook {
   }
 
   package func compile() throws(Mistakes) -> (plan: Plan, binding: Binding) {
-    try Self.compile(text)
-  }
-
-  /// A runbook of a test, called `generated`, over the same hosts.
-  package static func compile(
-    _ text: String
-  ) throws(Mistakes) -> (plan: Plan, binding: Binding) {
     let source = SourceFile(name: "generated.runbook", text: text)
     let result = Compiler.compile(file: source)
     let table = SourceFile(

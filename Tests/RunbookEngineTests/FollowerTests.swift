@@ -22,10 +22,10 @@ struct FollowerTests {
     var looks = 0
     while step != .take(.end(end, mayLackOutput: false)), looks < 1000 {
       looks += 1
-      _ = follower.beginLook(now: now)
-      _ = follower.endLook()
+      _ = follower.beginRequest(now: now)
+      _ = follower.endRequest()
       step = follower.looked(statusReport(size: 100), isRead: false, isGrown: false, now: now)
-      now = follower.nextLook ?? now
+      now = follower.nextPoll ?? now
     }
     #expect(looks == 120)
     #expect(now.milliseconds < 130_000)
@@ -36,8 +36,8 @@ struct FollowerTests {
     var follower = Follower(now: now)
     _ = follower.ended(end, isRead: false)
     for _ in 0..<50 {
-      _ = follower.beginLook(now: now)
-      _ = follower.endLook()
+      _ = follower.beginRequest(now: now)
+      _ = follower.endRequest()
       let step = follower.looked(statusReport(size: 100), isRead: false, isGrown: true, now: now)
       #expect(step == .look)
     }
@@ -46,12 +46,12 @@ struct FollowerTests {
   @Test func aLookHasAMinuteForItsAnswer() {
     let now = Timestamp(milliseconds: 5000)
     var follower = Follower(now: now)
-    #expect(follower.lookEnds == nil)
-    _ = follower.beginLook(now: now)
-    #expect(follower.nextLook == nil)
-    #expect(follower.lookEnds == now + 60_000)
-    _ = follower.endLook()
-    #expect(follower.lookEnds == nil)
+    #expect(follower.statusDeadline == nil)
+    _ = follower.beginRequest(now: now)
+    #expect(follower.nextPoll == nil)
+    #expect(follower.statusDeadline == now + 60_000)
+    _ = follower.endRequest()
+    #expect(follower.statusDeadline == nil)
   }
 
   @Test func moreAnswersThanQuestionsAreNoAnswer() {

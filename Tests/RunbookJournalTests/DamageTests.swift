@@ -119,7 +119,7 @@ import Testing
       throws: JournalError.newerVersion(
         path: "x", found: Schema.version + 1, supported: Schema.version)
     ) {
-      try JournalError.telling(path: "x") {
+      try JournalError.mappingErrors(path: "x") {
         try EventCoding.decode(Array(#"{"event":"hostDanced"}"#.utf8))
       } own: { _ in
         nil

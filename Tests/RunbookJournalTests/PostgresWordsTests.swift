@@ -9,7 +9,7 @@ import Testing
     "remaining connection slots are reserved", "server login has been failing, try again later",
   ])
   func whatMayPassIsWaitedFor(_ words: String) {
-    #expect(PostgresError(connecting: "connection to server failed: FATAL:  " + words).mayPass)
+    #expect(PostgresError(connecting: "connection to server failed: FATAL:  " + words).isTransient)
   }
 
   @Test(arguments: [
@@ -18,10 +18,10 @@ import Testing
   ])
   func whatNoWaitingMendsIsToldAtOnce(_ words: String) {
     let text = "connection to server failed: FATAL:  " + words
-    #expect(!PostgresError(connecting: text).mayPass)
+    #expect(!PostgresError(connecting: text).isTransient)
     // One of several servers may still come.
     let starting = "; connection to server failed: FATAL:  the database system is starting up"
-    #expect(PostgresError(connecting: text + starting).mayPass)
+    #expect(PostgresError(connecting: text + starting).isTransient)
   }
 
   @Test(arguments: [

@@ -24,7 +24,7 @@ struct CrashPointTests {
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(fleet.started.count == 16)
     #expect(fleet.started.values.allSatisfy { $0 == 1 })
-    #expect(fleet.farewelled == ["db1", "db2", "db3", "local"])
+    #expect(fleet.cleanedUp == ["db1", "db2", "db3", "local"])
   }
 
   @Test func noActionStartsTwiceAfterACrashAtAnyEvent() async throws {

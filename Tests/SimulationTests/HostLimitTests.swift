@@ -98,7 +98,7 @@ struct HostLimitTests {
     simulation.fleet.setReachable("db3", false)
     #expect(try await simulation.drive(only("db1")) == .stopped(.detached))
     #expect(simulation.fleet.started == ["a@db1": 2, "a@db2": 1, "a@db3": 1])
-    #expect(await simulation.state.hostsPutOff == ["db2", "db3"])
+    #expect(await simulation.state.deferredHosts == ["db2", "db3"])
     simulation.fleet.setReachable("db3", true)
     #expect(try await simulation.drive() == .ended(.succeeded))
     #expect(simulation.fleet.started["a@db1"] == 2 && simulation.fleet.started["a@db3"] == 2)
@@ -111,7 +111,7 @@ struct HostLimitTests {
     ) { script, before in script == "roll@db1" && before == 0 ? nil : "" }
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(try await simulation.drive(only("db1")) == .stopped(.detached))
-    #expect(await simulation.state.hostsPutOff == ["db2", "db3"])
+    #expect(await simulation.state.deferredHosts == ["db2", "db3"])
   }
 
   /// A step without hosts works for its whole batch.

@@ -484,7 +484,7 @@ struct ScopeTests {
     let simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(fleet.started == started)
-    let isTold = await simulation.state.satOut.contains(TaskID("patch", batch: [3]))
+    let isTold = await simulation.state.excludedTasks.contains(TaskID("patch", batch: [3]))
     #expect(isTold == (most == 1))
   }
 

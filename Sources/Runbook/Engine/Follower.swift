@@ -23,7 +23,7 @@ struct Follower: Hashable {
   }
 
   enum Step: Hashable {
-    /// Nothing before `nextLook`.
+    /// Nothing before `nextPoll`.
     case wait
     case look
     /// The driver must decide from the status report how to recover.
@@ -32,7 +32,7 @@ struct Follower: Hashable {
   }
 
   /// At most one status request is pending: a second would return the same bytes again.
-  private enum LookState: Hashable {
+  private enum RequestState: Hashable {
     case none
     /// Outdated: news such as the end arrived after the request was sent, so its sizes may not be final.
     case underway(isOutdated: Bool)
@@ -41,13 +41,13 @@ struct Follower: Hashable {
   /// Milliseconds to wait for a status report. A host that only answers pings counts as lost.
   static let patience = 60_000
   /// After the end, missing output counts as lost after this many empty status reports (about two minutes).
-  private static let mostEmptyLooks = 120
+  private static let mostEmptyReports = 120
 
   var state: State
   let since: Timestamp
-  private var look = LookState.none
+  private var look = RequestState.none
   private var next: Timestamp
-  private var emptyLooks = 0
+  private var emptyReports = 0
   /// Milliseconds between status requests. Grows up to a second while nothing happens.
   private var pause: Int
 
@@ -59,10 +59,10 @@ struct Follower: Hashable {
   }
 
   /// When the next routine status request is due; nil while one is pending.
-  var nextLook: Timestamp? { look == .none ? next : nil }
+  var nextPoll: Timestamp? { look == .none ? next : nil }
 
   /// The deadline for the answer to the pending status request.
-  var lookEnds: Timestamp? { look == .none ? nil : next }
+  var statusDeadline: Timestamp? { look == .none ? nil : next }
 
   /// Whether the next status request also asks for live processes, which costs the host more.
   var asksAlive: Bool {
@@ -77,15 +77,15 @@ struct Follower: Hashable {
   }
 
   /// Returns false if a request is already pending. A new one then follows its answer.
-  mutating func beginLook(now: Timestamp) -> Bool {
-    guard lookAgain() == .look else { return false }
+  mutating func beginRequest(now: Timestamp) -> Bool {
+    guard requestAgain() == .look else { return false }
     look = .underway(isOutdated: false)
     next = now + Self.patience
     return true
   }
 
   /// Call when the status report arrives. Returns false if it is outdated: use only its output and answers.
-  mutating func endLook() -> Bool {
+  mutating func endRequest() -> Bool {
     defer { look = .none }
     return look != .underway(isOutdated: true)
   }
@@ -109,9 +109,9 @@ struct Follower: Hashable {
     next = now + pause
     switch state {
     case .over(let result):
-      emptyLooks = isGrown ? 0 : emptyLooks + 1
+      emptyReports = isGrown ? 0 : emptyReports + 1
       // Output that the host announced but never sends counts as lost.
-      if isRead || emptyLooks == Self.mostEmptyLooks { return .take(result) }
+      if isRead || emptyReports == Self.mostEmptyReports { return .take(result) }
       return isGrown ? .look : .wait
     case .running:
       if let end = statusReport.end { return ended(end, isRead: isRead) }
@@ -123,11 +123,11 @@ struct Follower: Hashable {
 
   mutating func finish(_ result: Result, isRead: Bool) -> Step {
     state = .over(result)
-    return isRead ? .take(result) : lookAgain()
+    return isRead ? .take(result) : requestAgain()
   }
 
   /// Requests the status now. If a request is pending, marks it as outdated, so that another one follows.
-  mutating func lookAgain() -> Step {
+  mutating func requestAgain() -> Step {
     guard look != .none else { return .look }
     look = .underway(isOutdated: true)
     return .wait
@@ -166,7 +166,7 @@ struct Inquiry {
     case .looked(let statusReport) where statusReport.key == exchange.key:
       answers += statusReport.answers
       logOffset = statusReport.logOffset
-      guard follower.endLook() else { return look(now: now) }
+      guard follower.endRequest() else { return look(now: now) }
       let isGrown = !statusReport.answers.isEmpty
       // A probe is answered at most twice: once more if a new wrapper replaces a killed one.
       guard answers.count <= 2 * exchange.items.count else { return .floods }
@@ -180,7 +180,7 @@ struct Inquiry {
   }
 
   mutating func look(now: Timestamp) -> Step {
-    follower.beginLook(now: now)
+    follower.beginRequest(now: now)
       ? .send(.look(StatusRequest(key: exchange.key, logOffset: logOffset))) : .wait
   }
 

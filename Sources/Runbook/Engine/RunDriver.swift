@@ -58,7 +58,7 @@ package actor RunDriver {
   var links: [String?: Link] = [:]
   var connecting: [String?: Reconnection] = [:]
   /// Links that are no longer used and only need closing: the host misbehaved or has lost the run's state.
-  var foreignLinks: [any HostLink] = []
+  var retiredLinks: [any HostLink] = []
   /// Hosts that an earlier owner reached and that have not answered yet. Awaited until `handshakeDeadline`.
   var hostsToMeet: Set<String?> = []
   var handshakeDeadline = Timestamp(milliseconds: 0)
@@ -119,7 +119,7 @@ package actor RunDriver {
       }
       mailbox.put(.timer(nil))
       if state.owner.epoch > 1 {
-        meetAgain(&group)
+        reconnectKnownHosts(&group)
         tellChangedSecrets()
       }
       var end: DriveEnd?
@@ -296,12 +296,12 @@ package actor RunDriver {
     let attempts = attemptsInFlight.values.compactMap { inFlight in
       switch inFlight {
       case .uploading(let upload): upload.nextTry
-      case .following(let follower): follower.nextLook ?? follower.lookEnds
+      case .following(let follower): follower.nextPoll ?? follower.statusDeadline
       case .readingOutput: nil
       }
     }
     let looks = questions.values.compactMap { question in
-      question.inquiry.follower.nextLook ?? question.inquiry.follower.lookEnds
+      question.inquiry.follower.nextPoll ?? question.inquiry.follower.statusDeadline
     }
     // A retry whose time has passed is not counted: no effect asks for that host.
     let retries = connecting.values.compactMap(\.nextTry).filter { $0 > now }
@@ -365,9 +365,9 @@ extension RunDriver {
     guard case .following(var follower)? = attemptsInFlight[key], let attempt = state.attempts[key],
       let link = links[attempt.task.host]
     else { return }
-    let mayLook = follower.beginLook(now: clock.now())
+    let mayRequest = follower.beginRequest(now: clock.now())
     attemptsInFlight[key] = .following(follower)
-    guard mayLook else { return }
+    guard mayRequest else { return }
     link.link.send(
       .look(
         StatusRequest(
@@ -383,17 +383,21 @@ extension RunDriver {
     guard now >= awakeSince + Follower.patience else { return }
     var silent: Set<String?> = []
     for case (let key, .following(let follower)) in attemptsInFlight {
-      if let end = follower.lookEnds, end <= now { silent.insert(state.attempts[key]?.task.host) }
+      if let end = follower.statusDeadline, end <= now {
+        silent.insert(state.attempts[key]?.task.host)
+      }
     }
     for question in questions.values {
-      if let end = question.inquiry.follower.lookEnds, end <= now { silent.insert(question.host) }
+      if let end = question.inquiry.follower.statusDeadline, end <= now {
+        silent.insert(question.host)
+      }
     }
     for host in silent { misbehaved(host, "it answers pings and nothing else") }
   }
 
   /// Drops the link to a host that violated the supervisor protocol.
   private func misbehaved(_ host: String?, _ reason: String) {
-    if let link = links[host] { foreignLinks.append(link.link) }
+    if let link = links[host] { retiredLinks.append(link.link) }
     violations[host, default: 0] += 1
     lost(host, violations[host] == Self.mostOffences ? .distrusted(reason) : .unreachable(reason))
     mailbox.put(.timer(nil))
@@ -406,7 +410,7 @@ extension RunDriver {
   private func requestStatusOfAttempts() {
     let now = clock.now()
     for case (let key, .following(let follower)) in attemptsInFlight {
-      if let next = follower.nextLook, next <= now { look(key) }
+      if let next = follower.nextPoll, next <= now { look(key) }
     }
   }
 
@@ -438,7 +442,7 @@ extension RunDriver {
     guard case .following(var follower)? = attemptsInFlight[key] else { return }
     if end.verdict == .alreadyClaimed {
       follower.state = .recovering
-      let step = follower.lookAgain()
+      let step = follower.requestAgain()
       follow(key, follower, step)
     } else {
       let step = follower.ended(end, isRead: isRead)
@@ -452,7 +456,7 @@ extension RunDriver {
     guard !hasTooManyAnswers(key, statusReport) else {
       return misbehaved(state.attempts[key]?.task.host, Self.floods)
     }
-    let isCurrent = follower.endLook()
+    let isCurrent = follower.endRequest()
     let isGrown = fetch(
       statusReport, isOver: isCurrent && follower.isOver || statusReport.end != nil)
     guard isCurrent, let attempt = state.attempts[key] else { return follow(key, follower, .look) }
@@ -492,12 +496,12 @@ extension RunDriver {
       (end.timedOut, end.cancelled) = (true, false)
     }
     forget(key)
-    tellLosses(key, end)
+    recordLostOutput(key, end)
     record(.exchangeEnded(key: key, end, mayLackOutput: mayLackOutput))
     let host = state.attempts[key]?.task.host
     guard end.outputEnd == .removed else { return isFinished(key, on: host) }
     // Nothing can start in a deleted state directory. Reconnecting creates a new one.
-    if let link = links[host] { foreignLinks.append(link.link) }
+    if let link = links[host] { retiredLinks.append(link.link) }
     lost(host, .unreachable("its state directory was removed"))
   }
 
@@ -740,7 +744,7 @@ extension RunDriver {
   private func requestStatusOfQuestions() {
     let now = clock.now()
     for (key, question) in questions {
-      guard let next = question.inquiry.follower.nextLook, next <= now,
+      guard let next = question.inquiry.follower.nextPoll, next <= now,
         let step = questions[key]?.inquiry.look(now: now)
       else { continue }
       act(on: step, of: key)
@@ -897,7 +901,7 @@ extension RunDriver {
   }
 
   /// Journals a gap if the host delivered less output than the attempt's final record says was printed.
-  private func tellLosses(_ key: AttemptKey, _ end: ExchangeEnd) {
+  private func recordLostOutput(_ key: AttemptKey, _ end: ExchangeEnd) {
     for (stream, size) in [(OutputStream.output, end.outputSize), (.error, end.errorSize)] {
       guard let known = state.attempts[key]?[stream], known.offset < size else { continue }
       skip(key, stream, known, upTo: size, .lost)
@@ -1287,7 +1291,7 @@ extension RunDriver {
 
   /// Connects to a host that has no link yet.
   private func connectForReport(_ host: String?) async {
-    let handshake = nextGreeting(host)
+    let handshake = nextHandshake(host)
     let number = linkCount
     let mailbox = mailbox
     do throws(TransportError) {
@@ -1348,7 +1352,7 @@ extension RunDriver {
 
   /// A new owner first connects to all hosts that earlier owners reached, because any of them may know that
   /// this journal is an old copy. It waits ten seconds; a silent host does not block the run.
-  private func meetAgain(_ group: inout DiscardingTaskGroup) {
+  private func reconnectKnownHosts(_ group: inout DiscardingTaskGroup) {
     let met = state.hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp
         && (host == nil || host.flatMap { state.binding.host($0) } != nil)
@@ -1371,7 +1375,7 @@ extension RunDriver {
     reconnection.tries += 1
     connecting[host] = reconnection
     observe(.connecting(host: host))
-    let handshake = nextGreeting(host)
+    let handshake = nextHandshake(host)
     let number = linkCount
     let (transport, mailbox) = (transport, mailbox)
     let target = host.flatMap { state.binding.host($0) }
@@ -1392,7 +1396,7 @@ extension RunDriver {
     hostsToMeet.remove(host)
     if state.cancelledBy != nil, hasForgotten(host, facts) {
       // A cancel starts nothing, so skip the host. Its new directory must not be journaled as the known one.
-      foreignLinks.append(link)
+      retiredLinks.append(link)
       record(.hostGivenUp(host: host, reason: Owner.nothingLeft))
       return
     }
@@ -1434,7 +1438,7 @@ extension RunDriver {
     }
     let patience =
       isKnown(host) ? options.reconnectFor : min(options.reconnectFor, Self.firstContact)
-    if !error.mayPass || now >= reconnection.since + patience { return giveUp(host, error) }
+    if !error.isTransient || now >= reconnection.since + patience { return giveUp(host, error) }
     let pause = min(10_000, 250 << min(reconnection.tries, 6))
     reconnection.nextTry = min(now + pause, reconnection.since + patience)
     connecting[host] = reconnection
@@ -1495,7 +1499,7 @@ extension RunDriver {
       forget(key)
     }
     questions = questions.filter { $0.value.host != host }
-    guard error.mayPass else { return giveUp(host, error) }
+    guard error.isTransient else { return giveUp(host, error) }
     record(.hostLost(host: host, reason: error.reason))
   }
 
@@ -1503,7 +1507,7 @@ extension RunDriver {
     var isOver = false
     if case .ended(let outcome) = end { isOver = outcome.isFinal }
     await withTaskGroup(of: Void.self) { group in
-      for link in foreignLinks { group.addTask { await link.close() } }
+      for link in retiredLinks { group.addTask { await link.close() } }
       for link in links.values {
         if isOver {
           link.link.send(.cleanUp(mark: state.endMark))
@@ -1513,10 +1517,10 @@ extension RunDriver {
         group.addTask { await link.link.close() }
       }
     }
-    (links, foreignLinks) = ([:], [])
+    (links, retiredLinks) = ([:], [])
   }
 
-  private func nextGreeting(_ host: String?) -> Handshake {
+  private func nextHandshake(_ host: String?) -> Handshake {
     linkCount += 1
     return Handshake(
       run: state.description?.id ?? "", hostName: Handshake.directory(of: host),

@@ -74,10 +74,11 @@ package protocol RunStore: Sendable {
   func withdraw(_ request: Int) async throws(JournalError)
 
   /// The `notify` receivers that are behind their run's last event, oldest runs first.
-  func untold() async throws(JournalError) -> [ToldReceiver]
+  func untold() async throws(JournalError) -> [ReceiverPosition]
 
   /// Updates a receiver's position. Returns false if another process was faster.
-  func move(_ receiver: ToldReceiver, to next: ToldReceiver) async throws(JournalError) -> Bool
+  func move(_ receiver: ReceiverPosition, to next: ReceiverPosition) async throws(JournalError)
+    -> Bool
 }
 
 extension RunStore {
@@ -229,7 +230,7 @@ package enum OutputPiece: Hashable, Sendable {
 }
 
 /// The delivery position of one `notify` receiver of a run.
-package struct ToldReceiver: Hashable, Sendable {
+package struct ReceiverPosition: Hashable, Sendable {
   package var run: String
   /// The index in the plan's `receivers`.
   package var number: Int

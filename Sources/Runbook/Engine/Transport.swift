@@ -52,7 +52,7 @@ package enum TransportError: Error, Hashable, Sendable {
   case ended
 
   /// Whether waiting and trying again can help.
-  package var mayPass: Bool {
+  package var isTransient: Bool {
     switch self {
     case .unreachable: true
     case .refused, .hostKeyUnknown, .hostKeyChanged, .unsuitable, .distrusted, .stale, .taken,

@@ -107,7 +107,7 @@ package final class SimulatedFleet: Transport {
     var accidents: Accidents
     var unreachable: Set<String> = []
     var freeBytes: [String: Int] = [:]
-    var isFarewelled: Set<String> = []
+    var cleanedUp: Set<String> = []
     /// Hosts whose power fails with the frame at hand.
     var cutsDue: Set<String> = []
     /// Questions whose wrapper is still to be killed.
@@ -156,7 +156,7 @@ package final class SimulatedFleet: Transport {
 
   /// How often each action was started, by `SCRIPT@HOST`.
   package var started: [String: Int] { state.withLock { $0.started } }
-  package var farewelled: Set<String> { state.withLock { $0.isFarewelled } }
+  package var cleanedUp: Set<String> { state.withLock { $0.cleanedUp } }
 
   /// How often hosts were looked at.
   package var looks: Int { state.withLock { $0.looks } }

@@ -139,7 +139,7 @@ final class SimulatedLink: HostLink {
       simulated.executions[key] = execution
       return []
     case .cleanUp:
-      state.isFarewelled.insert(host)
+      state.cleanedUp.insert(host)
       // Whoever comes again finds a new directory.
       simulated.directory += 1
       simulated.fence = 0

@@ -14,7 +14,7 @@ struct ApproveCommand: Command {
       after a no it asks again.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
   @Argument(help: "A step that asks a person: its name or its path.") var step: String

@@ -14,7 +14,7 @@ struct CancelCommand: Command {
       cancelled, and with 75 where the process that drives it has not answered within a minute.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
   @Flag(help: "One JSON object with the state of the run (\(Documents.json)).") var json = false

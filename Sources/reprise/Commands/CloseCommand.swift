@@ -15,7 +15,7 @@ struct CloseCommand: Command {
       it. History says who closed it.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
   @Flag(help: "One JSON object with the state of the run (\(Documents.json)).") var json = false

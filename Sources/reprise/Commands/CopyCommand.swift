@@ -13,7 +13,7 @@ struct CopyCommand: Command {
       only says where it is now. It can be copied back.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
   @Option(help: ArgumentHelp("A directory, or postgres://…", valueName: "state")) var to: String

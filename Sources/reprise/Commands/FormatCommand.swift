@@ -14,7 +14,7 @@ struct FormatCommand: Command {
       Code and comments keep every byte but their indentation; what a runbook does never changes.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: ArgumentHelp("Files, or - for standard input.", valueName: "file"))
   var files: [String] = []

@@ -19,7 +19,7 @@ struct GcCommand: Command {
       aside is kept: see `reprise stash`.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Flag(help: "Only tell.") var dryRun = false
   @Option(
@@ -42,7 +42,7 @@ struct GcCommand: Command {
     let store = try await common.openStore()
     let all = try await store.runs(limit: .max)
     let known = Dictionary(all.map { ($0.id, $0) }) { first, _ in first }
-    let patience = Patience()
+    let patience = ProgressNotice()
     patience.begins("reading \(Words.count(all.count, "run"))")
     var bindings: [Binding] = []
     // Old versions of files are in the state directory of the user who replaced them.

@@ -20,7 +20,7 @@ struct NewCommand: Command {
       through it before you share it.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
   /// The most commands accepted. Nobody would read a longer runbook.
   private static let most = 200
 

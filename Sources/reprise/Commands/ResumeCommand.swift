@@ -28,7 +28,7 @@ struct ResumeCommand: Command {
       are still to come.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
   @Option(
@@ -265,7 +265,7 @@ struct ResumeCommand: Command {
       line.append(" has not asked yet: your yes does not count for what it will ask")
       Output.error.write([line].rendered(common.errorStyle))
     }
-    let reopened = opening.reopened.filter { !opening.state.isPutOff($0) }
+    let reopened = opening.reopened.filter { !opening.state.isDeferred($0) }
     guard !reopened.isEmpty else { return [] }
     var line = Line("Tried again, because it failed: ")
     line.append(Words.list(opening.state.inWords(reopened), most: 8), .strong)

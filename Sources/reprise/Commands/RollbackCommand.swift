@@ -16,7 +16,7 @@ struct RollbackCommand: Command {
       `reprise resume` goes on with it, and ends with 0 then.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
   @Flag(help: "One JSON object for each event (\(Documents.json)).") var json = false

@@ -18,7 +18,7 @@ struct RunCommand: Command {
       once. A pipe whose reader goes away changes nothing.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Flag(help: "One JSON object for each event (\(Documents.json)).") var json = false
   @Flag(help: "Leave the run to `reprise standby`, on whichever machine is free.") var queue = false

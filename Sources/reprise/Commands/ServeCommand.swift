@@ -15,7 +15,7 @@ struct ServeCommand: Command {
       encrypted: without ssh put a proxy with TLS before it, and say with --url how it is reached.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Option(help: ArgumentHelp("Where it listens.", valueName: "address:port"))
   var listen = "127.0.0.1:7171"

@@ -18,7 +18,7 @@ struct StandbyCommand: Command {
       state directory in the place of a database it goes on with runs that died on this machine.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Option(help: ArgumentHelp("How many runs it drives at the same time.", valueName: "n"))
   var atMost = 8

@@ -16,7 +16,7 @@ struct StashCommand: Command {
       versions of files by their age.
       """)
 
-  static let onlyTells = false
+  static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
   @Flag(help: "Remove the files of that run for good.") var purge = false

@@ -86,7 +86,7 @@ struct DraftedRunbook {
       step.kind = .byHand("it has characters that can't stand here")
     } else if let before {
       step.before = before
-      if words.onlyLooks { step.kind = .looks }
+      if words.isReadOnly { step.kind = .looks }
       step.needsBash = words.isOfBash
       if let (user, rest) = words.asUser { (step.user, step.command) = (user, rest) }
     } else {

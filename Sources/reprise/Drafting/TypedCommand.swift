@@ -91,7 +91,7 @@ struct TypedCommand {
     "ss": ["K", "--kill"],
   ]
 
-  var onlyLooks: Bool {
+  var isReadOnly: Bool {
     !plain.contains(">") && !plain.contains("$(") && !plain.contains("`")
       && parts.allSatisfy { words in
         let options = words.dropFirst().filter { $0.hasPrefix("-") || $0.hasPrefix("+") }

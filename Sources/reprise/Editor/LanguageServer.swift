@@ -325,7 +325,7 @@ import Synchronization
     try refuseMistakes(after: changes.map(\.value))
     if let place = edits.first?.place {
       let old = place.file.bytes[place.range.start..<place.range.end]
-      tellTests(of: String(decoding: old, as: UTF8.self), around: file)
+      warnAboutTests(of: String(decoding: old, as: UTF8.self), around: file)
     }
     return [
       "changes": .object(
@@ -341,7 +341,7 @@ import Synchronization
   }
 
   /// Warns if test files still contain the old name. They name inputs and steps too, but are not edited.
-  private func tellTests(of name: String, around file: SourceFile) {
+  private func warnAboutTests(of name: String, around file: SourceFile) {
     let directory = directory(of: file.name)
     let tests = directory.names.map { Path.join(directory.path, "tests/\($0).test") }.filter {
       guard TextFile.isFile($0), let test = try? TextFile.read($0, isTyped: false) else {

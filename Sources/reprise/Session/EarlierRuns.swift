@@ -6,7 +6,7 @@ import Runbook
   /// The latest one.
   var last: RunSummary?
   /// On how many machines actions of the latest run may still be running, according to its journal.
-  var placesAtWork = 0
+  var busyMachineCount = 0
   /// Milliseconds that each step took in the latest successful run, or else in the latest run.
   var lengths: [StepPath: Int] = [:]
 
@@ -23,7 +23,7 @@ import Runbook
     result.last = own.first
     if let last = own.first, !last.isOver, let state = try? await store.state(of: last.id) {
       if last.state == .ended(.failed), state.isDeadEnd { result.last = nil }
-      result.placesAtWork = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
+      result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
     }
     let model = own.first { $0.state == .ended(.succeeded) } ?? own.first
     guard let model, model.eventCount <= mostEvents else { return result }
@@ -51,8 +51,8 @@ import Runbook
   ///
   /// - Parameter isSame: whether no inputs or inventory were given, which resuming would ignore.
   func choose(on output: Output, isSame: Bool) -> Choice {
-    guard let last, last.owner != nil || placesAtWork > 0 else { return .another }
-    let place = placesAtWork == 1 ? "one machine" : "\(placesAtWork) machines"
+    guard let last, last.owner != nil || busyMachineCount > 0 else { return .another }
+    let place = busyMachineCount == 1 ? "one machine" : "\(busyMachineCount) machines"
     output.write(
       last.owner != nil
         ? "It is still at work.\n" : "What it began may still be at work on \(place).\n")

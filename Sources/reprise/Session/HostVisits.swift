@@ -7,7 +7,7 @@ import Runbook
   let common: CommonOptions
   /// Names the temporary directory that the visit uses on each host.
   let purpose: String
-  var patience = Patience()
+  var patience = ProgressNotice()
 
   /// Visits each host; nil is this machine. Unreachable hosts are reported on standard error.
   ///

@@ -112,7 +112,7 @@ final class Interruptions: Sendable {
   }
 
   /// Restores the default signal actions after `stop`, so that Ctrl-C works at the prompt that follows.
-  func letGo() {
+  func restoreSignals() {
     for number in watched.withLock({ $0 }) { signal(number, SIG_DFL) }
   }
 

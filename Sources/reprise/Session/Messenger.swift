@@ -99,7 +99,7 @@ import Runbook
     return clock.now() > since + 60_000
   }
 
-  private func read(_ receiver: ToldReceiver) async throws(JournalError) -> Notices {
+  private func read(_ receiver: ReceiverPosition) async throws(JournalError) -> Notices {
     let run = receiver.run
     if runs[run] == nil {
       let source = try await store.source(of: run)
@@ -118,7 +118,7 @@ import Runbook
 
   /// - Parameter next: nil if none of the remaining events needs a message.
   private func tell(
-    _ receiver: ToldReceiver, _ next: Notice?, _ notices: Notices
+    _ receiver: ReceiverPosition, _ next: Notice?, _ notices: Notices
   ) async throws(JournalError) {
     var told = receiver
     told.until = Timestamp(milliseconds: 0)

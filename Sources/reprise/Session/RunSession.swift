@@ -11,7 +11,7 @@ struct RunSession {
   var opening: RunOpening
   let options: DriveOptions
   /// Whether an operator requested the rollback. Ending rolled back is then not a failure.
-  var undoesByWish = false
+  var isRollbackRequested = false
   /// Whether this session only ends running actions and starts nothing.
   var isCancelling = false
   var secrets: SecretVault?
@@ -98,7 +98,7 @@ struct RunSession {
     var session = try? taken.get()
     switch ending {
     case .cancelled, .closed: session?.isCancelling = true
-    case .undone: session?.undoesByWish = true
+    case .undone: session?.isRollbackRequested = true
     }
     return session
   }
@@ -151,7 +151,8 @@ struct RunSession {
       return .success(
         RunSession(
           store: store, journal: journal, before: state, eventCount: stored.facts.count,
-          opening: opening, options: options, undoesByWish: undoesByWish(stored.facts)))
+          opening: opening, options: options, isRollbackRequested: isRollbackRequested(stored.facts)
+        ))
     } catch {
       await journal.release()
       return .failure(error)
@@ -159,7 +160,7 @@ struct RunSession {
   }
 
   /// Whether the run's rollback was requested by an operator, and not triggered by a failure.
-  private static func undoesByWish(_ facts: [Fact]) -> Bool {
+  private static func isRollbackRequested(_ facts: [Fact]) -> Bool {
     guard let start = facts.lastIndex(where: { $0.event == .rollbackStarted(Instance("")) }) else {
       return false
     }
@@ -184,7 +185,7 @@ struct RunSession {
     let prompted = isCancelling ? [:] : try SecretPrompt.ask(declared)
     var vault = SecretVault(
       declared, reader: SecretReading(prompted: prompted, directory: directory))
-    if isCancelling || undoesByWish {
+    if isCancelling || isRollbackRequested {
       for secret in declared {
         if let value = try? await vault.read([secret.id]) { vault.keep(value) }
       }

@@ -49,7 +49,7 @@ import Synchronization
     let isEnding = Ending()
     say("Standing by" + (serves.isEmpty ? "" : " for " + serves.sorted().joined(separator: ", ")))
     while !isEnding.isAsked {
-      await takeStock()
+      await reapChildren()
       do {
         try await takeUp()
         if problem != nil { say("The state answers again") }
@@ -71,13 +71,13 @@ import Synchronization
     while !atWork.isEmpty {
       // A second signal ends a child at once, like a second Ctrl-C.
       if clock.now() > deadline { for work in atWork.values { work.process.end() } }
-      await takeStock()
+      await reapChildren()
       await clock.sleep(until: clock.now() + 50)
     }
   }
 
   /// Collects the children that have exited, reports their runs and frees their slots.
-  private func takeStock() async {
+  private func reapChildren() async {
     for (id, work) in atWork {
       guard let status = work.process.exitStatus else { continue }
       atWork[id] = nil
@@ -117,11 +117,11 @@ import Synchronization
     case .stopped(.queued): break
     case .stopped(.lacking), .stopped(.hostUnreachable):
       // The cause may be gone by now: retry when a standby starts, and every five minutes.
-      let isNews = run.lastEvent >= beginning && clock.now() < run.lastEvent + 300_000
-      if try await hasGivenUp(run.id, isNews: isNews) {
+      let isRecentStop = run.lastEvent >= beginning && clock.now() < run.lastEvent + 300_000
+      if try await hasGivenUp(run.id, isRecentStop: isRecentStop) {
         // Cache the decision, instead of rereading the same events every round.
         refused[run.id] = (
-          run.eventCount, isNews ? run.lastEvent + 300_000 : clock.now() + Self.memory
+          run.eventCount, isRecentStop ? run.lastEvent + 300_000 : clock.now() + Self.memory
         )
         return false
       }
@@ -131,9 +131,9 @@ import Synchronization
     return serves.contains(place)
   }
 
-  /// Whether to leave the run alone: its last owner was a person, or the stop is recent (`isNews`) and this
+  /// Whether to leave the run alone: its last owner was a person, or the stop is recent (`isRecentStop`) and this
   /// machine's standby has already tried it since a person last owned it.
-  private func hasGivenUp(_ run: String, isNews: Bool) async throws -> Bool {
+  private func hasGivenUp(_ run: String, isRecentStop: Bool) async throws -> Bool {
     var owner = ""
     var machines: Set<String> = []
     try await store.forEachFact(of: run) { stored in
@@ -146,7 +146,7 @@ import Synchronization
       default: break
       }
     }
-    return !owner.hasPrefix(Owner.standby + "@") || isNews && machines.contains(Self.machine)
+    return !owner.hasPrefix(Owner.standby + "@") || isRecentStop && machines.contains(Self.machine)
   }
 
   private func start(_ run: RunSummary, _ reservation: Reservation) {

@@ -58,7 +58,7 @@ import Runbook
   }
 
   /// Warns about runbooks whose newest run works on a host that stores the state.
-  private func ownGround(
+  private func stateHostWarnings(
     _ runs: [RunSummary], _ store: any RunStore
   ) async throws(JournalError) -> [Finding] {
     guard common.isDatabase else { return [] }
@@ -84,7 +84,7 @@ import Runbook
     let runs = try await store.runs(limit: .max)
     var events = 0
     var broken: [Finding] = []
-    let patience = Patience()
+    let patience = ProgressNotice()
     patience.begins("reading \(Words.count(runs.count, "run"))")
     defer { patience.end() }
     for run in runs {
@@ -98,7 +98,7 @@ import Runbook
       }
     }
     let open = runs.filter(\.isResumable)
-    var findings = broken + (try await ownGround(runs, store))
+    var findings = broken + (try await stateHostWarnings(runs, store))
     if broken.isEmpty {
       findings.append(
         Finding(

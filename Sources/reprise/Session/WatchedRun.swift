@@ -87,13 +87,13 @@ import Synchronization
     interruptions.runIsOver()
     await close(end, state, manner, hasRecorded: hasRecorded.withLock(\.self))
     let status =
-      session.undoesByWish && end == .ended(.rolledBack) ? ExitStatus.done : ExitStatus(end)
+      session.isRollbackRequested && end == .ended(.rolledBack) ? ExitStatus.done : ExitStatus(end)
     // Notifications may be slow. The result is already printed, so a signal may now end the process.
     interruptions.end(with: status)
     await messenger.finish(session.run)
     interruptions.stop()
     if manner.isAttended, end == .stopped(.inDoubt) {
-      interruptions.letGo()
+      interruptions.restoreSignals()
       if let next = try await decideAboutChanges(state, manner) {
         return try await next.drive(manner)
       }

@@ -25,7 +25,7 @@ import Testing
         let failure = await kind.failure(port: relay.port, options)
         guard let failure else { break }
         cuts += 1
-        #expect(failure.mayPass, "cut \(cut): \(failure)")
+        #expect(failure.isTransient, "cut \(cut): \(failure)")
       }
       // The greeting, keys exchanged, a key refused, a key taken, a channel.
       #expect((5..<40).contains(cuts))

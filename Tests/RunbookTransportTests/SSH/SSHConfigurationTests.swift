@@ -83,7 +83,7 @@ import Testing
     let error = OpenSSHFailure(target: target, lines: lines, isLate: false).error
     #expect(error.reason.contains("\(jumps)") && error.reason.contains(line), "\(error)")
     #expect(error.remedy == remedy)
-    #expect(error.mayPass == (remedy == nil))
+    #expect(error.isTransient == (remedy == nil))
   }
 
   @Test func anAnswerThatSeveralHostsShareKeepsTheirAddresses() throws {

@@ -104,6 +104,6 @@ extension RunState {
     ) { $1 }
     owner.drifted = Dictionary(owner.drifted.map { (new($0), $1) }) { $1 }
     perhapsInDoubt = Set(perhapsInDoubt.map(new))
-    satOutBefore = Set(satOutBefore.map(new))
+    previouslyExcluded = Set(previouslyExcluded.map(new))
   }
 }

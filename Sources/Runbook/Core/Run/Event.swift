@@ -287,7 +287,7 @@ package enum Doubt: String, Codable, Hashable, Sendable {
 
   /// The action may still be running. It is not restarted, and the next owner asks the host again before
   /// anyone decides.
-  package var mayBeAtWork: Bool { self == .unreachable || self == .overdue }
+  package var mayBeRunning: Bool { self == .unreachable || self == .overdue }
 }
 
 /// What a person decided about a doubt.

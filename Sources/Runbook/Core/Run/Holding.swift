@@ -17,7 +17,7 @@ extension RunState {
   }
 
   /// When to poll the `holding` checks next; nil if there are none.
-  func nextLook(at task: TaskState) -> Timestamp? {
+  func nextPoll(at task: TaskState) -> Timestamp? {
     guard let last = task.lastPollAt, let step = index.step(task.id.step) else { return nil }
     return holding(task).map { check, until in
       min(last + pause(after: check, environment: step.environment), until)
@@ -31,7 +31,7 @@ extension RunState {
 
   /// Whether this poll follows the previous one without a gap. False if the engine stalled in between.
   func isSeamless(_ task: TaskState, _ answers: [ProbeAnswer], at time: Timestamp) -> Bool {
-    guard let due = nextLook(at: task) else { return false }
+    guard let due = nextPoll(at: task) else { return false }
     return time <= due + answers.reduce(60_000) { $0 + ($1.duration ?? 0) }
   }
 

@@ -19,7 +19,7 @@ extension RunState {
     case .toCome: return !step.needsHost
     case .inFlight:
       return task.attempts.last.flatMap { attempts[$0]?.end?.verdict } == .complete
-    case .polling: return task.lastPoll?.verdict == .complete && nextLook(at: task) == nil
+    case .polling: return task.lastPoll?.verdict == .complete && nextPoll(at: task) == nil
     case .pausing, .inDoubt, .ended: return false
     }
   }

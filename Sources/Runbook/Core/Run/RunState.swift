@@ -43,8 +43,8 @@ package struct RunState: Sendable {
   package internal(set) var leftOutScopes: Set<Instance> = []
   package internal(set) var rollbacks: [Instance: RollbackState] = [:]
   package internal(set) var batches: [Instance: [[String]]] = [:]
-  /// The `satOut` tasks, collected each time the run was resumed after it had ended.
-  var satOutBefore: Set<TaskID> = []
+  /// The `excludedTasks` tasks, collected each time the run was resumed after it had ended.
+  var previouslyExcluded: Set<TaskID> = []
   package internal(set) var foundGroups: [Instance: [String]] = [:]
   package internal(set) var outputs: [OutputSlot: Value] = [:]
   /// The task that wrote each secret output.
@@ -336,7 +336,7 @@ package struct RunState: Sendable {
       cancelledBy = nil
       closedBy = nil
       isTriedAgain = true
-      satOutBefore.formUnion(satOut)
+      previouslyExcluded.formUnion(excludedTasks)
       steps = steps.filter { $0.value.failure == nil }
       reopenRollbacks()
     }
@@ -345,7 +345,7 @@ package struct RunState: Sendable {
     outcome = nil
     endedAt = nil
     for (id, task) in tasks {
-      if task.mayBeAtWork, let key = task.attempts.last {
+      if task.mayBeRunning, let key = task.attempts.last {
         update(id) {
           if $0.undo == .none { $0.phase = .inFlight } else { $0.undo = .inFlight }
           $0.lastPoll = nil
@@ -368,7 +368,7 @@ package struct RunState: Sendable {
 
   /// Queues the lasting checks and secret outputs that this owner must ask for again before anything starts.
   mutating func askAgain() {
-    owner.toRecheck = lastingTasks().filter { !isPutOff($0) }
+    owner.toRecheck = lastingTasks().filter { !isDeferred($0) }
     owner.outputsToReload = secretWriters.filter { slot, writer in
       index.secretFlow.contains(writer.step, slot.name)
         && slot == self.slot(of: slot.name, by: writer)

@@ -90,11 +90,11 @@ package struct TaskState: Hashable, Sendable {
   }
 
   /// The task is in doubt, or its checks are settling the doubt, and its action may still be running.
-  var mayBeAtWork: Bool {
+  var mayBeRunning: Bool {
     switch (undo, phase) {
     case (.inDoubt(let doubt), _), (.settling(_, let doubt), _), (.none, .inDoubt(let doubt)),
       (.none, .polling(_, .settling(let doubt))):
-      doubt.mayBeAtWork
+      doubt.mayBeRunning
     case (.none, _), (.inFlight, _), (.polling, _), (.ended, _): false
     }
   }

@@ -159,19 +159,20 @@ extension RunState {
 
   /// The `when` conditions that held while the task's host was excluded, and must be evaluated again for that
   /// host. Omits the `when` of an alternative, and of a block in which the host has already acted.
-  func conditionsSatOut(
+  func conditionsMissed(
     by id: TaskID
   ) -> [(when: Expression, environment: Int, place: Instance)] {
-    guard !satOutBefore.isEmpty, let node = index.node(of: id.step), let step = index.step(id.step)
+    guard !previouslyExcluded.isEmpty, let node = index.node(of: id.step),
+      let step = index.step(id.step)
     else { return [] }
     var result: [(when: Expression, environment: Int, place: Instance)] = []
-    if let when = step.when, satOutBefore.contains(id), tasks[id]?.attempts.isEmpty ?? true {
+    if let when = step.when, previouslyExcluded.contains(id), tasks[id]?.attempts.isEmpty ?? true {
       result.append((when, step.environment, id.instance))
     }
     for (_, parent, scope) in surroundings(of: node, batch: id.batch) {
       guard case .sequence(_, let when?, let environment?) = index[parent].kind,
         !index.isAlternative(parent),
-        hasTask(in: scope, on: id.host, where: { satOutBefore.contains($0.id) }),
+        hasTask(in: scope, on: id.host, where: { previouslyExcluded.contains($0.id) }),
         !hasActed(in: scope, on: id.host)
       else { continue }
       result.append((when, environment, scope))
@@ -200,7 +201,7 @@ extension RunState {
 
   /// The tasks that an outage kept from starting, in reading order. A step without tasks is
   /// listed as a whole.
-  package var satOut: [TaskID] {
+  package var excludedTasks: [TaskID] {
     guard plan.leavesFailedHostsOut ?? false else { return [] }
     var state = self
     let known = state.findOutages()

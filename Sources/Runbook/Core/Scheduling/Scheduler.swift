@@ -122,7 +122,7 @@ package struct Scheduler {
 
   /// The rechecks that the run must wait for. Omits given-up hosts that the run can continue without.
   private var toRecheck: Set<TaskID> {
-    state.owner.toRecheck.filter { isGoneForGood($0) == nil }
+    state.owner.toRecheck.filter { toleratedLoss($0) == nil }
   }
 
   private mutating func recheck() {
@@ -581,7 +581,7 @@ extension Scheduler {
 extension Scheduler {
   mutating func run(_ id: TaskID, _ step: Step, mayStart: Bool) -> Progress {
     guard let task = state.tasks[id] else { return .idle }
-    if task.outcome == nil, state.isPutOff(id) { return task.phase == .toCome ? .idle : .active }
+    if task.outcome == nil, state.isDeferred(id) { return task.phase == .toCome ? .idle : .active }
     switch task.phase {
     case .ended(let outcome):
       return outcome.isGood ? .ended : .failed
@@ -613,7 +613,7 @@ extension Scheduler {
   /// owner makes as many attempts as `retry` allows, at least two; after that a person must decide.
   private func isRerunByItself(_ id: TaskID) -> Bool {
     guard let task = state.tasks[id], let step = state.index.step(id.step), step.rerunIfInterrupted,
-      !(task.doubt?.mayBeAtWork ?? false), let since = state.owner.since
+      !(task.doubt?.mayBeRunning ?? false), let since = state.owner.since
     else { return false }
     let own = task.attempts.compactMap { state.attempts[$0] }
       .count { $0.attempt.purpose == .forward && $0.startedAt >= since }
@@ -621,7 +621,7 @@ extension Scheduler {
   }
 
   private mutating func begin(_ id: TaskID, _ step: Step) -> Progress {
-    for (when, environment, place) in state.conditionsSatOut(by: id) {
+    for (when, environment, place) in state.conditionsMissed(by: id) {
       if case .success(false) = decide(when, environment: environment, at: place) {
         return end(id, .satisfied)
       }
@@ -652,7 +652,7 @@ extension Scheduler {
   mutating func start(_ id: TaskID, _ purpose: Attempt.Purpose) -> Progress {
     guard isUp(id.host) else {
       // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
-      if purpose == .forward || !state.isUndone(id), let reason = isGoneForGood(id) {
+      if purpose == .forward || !state.isUndone(id), let reason = toleratedLoss(id) {
         let failure = isDistrusted(id.host) ? Failure.notStarted(reason) : .unreachable(reason)
         return purpose == .forward ? end(id, .failed(failure)) : endUndo(id, .failed(failure))
       }
@@ -699,7 +699,7 @@ extension Scheduler {
   private mutating func follow(_ id: TaskID, _ step: Step, _ task: TaskState) -> Progress {
     guard let key = task.attempts.last, let attempt = state.attempts[key] else { return .active }
     guard let end = attempt.end else {
-      guard !isUp(id.host), let reason = isGoneForGood(id) else { return follow(key, on: id.host) }
+      guard !isUp(id.host), let reason = toleratedLoss(id) else { return follow(key, on: id.host) }
       if !step.changesHost { return self.end(id, .failed(.unreachable(reason))) }
       record(.doubtRaised(id, .unreachable))
       return .active
@@ -742,7 +742,7 @@ extension Scheduler {
     if case .accepted(let by, let doubt) = polling {
       return takeAsDone(id, step, task, by: by, doubt)
     }
-    if let due = state.nextLook(at: task) { return ask(id, polling, at: due) }
+    if let due = state.nextPoll(at: task) { return ask(id, polling, at: due) }
     let position: Int
     if case .checkFailed(let failed)? = task.lastPoll?.verdict {
       position = failed
@@ -806,7 +806,7 @@ extension Scheduler {
       effects.insert(.wake(due))
     } else if isUp(id.host) {
       if reloadSecretOutputs(for: id) != .underway { effects.insert(.poll(id)) }
-    } else if let reason = isGoneForGood(id) {
+    } else if let reason = toleratedLoss(id) {
       switch polling {
       case .afterAction, .interrupted: return end(id, .failed(.unreachable(reason)))
       case .settling(let doubt), .accepted(_, let doubt): record(.doubtRaised(id, doubt))
@@ -1047,7 +1047,7 @@ extension Scheduler {
   private mutating func askOutputs(_ id: TaskID, _ doubt: Doubt) -> Progress {
     if isUp(id.host) {
       if reloadSecretOutputs(for: id) != .underway { effects.insert(.poll(id)) }
-    } else if isGoneForGood(id) != nil {
+    } else if toleratedLoss(id) != nil {
       record(.doubtRaised(id, doubt))
     }
     return .active
@@ -1067,7 +1067,7 @@ extension Scheduler {
   /// scope sees the failure.
   mutating func undo(_ node: Int, _ scope: Instance) -> Progress {
     let begun = tasks(in: node, scope).filter { state.tasks[$0]?.phase != .toCome }
-    if isPutOff(begun) { return .idle }
+    if isDeferred(begun) { return .idle }
     if settle(node, scope) == .active { return .active }
     let progress = undo(undoOrder(node, scope))
     switch progress {
@@ -1078,17 +1078,17 @@ extension Scheduler {
   }
 
   /// Whether `resume --limit` defers any task that is still to be undone. If so, the whole rollback waits.
-  private func isPutOff(_ ids: some Sequence<TaskID>) -> Bool {
+  private func isDeferred(_ ids: some Sequence<TaskID>) -> Bool {
     guard state.owner.only != nil else { return false }
     return ids.contains { id in
       if case .ended? = state.tasks[id]?.undo { return false }
-      return state.isPutOff(id)
+      return state.isDeferred(id)
     }
   }
 
   /// Undoes groups of tasks one after the other; stops at the first that fails.
   private mutating func undo(_ order: [[TaskID]]) -> Progress {
-    if isPutOff(order.joined()) { return .idle }
+    if isDeferred(order.joined()) { return .idle }
     let compared = compare(order)
     guard compared == .ended else {
       // Keep following rollbacks that an earlier owner started.
@@ -1114,7 +1114,7 @@ extension Scheduler {
       guard let step = state.index.step(id.step), let task = state.tasks[id] else { continue }
       switch task.phase {
       case .toCome, .ended: continue
-      case .inDoubt(let doubt) where step.canBeUndoneAsItIs && !doubt.mayBeAtWork: continue
+      case .inDoubt(let doubt) where step.canBeUndoneAsItIs && !doubt.mayBeRunning: continue
       case .inFlight, .polling, .pausing, .inDoubt:
         if run(id, step, mayStart: false) == .active { isActive = true }
       }
@@ -1223,7 +1223,7 @@ extension Scheduler {
     settling doubt: Doubt?
   ) -> Progress {
     guard case .code = step.rollback else { return endUndo(id, .done) }
-    let next = state.nextLook(at: task)
+    let next = state.nextPoll(at: task)
     if case .complete? = task.lastPoll?.verdict, next == nil {
       return concludeUndo(id, step, doubt == nil ? .done : .doneByCheck)
     }
@@ -1298,7 +1298,7 @@ extension Scheduler {
     let wanted = state.owner.outputsToReload.filter { _, writer in
       state.tasks[writer]?.outcome != nil
         && (state.owner.connections[writer.host] == .up
-          || state.cancelledBy == nil && !state.isPutOff(writer))
+          || state.cancelledBy == nil && !state.isDeferred(writer))
     }
     for (slot, writer) in wanted {
       if case .failed(.output(let name, _)) = reload(slot, of: writer, readers: []),
@@ -1404,7 +1404,7 @@ extension Scheduler {
   }
 
   /// Why the task's host was given up; nil if it was not, or if the run can't continue without it.
-  private func isGoneForGood(_ id: TaskID) -> String? {
+  private func toleratedLoss(_ id: TaskID) -> String? {
     guard case .givenUp(let reason, _)? = state.owner.connections[id.host], goesOn(without: id)
     else {
       return nil

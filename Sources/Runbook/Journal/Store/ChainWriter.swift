@@ -145,7 +145,7 @@ struct Batch: Sendable {
       try Projection.apply(new.entry.fact, run: number, db)
       try HeldLocks.apply(new.entry.fact.event, run: number, db)
       if case .adopted(let adoption) = new.entry.fact.event {
-        try ToldRows.begin(run: number, receivers: adoption.plan.receivers?.count ?? 0, db)
+        try ReceiverRows.begin(run: number, receivers: adoption.plan.receivers?.count ?? 0, db)
       }
     }
     if isFirst { try RequestRows.refuseAll(run: number, db) }
@@ -176,7 +176,7 @@ struct Batch: Sendable {
       "INSERT INTO head (run, epoch, events, hash) VALUES (?, ?, 0, ?)",
       number, epoch - 1, source.start)
     try Projection.begin(run: number, hosts: beginning.hosts, db)
-    try ToldRows.begin(run: number, receivers: beginning.receivers, db)
+    try ReceiverRows.begin(run: number, receivers: beginning.receivers, db)
     return number
   }
 }

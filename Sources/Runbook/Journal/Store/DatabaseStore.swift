@@ -182,14 +182,14 @@ package final class DatabaseStore: RunStore {
     try await write { db in try RequestRows.refuse(request, db) }
   }
 
-  package func untold() async throws(JournalError) -> [ToldReceiver] {
-    try await read { db in try ToldRows.behind(db) }
+  package func untold() async throws(JournalError) -> [ReceiverPosition] {
+    try await read { db in try ReceiverRows.behind(db) }
   }
 
   package func move(
-    _ receiver: ToldReceiver, to next: ToldReceiver
+    _ receiver: ReceiverPosition, to next: ReceiverPosition
   ) async throws(JournalError) -> Bool {
-    try await write { db in try ToldRows.move(receiver, to: next, db) }
+    try await write { db in try ReceiverRows.move(receiver, to: next, db) }
   }
 
   func read<Success: Sendable>(

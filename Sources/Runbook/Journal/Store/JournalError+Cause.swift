@@ -2,7 +2,7 @@ extension JournalError {
   /// Runs `work` on the state at `path` and converts any error to a `JournalError`.
   ///
   /// - Parameter own: converts the database's own errors; returns nil for others.
-  static func telling<Success>(
+  static func mappingErrors<Success>(
     path: String, _ work: () throws -> Success, own: (any Error) -> JournalError?
   ) throws(JournalError) -> Success {
     do {

@@ -105,7 +105,7 @@ extension DatabaseStore {
       try HeldLocks.apply(.locksTaken(locks), run: newNumber, db)
       for rows in rest { try rows.insert(newNumber, db) }
       // Receivers start at the current event: the source state notifies them of earlier ones.
-      try ToldRows.begin(run: newNumber, receivers: receivers, db)
+      try ReceiverRows.begin(run: newNumber, receivers: receivers, db)
     }
   }
 }

@@ -1877,7 +1877,7 @@ extension Lowering {
     }
     useWords(of: syntax.text, isShell: isShell, context.role)
     let wantsCommands = !scope.shellReach.isEmpty && context.role != .shell
-    guard isShell, wantsCommands || ShellCode.mattersAlone(syntax.text) else { return code }
+    guard isShell, wantsCommands || ShellCode.needsScan(syntax.text) else { return code }
     let shell = ShellCode(syntax.text, wantsCommands: wantsCommands)
     checkReads(shell, syntax, context)
     checkGuard(shell, syntax, context.role)
@@ -1898,7 +1898,7 @@ extension Lowering {
     for word in unused { _ = use(word) }
     guard takesSecret else { return }
     switch role {
-    case .action: secretCandidates.hasTaker = true
+    case .action: secretCandidates.mentionsSecret = true
     case .shell: scope.shellTakesSecret = true
     case .check, .openGuard, .secret: break
     }
@@ -2418,7 +2418,7 @@ struct SecretCandidates {
   var readings: [Reading] = []
   var writings: [Writing] = []
   /// Whether any code that can produce an output mentions a secret. If not, no output is a secret.
-  var hasTaker = false
+  var mentionsSecret = false
 }
 
 extension Lowering {
@@ -2464,7 +2464,7 @@ extension Lowering {
   }
 
   private mutating func checkSecretOutputs() {
-    guard secretCandidates.hasTaker else { return }
+    guard secretCandidates.mentionsSecret else { return }
     let flow = SecretFlow(plan)
     for writing in secretCandidates.writings {
       if !writing.hasSource, flow.takingActions.contains(writing.step) {

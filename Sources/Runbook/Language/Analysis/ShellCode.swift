@@ -44,7 +44,7 @@ package struct ShellCode: Sendable {
   }
 
   /// Whether the code needs a scan. Without `$`, `!` or `|` it reads no variable and hides no exit status.
-  static func mattersAlone(_ text: String) -> Bool {
+  static func needsScan(_ text: String) -> Bool {
     text.hasByte {
       $0 == UInt8(ascii: "$") || $0 == UInt8(ascii: "!") || $0 == UInt8(ascii: "|")
     }

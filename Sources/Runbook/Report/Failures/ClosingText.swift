@@ -161,7 +161,7 @@ package struct ClosingText {
     switch reason {
     case .detached:
       let running = state.inFlight.count
-      let later = running == 0 ? state.hostsPutOff : []
+      let later = running == 0 ? state.deferredHosts : []
       if !later.isEmpty {
         return failures
           + last(
@@ -264,12 +264,12 @@ package struct ClosingText {
       written: evidence.written
     ).lines
     guard !lines.isEmpty else { return [] }
-    return lines + satOut + droppedOut + (others.map { [$0] } ?? [])
+    return lines + excludedTasks + droppedOut + (others.map { [$0] } ?? [])
   }
 
   /// The tasks that `on failure continue` did not start because of an earlier failure.
-  private var satOut: [Line] {
-    let steps = state.inWords(state.satOut)
+  private var excludedTasks: [Line] {
+    let steps = state.inWords(state.excludedTasks)
     if steps.isEmpty { return [] }
     var line = Line()
     line.append(ShownState.leftOut.glyph)

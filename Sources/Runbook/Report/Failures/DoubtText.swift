@@ -85,7 +85,7 @@ package struct DoubtText {
     }
     // If the action may still be running, suggest asking the host again instead of a rerun.
     let again =
-      doubt.mayBeAtWork
+      doubt.mayBeRunning
       ? ("", "look there again: best, when it answers") : (" --rerun \(name)", rerun)
     return [again, (" --accept \(name)", accept)]
   }

@@ -42,7 +42,7 @@ package struct FailureText {
     var tasks: [TaskState]
   }
 
-  private struct Likeness: Hashable {
+  private struct GroupKey: Hashable {
     var step: StepPath
     var failure: Failure
     var isRollback: Bool
@@ -54,8 +54,8 @@ package struct FailureText {
   }
 
   private func groups() -> [Group] {
-    var order: [Likeness] = []
-    var found: [Likeness: Group] = [:]
+    var order: [GroupKey] = []
+    var found: [GroupKey: Group] = [:]
     // Steps in the order in which they failed; within a step, hosts in inventory order.
     var ends: [Instance: Int] = [:]
     for task in state.tasks.values where task.hasFailed {
@@ -75,7 +75,7 @@ package struct FailureText {
         // Unreachable hosts are reported together, by `unreachable()`.
         if !isRollback, case .unreachable = failure { continue }
         let answer = failure.answer(among: isRollback ? task.undoAnswers : task.lastAnswers)
-        let likeness = Likeness(
+        let likeness = GroupKey(
           step: task.id.step, failure: failure, isRollback: isRollback,
           found: (answer?.text ?? []) + (answer?.errorText ?? []),
           remedy: remedy(of: failure, task, isRollback: isRollback),

@@ -17,7 +17,7 @@ struct UnreachableText {
   /// More blocks than these are only counted.
   private static let most = 12
 
-  private struct Likeness: Hashable {
+  private struct GroupKey: Hashable {
     var reason: String
     var remedy: String?
     var missed: [StepPath]
@@ -25,8 +25,8 @@ struct UnreachableText {
 
   /// - Parameter entries: one for each host.
   func lines(_ entries: [Entry]) -> [Line] {
-    var order: [Likeness] = []
-    var groups: [Likeness: [Entry]] = [:]
+    var order: [GroupKey] = []
+    var groups: [GroupKey: [Entry]] = [:]
     for entry in state.inInventoryOrder(entries, by: \.host) {
       let likeness = likeness(entry)
       if groups[likeness] == nil { order.append(likeness) }
@@ -38,7 +38,7 @@ struct UnreachableText {
     return lines
   }
 
-  private func block(_ likeness: Likeness, _ entries: [Entry]) -> [Line] {
+  private func block(_ likeness: GroupKey, _ entries: [Entry]) -> [Line] {
     let isAlone = entries.count == 1
     var line = Line()
     line.append(ShownState.failed.glyph)
@@ -56,8 +56,8 @@ struct UnreachableText {
 
   /// The grouping key: reason and remedy without the host's address, which the inventory has anyway. A remedy
   /// that contains a command keeps the address.
-  private func likeness(_ entry: Entry) -> Likeness {
-    let likeness = Likeness(reason: entry.reason, remedy: entry.remedy, missed: entry.missed)
+  private func likeness(_ entry: Entry) -> GroupKey {
+    let likeness = GroupKey(reason: entry.reason, remedy: entry.remedy, missed: entry.missed)
     guard let address = entry.host.flatMap({ state.binding.host($0) })?.address else {
       return likeness
     }

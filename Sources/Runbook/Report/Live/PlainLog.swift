@@ -193,7 +193,7 @@ package struct PlainLog: Sendable {
       state(.leftOut, "\(instance.path) is left out: --limit leaves it no host")
     case .stepStarted(let instance, let hosts):
       let ids = hosts.map { TaskID(instance.path, host: $0, batch: instance.batch) }
-        .filter { !self.state.isPutOff($0) }
+        .filter { !self.state.isDeferred($0) }
       if ids.isEmpty { return nil }
       state(.running, instance.path + self.state.place(ids))
     case .stepFailed(let instance, let failure):

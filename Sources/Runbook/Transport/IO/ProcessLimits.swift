@@ -36,7 +36,7 @@ package enum ProcessLimits {
 
   /// An error message if too few descriptors are left for another connection. The last ones are reserved for
   /// the engine: the runtime aborts if it can't get one to set a timer or inspect its threads.
-  static var lackOfFiles: String? {
+  static var descriptorShortage: String? {
     let most = mostFiles
     // The lowest free descriptor; all below it are in use.
     let next = fcntl(0, F_DUPFD_CLOEXEC, 0)

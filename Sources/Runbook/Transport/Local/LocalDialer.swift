@@ -41,7 +41,7 @@ package final class LocalDialer: Dialer {
   private func start(
     _ command: String, _ receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) -> Result<IOChannel, TransportError> {
-    if let reason = ProcessLimits.lackOfFiles { return .failure(.unreachable(reason)) }
+    if let reason = ProcessLimits.descriptorShortage { return .failure(.unreachable(reason)) }
     guard let thread = threads.assign() else {
       return .failure(.unreachable("this process can't start another thread or was shut down"))
     }

@@ -16,7 +16,7 @@ enum LibSSH2 {
   }
 
   /// Whether the server sent SSH_MSG_DISCONNECT, as opposed to just dropping the connection.
-  static func hasSaidGoodbye(_ session: OpaquePointer) -> Bool {
+  static func hasSentDisconnect(_ session: OpaquePointer) -> Bool {
     libssh2_session_abstract(session)?.pointee != nil
   }
 
@@ -49,7 +49,7 @@ enum LibSSH2 {
 }
 
 /// Called by libssh2 on the server's SSH_MSG_DISCONNECT. Stores the reason code (at least 1) in the session's
-/// `abstract` pointer, where `hasSaidGoodbye` finds it.
+/// `abstract` pointer, where `hasSentDisconnect` finds it.
 private let noteDisconnection:
   @convention(c) (
     OpaquePointer?, Int32, UnsafePointer<CChar>?, Int32, UnsafePointer<CChar>?, Int32,

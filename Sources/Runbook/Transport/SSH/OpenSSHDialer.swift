@@ -31,7 +31,7 @@ package final class OpenSSHDialer: Dialer {
       cancelled: TransportError.unreachable("connecting to \(host.address) was given up"),
       discard: { (channel: IOChannel) in channel.close() },
       work: { () -> Result<IOChannel, TransportError> in
-        if let reason = ProcessLimits.lackOfFiles { return .failure(.unreachable(reason)) }
+        if let reason = ProcessLimits.descriptorShortage { return .failure(.unreachable(reason)) }
         do throws(TransportError) {
           return .success(try self.connect(host, command: command, receive: receive))
         } catch {

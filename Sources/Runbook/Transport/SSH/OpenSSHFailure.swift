@@ -11,7 +11,7 @@ struct OpenSSHFailure {
   }
 
   var error: TransportError {
-    if let failureOnTheWay { return failureOnTheWay }
+    if let proxyFailure { return proxyFailure }
     if says("REMOTE HOST IDENTIFICATION HAS CHANGED") { return hostKey.changed }
     if says("REVOKED HOST KEY DETECTED") || says("marked as revoked") { return hostKey.revoked }
     if says("Host key verification failed") { return hostKey.unknown }
@@ -27,7 +27,7 @@ struct OpenSSHFailure {
 
   /// The `ssh` to a jump host, or a ProxyCommand, writes to the same messages. Until the target host has sent
   /// its version, a failure is the proxy's.
-  private var failureOnTheWay: TransportError? {
+  private var proxyFailure: TransportError? {
     guard let proxy = target.proxy, !says("debug1: Remote protocol version") else { return nil }
     let reasons = lines.filter { line in
       !Self.isDebug(line) && !Self.consequences.contains { line.hasPrefix($0) }

@@ -239,11 +239,11 @@ extension SSHConnection {
       }
       if code == 0 { return }
       // A host that goes down in the middle of a login has refused nothing.
-      if hasEnded, !LibSSH2.hasSaidGoodbye(session) {
+      if hasEnded, !LibSSH2.hasSentDisconnect(session) {
         throw unreachable("the connection ended while logging in with \(candidate.described)")
       }
       loginKeys.tried.append(candidate.described)
-      if LibSSH2.hasSaidGoodbye(session) {
+      if LibSSH2.hasSentDisconnect(session) {
         loginKeys.notes.append("the host ended the login after that many keys (MaxAuthTries)")
         throw loginKeys.failure
       }

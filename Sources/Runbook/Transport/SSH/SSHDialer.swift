@@ -44,7 +44,7 @@ package final class SSHDialer: Dialer {
       cancelled: SSHFailure(.unreachable("connecting to \(host.address) was given up")),
       discard: { (channel: IOChannel) in channel.close() },
       work: { () -> Result<IOChannel, SSHFailure> in
-        if let reason = ProcessLimits.lackOfFiles {
+        if let reason = ProcessLimits.descriptorShortage {
           return .failure(SSHFailure(.unreachable(reason)))
         }
         do throws(SSHFailure) {

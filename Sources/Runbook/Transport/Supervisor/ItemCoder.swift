@@ -2,7 +2,7 @@
 struct ItemCoder {
   let user: String?
   /// Scripts start in the directory that the prologue changed to, not in the home of `user`.
-  let staysThere: Bool
+  let keepsDirectory: Bool
   /// Values that the loop does not keep exported.
   let values: [String: [UInt8]]
   let codes: [String: Int]
@@ -53,7 +53,7 @@ struct ItemCoder {
     line += ShellWord.quote(script.text.utf8)
     // The rest of standard input, after this line, is the action's input if it has any.
     if !script.readsInput { line += ";exec </dev/null".utf8 }
-    if !staysThere { line += ";cd \"$HOME\" 2>/dev/null||cd /".utf8 }
+    if !keepsDirectory { line += ";cd \"$HOME\" 2>/dev/null||cd /".utf8 }
     line += ";unset OLDPWD _l _n;".utf8
     if let interpreter = script.interpreter {
       line += "_u=$(umask);umask 077;_f=$(mktemp)||exit 126;".utf8

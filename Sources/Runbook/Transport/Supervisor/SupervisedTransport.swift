@@ -43,7 +43,7 @@ package final class SupervisedTransport: Transport {
         host, command: SupervisorProgram.command(shell: shell), receive: { link.take($0) })
     } catch {
       log("no connection: \(error.reason)")
-      throw ProcessLimits.lackOfFiles.map { .unreachable($0) } ?? error
+      throw ProcessLimits.descriptorShortage.map { .unreachable($0) } ?? error
     }
     log("a shell answers; starting the supervisor")
     link.open(

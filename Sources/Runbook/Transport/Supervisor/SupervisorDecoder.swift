@@ -195,7 +195,7 @@ package struct SupervisorDecoder {
       if let message = stale(words) { return message }
     default: break
     }
-    throw senseless(line)
+    throw unexpectedLine(line)
   }
 
   /// Parses one line from the loop; nil if there is nothing to report yet, as when parts follow.
@@ -226,7 +226,7 @@ package struct SupervisorDecoder {
     case "Q" where words.count == 1: return .goodbye
     default: break
     }
-    throw senseless(line)
+    throw unexpectedLine(line)
   }
 
   /// Parses a line that a wrapper wrote to standard error.
@@ -236,7 +236,7 @@ package struct SupervisorDecoder {
     if words[0] == "S", let message = stale(words) { return message }
     guard words.count == 3, words[0] == "E", let key = Self.key(words[1]),
       let exchange = exchanges[key], let record = EndRecord(words[2])
-    else { throw senseless(line) }
+    else { throw unexpectedLine(line) }
     // `alreadyClaimed` means that the exchange was sent twice; the first one's end is still to come.
     exchanges[key]?.isUnderWay = record.end.verdict == .alreadyClaimed
     // Ignore a repeated announcement.
@@ -268,7 +268,7 @@ package struct SupervisorDecoder {
   private func words(
     of line: [UInt8], most: Int = .max
   ) throws(Violation) -> [Substring] {
-    guard line.starts(with: mark) else { throw senseless(line) }
+    guard line.starts(with: mark) else { throw unexpectedLine(line) }
     return Self.text(line.dropFirst(mark.count))
       .split(separator: " ", maxSplits: most - 1, omittingEmptySubsequences: false)
   }
@@ -286,7 +286,7 @@ package struct SupervisorDecoder {
 
   private static let tooLong = Violation(reason: "it sends more than it was asked for")
 
-  private func senseless(_ line: [UInt8]) -> Violation {
+  private func unexpectedLine(_ line: [UInt8]) -> Violation {
     let said = line.starts(with: mark) ? line.dropFirst(mark.count) : line[...]
     return Violation(reason: "no supervisor says “\(Self.text(said.prefix(120)))” there")
   }

@@ -82,7 +82,7 @@ struct SupervisorEncoder {
     let others = values.filter { kept[$0.key] == nil }
     let code = exchange.user == nil ? newCode(exchange.scripts) : []
     var coder = ItemCoder(
-      user: exchange.user, staysThere: exchange.directory != nil, values: others, codes: codes)
+      user: exchange.user, keepsDirectory: exchange.directory != nil, values: others, codes: codes)
     var items = exchange.items.flatMap { coder.encode($0) }
     if !exchange.beginsWithAction { items = "_w&&".utf8 + items }
     let export = delta(kept, from: [exported, exportedInRunner])

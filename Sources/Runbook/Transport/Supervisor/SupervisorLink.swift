@@ -66,7 +66,7 @@ package final class SupervisorLink: HostLink {
       return false
     }
     channel.write(opening)
-    wakePulse()
+    wakeKeepAlive()
     if isOver { channel.close() }
   }
 
@@ -125,7 +125,7 @@ package final class SupervisorLink: HostLink {
         case .handshake, .handshaken, .over: return true
         }
       }
-      if isOver { continuation.resume() } else { wakePulse() }
+      if isOver { continuation.resume() } else { wakeKeepAlive() }
     }
     abandon()
   }
@@ -242,7 +242,7 @@ extension SupervisorLink {
       return (true, waiting)
     }
     waiting?.resume(returning: result)
-    wakePulse()
+    wakeKeepAlive()
     return isFirst
   }
 
@@ -300,7 +300,7 @@ extension SupervisorLink {
     if state.withLock({ $0.outbox.isEmpty }) { pulse?.close() }
   }
 
-  private func wakePulse() { state.withLock { $0.pulse }?.write([]) }
+  private func wakeKeepAlive() { state.withLock { $0.pulse }?.write([]) }
 
   /// Hands reports over, one at a time, in order. Called without the lock; `receive` may call back.
   func deliver(_ reports: [HostReport]) {

@@ -92,13 +92,13 @@ final class PostgresBackend: Backend {
   private func attempt<Success: Sendable>(
     isForWriting: Bool = true, _ work: @Sendable (PostgresDatabase) throws -> Success
   ) throws(JournalError) -> Success {
-    try JournalError.telling(path: address.shown) {
+    try JournalError.mappingErrors(path: address.shown) {
       try connection.withLock { connection in
         let db = try connection ?? connect(isForWriting: isForWriting)
         connection = db
         do {
           return try work(db)
-        } catch let error as PostgresError where error.mayPass {
+        } catch let error as PostgresError where error.isTransient {
           connection = nil
           throw error
         }

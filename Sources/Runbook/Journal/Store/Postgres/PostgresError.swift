@@ -20,7 +20,7 @@ enum PostgresError: Error {
 
   /// Whether a retry on a new connection may succeed: the server is unreachable, starting, stopping, a
   /// read-only replica, or overloaded.
-  var mayPass: Bool {
+  var isTransient: Bool {
     switch self {
     case .lost: true
     case .refused(let code, _):
@@ -42,7 +42,7 @@ enum PostgresError: Error {
   }
 
   func journalError(_ place: String) -> JournalError {
-    guard case .refused(let code, let text) = self, !mayPass else {
+    guard case .refused(let code, let text) = self, !isTransient else {
       return .away(place: place, reason: reason)
     }
     if code == "53100" { return .full(path: place) }

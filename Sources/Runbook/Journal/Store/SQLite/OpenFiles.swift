@@ -8,13 +8,13 @@ import Synchronization
 ///
 /// A class because its state belongs to the open connection.
 final class OpenFiles: Sendable {
-  private struct Sight {
+  private struct FileIdentity {
     var device: UInt
     var inode: UInt
     var size: Int
   }
   private let path: String
-  private let known = Mutex<[String: Sight]>([:])
+  private let known = Mutex<[String: FileIdentity]>([:])
 
   init(path: String) { self.path = path }
 
@@ -26,7 +26,7 @@ final class OpenFiles: Sendable {
     ] {
       var facts = stat()
       let isThere = stat(path + suffix, &facts) == 0
-      let sight = Sight(
+      let sight = FileIdentity(
         device: UInt(facts.st_dev), inode: UInt(facts.st_ino), size: Int(facts.st_size))
       let problem: String? = known.withLock { known in
         guard let before = known[suffix] else {

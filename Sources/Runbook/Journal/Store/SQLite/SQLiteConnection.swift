@@ -54,7 +54,7 @@ final class SQLiteConnection: Sendable {
         throw .notWritable(path: path, reason: reason)
       }
       let connection = try SQLiteConnection(
-        path: path, opened: unchangingAddress(of: path), isReadOnly: true,
+        path: path, opened: immutableURI(of: path), isReadOnly: true,
         busySeconds: busySeconds)
       try connection.checkVersion(of: directory)
       return connection
@@ -84,7 +84,7 @@ final class SQLiteConnection: Sendable {
   private func use<Success: Sendable>(
     _ work: @Sendable (SQLiteDatabase) throws -> Success
   ) throws(JournalError) -> Success {
-    try JournalError.telling(path: path) {
+    try JournalError.mappingErrors(path: path) {
       try database.withLock { database in
         guard let database else { throw JournalError.other("\(path): it was closed") }
         return try work(database)
@@ -104,7 +104,7 @@ final class SQLiteConnection: Sendable {
     do {
       database = Mutex(
         try SQLiteDatabase(
-          address ?? path, isReadOnly: isReadOnly, patience: BusyPatience(seconds: busySeconds)))
+          address ?? path, isReadOnly: isReadOnly, patience: BusyTimeout(seconds: busySeconds)))
     } catch {
       throw JournalError(error, path: path, busySeconds: busySeconds)
     }
@@ -122,7 +122,7 @@ final class SQLiteConnection: Sendable {
   /// Retries by hand: two processes may create the file at once, and SQLite does not wait for locks when it
   /// switches the journal mode.
   private static func setWAL(_ db: SQLiteDatabase, patience seconds: Int) throws {
-    let patience = BusyPatience(seconds: seconds)
+    let patience = BusyTimeout(seconds: seconds)
     for attempt in 0... {
       do {
         let mode = try db.first("PRAGMA journal_mode = WAL") { try $0.text(0) }
@@ -131,12 +131,12 @@ final class SQLiteConnection: Sendable {
         }
         return
       } catch let error as SQLiteError where error.kind == SQLITE_BUSY {
-        guard patience.waitsOn(attempt) else { throw error }
+        guard patience.shouldRetry(attempt) else { throw error }
       }
     }
   }
 
-  private static func unchangingAddress(of path: String) -> String {
+  private static func immutableURI(of path: String) -> String {
     var address = "file:"
     for byte in path.utf8 {
       let isPlain =
@@ -160,13 +160,13 @@ final class SQLiteConnection: Sendable {
 /// The busy handler: SQLite asks it before each retry on a locked file.
 ///
 /// Its pauses are short, since another run's commit takes about a millisecond; SQLite's own grow to 100 ms.
-final class BusyPatience: Sendable {
+final class BusyTimeout: Sendable {
   private let length: Duration
   private let start = Mutex<ContinuousClock.Instant?>(nil)
 
   init(seconds: Int) { length = .seconds(seconds) }
 
-  func waitsOn(_ attempt: Int) -> Bool {
+  func shouldRetry(_ attempt: Int) -> Bool {
     let now = ContinuousClock.now
     let began = start.withLock { start in
       if attempt == 0 { start = now }

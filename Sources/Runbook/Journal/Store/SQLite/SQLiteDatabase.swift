@@ -7,13 +7,13 @@ import CSQLite
 final class SQLiteDatabase: Database {
   private let handle: OpaquePointer
   private var statements: [String: OpaquePointer] = [:]
-  private let patience: BusyPatience?
+  private let patience: BusyTimeout?
 
   /// - Parameters:
   ///   - address: a path, or a URI that begins with `file:`.
   ///   - patience: how long a busy file is waited for; nil: not at all.
   init(
-    _ address: String, isReadOnly: Bool = false, patience: BusyPatience? = nil
+    _ address: String, isReadOnly: Bool = false, patience: BusyTimeout? = nil
   ) throws(SQLiteError) {
     var opened: OpaquePointer?
     let access = isReadOnly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
@@ -32,7 +32,7 @@ final class SQLiteDatabase: Database {
     sqlite3_busy_handler(
       handle,
       { patience, attempt in
-        Unmanaged<BusyPatience>.fromOpaque(patience!).takeUnretainedValue().waitsOn(Int(attempt))
+        Unmanaged<BusyTimeout>.fromOpaque(patience!).takeUnretainedValue().shouldRetry(Int(attempt))
           ? 1 : 0
       }, Unmanaged.passUnretained(patience).toOpaque())
   }

@@ -3,7 +3,7 @@ import Runbook
 /// Prints the current activity on standard error after a second of silence.
 ///
 /// A class, since it remembers when it last printed.
-@MainActor final class Patience {
+@MainActor final class ProgressNotice {
   private var lastWord = ContinuousClock.now
   private var teller: Task<Void, Never>?
 

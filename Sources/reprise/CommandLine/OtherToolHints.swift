@@ -1,7 +1,7 @@
 import Runbook
 
 /// Commands and options that users know from other tools, and their equivalents here.
-enum ForeignWords {
+enum OtherToolHints {
   static let commands = [
     "start": "run", "status": "runs", "stop": "cancel", "undo": "rollback", "version": "--version",
   ]

@@ -1,5 +1,5 @@
 /// The table `told`: the last event that each `notify` receiver of a run has been notified of.
-enum ToldRows {
+enum ReceiverRows {
   /// Adds receivers at the run's current event; existing ones keep their position.
   static func begin(run: Int, receivers: Int, _ db: any Database) throws {
     for receiver in 0..<receivers {
@@ -12,7 +12,7 @@ enum ToldRows {
     }
   }
 
-  static func behind(_ db: any Database) throws -> [ToldReceiver] {
+  static func behind(_ db: any Database) throws -> [ReceiverPosition] {
     try db.all(
       """
       SELECT run.id, told.receiver, told.event, told.until, head.events FROM told
@@ -20,14 +20,14 @@ enum ToldRows {
       WHERE told.event < head.events ORDER BY told.run, told.receiver
       """
     ) { row in
-      ToldReceiver(
+      ReceiverPosition(
         run: try row.text(0), number: try row.count(1), event: try row.count(2),
         until: Timestamp(milliseconds: try row.int(3)), last: try row.count(4))
     }
   }
 
   static func move(
-    _ receiver: ToldReceiver, to next: ToldReceiver, _ db: any Database
+    _ receiver: ReceiverPosition, to next: ReceiverPosition, _ db: any Database
   ) throws -> Bool {
     try db.first(
       """
