@@ -44,7 +44,7 @@ struct RecoveryTests {
   }
 
   @Test(arguments: [
-    (Situation(claim: .absent), Recovery.Verdict.start),
+    (Situation(claim: .absent), Recovery.Decision.start),
     (Situation(claim: .absent, isSameBoot: false), .doubt(.rebootedBeforeClaim)),
     (Situation(claim: .absent, isSameDirectory: false), .doubt(.directoryReplaced)),
     (Situation(claim: .whole, wrapperIsAlive: true, actionIsAlive: true), .reattach),
@@ -60,7 +60,7 @@ struct RecoveryTests {
       .takeActionStatus(mayLackOutput: true)
     ),
   ])
-  func decidesAsTheTableSays(situation: Situation, verdict: Recovery.Verdict) {
+  func decidesAsTheTableSays(situation: Situation, verdict: Recovery.Decision) {
     #expect(Recovery.decide(situation).verdict == verdict)
   }
 }

@@ -57,7 +57,7 @@ package actor Forecaster {
 
   /// - Parameter unknown: if set, why nothing inside this node can be predicted.
   private func walk(
-    _ id: Int, batch: [Int], unknown: Forecast.Reason?
+    _ id: Int, batch: [Int], unknown: ForecastRow.Reason?
   ) async throws(SecretProblem) {
     let node = state.index[id]
     switch node.kind {
@@ -115,7 +115,7 @@ package actor Forecaster {
   }
 
   private func visit(
-    _ step: Step, batch: [Int], unknown: Forecast.Reason?
+    _ step: Step, batch: [Int], unknown: ForecastRow.Reason?
   ) async throws(SecretProblem) {
     let place = TaskID(step.path, batch: batch)
     var reason = unknown
@@ -205,7 +205,7 @@ package actor Forecaster {
   }
 
   /// Forecasts the tasks of a step, probing their hosts concurrently.
-  private func ask(_ ids: [TaskID], _ step: Step) async throws(SecretProblem) -> [Forecast.Item] {
+  private func ask(_ ids: [TaskID], _ step: Step) async throws(SecretProblem) -> [ForecastRow] {
     let reading = vault
     let builder = ExchangeBuilder(state, vault)
     if change == nil, !step.asksNothing, let first = ids.first {
@@ -214,18 +214,18 @@ package actor Forecaster {
       } catch {
         guard step.hasFile, step.requires.isEmpty, step.unless.isEmpty else { throw error }
         return ids.map { id in
-          Forecast.Item(
+          ForecastRow(
             task: id, verdict: away[id.host].map { .noAnswer($0) } ?? .unknown(.secret(error.name)))
         }
       }
     }
-    var verdicts: [TaskID: Forecast.Item] = [:]
+    var verdicts: [TaskID: ForecastRow] = [:]
     var exchanges: [(TaskID, Exchange)] = []
     for id in ids {
       if let known = knownBefore(id, step) {
-        verdicts[id] = Forecast.Item(task: id, verdict: known)
+        verdicts[id] = ForecastRow(task: id, verdict: known)
       } else if let problem = await fix(id) {
-        verdicts[id] = Forecast.Item(task: id, verdict: .cannot(problem.text))
+        verdicts[id] = ForecastRow(task: id, verdict: .cannot(problem.text))
       } else {
         questions += 1
         let text = await localText(of: id)
@@ -253,7 +253,7 @@ package actor Forecaster {
       switch verdicts[id]?.verdict {
       case .satisfied?, .stops?, .cannot?:
         if let change = earlierChange(id, step) {
-          verdicts[id] = Forecast.Item(task: id, verdict: .unknown(.after(change)))
+          verdicts[id] = ForecastRow(task: id, verdict: .unknown(.after(change)))
         }
       case .wouldRun?, .wouldAsk?, .holds?, .leftOut?, .unknown?, .noAnswer?, nil: break
       }
@@ -287,7 +287,7 @@ package actor Forecaster {
   }
 
   /// The verdict, if it is known without asking the host.
-  private func knownBefore(_ id: TaskID, _ step: Step) -> Forecast.Verdict? {
+  private func knownBefore(_ id: TaskID, _ step: Step) -> ForecastRow.Prediction? {
     if let reason = away[id.host] { return .noAnswer(reason) }
     if let missing = missingOutput(id, step) { return .unknown(missing) }
     if let change, !step.asksNothing { return .unknown(.after(change)) }
@@ -304,7 +304,7 @@ package actor Forecaster {
   }
 
   /// The verdict for a task whose guards let it run.
-  private func free(_ id: TaskID, _ step: Step) -> Forecast.Verdict {
+  private func free(_ id: TaskID, _ step: Step) -> ForecastRow.Prediction {
     if let stop { return .unknown(.blocked(stop)) }
     if step.changesHost { return .wouldRun }
     for (position, check) in step.checks.enumerated() where holds(check, id, step) == false {
@@ -316,23 +316,23 @@ package actor Forecaster {
 
   private func item(
     _ id: TaskID, _ step: Step, _ reply: Result<HostInquiry.Reply, TransportError>
-  ) -> Forecast.Item {
+  ) -> ForecastRow {
     switch reply {
-    case .failure(let error): return Forecast.Item(task: id, verdict: .noAnswer(error.reason))
+    case .failure(let error): return ForecastRow(task: id, verdict: .noAnswer(error.reason))
     case .success(let reply):
       let answers = reply.answers.map { vault.redactor.redact(step.kept(of: $0)) }
       func found(_ stage: ProbeStage, _ index: Int) -> ProbeAnswer? {
         answers.last { $0.stage == stage && $0.index == index }
       }
-      func stops(_ stage: ProbeStage, _ index: Int) -> Forecast.Item {
+      func stops(_ stage: ProbeStage, _ index: Int) -> ForecastRow {
         let answer = found(stage, index)
-        return Forecast.Item(
+        return ForecastRow(
           task: id, verdict: .stops(stage, index, answer?.answer ?? .cannotTell), found: answer)
       }
       switch reply.end.verdict {
       case .complete:
         if !step.changesHost { take(reply.answers, id, step) }
-        var item = Forecast.Item(task: id, verdict: free(id, step))
+        var item = ForecastRow(task: id, verdict: free(id, step))
         if item.verdict == .wouldRun, step.hasFile, let answer = reply.answers.last {
           let hasSecret = ExchangeBuilder(state, vault).writesSecret(id, step)
           item.change = FileDifference(redactor: vault.redactor, hasSecret: hasSecret)
@@ -341,15 +341,15 @@ package actor Forecaster {
         return item
       case .satisfied:
         let held = answers.last { $0.stage == .unless && $0.answer == .holds }
-        return Forecast.Item(task: id, verdict: .satisfied(held?.index ?? 0), found: held)
+        return ForecastRow(task: id, verdict: .satisfied(held?.index ?? 0), found: held)
       case .requireFailed(let index): return stops(.require, index)
       case .unlessCannotTell(let index): return stops(.unless, index)
       case .checkFailed(let index): return stops(.check, index)
       case .outputFailed(let index, _): return stops(.output, index)
       case .notStarted(let reason):
-        return Forecast.Item(task: id, verdict: .noAnswer(reason))
+        return ForecastRow(task: id, verdict: .noAnswer(reason))
       case .actionFailed, .alreadyClaimed, .interrupted:
-        return Forecast.Item(task: id, verdict: .noAnswer("its answer makes no sense"))
+        return ForecastRow(task: id, verdict: .noAnswer("its answer makes no sense"))
       }
     }
   }
@@ -386,8 +386,8 @@ package actor Forecaster {
     }
   }
 
-  private func add(_ id: TaskID, _ verdict: Forecast.Verdict) {
-    forecast.items.append(Forecast.Item(task: id, verdict: verdict))
+  private func add(_ id: TaskID, _ verdict: ForecastRow.Prediction) {
+    forecast.items.append(ForecastRow(task: id, verdict: verdict))
   }
 
   private func apply(_ event: Event) {
@@ -404,7 +404,7 @@ extension Forecaster {
 
   enum Decision {
     case known(Bool)
-    case unknown(Forecast.Reason)
+    case unknown(ForecastRow.Reason)
   }
 
   func decide(
@@ -427,7 +427,7 @@ extension Forecaster {
   }
 
   /// Why the hosts of a group are not known yet.
-  func missing(_ group: GroupID) -> Forecast.Reason? {
+  func missing(_ group: GroupID) -> ForecastRow.Reason? {
     guard case .found(let within, let output)? = state.plan.group(group)?.selection else {
       return nil
     }
@@ -435,7 +435,7 @@ extension Forecaster {
   }
 
   /// The first name without a value among those that the task's forecast needs.
-  private func missingOutput(_ id: TaskID, _ step: Step) -> Forecast.Reason? {
+  private func missingOutput(_ id: TaskID, _ step: Step) -> ForecastRow.Reason? {
     let table = state.plan.environments[step.environment]
     var checks = step.requires + step.unless
     var read: Set<String> = []
@@ -497,7 +497,7 @@ extension Forecaster {
   /// Other languages have their own syntax for environment variables, so every word counts.
   private func words(of code: Code) -> Set<String> { SecretFlow.words(of: code.text) }
 
-  private func unset(_ name: String, _ table: NameTable, host: String?) -> Forecast.Reason? {
+  private func unset(_ name: String, _ table: NameTable, host: String?) -> ForecastRow.Reason? {
     switch table.meanings[name] {
     case .output(let reference)?:
       let isSet = reference.writers.contains { writer in
@@ -521,7 +521,7 @@ extension Forecaster {
   }
 }
 
-extension Forecast.Verdict {
+extension ForecastRow.Prediction {
   /// The task might run an action that changes the host.
   var mayChange: Bool {
     switch self {

@@ -47,7 +47,7 @@ struct PlanCommand: Command {
     }
     await transport.shutDown()
     let text = ForecastText(
-      plan: loaded.plan, binding: binding, forecast.shown,
+      plan: loaded.plan, binding: binding, forecast.items,
       away: forecast.unreachable.map { ($0, $1.reason, $1.remedy) }, isFull: full)
     if json {
       for line in text.json { Output.standard.write(line + "\n") }
@@ -56,34 +56,5 @@ struct PlanCommand: Command {
     }
     if !forecast.unreachable.isEmpty { return .unreachable }
     return forecast.stop == nil ? .done : .failed
-  }
-}
-
-extension Forecast {
-  /// The forecast as rows for `ForecastText`.
-  fileprivate var shown: [ForecastRow] {
-    items.map { item in
-      let verdict: ForecastRow.Verdict =
-        switch item.verdict {
-        case .wouldRun: .wouldRun
-        case .wouldAsk: .wouldAsk
-        case .satisfied(let index): .satisfied(index)
-        case .holds: .holds
-        case .leftOut: .leftOut
-        case .stops(let stage, let index, let answer): .stops(stage, index, answer)
-        case .cannot(let reason): .cannot(reason)
-        case .unknown(.after(let step)): .unknown("before \(step) has run")
-        case .unknown(.output(let name, let step)):
-          .unknown("before \(step) has run, which gives \(name)")
-        case .unknown(.blocked(let step)): .unknown("as the run would stop at \(step) first")
-        case .unknown(.alternative): .unknown("unless the alternatives before it fail")
-        case .unknown(.secret(let name)):
-          .unknown("without the secret \(name), which can't be read here")
-        case .noAnswer(let reason): .noAnswer(reason)
-        }
-      return ForecastRow(
-        task: item.task, verdict: verdict, found: item.found, change: item.change,
-        isTakenOver: item.isTakenOver)
-    }
   }
 }

@@ -19,7 +19,7 @@ package struct Situation: Hashable, Sendable {
 
 /// Decides how to recover an attempt that was in flight. The first row that fits the situation wins.
 package enum Recovery {
-  package enum Verdict: Hashable, Sendable {
+  package enum Decision: Hashable, Sendable {
     /// Send the same attempt again, under the same key.
     case start
     /// Follow the running attempt from the journaled offsets.
@@ -36,7 +36,7 @@ package enum Recovery {
   package struct Row: Sendable {
     package var label: String
     package var fits: @Sendable (Situation) -> Bool
-    package var verdict: @Sendable (Situation) -> Verdict
+    package var verdict: @Sendable (Situation) -> Decision
   }
 
   package static let table: [Row] = [
@@ -99,7 +99,7 @@ package enum Recovery {
 
   /// The first row that fits, and its verdict. The last three rows cover all remaining situations; a test
   /// tries every combination.
-  package static func decide(_ situation: Situation) -> (label: String, verdict: Verdict) {
+  package static func decide(_ situation: Situation) -> (label: String, verdict: Decision) {
     for row in table where row.fits(situation) {
       return (row.label, row.verdict(situation))
     }

@@ -170,7 +170,7 @@ package struct ForecastText {
     }
   }
 
-  private func glyph(_ verdict: ForecastRow.Verdict) -> StateGlyph {
+  private func glyph(_ verdict: ForecastRow.Prediction) -> StateGlyph {
     switch verdict {
     case .wouldRun: ShownState.running.glyph
     case .wouldAsk: ShownState.waiting.glyph
@@ -210,7 +210,7 @@ package struct ForecastText {
       let now = answer == .cannotTell ? "cannot tell now" : "does not hold now"
       let text = check(row.task, stage, position).map { ": \($0.text)" } ?? ""
       return stage == .output ? "an output can't be read now" : "\(what) \(now)\(text)"
-    case .unknown(let why): return "can't be known \(why)"
+    case .unknown(let why): return "can't be known \(why.text)"
     case .noAnswer(let reason):
       return isAway(row) ? "can't be reached" : "gave no answer: \(reason)"
     }
@@ -297,7 +297,7 @@ package struct ForecastText {
           ("check", check(row.task, stage, position)?.text), ("answer", answer.rawValue),
           ("found", said(row)), ("verdict", "stops"))
       case .cannot(let reason): $0.fields(("reason", reason), ("verdict", "stops"))
-      case .unknown(let reason): $0.fields(("reason", reason), ("verdict", "unknown"))
+      case .unknown(let reason): $0.fields(("reason", reason.text), ("verdict", "unknown"))
       case .noAnswer(let reason): $0.fields(("reason", reason), ("verdict", "noAnswer"))
       }
       if let change = row.change {
@@ -306,6 +306,19 @@ package struct ForecastText {
           ("owner", change.owner == change.oldOwner ? nil : change.owner),
           ("difference", change.lines.map { $0 + "\n" }.joined()))
       }
+    }
+  }
+}
+
+extension ForecastRow.Reason {
+  /// Follows "can't be known".
+  fileprivate var text: String {
+    switch self {
+    case .after(let step): "before \(step) has run"
+    case .output(let name, let step): "before \(step) has run, which gives \(name)"
+    case .blocked(let step): "as the run would stop at \(step) first"
+    case .alternative: "unless the alternatives before it fail"
+    case .secret(let name): "without the secret \(name), which can't be read here"
     }
   }
 }

@@ -8,14 +8,14 @@ struct KnownHostKeys: Hashable, Sendable {
   /// Certificate authorities that may vouch for the host; libssh2 can't ask them.
   var authorities: Set<HostKey> = []
 
-  enum Verdict: Hashable {
+  enum Trust: Hashable {
     case known
     case unknown
     case changed
     case revoked
   }
 
-  func verdict(on key: HostKey) -> Verdict {
+  func verdict(on key: HostKey) -> Trust {
     if revoked.contains(key) { return .revoked }
     if keys.contains(key) || keysWithoutPort.contains(key) { return .known }
     return keys.isEmpty && authorities.isEmpty ? .unknown : .changed

@@ -82,12 +82,12 @@ extension KnownHosts {
   /// `key` against it.
   func record(
     _ key: HostKey, for target: SSHTarget, by deadline: Deadline
-  ) throws(TransportError) -> KnownHostKeys.Verdict {
+  ) throws(TransportError) -> KnownHostKeys.Trust {
     guard let file = target.userKnownHostsFiles.first, file != "/dev/null" else {
       return .known  // The configuration says that nothing is to be remembered.
     }
     let entry = try self.entry(key, for: target, by: deadline)
-    let result: Result<KnownHostKeys.Verdict, TransportError> = writing.withLock { _ in
+    let result: Result<KnownHostKeys.Trust, TransportError> = writing.withLock { _ in
       do throws(TransportError) {
         let descriptor = try Self.openLocked(file, by: deadline)
         defer { close(descriptor) }
