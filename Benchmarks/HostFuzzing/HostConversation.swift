@@ -28,7 +28,7 @@ package struct HostConversation: CustomStringConvertible {
     [
       .exchange(Exchange(key: "1.1", items: [], environment: [:])),
       .exchange(Exchange(key: "q1.1", items: [], environment: [:])),
-    ] + looks.map { .look($0) } + [.ping(7)]
+    ] + looks.map { .requestStatus($0) } + [.ping(7)]
 
   private typealias Line = (stream: Stream, bytes: [UInt8])
 
@@ -128,7 +128,7 @@ package struct HostConversation: CustomStringConvertible {
     case .ready(let facts): facts.freeBytes >= 0
     case .report(.ended(let key, let end, _, _)): isKnown(key) && isFit(end)
     case .report(.notStarted(let key, _)): isKnown(key)
-    case .report(.looked(let sighting)): isFit(sighting)
+    case .report(.status(let sighting)): isFit(sighting)
     case .report(.pong(let number)): number == 7
     case .report(.stale(let epoch)): epoch >= 0
     case .report(.lost), .unfit, .goodbye, .violation: true

@@ -117,7 +117,7 @@ struct HostFileTests {
       cd app; echo old > file; echo mine > undone
       host=h reprise_owed=$reprise_mark reprise_path=$PWD/file
       applying() { echo applied; }
-      for call in reprise_write reprise_unwrite; do
+      for call in reprise_write reprise_undo_write; do
         ($call) > ../said
         reprise_apply
         reprise_done=yes

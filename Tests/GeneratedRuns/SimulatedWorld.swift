@@ -171,11 +171,11 @@ extension SimulatedWorld {
     return state.withLock { state in
       let output = Self.output(call.name, call.host)
       let isStubborn =
-        call.function == "reprise_unwrite" && state.count(call) < order.undoFailures
+        call.function == "reprise_undo_write" && state.count(call) < order.undoFailures
       let canChange =
         switch call.function {
         case "reprise_write", "reprise_upload": !isBroken && canWrite(call, order, &state)
-        case "reprise_unwrite":
+        case "reprise_undo_write":
           state.disks[call.host, default: SimulatedDisk()].canUndo(call.values)
             && (call.applies || !isStubborn)
         default: true
@@ -216,7 +216,7 @@ extension SimulatedWorld {
       if fault == .doesNothing { return }
       isChanged = disk.write(call.order, call.values)
       state.marks[call.host, default: []].insert(call.name)
-    case "reprise_unwrite":
+    case "reprise_undo_write":
       if fault == .undoesNothing { return }
       isChanged = disk.undo(call.values)
       if fault == .losesOldFiles { disk.files[call.path] = nil }

@@ -18,13 +18,13 @@ struct FollowerTests {
     var now = Timestamp(milliseconds: 0)
     var follower = Follower(now: now)
     var step = follower.ended(end, isRead: false)
-    #expect(step == .look)
+    #expect(step == .requestStatus)
     var looks = 0
     while step != .take(.end(end, mayLackOutput: false)), looks < 1000 {
       looks += 1
       _ = follower.beginRequest(now: now)
       _ = follower.endRequest()
-      step = follower.looked(statusReport(size: 100), isRead: false, isGrown: false, now: now)
+      step = follower.received(statusReport(size: 100), isRead: false, isGrown: false, now: now)
       now = follower.nextPoll ?? now
     }
     #expect(looks == 120)
@@ -38,8 +38,8 @@ struct FollowerTests {
     for _ in 0..<50 {
       _ = follower.beginRequest(now: now)
       _ = follower.endRequest()
-      let step = follower.looked(statusReport(size: 100), isRead: false, isGrown: true, now: now)
-      #expect(step == .look)
+      let step = follower.received(statusReport(size: 100), isRead: false, isGrown: true, now: now)
+      #expect(step == .requestStatus)
     }
   }
 
@@ -70,7 +70,7 @@ struct FollowerTests {
     var flood = StatusReport(key: "k", bootID: "b", claim: .absent)
     flood.answers = Array(
       repeating: ProbeAnswer(stage: .check, index: 0, answer: .holds, status: 0), count: 3)
-    guard case .floods = inquiry.take(.looked(flood), now: now) else {
+    guard case .floods = inquiry.take(.status(flood), now: now) else {
       Issue.record("it was believed")
       return
     }

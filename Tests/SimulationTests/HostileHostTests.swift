@@ -27,10 +27,10 @@ struct HostileHostTests {
   @Test func anActionThatOutlivesItsTimeoutEndsInDoubt() async throws {
     let fleet = SimulatedFleet { _, _, _ in SimulatedFleet.Result(looks: 1_000_000) }
     let transport = LyingTransport(fleet, host: "db1") { report in
-      guard case .looked(var statusReport) = report else { return [] }
+      guard case .status(var statusReport) = report else { return [] }
       statusReport.end = nil
       statusReport.wrapperIsAlive = true
-      return [.looked(statusReport)]
+      return [.status(statusReport)]
     }
     let runbook = #"step backup on db { run `backup` no rollback "a test" timeout 5s }"#
     #expect(try await drive(runbook, transport) == .stopped(.inDoubt))

@@ -166,7 +166,7 @@ extension ExchangeBuilder {
 enum ActionScript {
   /// - Parameter content: prints the content; nil: `$reprise_content` is the content.
   static func write(content: Exchange.Script?, _ purpose: Attempt.Purpose) -> Exchange.Script {
-    write(content, writeText, purpose == .forward ? "reprise_write" : "reprise_unwrite")
+    write(content, writeText, purpose == .forward ? "reprise_write" : "reprise_undo_write")
   }
 
   /// Reports whether and how a `write` would change the file. Exit status 0 means no change.
@@ -218,7 +218,7 @@ enum ActionScript {
 
   /// Like `write`, with the bytes that were transferred for the attempt as content.
   static func upload(_ purpose: Attempt.Purpose) -> Exchange.Script {
-    let call = purpose == .forward ? "reprise_upload" : "reprise_unwrite"
+    let call = purpose == .forward ? "reprise_upload" : "reprise_undo_write"
     var script = Exchange.Script(text: uploadText + call)
     script.readsInput = purpose == .forward
     return script

@@ -25,7 +25,7 @@ struct Follower: Hashable {
   enum Step: Hashable {
     /// Nothing before `nextPoll`.
     case wait
-    case look
+    case requestStatus
     /// The driver must decide from the status report how to recover.
     case recover
     case take(Result)
@@ -45,7 +45,7 @@ struct Follower: Hashable {
 
   var state: State
   let since: Timestamp
-  private var look = RequestState.none
+  private var request = RequestState.none
   private var next: Timestamp
   private var emptyReports = 0
   /// Milliseconds between status requests. Grows up to a second while nothing happens.
@@ -59,10 +59,10 @@ struct Follower: Hashable {
   }
 
   /// When the next routine status request is due; nil while one is pending.
-  var nextPoll: Timestamp? { look == .none ? next : nil }
+  var nextPoll: Timestamp? { request == .none ? next : nil }
 
   /// The deadline for the answer to the pending status request.
-  var statusDeadline: Timestamp? { look == .none ? nil : next }
+  var statusDeadline: Timestamp? { request == .none ? nil : next }
 
   /// Whether the next status request also asks for live processes, which costs the host more.
   var asksAlive: Bool {
@@ -78,16 +78,16 @@ struct Follower: Hashable {
 
   /// Returns false if a request is already pending. A new one then follows its answer.
   mutating func beginRequest(now: Timestamp) -> Bool {
-    guard requestAgain() == .look else { return false }
-    look = .underway(isOutdated: false)
+    guard requestAgain() == .requestStatus else { return false }
+    request = .underway(isOutdated: false)
     next = now + Self.patience
     return true
   }
 
   /// Call when the status report arrives. Returns false if it is outdated: use only its output and answers.
   mutating func endRequest() -> Bool {
-    defer { look = .none }
-    return look != .underway(isOutdated: true)
+    defer { request = .none }
+    return request != .underway(isOutdated: true)
   }
 
   /// Handles the host's announcement of the end.
@@ -102,7 +102,7 @@ struct Follower: Hashable {
   /// - Parameters:
   ///   - isRead: everything up to the reported sizes has been read.
   ///   - isGrown: the report contained new data.
-  mutating func looked(
+  mutating func received(
     _ statusReport: StatusReport, isRead: Bool, isGrown: Bool, now: Timestamp
   ) -> Step {
     pause = isGrown ? 100 : min(1000, pause * 3 / 2)
@@ -112,11 +112,11 @@ struct Follower: Hashable {
       emptyReports = isGrown ? 0 : emptyReports + 1
       // Output that the host announced but never sends counts as lost.
       if isRead || emptyReports == Self.mostEmptyReports { return .take(result) }
-      return isGrown ? .look : .wait
+      return isGrown ? .requestStatus : .wait
     case .running:
       if let end = statusReport.end { return ended(end, isRead: isRead) }
       if !statusReport.wrapperIsAlive { return .recover }
-      return isGrown && !isRead ? .look : .wait
+      return isGrown && !isRead ? .requestStatus : .wait
     case .recovering, .heldBack, .waitingForGroup: return .recover
     }
   }
@@ -128,8 +128,8 @@ struct Follower: Hashable {
 
   /// Requests the status now. If a request is pending, marks it as outdated, so that another one follows.
   mutating func requestAgain() -> Step {
-    guard look != .none else { return .look }
-    look = .underway(isOutdated: true)
+    guard request != .none else { return .requestStatus }
+    request = .underway(isOutdated: true)
     return .wait
   }
 }
@@ -163,31 +163,31 @@ struct Inquiry {
       return .ended(ExchangeEnd(verdict: .notStarted(reason)))
     case .ended(exchange.key, let end, _, let hasLog):
       return step(follower.ended(end, isRead: !hasLog), now: now)
-    case .looked(let statusReport) where statusReport.key == exchange.key:
+    case .status(let statusReport) where statusReport.key == exchange.key:
       answers += statusReport.answers
       logOffset = statusReport.logOffset
-      guard follower.endRequest() else { return look(now: now) }
+      guard follower.endRequest() else { return requestStatus(now: now) }
       let isGrown = !statusReport.answers.isEmpty
       // A probe is answered at most twice: once more if a new wrapper replaces a killed one.
       guard answers.count <= 2 * exchange.items.count else { return .floods }
       return step(
-        follower.looked(
+        follower.received(
           statusReport, isRead: logOffset >= statusReport.logSize || !isGrown, isGrown: isGrown,
           now: now),
         now: now)
-    case .notStarted, .ended, .looked, .pong, .stale, .lost: return .wait
+    case .notStarted, .ended, .status, .pong, .stale, .lost: return .wait
     }
   }
 
-  mutating func look(now: Timestamp) -> Step {
+  mutating func requestStatus(now: Timestamp) -> Step {
     follower.beginRequest(now: now)
-      ? .send(.look(StatusRequest(key: exchange.key, logOffset: logOffset))) : .wait
+      ? .send(.requestStatus(StatusRequest(key: exchange.key, logOffset: logOffset))) : .wait
   }
 
   private mutating func step(_ step: Follower.Step, now: Timestamp) -> Step {
     switch step {
     case .wait: .wait
-    case .look: look(now: now)
+    case .requestStatus: requestStatus(now: now)
     case .recover, .take(.doubt): .orphaned
     case .take(.end(let end, _)): .ended(end)
     }

@@ -3,7 +3,7 @@ package enum HostFrame: Hashable, Sendable {
   /// One attempt: guards, action, checks and outputs in one trip.
   case exchange(Exchange)
   /// Asks for the state of an attempt and for what it wrote since the given offsets.
-  case look(StatusRequest)
+  case requestStatus(StatusRequest)
   /// Records the cancellation on the host, then sends the action TERM, and KILL after the grace period.
   case cancel(key: String, graceSeconds: Int)
   /// The outcome is committed: the output files of these attempts may go. Claims and status stay.

@@ -1,8 +1,8 @@
 /// What a host's supervisor tells the engine.
 package enum HostReport: Hashable, Sendable {
-  /// An exchange ended on this link: its status, and whether there is anything to read with `look`.
+  /// An exchange ended on this link: its status, and whether there is anything to read with `requestStatus`.
   case ended(key: String, ExchangeEnd, hasOutput: Bool, hasLog: Bool)
-  case looked(StatusReport)
+  case status(StatusReport)
   case pong(Int)
   /// A frame was refused and nothing was done: a newer owner exists.
   case stale(knownEpoch: Int)
@@ -14,13 +14,13 @@ package enum HostReport: Hashable, Sendable {
   var key: String? {
     switch self {
     case .ended(let key, _, _, _), .notStarted(let key, _): key
-    case .looked(let statusReport): statusReport.key
+    case .status(let statusReport): statusReport.key
     case .pong, .stale, .lost: nil
     }
   }
 }
 
-/// The answer to `look`.
+/// The answer to `requestStatus`.
 package struct StatusReport: Hashable, Sendable {
   package enum Claim: String, Hashable, Sendable {
     case absent, present

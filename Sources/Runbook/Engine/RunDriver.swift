@@ -339,7 +339,7 @@ extension RunDriver {
       start(key, attempt)
     } else {
       attemptsInFlight[key] = .following(Follower(.recovering, now: clock.now()))
-      look(key)
+      requestStatus(key)
     }
   }
 
@@ -361,7 +361,7 @@ extension RunDriver {
     link.link.send(.exchange(exchange))
   }
 
-  private func look(_ key: AttemptKey) {
+  private func requestStatus(_ key: AttemptKey) {
     guard case .following(var follower)? = attemptsInFlight[key], let attempt = state.attempts[key],
       let link = links[attempt.task.host]
     else { return }
@@ -369,7 +369,7 @@ extension RunDriver {
     attemptsInFlight[key] = .following(follower)
     guard mayRequest else { return }
     link.link.send(
-      .look(
+      .requestStatus(
         StatusRequest(
           key: key, outputOffset: offset(attempt.output, isOver: follower.isOver),
           errorOffset: offset(attempt.error, isOver: follower.isOver),
@@ -410,7 +410,7 @@ extension RunDriver {
   private func requestStatusOfAttempts() {
     let now = clock.now()
     for case (let key, .following(let follower)) in attemptsInFlight {
-      if let next = follower.nextPoll, next <= now { look(key) }
+      if let next = follower.nextPoll, next <= now { requestStatus(key) }
     }
   }
 
@@ -432,9 +432,9 @@ extension RunDriver {
     case .ended(let key, let end, let hasOutput, let hasLog):
       guard questions[key] == nil else { return answered(key, report) }
       ended(key, end, isRead: !hasOutput && !hasLog)
-    case .looked(let statusReport):
+    case .status(let statusReport):
       guard questions[statusReport.key] == nil else { return answered(statusReport.key, report) }
-      looked(statusReport)
+      received(statusReport)
     }
   }
 
@@ -450,7 +450,7 @@ extension RunDriver {
     }
   }
 
-  private func looked(_ statusReport: StatusReport) {
+  private func received(_ statusReport: StatusReport) {
     let key = statusReport.key
     guard case .following(var follower)? = attemptsInFlight[key] else { return }
     guard !hasTooManyAnswers(key, statusReport) else {
@@ -459,16 +459,18 @@ extension RunDriver {
     let isCurrent = follower.endRequest()
     let isGrown = fetch(
       statusReport, isOver: isCurrent && follower.isOver || statusReport.end != nil)
-    guard isCurrent, let attempt = state.attempts[key] else { return follow(key, follower, .look) }
+    guard isCurrent, let attempt = state.attempts[key] else {
+      return follow(key, follower, .requestStatus)
+    }
     let isRead =
       attempt.output.offset >= statusReport.outputSize
       && attempt.error.offset >= statusReport.errorSize
       && statusReport.logOffset >= statusReport.logSize
-    var step = follower.looked(statusReport, isRead: isRead, isGrown: isGrown, now: clock.now())
+    var step = follower.received(statusReport, isRead: isRead, isGrown: isGrown, now: clock.now())
     if step == .recover {
       if follower.state == .running {
         follower.state = .recovering
-        step = .look
+        step = .requestStatus
       } else {
         step = recover(key, attempt, &follower, statusReport, isRead: isRead)
       }
@@ -481,7 +483,7 @@ extension RunDriver {
     attemptsInFlight[key] = .following(follower)
     switch step {
     case .wait, .recover: break
-    case .look: afterCommit.append { self.look(key) }
+    case .requestStatus: afterCommit.append { self.requestStatus(key) }
     case .take(.end(let end, let mayLackOutput)): close(key, end, mayLackOutput: mayLackOutput)
     case .take(.doubt(let doubt)):
       forget(key)
@@ -745,7 +747,7 @@ extension RunDriver {
     let now = clock.now()
     for (key, question) in questions {
       guard let next = question.inquiry.follower.nextPoll, next <= now,
-        let step = questions[key]?.inquiry.look(now: now)
+        let step = questions[key]?.inquiry.requestStatus(now: now)
       else { continue }
       act(on: step, of: key)
     }

@@ -117,20 +117,21 @@ final class SimulatedLink: HostLink {
       advance(&execution, on: host, &simulated, &state, fleet)
       simulated.executions[key] = execution
       return announcement(key, execution)
-    case .look(let look):
+    case .requestStatus(let request):
       state.looks += 1
-      guard state.accidents.endsDuringLooks, simulated.executions[look.key]?.looksLeft == 1 else {
-        pass(look.key, on: host, &simulated, &state, fleet)
+      guard state.accidents.endsDuringLooks, simulated.executions[request.key]?.looksLeft == 1
+      else {
+        pass(request.key, on: host, &simulated, &state, fleet)
         return [
-          .looked(
-            sight(
-              look, simulated, state.accidents))
+          .status(
+            status(
+              request, simulated, state.accidents))
         ]
       }
-      let before = sight(
-        look, simulated, state.accidents)
-      pass(look.key, on: host, &simulated, &state, fleet)
-      return announcement(look.key, simulated.executions[look.key]) + [.looked(before)]
+      let before = status(
+        request, simulated, state.accidents)
+      pass(request.key, on: host, &simulated, &state, fleet)
+      return announcement(request.key, simulated.executions[request.key]) + [.status(before)]
     case .cancel(let key, _):
       guard var execution = simulated.executions[key], execution.looksLeft > 0 else { return [] }
       execution.looksLeft = 0
@@ -259,14 +260,14 @@ final class SimulatedLink: HostLink {
       text: Array(result.output.utf8))
   }
 
-  private static func sight(
-    _ look: StatusRequest, _ simulated: SimulatedFleet.SimulatedHost,
+  private static func status(
+    _ request: StatusRequest, _ simulated: SimulatedFleet.SimulatedHost,
     _ accidents: SimulatedFleet.Accidents
   ) -> StatusReport {
     var statusReport = StatusReport(
-      key: look.key, bootID: "boot\(simulated.boot)",
-      claim: simulated.claims.contains(look.key) ? .present : .absent)
-    guard let execution = simulated.executions[look.key] else { return statusReport }
+      key: request.key, bootID: "boot\(simulated.boot)",
+      claim: simulated.claims.contains(request.key) ? .present : .absent)
+    guard let execution = simulated.executions[request.key] else { return statusReport }
     let isRunning = execution.looksLeft > 0
     statusReport.wrapperIsAlive = isRunning
     statusReport.actionIsAlive = isRunning
@@ -274,9 +275,9 @@ final class SimulatedLink: HostLink {
     // Half of it, until the action ends: where the power failed, for good.
     let visible = execution.end == nil ? execution.output.count / 2 : execution.output.count
     statusReport.outputSize = visible
-    statusReport.output = Array(execution.output.prefix(visible).dropFirst(look.outputOffset))
+    statusReport.output = Array(execution.output.prefix(visible).dropFirst(request.outputOffset))
     statusReport.logSize = execution.answers.count
-    statusReport.answers = Array(execution.answers.dropFirst(look.logOffset))
+    statusReport.answers = Array(execution.answers.dropFirst(request.logOffset))
     statusReport.logOffset = execution.answers.count
     if accidents.tearsLogs { statusReport.answers = [] }
     if accidents.hidesOutput { statusReport.output = [] }

@@ -22,7 +22,7 @@ extension HostFrame {
   fileprivate var summary: String {
     switch self {
     case .exchange(let exchange): "run \(exchange.key)"
-    case .look(let look): "how is \(look.key)?"
+    case .requestStatus(let request): "how is \(request.key)?"
     case .cancel(let key, _): "end \(key)"
     case .discard(let keys): "remove the output of \(keys.joined(separator: " "))"
     case .punch(let key, _, _): "remove what was read of \(key)"
@@ -37,7 +37,7 @@ extension HostReport {
     switch self {
     case .ended(let key, let end, _, _):
       "\(key) ended: \(end.verdict)" + (end.status.map { ", exit status \($0)" } ?? "")
-    case .looked(let statusReport):
+    case .status(let statusReport):
       "\(statusReport.key): claim \(statusReport.claim.rawValue)"
         + (statusReport.wrapperIsAlive ? ", running" : ", not running")
         + ", \(statusReport.output.count + statusReport.error.count) bytes of output"

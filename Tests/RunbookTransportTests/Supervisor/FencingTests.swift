@@ -14,7 +14,7 @@ struct FencingTests {
       let new = try await stand.connect(epoch: 131_073)
       let code = "echo late >>\"$HOME/late\""
       old.send("b", [.run(code)])
-      old.link.send(.look(StatusRequest(key: "a")))
+      old.link.send(.requestStatus(StatusRequest(key: "a")))
       old.link.send(.discard(keys: ["a"]))
       old.link.send(.cleanUp(mark: nil))
       old.link.send(.ping(1))

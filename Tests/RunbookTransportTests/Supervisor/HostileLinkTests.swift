@@ -35,7 +35,7 @@ struct HostileLinkTests {
       var timing = LinkTiming()
       timing.ping = .milliseconds(500)
       timing.answer = .seconds(1)
-      timing.look = .seconds(1)
+      timing.status = .seconds(1)
       let transport = SupervisedTransport(
         dialer: SSHImplementation.auto.dialer(options: server.options) { _ in }, timing: timing)
       let reports = Reports()
@@ -44,7 +44,7 @@ struct HostileLinkTests {
         handshake: Handshake(run: "r", hostName: "a", epoch: 1),
         receive: { reports.take($0) })
       link.send(.exchange(Exchange(key: "1.1", items: [.run("true")], environment: [:])))
-      link.send(.look(StatusRequest(key: "1.1")))
+      link.send(.requestStatus(StatusRequest(key: "1.1")))
       let end = try await reports.next("the end of the link") { report in
         if case .lost(let error) = report { error } else { nil }
       }

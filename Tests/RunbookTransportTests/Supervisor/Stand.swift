@@ -152,9 +152,9 @@ struct Station: Sendable {
   func look(_ look: StatusRequest, within limit: Duration = .seconds(30)) async throws
     -> StatusReport
   {
-    link.send(.look(look))
+    link.send(.requestStatus(look))
     return try await reports.next("a look at \(look.key)", limit) { report in
-      if case .looked(let statusReport) = report, statusReport.key == look.key {
+      if case .status(let statusReport) = report, statusReport.key == look.key {
         statusReport
       } else {
         nil

@@ -85,14 +85,14 @@ struct WireTests {
     )
     #expect(
       try text(
-        .look(
+        .requestStatus(
           StatusRequest(
             key: "a", outputOffset: 1, errorOffset: 2, logOffset: 3, limit: 4, asksAlive: true)))
         == "_l a 1 2 3 4 1 0\n")
-    #expect(try text(.look(StatusRequest(key: "1.1", limit: 4))) == "_l 1_1 0 0 0 4 0 1\n")
+    #expect(try text(.requestStatus(StatusRequest(key: "1.1", limit: 4))) == "_l 1_1 0 0 0 4 0 1\n")
     encoder.note(
       .ended(key: "1.1", ExchangeEnd(verdict: .complete), hasOutput: false, hasLog: false))
-    #expect(try text(.look(StatusRequest(key: "1.1", limit: 4))) == "_l 1_1 0 0 0 4 0 0\n")
+    #expect(try text(.requestStatus(StatusRequest(key: "1.1", limit: 4))) == "_l 1_1 0 0 0 4 0 0\n")
     // Only the loop has had the values of the last one.
     next.key = "3.1"
     #expect(try text(.exchange(next)).hasPrefix("unset y;export x='3';_r 3_1 1 ''&&"))
@@ -127,7 +127,8 @@ struct WireTests {
     stream += "\nN.\n".utf8
     stream += "N X k the state directory is gone\nN S 0000000000000000007\nN Q\n".utf8
     var decoder = Self.reader(
-      .ping(-4), .look(StatusRequest(key: "k", outputOffset: 5)), .exchange(Self.exchange("k")))
+      .ping(-4), .requestStatus(StatusRequest(key: "k", outputOffset: 5)),
+      .exchange(Self.exchange("k")))
     var messages: [SupervisorDecoder.Message] = []
     for start in stride(from: 0, to: stream.count, by: size) {
       messages += decoder.takeOutput(Array(stream[start..<min(start + size, stream.count)]))
@@ -146,7 +147,7 @@ struct WireTests {
     #expect(
       messages == [
         .ready(HostFacts(bootID: "boot", directoryID: "dir", freeBytes: 2048, claims: ["1.1"])),
-        .report(.pong(-4)), .report(.looked(statusReport)),
+        .report(.pong(-4)), .report(.status(statusReport)),
         .report(.notStarted(key: "k", "the state directory is gone")),
         .report(.stale(knownEpoch: 7)), .goodbye,
       ])
@@ -203,7 +204,7 @@ struct WireTests {
     ])
   func violations(_ line: String) {
     var reader = Self.reader(
-      .exchange(Self.exchange("1.1")), .look(StatusRequest(key: "1.1", limit: 64)))
+      .exchange(Self.exchange("1.1")), .requestStatus(StatusRequest(key: "1.1", limit: 64)))
     #expect(reader.takeOutput(Array("N G\nN H boot dir 2\nN R\n".utf8)).count == 1)
     let isAnnouncement = line.hasPrefix("N E")
     let bytes = Array((line + "\n").utf8)
@@ -225,7 +226,7 @@ struct WireTests {
     var line = Self.reader()
     _ = line.takeOutput(Array("N G\n".utf8))
     #expect((0..<9000).contains { _ in isViolation(line.takeOutput([78])) })
-    var part = Self.reader(.look(StatusRequest(key: "k", limit: 64)))
+    var part = Self.reader(.requestStatus(StatusRequest(key: "k", limit: 64)))
     let head = "N G\nN H boot dir 2\nN R\nN L k boot p 0 - 0 0 0 64 0 0 64 0 0 \n"
     #expect(!isViolation(part.takeOutput(Array(head.utf8))))
     #expect((0..<70).contains { _ in isViolation(part.takeOutput([78])) })

@@ -232,7 +232,7 @@ reprise_compare_write() {
 }
 
 # Rolls back a `write` or `upload`. One that was refused changed nothing and has no backup.
-reprise_unwrite() {
+reprise_undo_write() {
   reprise_find_kept "$reprise_path"
   if [ -e "$_kept/purged" ]; then
     reprise_is_lost "$reprise_path" "the old file was removed for good (stash --purge, gc)"

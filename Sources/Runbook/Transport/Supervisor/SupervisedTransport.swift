@@ -83,7 +83,7 @@ package struct LinkTiming: Sendable {
   /// For any sign of life after a ping; also the interval between later pings.
   package var answer = Duration.seconds(20)
   /// For the answer to the oldest request, even while bytes keep arriving. Restarts with each answer.
-  package var look = Duration.seconds(120)
+  package var status = Duration.seconds(120)
   /// For an upload's first answer, and for each further sign of progress.
   package var uploadData = Duration.seconds(60)
   /// For the loop to confirm its exit, before the channel is closed anyway.

@@ -40,7 +40,7 @@ package struct SupervisorDecoder {
 
   /// A request to the loop, which answers them in order.
   private enum Question {
-    case look(StatusRequest)
+    case requestStatus(StatusRequest)
     case ping(Int)
   }
 
@@ -82,7 +82,7 @@ package struct SupervisorDecoder {
   package mutating func expect(_ frame: HostFrame) {
     switch frame {
     case .exchange(let exchange): exchanges[exchange.key] = GivenExchange(exchange)
-    case .look(let look): questions.append(.look(look))
+    case .requestStatus(let request): questions.append(.requestStatus(request))
     case .ping(let number): questions.append(.ping(number))
     case .cancel, .discard, .punch, .cleanUp: break
     }
@@ -166,7 +166,7 @@ package struct SupervisorDecoder {
           continue
         }
         phase = .open
-        return .report(.looked(statusReport))
+        return .report(.status(statusReport))
       }
     }
   }
@@ -203,13 +203,13 @@ package struct SupervisorDecoder {
     let words = try words(of: line)
     switch words[0] {
     case "L":
-      guard case .look(let look)? = questions.first,
+      guard case .requestStatus(let request)? = questions.first,
         let assembly = StatusReportReader(
-          words.dropFirst(), to: look,
-          longestLog: exchanges[look.key]?.longestLog ?? AnswerLog.longest)
+          words.dropFirst(), to: request,
+          longestLog: exchanges[request.key]?.longestLog ?? AnswerLog.longest)
       else { break }
       isAnswered()
-      if let statusReport = assembly.statusReport { return .report(.looked(statusReport)) }
+      if let statusReport = assembly.statusReport { return .report(.status(statusReport)) }
       phase = .parts(assembly)
       return nil
     case "P" where words.count == 2:

@@ -37,7 +37,7 @@ struct SupervisorEncoder {
     case .notStarted(let key, _):
       release(key)
       codes = [:]
-    case .looked(let statusReport):
+    case .status(let statusReport):
       if statusReport.end != nil { release(statusReport.key) }
     case .pong, .stale, .lost: break
     }
@@ -50,10 +50,11 @@ struct SupervisorEncoder {
   mutating func encode(_ frame: HostFrame) throws(Refusal) -> [UInt8] {
     switch frame {
     case .exchange(let exchange): try encode(exchange)
-    case .look(let look):
+    case .requestStatus(let request):
       line(
-        "_l", try name(look.key), look.outputOffset, look.errorOffset, look.logOffset, look.limit,
-        look.asksAlive ? 1 : 0, look.key == runnerKey ? 1 : 0)
+        "_l", try name(request.key), request.outputOffset, request.errorOffset, request.logOffset,
+        request.limit,
+        request.asksAlive ? 1 : 0, request.key == runnerKey ? 1 : 0)
     case .cancel(let key, let grace): Array("_c \(try name(key)) \(grace)\n".utf8)
     case .discard(let keys):
       keys.isEmpty ? [] : Array("_d \(try names(keys))\n".utf8)

@@ -35,7 +35,7 @@ package final class SupervisorLink: HostLink {
 
     /// Records that `frame` is being sent, so that the host may answer it.
     mutating func expect(_ frame: HostFrame, _ timing: LinkTiming) {
-      if !decoder.isAsked { patience = Deadline(after: timing.look) }
+      if !decoder.isAsked { patience = Deadline(after: timing.status) }
       decoder.expect(frame)
     }
   }
@@ -139,7 +139,7 @@ extension SupervisorLink {
       state.isAwaitingAnswer = false
       let answered = state.decoder.answered
       defer {
-        if state.decoder.answered != answered { state.patience = Deadline(after: timing.look) }
+        if state.decoder.answered != answered { state.patience = Deadline(after: timing.status) }
       }
       switch event {
       case .output(let bytes): return (state.decoder.takeOutput(bytes), nil)
@@ -189,7 +189,7 @@ extension SupervisorLink {
       if deadline.wasMissed {
         // This process was suspended, and answers may be waiting unread: ping again before giving up.
         state.isAwaitingAnswer = false
-        state.patience = Deadline(after: timing.look)
+        state.patience = Deadline(after: timing.status)
       }
       switch state.phase {
       case .handshake:
