@@ -446,13 +446,9 @@ extension Forecaster {
       checks += step.checks
       for output in step.outputs { if let source = output.source { add(source) } }
     }
-    switch step.action {
-    case .upload(let local, let path, _, _)?: read.formUnion(local.names + path.names)
-    case .write(let path, .text(let text), _, _)?: read.formUnion(path.names + text.names)
-    case .write(let path, .code(let code), _, _)?:
-      read.formUnion(path.names)
-      add(code)
-    case .run?, .stash?, .confirm?, nil: break
+    if step.hasFile, let action = step.action {
+      read.formUnion(action.templates.flatMap(\.names))
+      if let code = action.code { add(code) }
     }
     for check in checks {
       switch check.subject {
@@ -475,12 +471,10 @@ extension Forecaster {
   /// The path that a `write` or `upload` gives its file; nil where it is not known yet, and for other steps.
   private func file(of id: TaskID, _ step: Step) -> String? {
     let table = state.plan.environments[step.environment]
-    switch step.action {
-    case .write(let path, _, _, _)?, .upload(_, let path, _, _)?:
-      guard path.names.allSatisfy({ unset($0, table, host: id.host) == nil }) else { return nil }
-      return state.text(path, for: id, environment: step.environment)
-    case .run?, .stash?, .confirm?, nil: return nil
-    }
+    guard let path = step.action?.file,
+      path.names.allSatisfy({ unset($0, table, host: id.host) == nil })
+    else { return nil }
+    return state.text(path, for: id, environment: step.environment)
   }
 
   /// The variables that shell code reads: the names after a `$`.
@@ -547,12 +541,7 @@ extension Step {
   }
 
   /// The step installs a file, which may already be up to date.
-  var hasFile: Bool {
-    switch action {
-    case .write?, .upload?: true
-    case .run?, .stash?, .confirm?, nil: false
-    }
-  }
+  var hasFile: Bool { action?.file != nil }
 
   var isUpload: Bool {
     if case .upload? = action { return true }

@@ -1,5 +1,4 @@
-/// What a step does; it is executed once. To add an action, add a case here and a script in `Engine/Actions`;
-/// the compiler then points to the switches that need it.
+/// What a step does; it is executed once. `docs/extending.md` says how to add an action.
 package enum Action: Codable, Hashable, Sendable {
   package enum Content: Codable, Hashable, Sendable {
     case code(Code)
@@ -34,6 +33,14 @@ package enum Action: Codable, Hashable, Sendable {
     switch self {
     case .write, .stash, .upload: true
     case .run, .confirm: false
+    }
+  }
+
+  /// The path of the one file that the action installs.
+  var file: Template? {
+    switch self {
+    case .write(let path, _, _, _), .upload(_, let path, _, _): path
+    case .run, .stash, .confirm: nil
     }
   }
 

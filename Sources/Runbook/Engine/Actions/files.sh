@@ -4,6 +4,12 @@
 # directory, and so redirect the operation. Second, a new file is built in a private ("closed") directory and
 # renamed into place: nobody sees it before it has its mode, and a rename follows no link.
 #
+# An action that changes files has four duties; write.sh is the model.
+#   - Before a change it calls `reprise_owe PATH changed`. Otherwise `apply` does not run.
+#   - It keeps what it replaces, or calls `reprise_note_nothing`, so that a rollback knows what to restore.
+#   - It has a function that undoes it, also after it was interrupted halfway.
+#   - It has a function that exits with 1 if someone has changed its files since. A rollback asks that first.
+#
 # Variable names start with `_`, to avoid clashes with runbook code that runs in the same shell.
 #
 # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef

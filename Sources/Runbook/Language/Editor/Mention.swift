@@ -174,17 +174,13 @@ struct MentionFinder {
     }
     take(step.when)
     for check in step.requires + step.unless + step.checks { take(check) }
-    switch step.action {
-    case .run(let code, _)?: take(code)
-    case .write(let write)?: take(write)
-    case .stash(let globs, let directory, _)?:
-      for glob in globs { take(glob) }
-      take(directory)
-    case .upload(let local, let write)?:
-      takeFile(local)
-      take(write)
-    case .confirm(let text, _, _)?: take(text)
-    case nil: break
+    for argument in step.action?.arguments ?? [] {
+      switch argument {
+      case .code(let code): take(code)
+      case .string(let text): take(text)
+      case .localFile(let path): takeFile(path)
+      case .destination(let write): take(write)
+      }
     }
     if case .code(let code, let checks, _)? = step.rollback {
       take(code)

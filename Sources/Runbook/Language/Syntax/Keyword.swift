@@ -10,6 +10,9 @@ enum Keyword: UInt8, CaseIterable, Sendable {
   case content, mode, owner
   case apply
 
+  /// A step has at most one of these.
+  static let actions: [Keyword] = [.run, .write, .stash, .upload, .confirm]
+
   var word: StaticString {
     switch self {
     case .inventory: "inventory"
@@ -138,10 +141,10 @@ enum BlockKind: Int, CaseIterable, Sendable {
   private static let ofSequence: [Keyword] = [.hosts, .on, .as] + statements
   private static let ofPhase: [Keyword] = ofSequence + [.apply]
   private static let ofAlternatives: [Keyword] = [.phase, .use]
-  private static let ofStep: [Keyword] = [
-    .require, .unless, .run, .write, .stash, .upload, .confirm, .check, .rollback, .no, .output,
-    .keep, .retry, .timeout, .as, .if, .on, .apply,
-  ]
+  private static let ofStep: [Keyword] =
+    [.require, .unless] + Keyword.actions + [
+      .check, .rollback, .no, .output, .keep, .retry, .timeout, .as, .if, .on, .apply,
+    ]
   private static let ofRollback: [Keyword] = [.run, .check]
   private static let ofWrite: [Keyword] = [.content, .mode, .owner]
   private static let ofUpload: [Keyword] = [.mode, .owner]

@@ -1914,7 +1914,11 @@ extension Parser {
     case .check:
       advance()
       return add(check(.all, of: form), to: &step.checks)
-    case .run, .write, .stash, .upload, .confirm: return action(form, into: step)
+    case .run: return action(into: step) { $0.run($1) }
+    case .write: return action(into: step) { $0.write($1) }
+    case .stash: return action(into: step) { $0.stash($1) }
+    case .upload: return action(into: step) { $0.upload($1) }
+    case .confirm: return action(into: step) { $0.confirm($1) }
     case .rollback, .no: return rollback(form, into: step)
     case .output: return output(into: step)
     case .retry: return retry(into: step)
@@ -2630,9 +2634,13 @@ extension Parser {
 
 /// What a step does: `run`, `write`, `stash`, `upload`, `confirm`.
 extension Parser {
-  mutating func action(_ form: Keyword, into step: StepSyntax) -> Bool {
+  /// - Parameter parse: reads what follows the action's keyword.
+  private mutating func action(
+    into step: StepSyntax, _ parse: (inout Parser, SourceRange) -> ActionSyntax?
+  ) -> Bool {
     let keyword = current.range
-    guard let action = action(form) else { return false }
+    advance()
+    guard let action = parse(&self, keyword) else { return false }
     if let first = step.action {
       if first.keyword != keyword, formWord(first.keyword) != formWord(keyword) {
         report(
@@ -2648,17 +2656,9 @@ extension Parser {
 
   private func formWord(_ range: SourceRange) -> String { file.text(range) }
 
-  private mutating func action(_ form: Keyword) -> ActionSyntax? {
-    let keyword = current.range
-    advance()
-    switch form {
-    case .write: return write(keyword)
-    case .stash: return stash(keyword)
-    case .run: return requiredCode("code").map { .run($0, keyword: keyword) }
-    case .confirm: return confirm(keyword)
-    case .upload: return upload(keyword)
-    default: preconditionFailure("\(form) is no action")
-    }
+  /// `run CODE`
+  private mutating func run(_ keyword: SourceRange) -> ActionSyntax? {
+    requiredCode("code").map { .run($0, keyword: keyword) }
   }
 
   /// `confirm "QUESTION" [by …]`

@@ -360,6 +360,24 @@ enum ActionSyntax: Sendable {
     case .write(let write), .upload(_, let write): write.keyword
     }
   }
+
+  enum Argument {
+    case code(CodeSyntax)
+    case string(StringSyntax?)
+    case localFile(StringSyntax)
+    case destination(WriteSyntax)
+  }
+
+  /// The arguments in which an editor finds names.
+  var arguments: [Argument] {
+    switch self {
+    case .run(let code, _): [.code(code)]
+    case .write(let write): [.destination(write)]
+    case .stash(let globs, let directory, _): (globs + [directory]).map(Argument.string)
+    case .upload(let local, let write): [.localFile(local), .destination(write)]
+    case .confirm(let text, _, _): [.string(text)]
+    }
+  }
 }
 
 struct WriteSyntax: Sendable {

@@ -217,10 +217,8 @@ extension Parser {
     return .step(place, answers)
   }
 
-  private static let answerWords = [
-    "require", "unless", "run", "write", "stash", "upload", "confirm", "check", "rollback",
-    "output",
-  ]
+  private static let answerWords =
+    ([.require, .unless] + Keyword.actions + [.check, .rollback, .output]).map(\.word.description)
 
   private mutating func testAnswer(_ word: String) -> TestSyntax.Answer? {
     let subject = Name(text: word, range: current.range)
