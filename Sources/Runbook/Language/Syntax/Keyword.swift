@@ -186,3 +186,11 @@ enum BlockKind: Int, CaseIterable, Sendable {
     }
   }
 }
+
+/// The checks that begin with a word and an address, such as `tcp "db-1:5432"`.
+enum CheckWord: String, CaseIterable {
+  case tcp, http
+
+  static let help =
+    "a check is code, \(allCases.map { "`\($0)`" }.joined(separator: ", ")) or an expression"
+}

@@ -2180,19 +2180,21 @@ extension Parser {
 
   private mutating func subject() -> CheckSyntax.Subject? {
     if beginsOption {
-      expected("a check", help: "a check is code, `tcp`, `http` or an expression")
+      expected("a check", help: CheckWord.help)
       return .damaged
     }
     if isMisspelt(current, next) { return misspelt() }
+    if next.kind == .string, let word = checkWord(current) {
+      advance()
+      switch word {
+      case .tcp: return .tcp(string())
+      case .http: return http(string())
+      }
+    }
     switch current.kind {
     case .code, .fence:
       let code = code()
       return .code(code, says: says())
-    case .word where isQuestion(current, after: next):
-      let isTCP = isWord("tcp")
-      advance()
-      let address = string()
-      return isTCP ? .tcp(address) : http(address)
     case .word
     where isWord("tcp") && next.kind == .word && !next.isFirstOnLine
       && tokens[min(index + 2, tokens.count - 1)].kind == .colon:
@@ -2229,7 +2231,7 @@ extension Parser {
         isName() || current.kind == .leftParenthesis
           || current.kind == .integer || current.kind == .duration
       else {
-        expected("a check", help: "a check is code, `tcp`, `http` or an expression")
+        expected("a check", help: CheckWord.help)
         return nil
       }
       return .expression(expression())
@@ -2247,11 +2249,12 @@ extension Parser {
 
   private mutating func misspelt() -> CheckSyntax.Subject? {
     let isCode = next.kind != .string
-    let near = Suggestion.nearest(to: text(current), among: isCode ? ["not"] : ["tcp", "http"])
+    let near = Suggestion.nearest(
+      to: text(current), among: isCode ? ["not"] : CheckWord.allCases.map(\.rawValue))
     expected(
       "a check",
       help: near.map { "did you mean `\($0)`?" }
-        ?? "a check is code, `tcp`, `http` or an expression")
+        ?? CheckWord.help)
     lose(current)
     advance()
     if isCode {
@@ -2263,11 +2266,15 @@ extension Parser {
     return .damaged
   }
 
+  private func checkWord(_ token: Token) -> CheckWord? {
+    token.kind == .word ? CheckWord(rawValue: text(token)) : nil
+  }
+
   /// Whether a code, `tcp` or `http` check begins at `token`.
   private func isQuestion(_ token: Token, after following: Token) -> Bool {
     switch token.kind {
     case .code, .fence: true
-    case .word: (isWord("tcp", token) || isWord("http", token)) && following.kind == .string
+    case .word: following.kind == .string && checkWord(token) != nil
     case .string, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis,
       .rightParenthesis, .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater,
       .greaterOrEqual, .end:
@@ -2535,7 +2542,7 @@ extension Parser {
       return "code ends at the next backtick: inside it write `$(…)`"
     }
     if isWord("of"), next.kind == .leftBrace { return "write `first of`" }
-    if kind == .step, isWord("not") || isWord("tcp") || isWord("http") {
+    if kind == .step, isWord("not") || checkWord(current) != nil {
       return "write `check`, `require` or `unless` before it"
     }
     let beginsHeader =
