@@ -69,7 +69,7 @@ struct CutTests {
             ```
             no rollback "a test"
           }
-          \(Keyword.step("after"))
+          \(Form.step("after"))
         """)
       func reach(_ number: Int) async throws {
         let isThere = await waitUntil(.seconds(40)) {

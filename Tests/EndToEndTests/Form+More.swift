@@ -1,7 +1,7 @@
-extension Keyword {
+extension Form {
   /// What a site shares, who decides, and what is undone or ended afterwards.
-  static let runs: [Keyword] = [
-    Keyword(
+  static let runs: [Form] = [
+    Form(
       name: "site, lock without on, step when", after: ["a.*": "told\n", "b.*": "x\n"],
       files: [
         "runbooks/site.runbook": """
@@ -16,7 +16,7 @@ extension Keyword {
         step never on all when word != "told" { run `\(count("never"))` no rollback "a test" }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "a confirm that waits, resume --approve", after: ["a.*": "x\n", "b.*": "x\n"],
       flags: [], then: Next(stoppedWith: 75, words: ["resume", "form", "--approve", "ask"]),
       body: """
@@ -24,7 +24,7 @@ extension Keyword {
         step ask { confirm "Go on with $all?" }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "reprise rollback", before: ["file.*": "was\n"],
       after: ["file.*": "was\n", "a.*": "x\n", "undone-a.*": "x\n", "kept.*": "x\n"],
       then: Next(stoppedWith: 0, words: ["rollback", "form"]),
@@ -33,7 +33,7 @@ extension Keyword {
         step file on all { write "$marks/file.$host" { content "new\\n" } }
         \(step("kept"))
         """),
-    Keyword(
+    Form(
       name: "reprise cancel", after: ["a.*": "x\n"],
       flags: [], then: Next(stoppedWith: 75, words: ["cancel", "form"]),
       body: """
@@ -42,7 +42,7 @@ extension Keyword {
         step ask { confirm "Go on with $all?" }
         \(step("never"))
         """),
-    Keyword(
+    Form(
       name: "secrets from file and command", after: ["a.*": "first-one second-one\n"],
       files: ["runbooks/kept.env": "OTHER=x\nKEY='first-one'\n", "runbooks/kept": "second-one\n"],
       body: """
@@ -50,7 +50,7 @@ extension Keyword {
         secret two from command `cat runbooks/kept`
         step a on all { run `echo "$one $two" >> "$marks/a.$host"` no rollback "a test" }
         """),
-    Keyword(
+    Form(
       name: "tcp, http", after: ["a.*": "x\n"],
       body: step(
         "a",
@@ -61,8 +61,8 @@ extension Keyword {
   ]
 
   /// What fails within a block, and what that block does about it.
-  static let failuresWithin: [Keyword] = [
-    Keyword(
+  static let failuresWithin: [Form] = [
+    Form(
       name: "first of: the first succeeds", after: ["a.*": "x\n", "b.*": "x\n"],
       body: """
         first of {
@@ -71,7 +71,7 @@ extension Keyword {
         }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "rolling: the batch that fails is rolled back", hosts: 3, status: 1,
       after: [
         "a.h1": "x\n", "a.h2": "x\n", "undone-a.h2": "x\n", "b.h1": "x\n", "b.h2": "x\n",
@@ -83,7 +83,7 @@ extension Keyword {
           step b on all { run `\(count("b")); test "$host" != h2` no rollback "a test" }
         }
         """),
-    Keyword(
+    Form(
       name: "rolling: one host may drop out", hosts: 4, status: 1,
       after: ["f.h1": "x\n", "f.h2": "x\n", "f.h3": "x\n", "a.h2": "x\n"],
       body: """
@@ -94,7 +94,7 @@ extension Keyword {
         }
         \(step("never"))
         """),
-    Keyword(
+    Form(
       name: "a part is rolled back, and nothing is changed after it", status: 1,
       after: ["a.*": "x\n", "undone-a.*": "x\n", "f.*": "x\n"],
       files: [
@@ -112,7 +112,7 @@ extension Keyword {
         use changing(marks, group: all) as never when marks == ""
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "parallel: one branch fails, all is rolled back", hosts: 2, status: 1,
       after: ["b.*": "x\n", "undone-b.*": "x\n", "f.*": "x\n"],
       body: """
@@ -123,7 +123,7 @@ extension Keyword {
         }
         \(step("never"))
         """),
-    Keyword(
+    Form(
       name: "first of: an alternative that continues, one that is undone by itself",
       after: [
         "f.*": "x\n", "b.*": "x\n", "undone-b.*": "x\n", "g.*": "x\n", "c.*": "x\n",
@@ -146,8 +146,8 @@ extension Keyword {
   ]
 
   /// What lasts as long as its block, and what makes changed files take effect.
-  static let endings: [Keyword] = [
-    Keyword(
+  static let endings: [Form] = [
+    Form(
       name: "on where", hosts: 3, after: ["a.h2": "x\n", "a.h3": "x\n", "b.*": "x\n"],
       body: """
         step ask on all { check `true` output rank from `echo "${host#h}"` }
@@ -155,7 +155,7 @@ extension Keyword {
         step never on all where rank == "9" { run `\(count("never"))` no rollback "a test" }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "rollback at end: of a part, in each batch", hosts: 2,
       after: ["lb.*": "out\nin\n", "a.*": "x\n", "b.*": "x\n"], files: drained,
       body: """
@@ -169,7 +169,7 @@ extension Keyword {
           run `test "$(tail -n 1 "$marks/lb.$host")" = in; \(count("b"))` no rollback "a test"
         }
         """),
-    Keyword(
+    Form(
       name: "rollback at end: a host that failed stays out", hosts: 3, status: 1,
       after: ["lb.h1": "out\nin\n", "lb.h2": "out\n", "lb.h3": "out\nin\n", "a.*": "x\n"],
       files: drained,
@@ -180,7 +180,7 @@ extension Keyword {
           step a on all { run `\(count("a")); test "$host" != h2` no rollback "a test" }
         }
         """),
-    Keyword(
+    Form(
       name: "rollback at end: undone once, also by a rollback", before: ["file.*": "was\n"],
       after: ["file.*": "was\n", "lb.*": "out\nin\n", "a.*": "x\n", "undone-a.*": "x\n"],
       files: drained, then: Next(stoppedWith: 0, words: ["rollback", "form"]),
@@ -192,7 +192,7 @@ extension Keyword {
         }
         \(undoable("a"))
         """),
-    Keyword(
+    Form(
       name: "apply: in a phase, where a file has changed", before: ["same.*": "same\n"],
       after: ["same.*": "same\n", "new.*": "new\n", "applied.*": "new\n"],
       body: """
@@ -206,7 +206,7 @@ extension Keyword {
           apply `cat "$marks/new.$host" >> "$marks/applied.$host"`
         }
         """),
-    Keyword(
+    Form(
       name: "apply: in a step, before its check", status: 1, before: ["conf.*": "old\n"],
       after: ["conf.*": "old\n", "applied.*": "new\nold\n", "f.*": "x\n"],
       body: """
@@ -218,7 +218,7 @@ extension Keyword {
         }
         step f on all { run `\(count("f")); exit 1` no rollback "a test" }
         """),
-    Keyword(
+    Form(
       name: "apply: again when the files are back", status: 1,
       before: ["one.*": "old\n", "two.*": "old\n"],
       after: [

@@ -1,7 +1,7 @@
-extension Keyword {
+extension Form {
   /// What stands in a step.
-  static let steps: [Keyword] = [
-    Keyword(
+  static let steps: [Form] = [
+    Form(
       name: "require, unless, check, says", hosts: 2, before: ["there.h1": "yes\n"],
       after: ["there.h1": "yes\n", "there.h2": "x\n", "a.*": "x\n"],
       body: """
@@ -15,7 +15,7 @@ extension Keyword {
         step port on all { check tcp "$host_address:$host_port" within 5s }
         \(step("a"))
         """),
-    Keyword(
+    Form(
       name: "retry", after: ["a.*": "x\nx\nx\n", "b.*": "x\n"],
       body: """
         step a on all {
@@ -25,7 +25,7 @@ extension Keyword {
         }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "retry after a failed check", after: ["a.*": "x\nx\n"],
       body: """
         step a on all {
@@ -35,7 +35,7 @@ extension Keyword {
           no rollback "a test"
         }
         """),
-    Keyword(
+    Form(
       // It holds, breaks off once and holds again.
       name: "check for", after: ["a.*": "x\n", "b.*": "x\n", "broke.*": "x\n"],
       body: """
@@ -47,7 +47,7 @@ extension Keyword {
         }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "timeout", status: 1, after: ["a.*": "x\n"],
       body: """
         step a on all {
@@ -57,7 +57,7 @@ extension Keyword {
         }
         \(step("never"))
         """),
-    Keyword(
+    Form(
       // The first time the action and its wrapper are killed: nobody can know how far it came.
       name: "if interrupted rerun", after: ["a.*": "x\nx\n", "killed.*": "x\n", "b.*": "x\n"],
       body: """
@@ -71,7 +71,7 @@ extension Keyword {
         }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "outputs", hosts: 2,
       after: ["a.*": "x\n", "own.*": "*\n", "table.h1": "h1\t3\nh2\t3\n", "when.*": "x\n"],
       body: """
@@ -89,7 +89,7 @@ extension Keyword {
         }
         phase more when all_lines > 5 { \(step("when")) }
         """),
-    Keyword(
+    Form(
       name: "secret", after: ["a.*": "12\n", "b.*": "x\n"],
       environment: ["FORM_TOKEN": "pa'ss\"$x éz"],
       body: """
@@ -103,8 +103,8 @@ extension Keyword {
   ]
 
   /// The other actions.
-  static let actions: [Keyword] = [
-    Keyword(
+  static let actions: [Form] = [
+    Form(
       name: "as", after: ["a.*": "nobody\n", "b.*": "x\n", "c.*": "nobody\n"],
       body: """
         step open on all { run `chmod 711 "$marks/.." && chmod 777 "$marks"` no rollback "a test" }
@@ -115,7 +115,7 @@ extension Keyword {
           step c on all { run `id -un >> "$marks/c.$host"` no rollback "a test" }
         }
         """),
-    Keyword(
+    Form(
       name: "write", hosts: 2, before: ["a.*": "old\n"],
       after: ["a.*": "new\n", "b.*": "*\n", "made.*": "x\n"],
       body: """
@@ -124,7 +124,7 @@ extension Keyword {
           write "$marks/b.$host" { content `\(count("made")); echo "$host"` }
         }
         """),
-    Keyword(
+    Form(
       name: "stash", before: ["in/a": "1\n", "in/.b": "2\n"],
       after: ["out.*": "x\n"],
       body: """
@@ -134,7 +134,7 @@ extension Keyword {
           no rollback "a test"
         }
         """),
-    Keyword(
+    Form(
       name: "upload", hosts: 2, before: ["a.*": "old\n"],
       after: ["a.*": "sent\n", "b.*": "sent\n"],
       files: ["runbooks/payload": "sent\n"],
@@ -142,14 +142,14 @@ extension Keyword {
         step a on all { upload "payload" to "$marks/a.$host" }
         step b on all { upload "payload" to "$marks/b.$host" }
         """),
-    Keyword(
+    Form(
       name: "confirm", after: ["a.*": "x\n", "b.*": "x\n"],
       body: """
         \(step("a"))
         step ask { confirm "Go on with $all?" }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "a local step", after: ["a": "x\n", "b.*": "x\n"],
       body: """
         step a { run `echo x >> "$marks/a"; echo done` output said no rollback "a test" }

@@ -3,7 +3,7 @@ import Testing
 
 /// A form of the language as a runbook that does something with it on real hosts, with what the
 /// hosts hold afterwards wherever the engine was killed.
-struct Keyword: CustomTestStringConvertible, Sendable {
+struct Form: CustomTestStringConvertible, Sendable {
   let name: String
   var hosts = 1
   /// Exit status of the last command, or of the resume after its death.
@@ -46,10 +46,10 @@ struct Keyword: CustomTestStringConvertible, Sendable {
   private static let canSudo = getuid() == 0 && access("/usr/bin/sudo", X_OK) == 0
 }
 
-extension Keyword {
+extension Form {
   /// Order, names and what a whole run has.
-  static let blocks: [Keyword] = [
-    Keyword(
+  static let blocks: [Form] = [
+    Form(
       name: "parallel, after", hosts: 2, after: ["a.*": "x\n", "b.*": "x\n", "c.*": "x\n"],
       body: """
         parallel {
@@ -60,7 +60,7 @@ extension Keyword {
           }
         }
         """),
-    Keyword(
+    Form(
       name: "phase when, part, use", after: ["a.*": "x\n", "one.*": "x\n", "two.*": "x\n"],
       files: [
         "runbooks/parts/told.runbook": """
@@ -76,7 +76,7 @@ extension Keyword {
         use told(marks, text: "one", group: all)
         use told(marks, text: "two", group: all) as other
         """),
-    Keyword(
+    Form(
       name: "rolling", hosts: 3,
       after: ["a.*": "x\n", "b.h1": "h1 h2\n", "b.h2": "h1 h2\n", "b.h3": "h3\n"],
       body: """
@@ -85,7 +85,7 @@ extension Keyword {
           step b on all { run `echo "$all" >> "$marks/b.$host"` no rollback "a test" }
         }
         """),
-    Keyword(
+    Form(
       name: "hosts from output", hosts: 2,
       after: ["asked.h1": "x\n", "led.h2": "h2\n", "a.*": "x\n"],
       body: """
@@ -95,7 +95,7 @@ extension Keyword {
         step lead on leader { run `echo "$leader" >> "$marks/led.$host"` no rollback "a test" }
         \(step("a"))
         """),
-    Keyword(
+    Form(
       name: "first of: the second succeeds", hosts: 2,
       after: [
         "a.*": "x\n", "b.*": "x\n", "undone-a.*": "x\n", "undone-b.*": "x\n", "c.*": "x\n",
@@ -109,7 +109,7 @@ extension Keyword {
         }
         \(step("d"))
         """),
-    Keyword(
+    Form(
       name: "first of: none succeeds", status: 1,
       after: ["a.*": "x\n", "undone-a.*": "x\n", "b.*": "x\n", "undone-b.*": "x\n"],
       body: """
@@ -119,7 +119,7 @@ extension Keyword {
         }
         \(step("never"))
         """),
-    Keyword(
+    Form(
       name: "first of: a rollback fails", status: 1, after: ["a.*": "x\n", "b.*": "x\n"],
       body: """
         first of {
@@ -130,13 +130,13 @@ extension Keyword {
           phase two { \(step("never")) }
         }
         """),
-    Keyword(
+    Form(
       name: "lock, lasting", hosts: 2, after: ["a.*": "x\n", "b.*": "x\n"],
       body: """
         lock "a test of $marks" on all
         \(step("a", #"check `test -e "$marks/a.$host"` lasting"#)) \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "lasting, drifted and ignored", hosts: 2, after: ["a.*": "x\n", "b.*": "x\n"],
       resuming: ["--ignore-drift"],
       body: """
@@ -149,7 +149,7 @@ extension Keyword {
         step gone on all { run `rm "$marks/there.$host"` no rollback "a test" }
         \(step("b"))
         """),
-    Keyword(
+    Form(
       name: "report", before: ["report.md": "kept\n"],
       after: ["a.*": "x\n", "report.md": "kept\n\n1 section\n"],
       body: """
@@ -164,15 +164,15 @@ extension Keyword {
   }
 
   /// `on failure` and what is undone.
-  static let failures: [Keyword] = [
-    Keyword(
+  static let failures: [Form] = [
+    Form(
       name: "on failure stop", hosts: 2, status: 1, after: ["a.*": "x\n", "f.*": "x\n"],
       body: """
         \(undoable("a"))
         \(undoable("f", #"; test "$host" = h1"#))
         \(step("never"))
         """),
-    Keyword(
+    Form(
       name: "on failure rollback", hosts: 2, status: 1,
       before: ["file.*": "was\n", "old.*": "old\n"],
       after: [
@@ -192,7 +192,7 @@ extension Keyword {
         \(step("kept"))
         step f on all { run `\(count("f")); exit 1` no rollback "a test" }
         """),
-    Keyword(
+    Form(
       name: "a write that was refused is undone as not changed", status: 1,
       after: ["a.*": "x\n", "undone-a.*": "x\n"],
       body: """
@@ -200,7 +200,7 @@ extension Keyword {
         \(undoable("a"))
         step w on all { write "$marks" { content "x" } }
         """),
-    Keyword(
+    Form(
       name: "on failure continue", hosts: 2, status: 1, after: ["f.*": "x\n", "a.h1": "x\n"],
       body: """
         phase all-of-it {
@@ -210,7 +210,7 @@ extension Keyword {
         }
         \(step("never"))
         """),
-    Keyword(
+    Form(
       name: "a phase that is rolled back", status: 1,
       after: ["a.*": "x\n", "b.*": "x\n", "undone-b.*": "x\n", "f.*": "x\n"],
       body: """

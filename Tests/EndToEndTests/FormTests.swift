@@ -6,13 +6,13 @@ import Testing
 /// of them, and resumed. `REPRISE_FORM=retry` chooses the forms whose name begins so.
 @Suite("Each form, killed at its events")
 struct FormTests {
-  static let selected = Keyword.all.filter {
+  static let selected = Form.all.filter {
     $0.name.hasPrefix(ProcessInfo.processInfo.environment["REPRISE_FORM"] ?? "")
   }
 
   // Four at a time: a form has a quarter of the machine.
   @Test(.timeLimit(.minutes(10)), arguments: selected)
-  func endsAsIfNothingHadHappened(_ form: Keyword) async throws {
+  func endsAsIfNothingHadHappened(_ form: Form) async throws {
     try await Site.run(hosts: form.hosts) { site in
       for (path, text) in form.files { try site.write(path, text) }
       try site.writeRunbook("form", form.body)
@@ -38,7 +38,7 @@ struct FormTests {
   /// Types the form's commands; after the death of one that which goes on. Returns how many died.
   @discardableResult
   private func carryOut(
-    _ site: Site, _ form: Keyword, _ when: String, state: String = "state",
+    _ site: Site, _ form: Form, _ when: String, state: String = "state",
     crashAfter event: Int? = nil
   ) async throws -> Int {
     var deaths = 0
@@ -64,12 +64,12 @@ struct FormTests {
     return deaths
   }
 
-  private func prepare(_ site: Site, _ form: Keyword) throws {
+  private func prepare(_ site: Site, _ form: Form) throws {
     try site.clearMarks()
     for (path, text) in expand(form.before, site.hosts) { try site.write("marks/" + path, text) }
   }
 
-  private func expectAfter(_ site: Site, _ form: Keyword, _ when: String) throws {
+  private func expectAfter(_ site: Site, _ form: Form, _ when: String) throws {
     let wanted = expand(form.after, site.hosts)
     // A report holds times: what counts is that its section is there once. What `write` keeps for
     // a rollback stands beside its file, named by the run.

@@ -12,14 +12,14 @@ struct RollingTests {
         "work",
         """
           rolling all by 3 {
-            \(Keyword.step("a"))
+            \(Form.step("a"))
             step b on all {
               run `echo "$all" >> "$marks/b.$host"; test "$host" != h5 || test -e "$marks/mended"`
               no rollback "a test"
             }
-            \(Keyword.step("c"))
+            \(Form.step("c"))
           }
-          \(Keyword.step("after"))
+          \(Form.step("after"))
         """)
       let failed = try await site.reprise("run", "work")
       #expect(failed.status == 1, "\(failed.text) \(failed.errorText)")

@@ -12,12 +12,12 @@ struct ServerLimitTests {
         "work",
         """
           hosts first is "h1"
-          \(Keyword.step("a"))
+          \(Form.step("a"))
           step quiet on first {
             run `echo "$$" >> "$marks/quiet.$host"; echo begin; sleep 9; echo "end of $$"`
             no rollback "a test"
           }
-          \(Keyword.step("b"))
+          \(Form.step("b"))
         """)
       let result = try await site.reprise("run", "work")
       #expect(result.status == 0, "\(result.text) \(result.errorText)")
@@ -46,7 +46,7 @@ struct ServerLimitTests {
         """
           step down on all { run `seq 1 400000; seq 400000 >&2` no rollback "a test" }
           step up on all { upload "numbers" to "$marks/numbers.$host" }
-          \(Keyword.step("a"))
+          \(Form.step("a"))
         """)
       let result = try await site.reprise("run", "work")
       #expect(result.status == 0, "\(result.text) \(result.errorText)")

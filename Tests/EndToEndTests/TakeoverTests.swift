@@ -18,7 +18,7 @@ struct TakeoverTests {
             ```
             no rollback "a test"
           }
-          \(Keyword.step("after"))
+          \(Form.step("after"))
         """)
       var owner = try site.start(["run", "work"])
       #expect(await waitUntil(.seconds(20)) { site.mark("long.h1") != nil })

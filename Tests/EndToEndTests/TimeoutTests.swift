@@ -21,7 +21,7 @@ struct TimeoutTests {
             timeout 1s
             no rollback "a test"
           }
-          \(Keyword.step("never"))
+          \(Form.step("never"))
         """)
       let result = try await site.reprise("run", "work")
       #expect(result.status == 1, "\(result.text) \(result.errorText)")

@@ -14,7 +14,7 @@ struct TrustTests {
       -> Void
   ) async throws {
     try await Site.run(hosts: 2) { site in
-      try site.writeRunbook("work", Keyword.step("a"))
+      try site.writeRunbook("work", Form.step("a"))
       try await body(site) { (arguments: String...) in
         try await site.start(arguments + ["--transport", transport]).wait()
       }
