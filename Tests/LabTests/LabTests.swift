@@ -215,6 +215,25 @@ struct LabTests {
     try wait(on: "install-01", seconds: 90, until: Self.threeMembers)
   }
 
+  @Test(
+    "the guard refuses an install script only if it would wipe another host of the inventory",
+    arguments: [
+      ("echo Temporal: 10.0.0.129", 0), ("ssh root@10.0.0.129 wipe", 1),
+      ("NODES=(\n db-master-01:10.0.0.120\n haproxy-02:10.0.0.12\n)", 1),
+      ("NODES=(db-master-01 temporal-db-01)", 1),
+    ])
+  func guarded(line: String, status: Int) throws {
+    let scripts = "/opt/keybuzz-installer/scripts/03_postgresql_ha"
+    try LabMachine.on(
+      "install-01", "cd \(scripts) && cp 04_*.sh edited.sh && echo '\(line)' >> edited.sh")
+    let outcome = try LabMachine.run(
+      "lab/exec", "install-01", Self.reprise, "run", "precheck", "--input",
+      "installer=\(scripts)/edited.sh",
+      "--state", "/root/guarded", within: 120)
+    #expect(outcome.status == status, "\(outcome)")
+    #expect(outcome.output.contains("le script nomme") == (status == 1), "\(outcome)")
+  }
+
   @Test("the lab is snapshot while it runs")
   func snapshot() throws {
     try LabMachine.must("lab/snapshot", "healthy", within: 60)
