@@ -273,6 +273,8 @@ struct LabTests {
     #expect(report.contains("✅ TERMINÉ AVEC SUCCÈS"))
     #expect(report.contains("(cause)**\u{202F}: no-bootstrap-section"))
     for test in 1...5 { #expect(report.contains("| ✅ | Test \(test) : "), "test \(test)") }
+    try LabMachine.on(
+      "install-01", "grep -q SUCCÈS /opt/keybuzz-installer/rapports/bootstrap-config-*.md")
     let guide = try LabMachine.on(
       "install-01", "cat /opt/keybuzz-installer/GUIDE_COMPLET_INSTALLATION_KEYBUZZ.md")
     #expect(guide.hasPrefix("# Guide complet d'installation KeyBuzz"))
