@@ -207,4 +207,13 @@ import Testing
       of: #"step one { check `true` } step two { check `version` says "17" }"#)
     #expect(report.contains("**Tests passed**: 1 of 2"), "\(report)")
   }
+
+  @Test func anAlternativeIsNotNeededAlsoWhileTheRunWaits() async throws {
+    let report = try await english(
+      of: """
+        first of { phase gentle { step a { check `true` } } phase firm { step a { check `true` } } }
+        step ask { confirm "Go on?" }
+        """)
+    #expect(report.contains("Not needed: firm"), "\(report)")
+  }
 }

@@ -139,8 +139,9 @@ package struct RunDocument: Sendable {
     self.chainHead = chainHead
     events = facts.count
     for fact in facts { decided.take(fact) }
+    let picture = RunPicture(state)
     for step in state.index.steps + state.removedSteps where isTold(step, state) {
-      add(step, state)
+      add(step, picture)
     }
     failures = Self.failures(state)
   }
@@ -150,11 +151,12 @@ package struct RunDocument: Sendable {
     state.index.step(step.path) != nil || state.steps.keys.contains { $0.path == step.path }
   }
 
-  private mutating func add(_ step: Step, _ state: RunState) {
+  private mutating func add(_ step: Step, _ picture: RunPicture) {
+    let state = picture.state
     let instances = state.steps.keys.filter { $0.path == step.path }
       .sorted { $0.batch.lexicographicallyPrecedes($1.batch) }
     if instances.isEmpty {
-      rows.append(row(TaskID(step.path), step, nil, Self.unmet(step, state), state))
+      rows.append(row(TaskID(step.path), step, nil, Self.unmet(step, picture), state))
     }
     for instance in instances {
       guard let known = state.steps[instance] else { continue }
@@ -341,8 +343,9 @@ extension RunDocument {
   }
 
   /// The state of a step that the run has not reached.
-  private static func unmet(_ step: Step, _ state: RunState) -> RowState {
-    if state.leftOutScopes.contains(where: { step.path.hasPrefix($0.path + "/") }) {
+  private static func unmet(_ step: Step, _ picture: RunPicture) -> RowState {
+    let state = picture.state
+    if let node = state.index.node(of: step.path), picture.nodes[node].state == .leftOut {
       return .leftOut
     }
     switch state.outcome {
