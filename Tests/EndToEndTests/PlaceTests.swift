@@ -38,6 +38,9 @@ struct PlaceTests {
       "mkdir -p a b && cd a && $reprise run ../one.runbook && cd ../b && $reprise runs")
     #expect(ran.status == 0 && ran.text.contains("one  "), "\(ran.text)")
     #expect(try await place.shell("ls -A a b").text == "a:\n\nb:\n")
+    let hidden = try await place.shell(
+      "mkdir -p c/runbooks && cp one.runbook c/runbooks && cd c && $reprise resume 2>&1")
+    #expect(hidden.text.contains("supervisor/reprise-runs"), "\(hidden.text)")
     // The supervisor has a directory of its own beside it.
     let kept = try await place.shell(
       "stat -c '%a %n' supervisor/reprise-runs supervisor/reprise-runs/*.sqlite")

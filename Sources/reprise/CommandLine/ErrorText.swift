@@ -35,8 +35,9 @@ struct ErrorText {
     case .noRuns(let directory):
       return text(
         "there are no runs in \(directory) yet",
-        "one that began elsewhere is found from its directory, or with --state DIR; `reprise run NAME` "
-          + "begins a new one")
+        "one that began elsewhere is found from its directory, or with "
+          + DefaultPlaces.whereOtherRunsAre(than: directory)
+          + "; `reprise run NAME` begins a new one")
     case .noSuchTask(let name, let run, let steps):
       return text(
         "run \(run) has no task `\(name)`",

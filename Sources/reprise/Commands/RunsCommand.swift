@@ -22,7 +22,8 @@ struct RunsCommand: Command {
       if !json {
         Output.error.write(
           "There are no runs in \(directory) yet; `reprise run NAME` begins one. Those that began elsewhere "
-            + "are found from their directory, or with --state DIR.\n")
+            + "are found from their directory, or with \(DefaultPlaces.whereOtherRunsAre(than: directory)).\n"
+        )
       }
       return .done
     }

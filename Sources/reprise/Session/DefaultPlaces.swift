@@ -1,4 +1,5 @@
 import Glibc
+import Runbook
 
 /// Where runbooks are and where runs are kept, unless an option or a variable says otherwise.
 ///
@@ -24,6 +25,12 @@ enum DefaultPlaces {
     let home = Terminal.environment("HOME") ?? "."
     return Path.join(
       Terminal.environment("XDG_STATE_HOME") ?? home + "/.local/state", "reprise-runs")
+  }
+
+  /// Advice for an operator who finds no runs. A new `runbooks/` hides the runs that began without one.
+  static func whereOtherRunsAre(than directory: String) -> String {
+    directory != userState && TextFile.exists(Path.join(userState, "reprise.sqlite"))
+      ? "--state " + Commands.quoted(userState) : "--state DIR"
   }
 
   /// The first of `.`, `..`, `../..`, up to the root, of which `condition` holds.
