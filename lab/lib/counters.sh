@@ -37,6 +37,7 @@ counts() {
     done
     in_host install-01 grep -x install-script "$COUNTED"
   } | sed -E "s/$1/RUN/g; s|/tmp/tmp\.[A-Za-z0-9]+|/tmp/tmp.X|g; s/ +$//" |
+    sed -E 's|(failed-RUN/[^/ ]+)-[A-Za-z0-9]{6}/|\1/|; s|(kept-files/RUN/)[0-9]+-[0-9]+|\1X|g' |
     awk '
       $1 == "docker" {
         if ($2 ~ /^(stop|start|kill|rm|rename|rmi|tag|build)$/ || /^docker run -d/) print

@@ -255,7 +255,8 @@ judge_scenario() {
 $(diff <(echo "$before") <(echo "$after") | grep '^[<>]' | head -n 20)"
   else
     ((status == usual)) || problem "exit $status, and $usual where nobody interrupts"
-    if ! cluster_is_healthy || ! proxies_serve; then problem "the cluster is not healthy"; fi
+    # patronictl and the proxies learn of the failover test some seconds after the members.
+    wait_until 60 is_whole || problem "the cluster is not healthy"
   fi
   if [[ $option == A ]] && ! grep -qE '^ +1 install-script$' "$counted"; then
     problem "the install script ran: $(grep install-script "$counted" || echo never)"

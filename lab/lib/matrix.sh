@@ -74,7 +74,7 @@ shows_cause() {
 
 # run_cell CAUSE OPTION: leaves its result and its log in $MATRIX.
 run_cell() {
-  local cause=$1 option=$2 cell=$MATRIX/$1.$2 before started status began outcome
+  local cause=$1 option=$2 cell=$MATRIX/$1.$2 before started status began outcome seconds
   rm -f "$cell".*
   outcome='wrong: the cluster did not show the cause at first'
   restore_broken "$cause" matrix >"$cell.setup" 2>&1
