@@ -86,4 +86,17 @@ struct CrashPointTests {
     let kept = try await simulation.journal.output(of: key, .output, limit: 1000)
     #expect(String(decoding: kept, as: UTF8.self) == printed)
   }
+
+  @Test func aDriverWhoseJournalFailedIsFreed() async throws {
+    for crash in 1...8 {
+      weak var journal: MemoryJournal?
+      do {
+        let simulation = try Simulation("step a on db { run `a` rollback `undo` }", hosts: 1)
+        journal = simulation.journal
+        await simulation.journal.crash(at: crash)
+        #expect(try await simulation.drive() == .journalFailed(.other("crash")))
+      }
+      #expect(await waitUntil(.seconds(10)) { journal == nil }, "crash at event \(crash)")
+    }
+  }
 }

@@ -130,6 +130,8 @@ package actor RunDriver {
       group.cancelAll()
       return end ?? .stopped(.detached)
     }
+    // After a failed commit these never run, and they would keep the driver alive.
+    afterCommit = []
     if case .stopped = end { await writeReports(end) }
     await closeLinks(cleanUp: end)
     return end
