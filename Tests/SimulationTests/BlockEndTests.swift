@@ -196,4 +196,28 @@ struct BlockEndTests {
     }
     #expect(intents.suffix(4) == ["work/out", "work/restart", "work/restart", "work/out"])
   }
+
+  @Test func aPhaseAppliesAgainWhenAResumeFinishesTheRollbackOfABlockInIt() async throws {
+    let fleet = SimulatedFleet { host, script, before in
+      SimulatedFleet.Result(
+        status: ["bad", "undo"].contains(script) && host == "db2" && before == 0 ? 1 : 0)
+    }
+    let simulation = try Simulation(
+      """
+      phase work {
+        on failure continue
+        phase inner {
+          on failure rollback
+          step conf on db { write "/conf" { content "new" } }
+          step bad on db { run `bad` rollback `undo` }
+        }
+        apply `load`
+      }
+      """, hosts: 2, fleet: fleet)
+    for _ in 1...2 { #expect(try await simulation.drive() == .ended(.failed)) }
+    let started = await simulation.journal.facts.compactMap { fact in
+      if case .attemptStarted(let id, _) = fact.event, id.host == "db1" { id.step } else { nil }
+    }
+    #expect(started.suffix(3) == ["work/apply", "work/inner/conf", "work/apply"])
+  }
 }

@@ -675,6 +675,7 @@ extension Scheduler {
       }
     }
     if purpose == .forward, waitsForTemporaryChanges(id) { return .active }
+    if purpose == .rollback { reopenApplies(after: id) }
     let number = (state.tasks[id]?.attempts.count ?? 0) + 1
     let attempt = Attempt(key: state.nextAttemptKey, number: number, purpose: purpose)
     record(.attemptStarted(id, attempt))
@@ -691,6 +692,16 @@ extension Scheduler {
       reopened.insert(change)
     }
     return changes.contains(where: reopened.contains)
+  }
+
+  /// A block's rollback may continue after the phase around it has applied its files. That `apply` must run
+  /// again once the file is restored.
+  private mutating func reopenApplies(after id: TaskID) {
+    guard state.isUndone(id) else { return }
+    for apply in state.applies(after: id)
+    where state.tasks[apply]?.outcome != nil && !state.isUndone(apply) {
+      record(.taskReopened(apply, by: state.owner.name))
+    }
   }
 
   private func isGivenUp(_ host: String?) -> Bool { state.owner.hasGivenUp(host) }
