@@ -42,6 +42,8 @@ package final class SimulatedWorld: Sendable {
     /// Hosts on which this run has the lock, and those on which another one has it.
     fileprivate(set) var locked: Set<String> = []
     fileprivate var lockedByAnother: Set<String> = []
+    /// Steps and hosts whose failed rollback somebody has seen, and whose cause they have fixed.
+    fileprivate var mended: Set<[String?]> = []
     fileprivate var isResumed = false
     fileprivate(set) var started: Set<AttemptKey> = []
     /// What was wrong at the moment at which it happened.
@@ -63,6 +65,11 @@ package final class SimulatedWorld: Sendable {
 
   package var now: State { state.withLock { $0 } }
   package func resume() { state.withLock { $0.isResumed = true } }
+
+  /// A stubborn rollback fails until this is called. A failure that a power cut hid is not fixed by anyone.
+  package func mend(_ id: TaskID) {
+    state.withLock { _ = $0.mended.insert([id.step, id.host ?? "local"]) }
+  }
 
   /// Another run gives back what it has, and takes the lock of those hosts on which it is free.
   package func compete(for hosts: Set<String>) {
@@ -141,7 +148,7 @@ package final class SimulatedWorld: Sendable {
       return SimulatedFleet.Result(status: isThere ? 0 : 1)
     case "tell": return SimulatedFleet.Result(output: output)
     case "drop":
-      let fails = before < order.failures
+      let fails = order.failures > 0 && !now.isMended(call)
       return SimulatedFleet.Result(status: fails ? 1 : 0, output: output) { [self] in
         if !fails, fault != .undoesNothing {
           state.withLock { _ = $0.marks[host]?.remove(name) }
@@ -171,7 +178,7 @@ extension SimulatedWorld {
     return state.withLock { state in
       let output = Self.output(call.name, call.host)
       let isStubborn =
-        call.function == "reprise_undo_write" && state.count(call) < order.undoFailures
+        call.function == "reprise_undo_write" && order.undoFailures > 0 && !state.isMended(call)
       let canChange =
         switch call.function {
         case "reprise_write", "reprise_upload": !isBroken && canWrite(call, order, &state)
@@ -253,6 +260,10 @@ extension SimulatedWorld {
 }
 
 extension SimulatedWorld.State {
+  fileprivate func isMended(_ call: SimulatedFleet.Call) -> Bool {
+    mended.contains([call.values["reprise_step"], call.host])
+  }
+
   /// How often that was done before.
   fileprivate mutating func count(_ call: SimulatedFleet.Call) -> Int {
     tries["\(call.title) on \(call.host)", default: 0] += 1
