@@ -136,7 +136,8 @@ package struct Trial: Sendable {
         }
       }
       fleet.setEngineDead(false)
-      let kill: @Sendable () -> Void = { fleet.setEngineDead(true) }
+      // Weak, because the fleet holds the journal, which holds this closure.
+      let kill: @Sendable () -> Void = { [weak fleet] in fleet?.setEngineDead(true) }
       await journal.setKills(dies ? kill : nil)
       let end: DriveEnd
       do {
