@@ -186,4 +186,20 @@ struct OutputLimitTests {
       #expect(try #require(size) < 4 << 20)
     }
   }
+
+  @Test(.timeLimit(.minutes(2)))
+  func aLocalStepGetsTheSpaceOfJournaledOutputBack() async throws {
+    let place = try Workplace()
+    try place.writeRunbook(
+      "loud",
+      """
+        step print {
+          run `seq 1300000; until [ "$(du -sm \(place.directory)/supervisor | cut -f1)" -lt 6 ]; do sleep 0.2; done`
+          timeout 40s
+          no rollback "a test"
+        }
+      """)
+    let run = try await place.reprise("run", "loud")
+    #expect(run.status == 0, "\(run.errorText)")
+  }
 }
