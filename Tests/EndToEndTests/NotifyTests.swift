@@ -96,4 +96,21 @@ struct NotifyTests {
     let text = run.text + run.errorText
     #expect(text.contains("the secret chat can't be read"), "\(text)")
   }
+
+  @Test(.timeLimit(.minutes(1)))
+  func reachAnAdoptedReceiverAfterTheRunWasCopied() async throws {
+    let place = try Workplace()
+    let step = "  step look { check `test -e ready` }"
+    try place.writeRunbook("work", step)
+    #expect(try await place.reprise("run", "work").status == 1)
+    let chat = try MessageReceiver()
+    try place.writeRunbook("work", "  notify \"http://127.0.0.1:\(chat.port)/\"\n" + step)
+    let adopted = try await place.reprise("resume", "work", "--adopt", "--yes")
+    #expect(adopted.status == 1, "\(adopted.errorText)")
+    #expect(try await place.reprise("copy", "work", "--to", "other").status == 0)
+    try place.write("runbooks/ready", "")
+    #expect(try await place.reprise("resume", "work", "--state", "other").status == 0)
+    await chat.stop()
+    #expect(chat.messages.last?["event"] == "ends", "\(chat.messages)")
+  }
 }

@@ -262,4 +262,16 @@ struct AdoptionTests {
     let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
     #expect(difference.changed.map(\.step) == ["look"])
   }
+
+  @Test(arguments: [
+    ("notify", "notify \"http://old/\"\nstep a { check `a` }"),
+    ("$chat", "secret chat from file \"old\"\nnotify \"$chat\"\nstep a { check `a` }"),
+    ("$way", "input way = \"old\"\nphase p when way == \"x\" {\nstep a { check `a` }\n}"),
+    ("$way", "input way = \"old\"\nshell `f() { test -e \"$way\"; }`\nstep a { check `f` }"),
+  ])
+  func anEditThatNoStepShowsIsADifference(name: String, text: String) throws {
+    let (old, new) = try (TestRunbook(text), TestRunbook(text.replacing("old", with: "new")))
+    let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
+    #expect(difference.around.map(\.name) == [name])
+  }
 }

@@ -48,6 +48,17 @@ package struct PlanDifference: Hashable, Sendable {
     around =
       Self.parts(Self.facets(old, before), Self.facets(new, after)) + order(before, after)
       + Self.hosts(oldBinding, newBinding)
+    // An input or secret may be used where no step names it: in the `when` of a phase, in a `shell` function.
+    let shown = Set(changed.flatMap(\.parts))
+    around += Self.parts(Self.values(old, oldBinding), Self.values(new, newBinding)).filter {
+      $0.before != nil && $0.after != nil && !shown.contains($0)
+    }
+  }
+
+  /// The values of all inputs and the sources of all secrets.
+  private static func values(_ plan: Plan, _ binding: Binding) -> [Facet] {
+    binding.inputs.sorted { $0.key < $1.key }.map { Facet("$" + $0, $1.environmentText) }
+      + plan.allSecrets.map { Facet("$" + $0.id, $0.source.text) }
   }
 
   /// Hosts in both bindings whose user, address or port changed.
@@ -112,7 +123,7 @@ package struct PlanDifference: Hashable, Sendable {
           [report.path.source, report.section, report.language, report.group]
             .compactMap { $0 }.joined(separator: " ")))
     }
-    return facets
+    return facets + (plan.receivers ?? []).map { Facet("notify", $0.address.source) }
   }
 
   /// Reports a change in the order of the steps that both plans have.

@@ -128,13 +128,7 @@ struct StepFacets {
     case .input(let input): return binding.inputs[input]?.environmentText ?? ""
     case .group(let group): return text(of: group)
     case .output(let output): return "output " + output.name
-    case .secret(let id):
-      switch plan.secrets.first(where: { $0.id == id })?.source {
-      case .environment(let variable)?: return "secret from env " + variable
-      case .file(let path, let key)?: return "secret from file \(path) \(key ?? "")"
-      case .command(let code)?: return "secret from command " + code.text
-      case .prompt?, nil: return "secret"
-      }
+    case .secret(let id): return plan.secrets.first { $0.id == id }?.source.text ?? "secret"
     }
   }
 
@@ -182,6 +176,18 @@ extension Step {
   fileprivate var amounts: [Amount] {
     [timeout, retry?.attempts, retry?.every, retry?.upTo].compactMap { $0 }
       + allChecks.flatMap { [$0.length, $0.within, $0.every].compactMap { $0 } }
+  }
+}
+
+extension SecretDeclaration.Source {
+  /// Where the secret comes from, never its value.
+  var text: String {
+    switch self {
+    case .environment(let variable): "secret from env " + variable
+    case .file(let path, let key): "secret from file \(path) \(key ?? "")"
+    case .command(let code): "secret from command " + code.text
+    case .prompt: "secret"
+    }
   }
 }
 

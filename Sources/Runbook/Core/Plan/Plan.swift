@@ -27,10 +27,13 @@ package struct Plan: Codable, Hashable, Sendable {
   /// The compiler's assumptions about inventory and inputs, verified when the plan is bound.
   package var questions: [InventoryQuestion] = []
 
+  /// The secrets of steps and those of `notify`.
+  var allSecrets: [SecretDeclaration] { secrets + (receivers ?? []).flatMap(\.secrets) }
+
   /// Variables of the engine's environment that hold secrets.
   package var secretVariables: Set<String> {
     Set(
-      (secrets + (receivers ?? []).flatMap(\.secrets)).compactMap { secret in
+      allSecrets.compactMap { secret in
         if case .environment(let name) = secret.source { name } else { nil }
       })
   }
