@@ -293,6 +293,12 @@ package struct Trial: Sendable {
           Violation(.output, "\(attempt.task) printed «\(printed)», kept «\(kept)»"))
       }
     }
+    for task in state.tasks.values where task.outcome == .done {
+      for output in state.index.step(task.id.step)?.outputs ?? []
+      where !task.outputsSet.contains(output.name) {
+        violations.append(Violation(.output, "\(task.id) is done without its \(output.name)"))
+      }
+    }
     return violations
   }
 

@@ -35,7 +35,7 @@ struct CrashPairTests {
       step find { run `db2` output leader no rollback "a test" }
       hosts primary in db from output leader
       step promote on primary { run `promote` check http "http://$host/" rollback `demote` }
-      step ask on db { output state from `replica` }
+      step ask on db { check `up` output state from `replica` output lag = "" from `0` }
       step follow on db where state == "replica" { run `follow` rollback `undo` }
       """
     ),

@@ -99,4 +99,19 @@ struct CrashPointTests {
       #expect(await waitUntil(.seconds(10)) { journal == nil }, "crash at event \(crash)")
     }
   }
+
+  @Test func eachAnswerIsJournaledOnceAfterACrashAtAnyEvent() async throws {
+    let runbook = "step look on db { check `up` output a from `a` output b from `b` }"
+    let whole = try Simulation(runbook, hosts: 1)
+    _ = try await whole.drive()
+    for crash in await 1..<whole.journal.facts.count {
+      let simulation = try Simulation(runbook, hosts: 1)
+      await simulation.journal.crash(at: crash)
+      _ = try await simulation.drive()
+      await simulation.journal.crash(at: nil)
+      #expect(try await simulation.drive() == .ended(.succeeded), "crash at event \(crash)")
+      let answers = await simulation.state.attempts.values.flatMap(\.answers)
+      #expect(answers.map(\.stage) == [.check, .output, .output], "crash at event \(crash)")
+    }
+  }
 }

@@ -47,7 +47,10 @@ package struct StatusReport: Hashable, Sendable {
   package var logSize = 0
   package var output: [UInt8] = []
   package var error: [UInt8] = []
-  /// Complete records only, parsed, with the log offset after the last of them.
+  /// The complete records of the log.
   package var answers: [ProbeAnswer] = []
+  /// The log offset after each answer. It is journaled with the answer, so a resume reads on from there.
+  package var answerEnds: [Int] = []
+  /// How far the log was read, including a torn record at its end.
   package var logOffset = 0
 }

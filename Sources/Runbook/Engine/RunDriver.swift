@@ -817,10 +817,10 @@ extension RunDriver {
     var isGrown = false
     let isCovered = vault.covers(state.attempts[key]?.seal)
     let answers = state.attempts[key].map { conceal(statusReport.answers, of: $0.task) } ?? []
-    for answer in answers {
+    for (answer, end) in zip(answers, statusReport.answerEnds) {
       isGrown = true
       let shown = isCovered ? answer : withheld(answer)
-      record(.probeAnswered(key: key, shown, logOffset: statusReport.logOffset))
+      record(.probeAnswered(key: key, shown, logOffset: end))
     }
     for stream in OutputStream.allCases {
       isGrown = fetch(key, stream, statusReport, isOver: isOver) || isGrown

@@ -278,6 +278,7 @@ final class SimulatedLink: HostLink {
     statusReport.output = Array(execution.output.prefix(visible).dropFirst(request.outputOffset))
     statusReport.logSize = execution.answers.count
     statusReport.answers = Array(execution.answers.dropFirst(request.logOffset))
+    statusReport.answerEnds = statusReport.answers.indices.map { request.logOffset + $0 + 1 }
     statusReport.logOffset = execution.answers.count
     if accidents.tearsLogs { statusReport.answers = [] }
     if accidents.hidesOutput { statusReport.output = [] }

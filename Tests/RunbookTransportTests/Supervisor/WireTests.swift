@@ -251,8 +251,9 @@ struct WireTests {
       duration: 30)
     #expect(AnswerLog.read(whole).answers == [answer])
     #expect(AnswerLog.read(whole + whole).length == whole.count * 2)
+    #expect(AnswerLog.read(whole + whole).ends == [whole.count, whole.count * 2])
     for count in 0..<whole.count {
-      let (answers, length) = AnswerLog.read(whole + whole.prefix(count))
+      let (answers, _, length) = AnswerLog.read(whole + whole.prefix(count))
       #expect(answers == [answer] && length == whole.count)
       if count > 0 {
         let torn = Array(whole.prefix(count)) + [10] + whole

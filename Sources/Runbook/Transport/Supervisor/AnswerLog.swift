@@ -2,26 +2,30 @@
 /// `=R STAGE INDEX ANSWER STATUS TIMEDOUT OUTPUT ERROR TRUNCATED MILLISECONDS`, a newline, so many
 /// bytes of output and of errors, a newline, a dot, a newline.
 enum AnswerLog {
-  /// The complete records of `bytes`, and how many bytes they take.
+  /// The complete records of `bytes`, where each ends, and how many bytes were consumed.
   ///
   /// A killed wrapper may leave a torn record, and its successor appends after that. The torn record is
   /// skipped up to the next line that starts a record.
-  static func read(_ bytes: [UInt8]) -> (answers: [ProbeAnswer], length: Int) {
+  static func read(_ bytes: [UInt8]) -> (answers: [ProbeAnswer], ends: [Int], length: Int) {
     var answers: [ProbeAnswer] = []
+    var ends: [Int] = []
     var position = 0
     while position < bytes.count {
       switch record(bytes[position...]) {
       case .whole(let answer, let length):
         answers.append(answer)
         position += length
+        ends.append(position)
       case .torn:
-        guard let next = nextStart(bytes[...], after: position) else { return (answers, position) }
+        guard let next = nextStart(bytes[...], after: position) else {
+          return (answers, ends, position)
+        }
         position = next
       case .incomplete:
-        return (answers, position)
+        return (answers, ends, position)
       }
     }
-    return (answers, position)
+    return (answers, ends, position)
   }
 
   private enum Record {

@@ -65,12 +65,13 @@ struct StatusReportReader {
     case .output: result.output = Self.cut(bytes, question.outputOffset, result.outputSize)
     case .error: result.error = Self.cut(bytes, question.errorOffset, result.errorSize)
     case .log:
-      let (answers, length) = AnswerLog.read(bytes)
+      let (answers, ends, length) = AnswerLog.read(bytes)
       // A full disk or a killed wrapper may leave a torn last record. Skip it once the exchange has ended or
       // the wrapper is dead: it will never be completed.
       let isOver = result.end != nil || !result.wrapperIsAlive
       let hasAll = result.logOffset + bytes.count >= result.logSize
       result.answers = answers
+      result.answerEnds = ends.map { question.logOffset + $0 }
       result.logOffset = isOver && hasAll ? result.logSize : result.logOffset + length
     }
   }
