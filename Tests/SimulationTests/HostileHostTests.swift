@@ -48,6 +48,23 @@ struct HostileHostTests {
     #expect(try await drive(runbook, transport, clock) == .ended(.succeeded))
   }
 
+  /// Keys of exchanges outside an attempt begin with `q`.
+  @Test(arguments: [true, false])
+  func aLostOutputIsAskedForAgainAndNeverTakesItsDefault(answersAgain: Bool) async throws {
+    let fleet = SimulatedFleet { _, script, _ in SimulatedFleet.Result(output: script) }
+    let transport = LyingTransport(fleet, host: "db1") { report in
+      guard case .status(var statusReport) = report else { return [report] }
+      if !(answersAgain && statusReport.key.hasPrefix("q")) { statusReport.answers = [] }
+      return [.status(statusReport)]
+    }
+    let runbook = """
+      step look on db { run `act` output role = "none" from `leader` no rollback "a test" }
+      step wipe on db where role == "none" { run `wipe` no rollback "a test" }
+      """
+    #expect(try await drive(runbook, transport) == .ended(answersAgain ? .succeeded : .failed))
+    #expect(fleet.started == ["act@db1": 1, "act@db2": 1, "act@db3": 1])
+  }
+
   private func drive(
     _ body: String, _ transport: LyingTransport, _ clock: ManualClock = ManualClock()
   ) async throws -> DriveEnd {

@@ -499,6 +499,8 @@ extension RunDriver {
       // The driver cancelled the action because the host missed the timeout: report it as a timeout.
       (end.timedOut, end.cancelled) = (true, false)
     }
+    // A power cut can lose the host's log and keep the end. The probes only read, so they are run again.
+    if end.verdict == .complete, lacksOutputAnswer(key) { end.verdict = .interrupted }
     forget(key)
     recordLostOutput(key, end)
     record(.exchangeEnded(key: key, end, mayLackOutput: mayLackOutput))
@@ -507,6 +509,15 @@ extension RunDriver {
     // Nothing can start in a deleted state directory. Reconnecting creates a new one.
     if let link = links[host] { retiredLinks.append(link.link) }
     lost(host, .unreachable("its state directory was removed"))
+  }
+
+  /// Whether the host has sent no answer for one of the step's outputs with `from`.
+  private func lacksOutputAnswer(_ key: AttemptKey) -> Bool {
+    guard let attempt = state.attempts[key], attempt.attempt.purpose == .forward,
+      let outputs = state.index.step(attempt.task.step)?.outputs
+    else { return false }
+    let answered = attempt.answers.filter { $0.stage == .output }.map(\.index)
+    return outputs.indices.contains { outputs[$0].source != nil && !answered.contains($0) }
   }
 
   /// Lets the host discard an exchange's files once its end is committed.

@@ -55,7 +55,7 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
     /// Another process holds the claim. The engine must request the status, not start the action.
     case alreadyClaimed
     /// Set by the engine: the action succeeded, but the wrapper died before it had run all checks and
-    /// outputs. These run in a separate exchange.
+    /// outputs, or their answers were lost. They run in a separate exchange.
     case interrupted
   }
   package var verdict: Verdict

@@ -918,8 +918,8 @@ extension Step {
 
 /// How outputs get their values.
 extension Scheduler {
-  /// Journals every output that the host has answered. Returns a failure where an answer is not a
-  /// value of the output's type.
+  /// Journals every output that the host has answered. Returns a failure where an answer is missing
+  /// or is not a value of the output's type.
   private mutating func takeOutputs(_ id: TaskID, _ step: Step) -> Failure? {
     if let failure = state.tasks[id]?.outputFailure { return failure }
     let answers = state.tasks[id]?.lastAnswers ?? []
@@ -928,7 +928,7 @@ extension Scheduler {
         continue
       }
       guard let answer = answers.first(where: { $0.stage == .output && $0.index == position })
-      else { continue }
+      else { return .output(output.name, "the host did not send its value") }
       if answer.isTruncated { return .output(output.name, "more than 64 KiB were printed") }
       do {
         let value = try Value(output: answer.text, as: output.type)
