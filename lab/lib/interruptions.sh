@@ -39,7 +39,7 @@ engine_is_gone() {
 
 # reached STEP: the run began a step whose path ends so, or has ended.
 reached() {
-  grep -qE "▶ ([^ ]*/)?$1( |$)" "$log" || engine_is_gone
+  grep -qsE "▶ ([^ ]*/)?$1( |$)" "$log" || engine_is_gone
 }
 
 # events: of the run, as the journal has them.
@@ -147,12 +147,13 @@ scenario_script() {
   cut_power_in reinstallation/install
 }
 
-# scenario_power: it loses its power once in each other phase.
+# scenario_power: it loses its power once in each other phase. In the failover test that is at the end:
+# before it, the test rightly refuses to stop the Leader of a cluster that lacks a member.
 scenario_power() {
   local phases
   case $option in
-    A) phases='precheck/space guard/idle blank/volumes verify/members failover/stop' ;;
-    B) phases='precheck/space diagnosis/members blank/stop repair/config verify/members failover/stop' ;;
+    A) phases='precheck/space guard/idle blank/volumes verify/members failover/whole' ;;
+    B) phases='precheck/space diagnosis/members blank/stop repair/config verify/members failover/whole' ;;
     C) phases='precheck/space guard/idle downgrading/build blank/stop downgrading/start verify/members' ;;
   esac
   # shellcheck disable=SC2086 # a list
