@@ -90,7 +90,7 @@ format:
 lab:
 	lab/up
 
-# Every cause of lab/break against every option, in a lab that is up (make lab): about an hour.
+# Every cause of lab/break against every option, in a lab that is up (make lab): some hours.
 matrix:
 	swift build --product reprise
 	lab/matrix
