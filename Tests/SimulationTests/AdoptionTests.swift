@@ -274,4 +274,20 @@ struct AdoptionTests {
     let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
     #expect(difference.around.map(\.name) == [name])
   }
+
+  @Test(arguments: [
+    ("shell `dir=old`\nstep a { check `ls $dir` }", "old", "new"),
+    ("shell `g() { :; };f() { old; }`\nstep a { check `f` }", "old", "new"),
+    ("step a { require `x` require `y` check `a` }", "`x` require `y`", "`y` require `x`"),
+    ("step a { write \"/a\" { content \"date\" } }", "\"date\"", "`date`"),
+    (
+      "step a { check `a` }\nparallel {\nstep b { check `b` }\nstep c { check `c` }\n}",
+      "step a { check `a` }\nparallel {\nstep b { check `b` }\nstep c { check `c` }\n}",
+      "parallel {\nstep a { check `a` }\nstep b { check `b` }\n}\nstep c { check `c` }"
+    ),
+  ])
+  func aSmallEditIsADifference(text: String, before: String, after: String) throws {
+    let (old, new) = try (TestRunbook(text), TestRunbook(text.replacing(before, with: after)))
+    #expect(!PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding).isEmpty)
+  }
 }

@@ -36,8 +36,16 @@ package struct PlanDifference: Hashable, Sendable {
     for step in before.steps {
       let facets = was.of(step)
       if let now = after.step(step.path) {
-        let parts = Self.parts(facets, becomes.of(now))
-        if !parts.isEmpty { changed.append(Change(step: step.path, parts: parts)) }
+        let edited = becomes.of(now)
+        guard edited != facets else { continue }
+        var parts = Self.parts(facets, edited)
+        if parts.isEmpty {
+          // Only the order differs.
+          parts = zip(facets, edited).filter(!=).map {
+            Part(name: $0.name, before: $0.text, after: $1.text)
+          }
+        }
+        changed.append(Change(step: step.path, parts: parts))
       } else if let twin = fresh.firstIndex(where: { becomes.of($0) == facets }) {
         renamed.append(Renaming(old: step.path, new: fresh.remove(at: twin).path))
       } else {
@@ -48,17 +56,11 @@ package struct PlanDifference: Hashable, Sendable {
     around =
       Self.parts(Self.facets(old, before), Self.facets(new, after)) + order(before, after)
       + Self.hosts(oldBinding, newBinding)
-    // An input or secret may be used where no step names it: in the `when` of a phase, in a `shell` function.
-    let shown = Set(changed.flatMap(\.parts))
-    around += Self.parts(Self.values(old, oldBinding), Self.values(new, newBinding)).filter {
-      $0.before != nil && $0.after != nil && !shown.contains($0)
+    // A value may be used where no step names it: in the `when` of a phase, in a `shell` function.
+    var shown = Set(changed.flatMap(\.parts))
+    around += Self.parts(was.values, becomes.values).filter {
+      $0.before != nil && $0.after != nil && shown.insert($0).inserted
     }
-  }
-
-  /// The values of all inputs and the sources of all secrets.
-  private static func values(_ plan: Plan, _ binding: Binding) -> [Facet] {
-    binding.inputs.sorted { $0.key < $1.key }.map { Facet("$" + $0, $1.environmentText) }
-      + plan.allSecrets.map { Facet("$" + $0.id, $0.source.text) }
   }
 
   /// Hosts in both bindings whose user, address or port changed.
@@ -108,7 +110,9 @@ package struct PlanDifference: Hashable, Sendable {
         facets.append(
           Facet(node.name, "\(group) by \(size.text), on failure \(policy.rawValue)\(upTo)"))
       case .parallel(let after):
-        facets.append(Facet(node.name, after.map { "\($0)" }.joined(separator: " ")))
+        let names = node.children.map { index[$0].name }
+        let lines = zip(names, after).map { $0 + $1.map { " after " + names[$0] }.joined() }
+        facets.append(Facet(node.name, lines.joined(separator: "\n")))
       case .firstOf: facets.append(Facet(node.name, "first of"))
       case .sequence, .step: break
       }

@@ -28,6 +28,7 @@ struct StepFacets {
     for check in step.requires { add("require", text(of: check)) }
     for check in step.unless { add("unless", text(of: check)) }
     add(step.action?.name ?? "action", step.action?.source)
+    if step.changesFiles, step.action?.code != nil { add("content", "in backticks") }
     for check in step.checks { add("check", text(of: check)) }
     switch step.rollback {
     case .notNeeded, .byAction: break
@@ -50,6 +51,21 @@ struct StepFacets {
     if step.rerunIfInterrupted { add("if interrupted", "rerun") }
     if step.onFailure != .stop { add("on failure", step.onFailure.rawValue) }
     return facets + names(in: step)
+  }
+
+  /// All that steps may depend on without naming it: inputs, sources of secrets, `shell`, arguments of parts.
+  var values: [Facet] {
+    var facets = binding.inputs.sorted { $0.key < $1.key }.map {
+      Facet("$" + $0, $1.environmentText)
+    }
+    facets += plan.allSecrets.map { Facet("$" + $0.id, $0.source.text) }
+    for table in plan.environments {
+      facets.append(Facet("shell", table.shell))
+      for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {
+        facets.append(Facet("$" + name, text(of: meaning)))
+      }
+    }
+    return facets
   }
 
   private func text(of check: Check) -> String {
@@ -141,8 +157,7 @@ struct StepFacets {
     var result: Set<Substring> = []
     var rest = shell[...]
     while let mark = rest.firstIndex(of: "(") {
-      let before = rest[..<mark].split(omittingEmptySubsequences: true) { $0.isWhitespace }.last
-      if let name = before { result.insert(name) }
+      if let name = words(of: String(rest[..<mark])).last { result.insert(name) }
       rest = rest[rest.index(after: mark)...]
     }
     return result
