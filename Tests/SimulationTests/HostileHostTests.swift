@@ -65,6 +65,21 @@ struct HostileHostTests {
     #expect(fleet.started == ["act@db1": 1, "act@db2": 1, "act@db3": 1])
   }
 
+  @Test func aLostOutputIsAskedForAgainWhereUnlessHolds() async throws {
+    let fleet = SimulatedFleet { _, script, _ in SimulatedFleet.Result(output: script) }
+    let transport = LyingTransport(fleet, host: "db1") { report in
+      guard case .status(var statusReport) = report, statusReport.key == "1.1" else {
+        return [report]
+      }
+      statusReport.answers = []
+      return [.status(statusReport)]
+    }
+    let runbook =
+      "step a on db { unless `done` run `act` output role from `leader` rollback `undo` }"
+    #expect(try await drive(runbook, transport) == .ended(.succeeded))
+    #expect(fleet.started.isEmpty)
+  }
+
   private func drive(
     _ body: String, _ transport: LyingTransport, _ clock: ManualClock = ManualClock()
   ) async throws -> DriveEnd {

@@ -718,8 +718,13 @@ extension Scheduler {
     switch end.verdict {
     case .complete: return conclude(id, step)
     case .satisfied:
-      if let failure = takeOutputs(id, step) { return fail(id, step, failure) }
-      return self.end(id, .satisfied)
+      guard let failure = takeOutputs(id, step) else { return self.end(id, .satisfied) }
+      guard case .output(_, Self.unanswered) = failure, task.attemptsInSeries == 1,
+        state.cancelledBy == nil, !isUndoing
+      else { return fail(id, step, failure) }
+      // The action did not start, so a second attempt is safe even without `retry`.
+      record(.retryScheduled(id, at: now, after: failure))
+      return .active
     case .requireFailed(let position): return self.end(id, .failed(.require(position)))
     case .unlessCannotTell(let position):
       return self.end(id, .failed(.unlessCannotTell(position)))
@@ -918,6 +923,8 @@ extension Step {
 
 /// How outputs get their values.
 extension Scheduler {
+  private static let unanswered = "the host did not send its value"
+
   /// Journals every output that the host has answered. Returns a failure where an answer is missing
   /// or is not a value of the output's type.
   private mutating func takeOutputs(_ id: TaskID, _ step: Step) -> Failure? {
@@ -928,7 +935,7 @@ extension Scheduler {
         continue
       }
       guard let answer = answers.first(where: { $0.stage == .output && $0.index == position })
-      else { return .output(output.name, "the host did not send its value") }
+      else { return .output(output.name, Self.unanswered) }
       if answer.isTruncated { return .output(output.name, "more than 64 KiB were printed") }
       do {
         let value = try Value(output: answer.text, as: output.type)
