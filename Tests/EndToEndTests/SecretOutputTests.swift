@@ -150,4 +150,30 @@ struct SecretOutputTests {
     }
     #expect(state.text.contains("xxxx******"))
   }
+
+  /// A run that has read the secret output `saved` from the file `value`, and then failed.
+  private func failedRun() async throws -> Workplace {
+    let place = try Workplace()
+    try place.write("runbooks/secret", Self.secret)
+    try place.write("runbooks/value", "first-value")
+    try place.writeRunbook(
+      "work",
+      """
+        secret pass from file "secret"
+        step save {
+          run `true`
+          output saved = "default" from `: "$pass"; cat value`
+          rollback `printf %s "$saved" > restored`
+        }
+        step gate { check `false` }
+      """)
+    #expect(try await place.reprise("run", "work").status == 1)
+    return place
+  }
+
+  @Test(.timeLimit(.minutes(1))) func reachTheRollbackOfTheirOwnStep() async throws {
+    let place = try await failedRun()
+    #expect(try await place.reprise("rollback", "work", "--yes").status == 0)
+    #expect(try await place.shell("cat runbooks/restored").text == "first-value")
+  }
 }

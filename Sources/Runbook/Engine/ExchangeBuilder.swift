@@ -268,28 +268,27 @@ extension ExchangeBuilder {
     let mentioned = mentions.secrets
     var secrets = mentioned.compactMapValues { vault.value(of: $0) }
     let missing = mentioned.keys.filter { secrets[$0] == nil }.min()
-    secrets.merge(secretOutputs(mentions, id, step)) { $1 }
+    let readings = state.index.secretFlow.readings(of: step.path).filter {
+      mentions.contains($0.name)
+        && (!$0.reference.writers.contains(step.path) || step.rollbackCodes.contains(code))
+    }
+    secrets.merge(secretOutputs(readings, id)) { $1 }
     return Exchange.Script(
       text: text(of: code, step), interpreter: code.interpreter, secrets: secrets,
-      missing: missing ?? missingOutput(mentions, id, step))
+      missing: missing ?? missingOutput(readings, id))
   }
 
   /// The name of a secret output that the code reads, and whose value was set but is no longer known.
-  private func missingOutput(_ mentions: Mentions, _ id: TaskID, _ step: Step) -> String? {
-    state.index.secretFlow.readings(of: step.path).first { reading in
-      mentions.contains(reading.name)
-        && state.slots(of: reading, for: id).contains { vault.value(of: $0.slot.secretID) == nil }
+  private func missingOutput(_ readings: [SecretFlow.Reading], _ id: TaskID) -> String? {
+    readings.first { reading in
+      state.slots(of: reading, for: id).contains { vault.value(of: $0.slot.secretID) == nil }
     }?.name
   }
 
   /// The values of the secret outputs that the code mentions, keyed by the name that it uses.
-  private func secretOutputs(
-    _ mentions: Mentions, _ id: TaskID, _ step: Step
-  ) -> [String: [UInt8]] {
-    let readings = state.index.secretFlow.readings(of: step.path)
-    if readings.isEmpty { return [:] }
+  private func secretOutputs(_ readings: [SecretFlow.Reading], _ id: TaskID) -> [String: [UInt8]] {
     var values: [String: [UInt8]] = [:]
-    for reading in readings where mentions.contains(reading.name) {
+    for reading in readings {
       let known = state.slots(of: reading, for: id).compactMap { host, slot in
         vault.value(of: slot.secretID).map { (host, $0) }
       }

@@ -84,6 +84,14 @@ package struct SecretFlow: Sendable {
           if case .output(let reading) = $0 { found.insert(reading) }
         }
       }
+      // A rollback may read an output of its own step, if that has a default.
+      for code in step.rollbackCodes {
+        forEachMention(in: code, of: nil, step.environment) {
+          if case .output(let reading) = $0, reading.reference.defaultValue != nil {
+            found.insert(reading)
+          }
+        }
+      }
       if !found.isEmpty { readings[step.path] = found.sorted { $0.name < $1.name } }
     }
   }
@@ -202,14 +210,14 @@ package struct SecretFlow: Sendable {
   }
 
   private func forEachMention(
-    in code: Code, of step: StepPath, _ environment: Int, _ body: (Mention) -> Void
+    in code: Code, of step: StepPath?, _ environment: Int, _ body: (Mention) -> Void
   ) {
     func pass(_ mention: Mention) {
       switch mention {
       case .secret: body(mention)
       case .output(let reading):
-        // A step never reads its own output, even if the name appears in its code.
-        if !reading.reference.writers.contains(step) { body(mention) }
+        // `step` does not read its own output, even if the name appears in its code.
+        if !reading.reference.writers.contains(where: { $0 == step }) { body(mention) }
       }
     }
     words[environment].forEach(in: code.text) { pass(mentions[$1]) }
