@@ -176,4 +176,13 @@ struct SecretOutputTests {
     #expect(try await place.reprise("rollback", "work", "--yes").status == 0)
     #expect(try await place.shell("cat runbooks/restored").text == "first-value")
   }
+
+  @Test(.timeLimit(.minutes(1))) func aResumeSaysThatAValueHasChanged() async throws {
+    let place = try await failedRun()
+    let notice = "the secret output saved of save has changed"
+    #expect(try await !place.reprise("resume", "work").text.contains(notice))
+    try place.write("runbooks/value", "second-value")
+    let resumed = try await place.reprise("resume", "work")
+    #expect(resumed.text.contains(notice), "\(resumed.text)")
+  }
 }

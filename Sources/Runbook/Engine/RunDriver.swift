@@ -1749,7 +1749,16 @@ extension RunDriver {
     }
     let slot = state.slot(of: output.name, by: id)
     vault.keep([slot.secretID: value])
-    record(.outputHeld(id, name: output.name))
+    let check = state.secretSalt.map { SecretVault.check(value, salt: $0) }
+    if let task = state.tasks[id], task.outcome != nil, let first = task.secretChecks[output.name],
+      first != check
+    {
+      observe(
+        .notice(
+          "the secret output \(output.name) of \(id) has changed since that step ran: steps and rollbacks now get "
+            + "the new value, because the old one was never stored"))
+    }
+    record(.outputHeld(id, name: output.name, check: check))
   }
 
   /// After a reload, records each secret output of the task that still has no value as lost.

@@ -122,7 +122,7 @@ private struct EventFilter {
     switch event {
     case .attemptStarted(let id, _), .polled(let id, _, _), .retryScheduled(let id, _, _),
       .outputSet(let id, _, _), .outputUnreadable(let id, _, _),
-      .outputHeld(let id, _), .outputLost(let id, _, _), .taskEnded(let id, _),
+      .outputHeld(let id, _, _), .outputLost(let id, _, _), .taskEnded(let id, _),
       .rollbackTaskEnded(let id, _), .doubtRaised(let id, _), .rechecked(let id, _, _),
       .compared(let id, _, _),
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),

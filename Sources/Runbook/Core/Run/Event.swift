@@ -65,8 +65,9 @@ package enum Event: Codable, Hashable, Sendable {
   /// An attempt failed; `retry` allows another one at that time.
   case retryScheduled(TaskID, at: Timestamp, after: Failure)
   case outputSet(TaskID, name: String, value: Value)
-  /// A secret output got its value, which is kept only in this owner's memory.
-  case outputHeld(TaskID, name: String)
+  /// A secret output got its value, which is kept only in this owner's memory. `check` is its fingerprint, as in
+  /// `SecretSeal`; nil in older runs.
+  case outputHeld(TaskID, name: String, check: Int? = nil)
   /// This owner can't get the value of a secret output again.
   case outputLost(TaskID, name: String, problem: String)
   /// The printed text is not a valid value for the output.

@@ -213,11 +213,12 @@ package struct RunState: Sendable {
     case .outputSet(let id, let name, let value):
       for slot in slots(of: name, by: id) { outputs[slot] = value }
       update(id) { $0.outputsSet.insert(name) }
-    case .outputHeld(let id, let name):
+    case .outputHeld(let id, let name, let check):
       let slot = slot(of: name, by: id)
       // A value that a later owner only reloaded must not replace that of a later batch.
       let isKnown = tasks[id]?.outcome != nil
       for slot in isKnown ? [slot] : slots(of: name, by: id) { secretWriters[slot] = id }
+      if !isKnown { update(id) { $0.secretChecks[name] = check } }
       owner.heldOutputs.insert(slot)
       owner.lostOutputs[slot] = nil
       owner.outputsToReload[slot] = nil

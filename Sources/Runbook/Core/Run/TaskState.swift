@@ -71,6 +71,8 @@ package struct TaskState: Hashable, Sendable {
   package var wasCancelled = false
   /// Outputs that the present attempt has set.
   package var outputsSet: Set<String> = []
+  /// Fingerprints of the values that the task gave its secret outputs, by name.
+  package var secretChecks: [String: Int] = [:]
   /// An output could not be read as a value; ends the attempt.
   package var outputFailure: Failure?
 

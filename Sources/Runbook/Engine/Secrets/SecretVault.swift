@@ -95,7 +95,7 @@ package struct SecretVault: Sendable {
 
   /// FNV-1a with a finaliser that mixes all bits. Only 16 bits are returned: a longer hash would let someone
   /// who steals the journal verify guesses.
-  private static func check(_ value: [UInt8], salt: Int) -> Int {
+  static func check(_ value: [UInt8], salt: Int) -> Int {
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325
     for shift in stride(from: 0, to: 64, by: 8) {
       hash = (hash ^ UInt64(truncatingIfNeeded: salt >> shift) & 0xff) &* 0x100_0000_01b3

@@ -116,7 +116,8 @@ extension Event {
       self = try .retryScheduled(
         json("task"), at: Timestamp(milliseconds: json("at")), after: json("after"))
     case "outputSet": self = try .outputSet(json("task"), name: json("name"), value: json("value"))
-    case "outputHeld": self = try .outputHeld(json("task"), name: json("name"))
+    case "outputHeld":
+      self = try .outputHeld(json("task"), name: json("name"), check: json("check"))
     case "outputLost":
       self = try .outputLost(json("task"), name: json("name"), problem: json("problem"))
     case "outputUnreadable":
@@ -224,8 +225,8 @@ extension JSONWriter {
         ("event", "retryScheduled"), ("task", task), ("at", time.milliseconds), ("after", failure))
     case .outputSet(let task, let name, let value):
       fields(("event", "outputSet"), ("task", task), ("name", name), ("value", value))
-    case .outputHeld(let task, let name):
-      fields(("event", "outputHeld"), ("task", task), ("name", name))
+    case .outputHeld(let task, let name, let check):
+      fields(("event", "outputHeld"), ("task", task), ("name", name), ("check", check))
     case .outputLost(let task, let name, let problem):
       fields(("event", "outputLost"), ("task", task), ("name", name), ("problem", problem))
     case .outputUnreadable(let task, let name, let problem):
