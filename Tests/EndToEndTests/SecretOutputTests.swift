@@ -185,4 +185,26 @@ struct SecretOutputTests {
     let resumed = try await place.reprise("resume", "work")
     #expect(resumed.text.contains(notice), "\(resumed.text)")
   }
+
+  /// The second `from` empties the host's log once, so the first answer for `saved` is lost.
+  @Test(.timeLimit(.minutes(1))) func aLostValueDoesNotBecomeTheDefault() async throws {
+    let place = try Workplace()
+    try place.write("runbooks/secret", Self.secret)
+    try place.writeRunbook(
+      "work",
+      """
+        secret pass from file "secret"
+        step save {
+          unless `true`
+          run `true`
+          output saved = "default" from `: "$pass"; echo first-value`
+          output other from `test -e lost || find \(place.directory)/supervisor -name '*.l' -exec truncate -s 0 {} +; touch lost`
+          no rollback "a test"
+        }
+        step use { run `printf %s "$saved" > used` no rollback "a test" }
+      """)
+    let run = try await place.reprise("run", "work")
+    #expect(run.status == 0, "\(run.text) \(run.errorText)")
+    #expect(try await place.shell("cat runbooks/used").text == "first-value")
+  }
 }

@@ -290,4 +290,15 @@ struct AdoptionTests {
     let (old, new) = try (TestRunbook(text), TestRunbook(text.replacing(before, with: after)))
     #expect(!PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding).isEmpty)
   }
+
+  @Test func anEditOfShellChangesOnlyStepsThatCallAFunction() throws {
+    let text = """
+      shell `g() { size=$(du); };f() { old; }`
+      step calls { check `f` }
+      step plain { check `echo size` }
+      """
+    let (old, new) = try (TestRunbook(text), TestRunbook(text.replacing("old", with: "new")))
+    let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
+    #expect(difference.changed.map(\.step) == ["calls"])
+  }
 }

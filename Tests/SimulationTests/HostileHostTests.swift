@@ -1,4 +1,5 @@
 import RunbookTestSupport
+import Synchronization
 import Testing
 
 @testable import Runbook
@@ -66,7 +67,11 @@ struct HostileHostTests {
   }
 
   @Test func aLostOutputIsAskedForAgainWhereUnlessHolds() async throws {
-    let fleet = SimulatedFleet { _, script, _ in SimulatedFleet.Result(output: script) }
+    let asked = Mutex<[String]>([])
+    let fleet = SimulatedFleet { host, script, _ in
+      if script == "leader" { asked.withLock { $0.append(host) } }
+      return SimulatedFleet.Result(output: script)
+    }
     let transport = LyingTransport(fleet, host: "db1") { report in
       guard case .status(var statusReport) = report, statusReport.key == "1.1" else {
         return [report]
@@ -78,6 +83,7 @@ struct HostileHostTests {
       "step a on db { unless `done` run `act` output role from `leader` rollback `undo` }"
     #expect(try await drive(runbook, transport) == .ended(.succeeded))
     #expect(fleet.started.isEmpty)
+    #expect(asked.withLock { $0.sorted() } == ["db1", "db1", "db2", "db3"])
   }
 
   private func drive(

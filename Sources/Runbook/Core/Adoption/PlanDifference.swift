@@ -36,16 +36,8 @@ package struct PlanDifference: Hashable, Sendable {
     for step in before.steps {
       let facets = was.of(step)
       if let now = after.step(step.path) {
-        let edited = becomes.of(now)
-        guard edited != facets else { continue }
-        var parts = Self.parts(facets, edited)
-        if parts.isEmpty {
-          // Only the order differs.
-          parts = zip(facets, edited).filter(!=).map {
-            Part(name: $0.name, before: $0.text, after: $1.text)
-          }
-        }
-        changed.append(Change(step: step.path, parts: parts))
+        let parts = Self.parts(facets, becomes.of(now))
+        if !parts.isEmpty { changed.append(Change(step: step.path, parts: parts)) }
       } else if let twin = fresh.firstIndex(where: { becomes.of($0) == facets }) {
         renamed.append(Renaming(old: step.path, new: fresh.remove(at: twin).path))
       } else {
@@ -86,6 +78,12 @@ package struct PlanDifference: Hashable, Sendable {
     var come: [Facet] = []
     for facet in after {
       if let same = gone.firstIndex(of: facet) { gone.remove(at: same) } else { come.append(facet) }
+    }
+    if gone.isEmpty, come.isEmpty {
+      // The same facets may stand in another order.
+      return zip(before, after).filter(!=).map {
+        Part(name: $0.name, before: $0.text, after: $1.text)
+      }
     }
     var parts: [Part] = []
     for facet in gone {

@@ -152,13 +152,14 @@ struct StepFacets {
     text.split { !($0.isLetter || $0.isNumber || $0 == "_") }
   }
 
-  /// The function names: every word before a `(`.
+  /// The function names: every word before `()`.
   private static func functions(of shell: String) -> Set<Substring> {
     var result: Set<Substring> = []
     var rest = shell[...]
     while let mark = rest.firstIndex(of: "(") {
-      if let name = words(of: String(rest[..<mark])).last { result.insert(name) }
+      let name = words(of: String(rest[..<mark])).last
       rest = rest[rest.index(after: mark)...]
+      if let name, rest.drop(while: \.isWhitespace).first == ")" { result.insert(name) }
     }
     return result
   }

@@ -209,6 +209,7 @@ package struct SecretFlow: Sendable {
     return isTaking
   }
 
+  /// - Parameter step: the step whose own outputs are left out; nil to leave out none.
   private func forEachMention(
     in code: Code, of step: StepPath?, _ environment: Int, _ body: (Mention) -> Void
   ) {

@@ -931,11 +931,11 @@ extension Scheduler {
     if let failure = state.tasks[id]?.outputFailure { return failure }
     let answers = state.tasks[id]?.lastAnswers ?? []
     for (position, output) in step.outputs.enumerated() where output.source != nil {
-      guard isStale(id, output), !state.index.secretFlow.contains(step.path, output.name) else {
-        continue
-      }
+      guard isStale(id, output) else { continue }
       guard let answer = answers.first(where: { $0.stage == .output && $0.index == position })
       else { return .output(output.name, Self.unanswered) }
+      // The driver keeps the value of a secret output; it is never journaled.
+      if state.index.secretFlow.contains(step.path, output.name) { continue }
       if answer.isTruncated { return .output(output.name, "more than 64 KiB were printed") }
       do {
         let value = try Value(output: answer.text, as: output.type)
