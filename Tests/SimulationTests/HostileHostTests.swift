@@ -73,9 +73,8 @@ struct HostileHostTests {
       return SimulatedFleet.Result(output: script)
     }
     let transport = LyingTransport(fleet, host: "db1") { report in
-      guard case .status(var statusReport) = report, statusReport.key == "1.1" else {
-        return [report]
-      }
+      let isFirstAnswer = asked.withLock { $0.count { $0 == "db1" } } == 1
+      guard case .status(var statusReport) = report, isFirstAnswer else { return [report] }
       statusReport.answers = []
       return [.status(statusReport)]
     }
