@@ -81,7 +81,7 @@ SWIFT_FILES := Package.swift Sources Tests
 HOST_SCRIPTS := $(wildcard Sources/Runbook/Engine/Actions/*.sh)
 lint: lab-lint
 	swift format lint --strict --recursive $(SWIFT_FILES)
-	shellcheck .ci/* docs/demo Benchmarks/run Sources/Runbook/Transport/supervisor.sh
+	shellcheck .ci/* docs/demo Benchmarks/run Sources/RunbookTransport/supervisor.sh
 	shellcheck --shell=sh --exclude=SC2154,SC2034 $(HOST_SCRIPTS)
 
 format:

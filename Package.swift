@@ -1,9 +1,9 @@
 // swift-tools-version: 6.1
 import PackageDescription
 
-let strict: [SwiftSetting] = [
-  .swiftLanguageMode(.v6),
-  .unsafeFlags(["-warnings-as-errors"]),
+// The library modules, from the pure core outwards (docs/architecture.md).
+let libraries: [Target.Dependency] = [
+  "Runbook", "RunbookSystem", "RunbookStore", "RunbookTransport", "RunbookApp",
 ]
 
 let package = Package(
@@ -14,6 +14,8 @@ let package = Package(
   dependencies: [
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+    .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
+    .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
   ],
   targets: [
     .systemLibrary(
@@ -25,87 +27,94 @@ let package = Package(
     .systemLibrary(name: "CSpawn"),
     .target(
       name: "Runbook",
-      dependencies: [
-        "CCrypto", "CLibSSH2", "CSpawn", "CSQLite",
-        .product(name: "Logging", package: "swift-log"),
-      ],
       resources: [
         .embedInCode("Engine/Actions"),
         .embedInCode("Report/Page/page.css"), .embedInCode("Report/Page/page.js"),
-        .embedInCode("Transport/supervisor.sh"), .embedInCode("Transport/bring.sh"),
-      ],
-      swiftSettings: strict),
-    .executableTarget(
-      name: "reprise",
+      ]),
+    .target(
+      name: "RunbookSystem",
       dependencies: [
-        "Runbook",
-        .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        "Runbook", "CCrypto", "CSpawn", .product(name: "Subprocess", package: "swift-subprocess"),
+      ]),
+    .target(name: "RunbookStore", dependencies: ["Runbook", "RunbookSystem", "CSQLite"]),
+    .target(
+      name: "RunbookTransport",
+      dependencies: [
+        "Runbook", "RunbookSystem", "CLibSSH2", "CSpawn",
         .product(name: "Logging", package: "swift-log"),
       ],
-      swiftSettings: strict),
+      resources: [.embedInCode("supervisor.sh"), .embedInCode("bring.sh")]),
+    .target(
+      name: "RunbookApp",
+      dependencies: [
+        "Runbook", "RunbookSystem", "RunbookStore", "RunbookTransport",
+        .product(name: "Logging", package: "swift-log"),
+      ]),
+    .executableTarget(
+      name: "reprise",
+      dependencies: libraries + [
+        .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        .product(name: "Hummingbird", package: "hummingbird"),
+      ]),
     .target(
       name: "RunbookTestSupport",
-      dependencies: ["Runbook", "CSpawn"],
-      path: "Tests/RunbookTestSupport", swiftSettings: strict),
+      dependencies: libraries + ["CSpawn"],
+      path: "Tests/RunbookTestSupport"),
     .target(
       name: "GeneratedRuns",
       dependencies: ["Runbook", "RunbookTestSupport"],
-      path: "Tests/GeneratedRuns", swiftSettings: strict),
+      path: "Tests/GeneratedRuns"),
     .executableTarget(
-      name: "soak-runs", dependencies: ["GeneratedRuns"], path: "Tests/soak-runs",
-      swiftSettings: strict),
+      name: "soak-runs", dependencies: ["GeneratedRuns"], path: "Tests/soak-runs"),
     .target(
       name: "LanguageFuzzing", dependencies: ["Runbook"],
-      path: "Benchmarks/LanguageFuzzing", swiftSettings: strict),
-    .target(name: "Fuzzing", path: "Benchmarks/Fuzzing", swiftSettings: strict),
+      path: "Benchmarks/LanguageFuzzing"),
+    .target(name: "Fuzzing", path: "Benchmarks/Fuzzing"),
     .executableTarget(
       name: "fuzz-language", dependencies: ["Fuzzing", "LanguageFuzzing"],
-      path: "Benchmarks/fuzz-language", swiftSettings: strict),
+      path: "Benchmarks/fuzz-language"),
     .target(
       name: "HostFuzzing", dependencies: ["Runbook", "RunbookTestSupport"],
-      path: "Benchmarks/HostFuzzing", swiftSettings: strict),
+      path: "Benchmarks/HostFuzzing"),
     .executableTarget(
       name: "fuzz-host", dependencies: ["Fuzzing", "HostFuzzing"],
-      path: "Benchmarks/fuzz-host", swiftSettings: strict),
+      path: "Benchmarks/fuzz-host"),
     .executableTarget(
       name: "bench-language", dependencies: ["LanguageFuzzing"],
-      path: "Benchmarks/bench-language", swiftSettings: strict),
+      path: "Benchmarks/bench-language"),
     .testTarget(
-      name: "RunbookCoreTests", dependencies: ["Runbook", "RunbookTestSupport"],
-      swiftSettings: strict),
+      name: "RunbookCoreTests", dependencies: ["Runbook", "RunbookTestSupport"]),
     .testTarget(
       name: "RunbookLanguageTests",
       dependencies: ["Runbook", "RunbookTestSupport", "LanguageFuzzing"],
-      exclude: ["Fixtures"], swiftSettings: strict),
+      exclude: ["Fixtures"]),
     .testTarget(
       name: "RunbookEngineTests",
-      dependencies: ["Runbook", "RunbookTestSupport"], swiftSettings: strict),
+      dependencies: ["Runbook", "RunbookTestSupport"]),
     .testTarget(
       name: "RunbookJournalTests",
       dependencies: ["Runbook", "RunbookTestSupport", "JournalTestWriter"],
-      exclude: ["Fixtures"], swiftSettings: strict),
+      exclude: ["Fixtures"]),
     .executableTarget(
       name: "JournalTestWriter", dependencies: ["Runbook", "RunbookTestSupport"],
-      path: "Tests/JournalTestWriter", swiftSettings: strict),
+      path: "Tests/JournalTestWriter"),
     .testTarget(
       name: "RunbookTransportTests",
-      dependencies: ["Runbook", "RunbookTestSupport", "HostFuzzing"],
-      swiftSettings: strict),
+      dependencies: ["Runbook", "RunbookTestSupport", "HostFuzzing"]),
     .testTarget(
       name: "RunbookReportTests",
-      dependencies: ["Runbook", "RunbookTestSupport"], swiftSettings: strict),
+      dependencies: ["Runbook", "RunbookTestSupport"]),
     .testTarget(
       name: "SimulationTests",
       dependencies: [
         "Runbook", "RunbookTestSupport", "GeneratedRuns",
-      ],
-      swiftSettings: strict),
+      ]),
     .testTarget(
       name: "EndToEndTests", dependencies: ["RunbookTestSupport", "reprise"],
-      exclude: ["Fixtures"], swiftSettings: strict),
+      exclude: ["Fixtures"]),
     .testTarget(
-      name: "LabTests", dependencies: ["RunbookTestSupport"], swiftSettings: strict),
+      name: "LabTests", dependencies: ["RunbookTestSupport"]),
     .testTarget(
-      name: "ArchitectureTests", dependencies: ["RunbookTestSupport"], swiftSettings: strict),
+      name: "ArchitectureTests", dependencies: ["RunbookTestSupport"]),
   ]
 )

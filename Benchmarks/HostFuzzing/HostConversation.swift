@@ -1,6 +1,7 @@
 import RunbookTestSupport
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// What a host says on its two streams, with lies and accidents drawn by seed, and what its reader may
 /// make of it.

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Glibc
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// The command line. Every subcommand has a file in `Commands`.
 struct Reprise: ParsableCommand {
@@ -137,7 +139,7 @@ enum Main {
   }
 
   @MainActor private static func status(of command: any Command) async -> ExitStatus {
-    Person.identify(in: command.common.state)
+    Person.identify(in: command.common.location.state)
     do {
       let status = try await command.execute()
       if type(of: command).isOutputOnly, let reason = Output.standard.failure {

@@ -1,8 +1,8 @@
 import Foundation
 import Testing
 
-/// What the folders of `Sources` may use of each other and of the system. All but the command line is one
-/// module, so that no type needs an initializer only to be seen: these tests are the walls in it.
+/// What the folders of the module `Runbook` may use of each other and of the system. Between modules the
+/// compiler enforces that.
 @Suite("What a folder may use")
 struct ImportTests {
   struct Folder: Sendable {
@@ -21,17 +21,6 @@ struct ImportTests {
     Folder(
       name: "Rehearsal", uses: ["Core", "Engine", "Report"],
       imports: ["Dispatch", "Synchronization"]),
-    Folder(
-      name: "Journal", uses: ["Core", "Engine"],
-      imports: [
-        "CSQLite", "CCrypto", "FoundationEssentials", "Dispatch", "Glibc", "Synchronization",
-      ]),
-    Folder(
-      name: "Transport", uses: ["Core", "Engine"],
-      imports: [
-        "CLibSSH2", "CSpawn", "Logging", "FoundationEssentials", "Dispatch", "Glibc",
-        "Synchronization",
-      ]),
   ]
 
   @Test(arguments: folders)
@@ -58,13 +47,21 @@ struct ImportTests {
     }
   }
 
-  /// Another database changes one file of the command line.
-  @Test func oneFileOfTheCommandLineKnowsWhichStoreThereIs() throws {
-    let commands = try Self.files(of: "reprise")
-    let store = Self.types(in: try Self.files(of: "Runbook/Journal/Store"))
-      .subtracting(Self.types(in: commands, nested: true))
-    let knowing = commands.filter { !Self.names(in: $0.1).isDisjoint(with: store) }
-    #expect(knowing.map(\.0) == ["StoredRuns.swift"])
+  @Test func oneFileAboveTheStoreKnowsWhichStoreThereIs() throws {
+    let above = try Self.files(of: "reprise") + Self.files(of: "RunbookApp")
+    let store = Self.types(in: try Self.files(of: "RunbookStore"))
+      .subtracting(Self.types(in: try Self.files(of: "RunbookStore/Coding")))
+      .subtracting(Self.types(in: above, nested: true))
+    let knowing = above.filter { !Self.names(in: $0.1).isDisjoint(with: store) }
+    #expect(knowing.map(\.0) == ["StateLocation.swift"])
+  }
+
+  /// SwiftPM lets a module import whatever happens to be built, so its manifest does not ensure this.
+  @Test func onlyTheCommandLineParsesArgumentsAndNothingLinksAllOfFoundation() throws {
+    let all = try Self.files(of: ".")
+    #expect(all.filter { $0.1.contains("import Foundation\n") }.map(\.0) == [])
+    let parsing = all.filter { $0.1.contains("import ArgumentParser") }.map(\.0)
+    #expect(Set(parsing).isSubset(of: try Self.files(of: "reprise").map(\.0)))
   }
 
   /// Swift files by their names.

@@ -2,6 +2,7 @@ import Foundation
 import RunbookTestSupport
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// Another process for the tests of the journal: it takes a run over, says so, and appends until
 /// it is killed or a file `LOG.enough` is there.

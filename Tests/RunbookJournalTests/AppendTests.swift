@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite struct AppendTests {
   private let directory = TemporaryDirectory()

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// The process, the machine and the files end at any moment.
 @Suite(.serialized) struct CrashTests {

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite struct DirectoryTests {
   private let directory = TemporaryDirectory()

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite struct EventCodingTests {
   @Test func everyEventIsReadBackAsItWasWritten() throws {

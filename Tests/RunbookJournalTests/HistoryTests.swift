@@ -2,6 +2,7 @@ import Glibc
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite struct HistoryTests {
   private let directory = TemporaryDirectory()

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// What needs a filesystem of its own: mounted by the test where it may, else the test is skipped
 /// with the reason.

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite struct OutputTests {
   private let directory = TemporaryDirectory()

@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite struct OwnershipTests {
   private let directory = TemporaryDirectory()

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// What is made of a server's words, and what is told of its address.
 @Suite struct PostgresWordsTests {

@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// A directory of its own for one test, removed with it, and a state: in the directory, or with
 /// `REPRISE_TEST_STATE=postgres` in a database of its own.

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// Files of every released version of the schema are opened by this one.
 @Suite struct SchemaTests {

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// Prints what the journal costs here; the bounds are wide, for they hold on a busy machine and in
 /// a debug build. `REPRISE_SPEED=1 swift test -c release --filter SpeedTests` gives the figures.

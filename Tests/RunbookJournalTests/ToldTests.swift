@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// How far the receivers of messages are.
 @Suite struct ToldTests {

@@ -2,6 +2,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookSystem
 
 @Suite struct FailureTests {
   private let hosts = ["db-master-01", "db-slave-01", "db-slave-02"]

@@ -2,6 +2,7 @@ import Foundation
 import Synchronization
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// A chat on loopback, which keeps the messages that it gets.
 package final class MessageReceiver: Sendable {

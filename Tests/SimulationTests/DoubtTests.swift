@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite("Outcomes that can't be known, and people who decide")
 struct DoubtTests {

@@ -2,6 +2,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 /// A run comes to the same end whoever drives it, and however often that changes.
 @Suite("Runs that another process takes over")

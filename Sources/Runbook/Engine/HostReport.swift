@@ -53,4 +53,27 @@ package struct StatusReport: Hashable, Sendable {
   package var answerEnds: [Int] = []
   /// How far the log was read, including a torn record at its end.
   package var logOffset = 0
+
+  package init(
+    key: String, bootID: String, claim: Claim, end: ExchangeEnd? = nil, actionStatus: Int? = nil,
+    wrapperIsAlive: Bool = false, actionIsAlive: Bool? = nil, outputSize: Int = 0,
+    errorSize: Int = 0, logSize: Int = 0, output: [UInt8] = [], error: [UInt8] = [],
+    answers: [ProbeAnswer] = [], answerEnds: [Int] = [], logOffset: Int = 0
+  ) {
+    self.key = key
+    self.bootID = bootID
+    self.claim = claim
+    self.end = end
+    self.actionStatus = actionStatus
+    self.wrapperIsAlive = wrapperIsAlive
+    self.actionIsAlive = actionIsAlive
+    self.outputSize = outputSize
+    self.errorSize = errorSize
+    self.logSize = logSize
+    self.output = output
+    self.error = error
+    self.answers = answers
+    self.answerEnds = answerEnds
+    self.logOffset = logOffset
+  }
 }

@@ -60,6 +60,12 @@ package struct OperatorRequest: Codable, Hashable, Sendable {
   package var id: Int
   package var kind: Kind
   package var by: String
+
+  package init(id: Int, kind: Kind, by: String) {
+    self.id = id
+    self.kind = kind
+    self.by = by
+  }
 }
 
 /// Why the state can't be used. The exit code is 73, or 76 if a lock is held.

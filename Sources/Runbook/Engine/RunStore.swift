@@ -136,12 +136,13 @@ extension RunStore {
 }
 
 /// Names of runs: short, to be typed at night.
-enum RunID {
+package enum RunID {
   /// Digits and lower-case letters, except the easily confused i, l, o and u.
   private static let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
 
   /// `length` characters, with at least one digit so that the id never spells a word.
-  static func random(length: Int, using source: inout some RandomNumberGenerator) -> String {
+  package static func random(length: Int, using source: inout some RandomNumberGenerator) -> String
+  {
     while true {
       let id = String((0..<length).map { _ in alphabet.randomElement(using: &source)! })
       if id.contains(where: \.isNumber) { return id }
@@ -149,7 +150,7 @@ enum RunID {
   }
 
   /// Whether the text is a valid run id. Anything else, such as a path, must never become a file name.
-  static func isValid(_ id: String) -> Bool {
+  package static func isValid(_ id: String) -> Bool {
     (1...64).contains(id.utf8.count)
       && id.utf8.allSatisfy {
         (0x30...0x39).contains($0) || (0x61...0x7A).contains($0) || $0 == 0x2D
@@ -163,6 +164,11 @@ package struct Reservation: Sendable {
   package var word: String
   /// Call when that process has ended, whatever its result.
   package var giveUp: @Sendable () -> Void
+
+  package init(word: String, giveUp: @escaping @Sendable () -> Void) {
+    self.word = word
+    self.giveUp = giveUp
+  }
 }
 
 /// What a run was started with. Never holds a secret.
@@ -191,12 +197,23 @@ package struct StoredRun: Hashable, Sendable {
   package var facts: [Fact]
   /// The new owner's epoch: one more than the last owner's.
   package var epoch: Int
+
+  package init(source: RunSource, facts: [Fact], epoch: Int) {
+    self.source = source
+    self.facts = facts
+    self.epoch = epoch
+  }
 }
 
 /// A fact with its number in the run, from 1.
 package struct StoredFact: Hashable, Sendable {
   package var sequence: Int
   package var fact: Fact
+
+  package init(sequence: Int, fact: Fact) {
+    self.sequence = sequence
+    self.fact = fact
+  }
 }
 
 /// A place in the output of one stream of an attempt.
@@ -240,6 +257,14 @@ package struct ReceiverPosition: Hashable, Sendable {
   package var until: Timestamp
   /// The last event of the run.
   package var last: Int
+
+  package init(run: String, number: Int, event: Int, until: Timestamp, last: Int) {
+    self.run = run
+    self.number = number
+    self.event = event
+    self.until = until
+    self.last = last
+  }
 }
 
 package enum RequestAnswer: Hashable, Sendable {

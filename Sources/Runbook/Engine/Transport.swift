@@ -94,4 +94,11 @@ package struct HostFacts: Hashable, Sendable {
   package var freeBytes: Int
   /// Keys of the attempts that have a claim on the host. A key unknown to the journal means it is outdated.
   package var claims: [String]
+
+  package init(bootID: String, directoryID: String, freeBytes: Int, claims: [String]) {
+    self.bootID = bootID
+    self.directoryID = directoryID
+    self.freeBytes = freeBytes
+    self.claims = claims
+  }
 }

@@ -1,4 +1,6 @@
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// A Model Context Protocol server that gives an assistant access to runbooks and runs.
 ///

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// The arguments that `run` and `plan` share: the runbook, its inputs, and how to reach its hosts.
 struct ChosenRunbook: ParsableArguments {

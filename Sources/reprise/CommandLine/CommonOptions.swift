@@ -1,10 +1,9 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
-/// `--color`
-enum ColorChoice: String, ExpressibleByArgument, CaseIterable {
-  case auto, always, never
-}
+extension ColorChoice: ExpressibleByArgument {}
 
 /// Options of every command.
 struct CommonOptions: ParsableArguments {
@@ -18,18 +17,8 @@ struct CommonOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Colours: auto, always or never.", valueName: "when"))
   var color: ColorChoice = .auto
 
-  static let stateVariable = "REPRISE_STATE"
-
-  /// The directory of the SQLite file, or the address of a database.
-  var state: String {
-    let known = Terminal.environment(Self.stateVariable)
-    // Commands that we print or start have the address without its password. Restore it from the variable.
-    if let known, Self.shown(known) == stateOption { return known }
-    return stateOption ?? known ?? DefaultPlaces.state
-  }
-
-  /// The state for display: an absolute directory, or an address without its password.
-  var shownState: String { isDatabase ? Self.shown(state) : Path.whole(state) }
+  var location: StateLocation { StateLocation(given: stateOption) }
+  var commands: Commands { location.commands }
 
   var style: Style { Terminal.style(.standard, color: color) }
   var errorStyle: Style { Terminal.style(.error, color: color) }
@@ -38,10 +27,6 @@ struct CommonOptions: ParsableArguments {
   var tableWidth: Int? {
     Terminal.isTerminal(.standard) ? Terminal.size(.standard).width : nil
   }
-
-  /// Builds the commands that messages suggest, with `--state` if it was given.
-  var commands: Commands { Commands(stateFlags: stateFlags, runbooks: DefaultPlaces.wholeRunbooks) }
-  var stateFlags: [String] { stateOption.map { ["--state", Self.shown($0)] } ?? [] }
 }
 
 /// Where runbooks are.

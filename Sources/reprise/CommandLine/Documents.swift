@@ -1,5 +1,6 @@
 import Glibc
 import Runbook
+import RunbookSystem
 
 /// Paths of the documentation. `make install` and the package put it under the program's prefix.
 enum Documents {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
 
 /// Options for driving a run. Some commands that drive no run accept them as hidden options, so that options
 /// can be copied from one command to another.

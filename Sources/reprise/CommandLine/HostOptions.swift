@@ -1,5 +1,8 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
+import RunbookTransport
 
 extension SSHImplementation: ExpressibleByArgument {}
 
@@ -19,6 +22,8 @@ struct HostOptions: ParsableArguments {
 
   @Flag(help: "Tell on standard error what goes to each host and comes from it, and when.")
   var verbose = false
+
+  var access: HostAccess { HostAccess(transport: transport, ssh: ssh, verbose: verbose) }
 
   var ssh: SSHOptions {
     SSHOptions(

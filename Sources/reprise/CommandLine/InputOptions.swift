@@ -1,4 +1,5 @@
 import ArgumentParser
+import RunbookApp
 
 /// The options of `run` and `plan` that give a runbook its inputs and inventory.
 struct InputOptions: ParsableArguments {

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Runbook
+import RunbookSystem
 
 /// Writes one JSON object for each piece of output. Concatenating the pieces of a stream reproduces its
 /// output byte for byte.

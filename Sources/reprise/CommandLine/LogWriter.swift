@@ -1,4 +1,5 @@
 import Runbook
+import RunbookSystem
 
 /// One of the two streams of an attempt.
 struct LogSource: Hashable {

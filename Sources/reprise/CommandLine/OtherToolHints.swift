@@ -1,4 +1,5 @@
 import Runbook
+import RunbookApp
 
 /// Commands and options that users know from other tools, and their equivalents here.
 enum OtherToolHints {

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise approve RUN STEP`
 struct ApproveCommand: Command {
@@ -33,7 +35,7 @@ struct ApproveCommand: Command {
   static let longestComment = 1000
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run)
     let state = try await store.state(of: summary.id)
     let asked = try question(summary, state)

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise cancel RUN`
 struct CancelCommand: Command {
@@ -24,7 +26,7 @@ struct CancelCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run) { run in
       if case .ended = run.state { false } else { true }
     }
@@ -53,7 +55,9 @@ struct CancelCommand: Command {
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving, confirmsAll: consent.confirmsAll,
       isJSON: json, isQuiet: json)
-    guard let session = try await RunSession.end(summary.id, as: .cancelled, in: store, manner)
+    guard
+      let session = try await RunSession.end(
+        summary.id, as: .cancelled, in: store, options: manner.driveOptions)
     else {
       return try await conclude(try await store.find(summary.id), store)
     }
@@ -104,6 +108,6 @@ struct CancelCommand: Command {
   }
 
   private var commands: Commands {
-    Commands(stateFlags: common.stateFlags, hostFlags: hosts.flags)
+    Commands(stateFlags: common.location.stateFlags, hostFlags: hosts.flags)
   }
 }

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise close RUN`
 struct CloseCommand: Command {
@@ -26,7 +28,7 @@ struct CloseCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run) { !$0.isOver }
     if summary.isOver { return conclude(summary, wasOver: true) }
     if let owner = summary.owner { throw summary.isOwned(by: owner) }
@@ -38,7 +40,7 @@ struct CloseCommand: Command {
       isJSON: json, isQuiet: json)
     guard
       let session = try await RunSession.end(
-        summary.id, as: .closed, in: store, copyIsLost: copyIsLost, manner)
+        summary.id, as: .closed, in: store, copyIsLost: copyIsLost, options: manner.driveOptions)
     else {
       return conclude(try await store.find(summary.id), wasOver: true)
     }

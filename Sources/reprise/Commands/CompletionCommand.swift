@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise completion SHELL`
 struct CompletionCommand: Command {
@@ -183,7 +185,7 @@ struct CompletionCommand: Command {
   }
 
   private func ofRuns(_ argument: JSON) async throws -> [Candidate] {
-    let store = try await CommonOptions.openStore(
+    let store = try await StateLocation.openStore(
       options["state"] ?? Terminal.environment("REPRISE_STATE") ?? DefaultPlaces.state)
     let name = argument["valueName"]?.text
     if name == "run" {

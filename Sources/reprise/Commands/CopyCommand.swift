@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise copy RUN --to STATE`
 struct CopyCommand: Command {
@@ -22,16 +24,16 @@ struct CopyCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run)
-    let place = CommonOptions.shown(to)
+    let place = StateLocation.shown(to)
     let there = Commands(stateFlags: ["--state", place])
     // Open the target like any other state first, to catch a mistyped address.
-    _ = try await CommonOptions.openStore(to, forNewRun: true)
+    _ = try await StateLocation.openStore(to, forNewRun: true)
     var isTold = true
     do throws(JournalError) {
       isTold = try await store.copy(
-        summary.id, to: CommonOptions.isDatabase(to) ? to : Path.whole(to),
+        summary.id, to: StateLocation.isDatabase(to) ? to : Path.whole(to),
         ownerIsGone: ownerIsGone)
     } catch .lockHeld(let name, let holder) {
       throw CommandError.usage(
@@ -40,7 +42,7 @@ struct CopyCommand: Command {
     }
     if !isTold, !summary.isOver {
       Output.error.write(
-        "\(common.shownState) can't be written: it does not say that the run goes on elsewhere. "
+        "\(common.location.shownState) can't be written: it does not say that the run goes on elsewhere. "
           + "Go on with it in one place only.\n")
     }
     let lead = "Run \(summary.id) is in \(place) now. "

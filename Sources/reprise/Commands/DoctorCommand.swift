@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise doctor`
 struct DoctorCommand: Command {
@@ -22,7 +24,7 @@ struct DoctorCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     var findings = MachineHealth.findings + [runbooks]
-    findings += await StateHealth(common: common, notedHead: head).findings
+    findings += await StateHealth(common.location, notedHead: head?.hash).findings
     for finding in findings { write(finding) }
     if findings.contains(where: { $0.area == .state && $0.grade == .bad }) { return .state }
     return findings.contains { $0.grade == .bad } ? .failed : .done
@@ -72,15 +74,4 @@ struct DoctorCommand: Command {
     }
     Output.standard.write(lines.rendered(common.style))
   }
-}
-
-/// One thing that `doctor` looked at.
-struct Finding {
-  enum Area: String { case shell, ssh, agent, keys, hosts, graphs, runbooks, disk, state }
-  enum Grade: String { case good, note, bad }
-  var area: Area
-  var grade: Grade
-  var text: String
-  /// What to do.
-  var help: String?
 }

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise gc`
 struct GcCommand: Command {
@@ -39,7 +41,7 @@ struct GcCommand: Command {
   }
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let all = try await store.runs(limit: .max)
     let known = Dictionary(all.map { ($0.id, $0) }) { first, _ in first }
     let patience = ProgressNotice()

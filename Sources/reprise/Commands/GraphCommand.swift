@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `--format` of `graph`
 enum GraphFormat: String, ExpressibleByArgument, CaseIterable {

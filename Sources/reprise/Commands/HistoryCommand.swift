@@ -1,5 +1,8 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookStore
+import RunbookSystem
 
 /// `reprise history [RUN]`
 struct HistoryCommand: Command {
@@ -20,7 +23,7 @@ struct HistoryCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run)
     if step != nil || host != nil { try checkFilter(try await store.state(of: summary.id)) }
     if events {

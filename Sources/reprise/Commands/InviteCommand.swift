@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise invite NAME`
 struct InviteCommand: Command {
@@ -27,8 +29,8 @@ struct InviteCommand: Command {
   }
 
   @MainActor func execute() async throws -> ExitStatus {
-    _ = try await common.openStore(forNewRun: true)
-    var invitations = try Invitations(state: common.state)
+    _ = try await common.location.openStore(forNewRun: true)
+    var invitations = try Invitations(state: common.location.state)
     guard let name else {
       for guest in invitations.guests {
         Output.standard.write("\(guest.name)\(guest.mayWrite ? "" : "  may only look")\n")

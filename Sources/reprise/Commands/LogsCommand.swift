@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise logs RUN [STEP[@HOST]]`
 struct LogsCommand: Command {
@@ -23,7 +25,7 @@ struct LogsCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run)
     let state = try await store.state(of: summary.id)
     var writer: any LogWriter

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
 
 /// `reprise lsp`
 struct LspCommand: Command {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import Runbook
+import RunbookApp
 
 /// `reprise mcp`
 struct McpCommand: Command {
@@ -19,10 +20,10 @@ struct McpCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     // Pass the state in the environment: it may hold a password, and anyone can read a process's arguments.
-    if common.stateOption != nil { setenv(CommonOptions.stateVariable, common.state, 1) }
+    if common.stateOption != nil { setenv(StateLocation.stateVariable, common.location.state, 1) }
     let places =
-      common.stateFlags + (place.directoryOption.map { ["--runbooks", $0] } ?? [])
-    var server = AssistantServer(state: common.stateFlags, places: places)
+      common.location.stateFlags + (place.directoryOption.map { ["--runbooks", $0] } ?? [])
+    var server = AssistantServer(state: common.location.stateFlags, places: places)
     return server.run()
   }
 }

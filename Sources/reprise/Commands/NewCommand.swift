@@ -1,6 +1,8 @@
 import ArgumentParser
 import Glibc
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise new NAME`
 struct NewCommand: Command {

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Glibc
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise plan NAME`
 struct PlanCommand: Command {
@@ -31,7 +33,7 @@ struct PlanCommand: Command {
     let (loaded, binding) = try chosen.load(
       common.errorStyle, onlyAllowed: onlyAllowed)
     let clock = SystemClock()
-    let transport = SessionTransport(chosen.hosts, hiding: loaded.plan.secretVariables)
+    let transport = SessionTransport(chosen.hosts.access, hiding: loaded.plan.secretVariables)
     let directory = Path.absolute(Path.directory(of: loaded.plan.origin.file))
     let forecaster = Forecaster(
       loaded.plan, binding, name: "plan-\(clock.now().milliseconds)-\(getpid())",

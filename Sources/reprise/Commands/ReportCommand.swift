@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `--format` of `report`
 enum ReportFormat: String, ExpressibleByArgument, CaseIterable {
@@ -39,13 +41,14 @@ struct ReportCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run)
     if let head, try await store.event(hash: head.hash)?.run != summary.id {
       throw JournalError.damaged(
-        path: common.shownState, detail: "run \(summary.id) has no event with the noted head")
+        path: common.location.shownState,
+        detail: "run \(summary.id) has no event with the noted head")
     }
-    let document = try await store.document(of: summary, state: common.shownState)
+    let document = try await store.document(of: summary, state: common.location.shownState)
     let declared = try await store.state(of: summary.id).plan.reports.first?.language
     let words = ReportWords(
       language ?? declared.flatMap { ReportWords.Language(rawValue: $0) } ?? .en)

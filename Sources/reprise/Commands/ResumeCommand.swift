@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise resume [RUN]`
 struct ResumeCommand: Command {
@@ -65,7 +67,7 @@ struct ResumeCommand: Command {
       common: common, hosts: hosts, driving: driving,
       // With `--adopt`, `--yes` accepts only the edit, not the run's later questions.
       confirmsAll: consent.confirmsAll && !adopt, isJSON: json)
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     guard let summary = try await chosenRun(store) else { return .usage }
     if !adopt, !given.inputs.isEmpty || given.inventory != nil {
       throw CommandError.usage(
@@ -83,7 +85,7 @@ struct ResumeCommand: Command {
     }
     var only: Set<String>?
     if !limit.words.isEmpty {
-      only = try LimitOption.hosts(
+      only = try HostLimit.hosts(
         limit.words, of: try await store.state(of: summary.id))
     }
     var edited: EditedRunbook?
@@ -94,7 +96,7 @@ struct ResumeCommand: Command {
         throw try await rolledBack(summary, manner, store)
       }
       let state = try await store.state(of: summary.id)
-      let read = try EditedRunbook.of(state, given: given)
+      let read = try EditedRunbook.of(state, inputs: given.values(), inventory: given.inventory)
       if !read.warnings.isEmpty {
         Output.error.write(
           DiagnosticRenderer.render(read.warnings, color: common.errorStyle.isColored) + "\n")
@@ -102,7 +104,7 @@ struct ResumeCommand: Command {
       if let stop = try agree(to: read, state, manner) { return stop }
       edited = read
     } else if let state = try? await store.state(of: summary.id),
-      let read = try? EditedRunbook.of(state, given: given),
+      let read = try? EditedRunbook.of(state, inputs: given.values(), inventory: given.inventory),
       !read.review(state, rerun: [], accepted: []).difference.isEmpty
     {
       let file = state.plan.origin.file
@@ -185,7 +187,7 @@ struct ResumeCommand: Command {
     // In a shared state, never default to somebody else's run.
     let isRecent =
       SystemClock().now() < last.lastEvent + 24 * 3_600_000
-      && (!common.isDatabase || last.by == Person.current.description)
+      && (!common.location.isDatabase || last.by == Person.current.description)
     // If no run is resumable, return the last one, so that the caller explains why it is not.
     if open.isEmpty || isRecent && open.contains(where: { $0.id == last.id }) { return last }
     let state = isRecent ? last.word : "of \(ClockText.local.dateAndMinute(last.lastEvent))"

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
 
 /// `reprise rollback RUN`
 struct RollbackCommand: Command {
@@ -30,7 +31,7 @@ struct RollbackCommand: Command {
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving, confirmsAll: consent.confirmsAll, isJSON: json
     )
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run)
     guard run != nil else {
       // A rollback never defaults to the last run: the operator must name it.
@@ -41,7 +42,7 @@ struct RollbackCommand: Command {
     }
     guard
       let session = try await RunSession.end(
-        summary.id, as: .undone, in: store, copyIsLost: copyIsLost, manner)
+        summary.id, as: .undone, in: store, copyIsLost: copyIsLost, options: manner.driveOptions)
     else {
       throw CommandError.rolledBack(
         run: summary.id,

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise run NAME`
 struct RunCommand: Command {
@@ -48,7 +50,7 @@ struct RunCommand: Command {
         "\(loaded.plan.name) wants an answer of somebody else than who starts it, so it has to know you",
         help: Person.help)
     }
-    let store = try await common.openStore(forNewRun: true)
+    let store = try await common.location.openStore(forNewRun: true)
     let earlier = await EarlierRuns.of(loaded.plan.name, in: store)
     manner.output.write(earlier.notice(manner.commands).rendered(manner.style))
     if let last = earlier.last, manner.isAttended, !consent.confirmsAll, !queue {
@@ -64,7 +66,7 @@ struct RunCommand: Command {
         return .stopped
       }
     }
-    let shared = common.hostsOfState(among: binding.hosts)
+    let shared = common.location.hostsOfState(among: binding.hosts)
     if !shared.isEmpty {
       Output.error.write(
         "This run works on \(Words.list(shared)), where its state lies. To keep it safe from that:  "

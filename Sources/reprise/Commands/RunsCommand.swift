@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise runs`
 struct RunsCommand: Command {
@@ -16,7 +18,7 @@ struct RunsCommand: Command {
   @MainActor func execute() async throws -> ExitStatus {
     var rows: [RunSummary] = []
     do {
-      let store = try await common.openStore()
+      let store = try await common.location.openStore()
       for run in try await store.runs(limit: 1000) { rows.append(try await store.detailed(run)) }
     } catch CommandError.noRuns(let directory) {
       if !json {

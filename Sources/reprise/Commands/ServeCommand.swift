@@ -1,5 +1,8 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
+import RunbookTransport
 
 /// `reprise serve`
 struct ServeCommand: Command {
@@ -49,7 +52,7 @@ struct ServeCommand: Command {
         help: "write --listen ADDRESS:PORT, such as 127.0.0.1:7171")
     }
     let host = String(listen[..<colon]).filter { $0 != "[" && $0 != "]" }
-    let store = try await common.openStore(forNewRun: true)
+    let store = try await common.location.openStore(forNewRun: true)
     let pages = PageServer(store, self)
     let server: HTTPServer
     do {
@@ -61,13 +64,13 @@ struct ServeCommand: Command {
         "can't listen on \(listen): \(error.reason)",
         help: "another `reprise serve` may run already; --listen takes another port")
     }
-    var invitations = try Invitations(state: common.state)
+    var invitations = try Invitations(state: common.location.state)
     let shown = host.contains(":") ? "[\(host)]" : host.isEmpty ? "127.0.0.1" : host
     invitations.listens(on: url ?? "http://\(shown):\(server.port)")
     let guest = invitations.invite(Person.current.name, mayWrite: true)
     try invitations.save()
     Output.standard.write(invitations.address(of: guest) + "\n")
-    let messenger = Messenger(store, state: common.state) { Output.error.write($0 + "\n") }
+    let messenger = Messenger(store, state: common.location.state) { Output.error.write($0 + "\n") }
     messenger.start(isUrgent: true)
     // There is nothing to clean up, so a signal may end the process at once.
     while true { await SystemClock().sleep(until: SystemClock().now() + 3_600_000) }

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise show [RUN]`
 struct ShowCommand: Command {
@@ -16,7 +18,7 @@ struct ShowCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     let summary = try await store.find(run)
     var state = try await store.state(of: summary.id)
     // The owner died before it could record that it left.

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise standby`
 struct StandbyCommand: Command {
@@ -41,9 +43,11 @@ struct StandbyCommand: Command {
     if let patience = driving.reconnectFor { words += ["--reconnect-for", patience] }
     words += ["--output-limit", driving.outputLimit]
     let standby = Standby(
-      store: try await state, options: words, place: common.state, atMost: atMost,
+      store: try await state, options: words, place: common.location.state, atMost: atMost,
       serves: Set(serves), style: common.style)
-    let messenger = Messenger(standby.store, state: common.state) { Output.error.write($0 + "\n") }
+    let messenger = Messenger(standby.store, state: common.location.state) {
+      Output.error.write($0 + "\n")
+    }
     messenger.start(isUrgent: true)
     try await standby.stand()
     return .done
@@ -55,7 +59,7 @@ struct StandbyCommand: Command {
       var isTold = false
       while true {
         do throws(CommandError) {
-          return try await common.openStore(forNewRun: true)
+          return try await common.location.openStore(forNewRun: true)
         } catch {
           guard case .journal(.away) = error else { throw error }
           if !isTold {

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// `reprise stash [RUN]`
 struct StashCommand: Command {
@@ -27,7 +29,7 @@ struct StashCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.openStore()
+    let store = try await common.location.openStore()
     var chosen: [RunSummary]
     if let run {
       chosen = [try await store.find(run)]

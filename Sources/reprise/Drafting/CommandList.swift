@@ -1,4 +1,5 @@
 import Runbook
+import RunbookSystem
 
 /// Commands that somebody typed, as `fc`, `history` or a file lists them.
 enum CommandList {

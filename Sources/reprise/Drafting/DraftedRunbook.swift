@@ -1,4 +1,5 @@
 import Runbook
+import RunbookApp
 
 /// A runbook made of commands that somebody typed.
 ///

@@ -1,4 +1,6 @@
 import Runbook
+import RunbookApp
+import RunbookSystem
 
 /// The hosts that a new runbook can name, from the site's inventory or an inventory file beside the runbooks.
 struct KnownHosts {

@@ -1,4 +1,5 @@
 import Glibc
+import RunbookSystem
 
 /// Asks questions on `/dev/tty`, so that it works even if standard input is redirected.
 struct Questions {

@@ -1,4 +1,6 @@
 import Runbook
+import RunbookApp
+import RunbookSystem
 import Synchronization
 
 /// A Language Server Protocol server for runbooks.

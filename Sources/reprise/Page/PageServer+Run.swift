@@ -1,5 +1,9 @@
 import Glibc
 import Runbook
+import RunbookApp
+import RunbookStore
+import RunbookSystem
+import RunbookTransport
 
 /// The subpages of a run.
 extension PageServer {
@@ -27,7 +31,7 @@ extension PageServer {
       let body = StepPage.history(rows.all, state, language: visit.language, clock: .local)
       return page(frame(visit, title: summary.title ?? summary.runbook).page(body))
     case "report":
-      let document = try await store.document(of: summary, state: common.shownState)
+      let document = try await store.document(of: summary, state: common.location.shownState)
       let report = HTMLReport.render(
         document, ReportWords(visit.language), time: SessionReporter.local)
       // The report is self-contained: allow its inline style and nothing else.
@@ -137,7 +141,8 @@ extension PageServer {
       return try await begin("run", words, as: once.joined(separator: "\0"), visit)
     }
     let planning =
-      ["LC_ALL=C.UTF-8", Self.program, "plan", "--color", "always"] + words + common.stateFlags
+      ["LC_ALL=C.UTF-8", Self.program, "plan", "--color", "always"] + words
+      + common.location.stateFlags
     let found = await blocking { () -> String in
       do throws(Program.Failure) {
         let done = try Program.run("env", planning, seconds: 120)
@@ -218,17 +223,17 @@ extension PageServer {
     _ command: String, _ words: [String], _ visit: Visit
   ) throws -> DetachedProgram {
     // A visitor authenticated by the proxy may have no invitation yet.
-    var invitations = try Invitations(state: common.state)
+    var invitations = try Invitations(state: common.location.state)
     let known = invitations.guests
     let guest = invitations.invite(visit.guest.name, mayWrite: true)
     if invitations.guests != known { try invitations.save() }
     // With a shared database, leave the run to a standby.
-    let isQueued = command == "run" && common.isDatabase
+    let isQueued = command == "run" && common.location.isDatabase
     return try DetachedProgram(
       Self.program, [command, isQueued ? "--queue" : "--wait-for-answers"] + words,
       environment: [
         // Not an argument, because it may contain a password.
-        CommonOptions.stateVariable: common.state, Person.variable: guest.secret,
+        StateLocation.stateVariable: common.location.state, Person.variable: guest.secret,
         "LC_ALL": "C.UTF-8",
       ])
   }

@@ -1,4 +1,7 @@
 import Runbook
+import RunbookApp
+import RunbookSystem
+import RunbookTransport
 
 /// Handles browser requests. It reads runs and leaves requests for their owners, so it can't harm a run.
 ///
@@ -279,7 +282,7 @@ extension PageServer {
 
   /// Authenticates a request by an invitation's secret, or by the header of the trusted proxy.
   private func guest(of request: HTTPRequest) throws(CommandError) -> Invitations.Guest? {
-    let invitations = try Invitations(state: common.state)
+    let invitations = try Invitations(state: common.location.state)
     if let proxy = options.proxy, request.peer == proxy.address {
       // If the header occurs twice, one of them is not from the proxy.
       guard let name = request.headers[proxy.header], !name.isEmpty,
@@ -300,7 +303,7 @@ extension PageServer {
   }
 
   private func enter(_ secret: String, _ host: String) -> HTTPResponse {
-    guard let guest = try? Invitations(state: common.state).guest(secret: secret) else {
+    guard let guest = try? Invitations(state: common.location.state).guest(secret: secret) else {
       return stranger(.en)
     }
     // Lax: a link in a chat opens the page, and a form of another site brings no cookie.

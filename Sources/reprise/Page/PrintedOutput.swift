@@ -1,4 +1,5 @@
 import Runbook
+import RunbookTransport
 
 /// Reads a window of an action's output from the journal for a browser. However large the output is, only the
 /// part that is shown or searched is read.

@@ -1,4 +1,5 @@
 import Runbook
+import RunbookSystem
 
 /// The view of a run for all browsers that watch it. Events are read once, and the page is rendered once for
 /// each combination of language and rights.

@@ -1,5 +1,6 @@
 import Glibc
 import Runbook
+import RunbookSystem
 
 /// JSON-RPC 2.0 over standard input and output, for editors and assistants.
 ///

@@ -3,6 +3,7 @@ import Glibc
 import Synchronization
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// A real sshd on a free port of 127.0.0.1, with host keys, users' keys and configuration of its
 /// own, in a temporary directory.

@@ -2,6 +2,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// What browsers send, and what others send in their place.
 @Suite("Requests over HTTP")

@@ -4,6 +4,7 @@ import Synchronization
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// What libssh2 lacks is left to the system's ssh, and said once.
 @Suite(.serialized) struct AutoDialerTests {

@@ -2,6 +2,7 @@ import RunbookTestSupport
 import Synchronization
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// Gathers the events of a channel; tests wait for a condition on them, with a bound.
 final class ChannelRecorder: Sendable {

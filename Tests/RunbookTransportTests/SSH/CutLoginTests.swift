@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// A host that goes down while it is logged in to has refused nothing: trying again helps.
 @Suite(.serialized) struct CutLoginTests {

@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// Host keys are held to OpenSSH's rules by both implementations.
 @Suite(.serialized) struct HostKeyTests {

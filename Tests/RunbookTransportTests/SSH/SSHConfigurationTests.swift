@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// The user's OpenSSH configuration is honoured; the inventory wins.
 @Suite(.serialized) struct SSHConfigurationTests {

@@ -4,6 +4,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// What both implementations of SSH must do, on a real sshd on loopback.
 @Suite(.serialized) struct SSHDialerTests {

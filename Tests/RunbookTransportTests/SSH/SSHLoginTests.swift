@@ -3,6 +3,8 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookSystem
+@testable import RunbookTransport
 
 /// Keys of users: which one is offered, and what is said when none is taken.
 @Suite(.serialized) struct SSHLoginTests {

@@ -4,6 +4,8 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookSystem
+@testable import RunbookTransport
 
 /// Hosts that can't be reached: bounded in time, and said in a way that helps.
 @Suite(.serialized) struct SSHReachTests {

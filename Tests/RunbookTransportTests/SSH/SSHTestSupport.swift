@@ -2,6 +2,8 @@ import Foundation
 import RunbookTestSupport
 
 @testable import Runbook
+@testable import RunbookSystem
+@testable import RunbookTransport
 
 extension LoopbackSSHD {
   /// What reaches this server, independent of the user's own files.

@@ -3,6 +3,8 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
+@testable import RunbookTransport
 
 @Suite("Actions under the supervisor")
 struct ActionTests {

@@ -4,6 +4,7 @@ import Synchronization
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// Bytes of an upload, on a channel of their own, until an action reads them.
 @Suite("Bytes for an action", .timeLimit(.minutes(1)))

@@ -2,6 +2,8 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookSystem
+@testable import RunbookTransport
 
 @Suite("The link to a hostile host", .serialized)
 struct HostileLinkTests {

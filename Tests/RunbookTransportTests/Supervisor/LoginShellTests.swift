@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 @Suite("Login shells and sessions")
 struct LoginShellTests {

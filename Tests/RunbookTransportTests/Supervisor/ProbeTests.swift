@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 @Suite("Questions under the supervisor")
 struct ProbeTests {

@@ -4,6 +4,7 @@ import Synchronization
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 /// The shells that the supervisor has to run under.
 enum Flavour: String, CaseIterable, Sendable, CustomTestStringConvertible {

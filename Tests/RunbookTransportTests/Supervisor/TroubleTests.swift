@@ -3,6 +3,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookStore
 
 @Suite("Hosts in trouble")
 struct TroubleTests {

@@ -4,6 +4,7 @@ import RunbookTestSupport
 import Testing
 
 @testable import Runbook
+@testable import RunbookTransport
 
 @Suite("The wire between engine and supervisor")
 struct WireTests {

@@ -15,6 +15,20 @@ package struct Adoption: Codable, Hashable, Sendable {
   /// The absolute path of a new inventory; nil if the run keeps its current one.
   package var inventory: String?
   package var by: String
+
+  package init(
+    plan: Plan, binding: Binding, sources: [String: String], renamed: [StepPath: StepPath] = [:],
+    opened: [StepPath] = [], rerun: [TaskID] = [], inventory: String? = nil, by: String
+  ) {
+    self.plan = plan
+    self.binding = binding
+    self.sources = sources
+    self.renamed = renamed
+    self.opened = opened
+    self.rerun = rerun
+    self.inventory = inventory
+    self.by = by
+  }
 }
 
 extension RunState {

@@ -220,6 +220,11 @@ package struct SecretSeal: Codable, Hashable, Sendable {
   package var salt: Int
   /// A 16-bit hash of each secret.
   package var checks: [SecretID: Int]
+
+  package init(salt: Int, checks: [SecretID: Int]) {
+    self.salt = salt
+    self.checks = checks
+  }
 }
 
 /// One execution of an action, or of its rollback.
@@ -231,6 +236,12 @@ package struct Attempt: Codable, Hashable, Sendable {
   /// Numbers the task's attempts from 1, over the whole run.
   package var number: Int
   package var purpose: Purpose
+
+  package init(key: AttemptKey, number: Int, purpose: Purpose) {
+    self.key = key
+    self.number = number
+    self.purpose = purpose
+  }
 }
 
 /// How a task ended.

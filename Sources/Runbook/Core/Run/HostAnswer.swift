@@ -31,6 +31,21 @@ package struct ProbeAnswer: Codable, Hashable, Sendable {
   package var isTruncated = false
   /// Milliseconds it took, where the host can tell.
   package var duration: Int?
+
+  package init(
+    stage: ProbeStage, index: Int, answer: Answer, status: Int, timedOut: Bool = false,
+    text: [UInt8] = [], errorText: [UInt8] = [], isTruncated: Bool = false, duration: Int? = nil
+  ) {
+    self.stage = stage
+    self.index = index
+    self.answer = answer
+    self.status = status
+    self.timedOut = timedOut
+    self.text = text
+    self.errorText = errorText
+    self.isTruncated = isTruncated
+    self.duration = duration
+  }
 }
 
 /// How an exchange ended, from the status record that the wrapper wrote.
@@ -68,6 +83,21 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
   package var logSize = 0
   /// Whether the output is complete. The journal records this as `outputSkipped`.
   package var outputEnd = OutputEnd.whole
+
+  package init(
+    verdict: Verdict, status: Int? = nil, timedOut: Bool = false, cancelled: Bool = false,
+    outputSize: Int = 0, errorSize: Int = 0, logSize: Int = 0,
+    outputEnd: OutputEnd = OutputEnd.whole
+  ) {
+    self.verdict = verdict
+    self.status = status
+    self.timedOut = timedOut
+    self.cancelled = cancelled
+    self.outputSize = outputSize
+    self.errorSize = errorSize
+    self.logSize = logSize
+    self.outputEnd = outputEnd
+  }
 
   package enum OutputEnd: Codable, Hashable, Sendable {
     case whole

@@ -35,6 +35,30 @@ package struct RunSummary: Hashable, Sendable {
   /// The `--limit` arguments of the last owner.
   package var limit: [String] = []
 
+  package init(
+    id: String, runbook: String, title: String? = nil, state: State, started: Timestamp,
+    ended: Timestamp? = nil, lastEvent: Timestamp, `operator`: String, machine: String,
+    hostCount: Int, eventCount: Int, owner: RunOwner? = nil, isWaiting: Bool = false,
+    isRollingBack: Bool = false, isDeadEnd: Bool = false, limit: [String] = []
+  ) {
+    self.id = id
+    self.runbook = runbook
+    self.title = title
+    self.state = state
+    self.started = started
+    self.ended = ended
+    self.lastEvent = lastEvent
+    self.`operator` = `operator`
+    self.machine = machine
+    self.hostCount = hostCount
+    self.eventCount = eventCount
+    self.owner = owner
+    self.isWaiting = isWaiting
+    self.isRollingBack = isRollingBack
+    self.isDeadEnd = isDeadEnd
+    self.limit = limit
+  }
+
   /// Whether `resume` would continue the run.
   package var isResumable: Bool {
     if case .stopped(.copied) = state { return false }
@@ -54,4 +78,10 @@ package struct RunOwner: Hashable, Sendable {
   package var isStopped: Bool
   /// nil for this machine.
   package var machine: String?
+
+  package init(process: Int, isStopped: Bool, machine: String? = nil) {
+    self.process = process
+    self.isStopped = isStopped
+    self.machine = machine
+  }
 }

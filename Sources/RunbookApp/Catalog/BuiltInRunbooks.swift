@@ -1,0 +1,89 @@
+import Glibc
+import Runbook
+import RunbookSystem
+
+/// The runbooks that `make release` embeds in this program, so that only one file has to be
+/// copied to a machine.
+///
+/// They are appended to the executable: for each a line `BYTES NAME`, then its bytes. The last 32 bytes give
+/// the total length. The first entry is the program's version. A plain build has no entries.
+package enum BuiltInRunbooks {
+  /// The prefix of their paths: `reprise:/parts/precheck.runbook`.
+  package static let directory = "reprise:"
+
+  package static var isEmpty: Bool { files.isEmpty }
+
+  /// The commit that this program was built from, and its date.
+  package static var version: String {
+    files["version"].map { String(decoding: $0, as: UTF8.self) } ?? "built from its sources"
+  }
+
+  /// The content of an embedded file; nil for any other path.
+  package static func file(_ path: String) -> [UInt8]? {
+    path.hasPrefix(directory + "/") ? files[String(path.dropFirst(directory.count + 1))] : nil
+  }
+
+  /// The file names in an embedded directory; nil for any other directory.
+  package static func names(in path: String) -> [String]? {
+    guard path == directory || path.hasPrefix(directory + "/") else { return nil }
+    return files.keys.filter { Path.directory(of: "\(directory)/\($0)") == path }.map(Path.name)
+  }
+
+  /// Writes all of them to a new directory, to be read and changed there.
+  package static func copy(to target: String) throws(CommandError) {
+    let below = ["parts", "tests"].filter { name in
+      files.keys.contains { $0.hasPrefix(name + "/") }
+    }
+    let directories = [target] + below.map { Path.join(target, $0) }
+    for directory in directories where mkdir(directory, 0o777) != 0 {
+      throw .output(reason: "\(directory): " + String(cString: strerror(errno)))
+    }
+    for (name, bytes) in files where name != "version" {
+      try TextFile.write(String(decoding: bytes, as: UTF8.self), to: Path.join(target, name))
+    }
+  }
+
+  private static let files = read(from: "/proc/self/exe")
+
+  private static func read(from program: String) -> [String: [UInt8]] {
+    let descriptor = open(program, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { return [:] }
+    defer { close(descriptor) }
+    let end = Int(lseek(descriptor, 0, SEEK_END))
+    let mark = String(
+      decoding: bytes(descriptor, at: end - markLength, count: markLength), as: UTF8.self)
+    guard mark.hasPrefix(markStart), mark.hasSuffix("\n"),
+      let length = Int(mark.dropFirst(markStart.count).dropLast().drop { $0 == " " }),
+      (0...end - markLength).contains(length)
+    else { return [:] }
+    var rest = bytes(descriptor, at: end - markLength - length, count: length)[...]
+    var files: [String: [UInt8]] = [:]
+    while let newline = rest.firstIndex(of: UInt8(ascii: "\n")) {
+      let words = String(decoding: rest[..<newline], as: UTF8.self)
+        .split(separator: " ", maxSplits: 1)
+      guard words.count == 2, let size = Int(words[0]), size >= 0, size < rest.endIndex - newline
+      else { return [:] }
+      files[String(words[1])] = Array(rest[(newline + 1)...].prefix(size))
+      rest = rest[(newline + 1 + size)...]
+    }
+    return files
+  }
+
+  private static let markStart = "\nreprise runbooks "
+  private static let markLength = 32
+
+  /// Reads up to `count` bytes: fewer at the end of the file, none if it can't be read.
+  private static func bytes(_ descriptor: Int32, at offset: Int, count: Int) -> [UInt8] {
+    guard offset >= 0 else { return [] }
+    return [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
+      while initialized < count {
+        let got = pread(
+          descriptor, buffer.baseAddress! + initialized, count - initialized,
+          off_t(offset + initialized))
+        if got < 0, errno == EINTR { continue }
+        guard got > 0 else { return }
+        initialized += got
+      }
+    }
+  }
+}

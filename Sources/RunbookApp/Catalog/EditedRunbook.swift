@@ -1,0 +1,58 @@
+import Runbook
+import RunbookSystem
+
+/// The current version of a run's runbook file, with the hosts and inputs that the run would get.
+package struct EditedRunbook: Sendable {
+  package var plan: Plan
+  package var binding: Binding
+  package var sources: [String: String]
+  /// The inventory given with `--adopt`, if any.
+  package var inventory: String?
+  package var warnings: [Diagnostic]
+
+  /// Rereads the file that the run was started from.
+  ///
+  /// Inputs keep their values, except that one whose value equals the old default gets the current default.
+  ///
+  /// The `given` inputs and the `inventory` override those of the run.
+  package static func of(
+    _ state: RunState, inputs given: [String: String], inventory: String?
+  ) throws(CommandError) -> EditedRunbook {
+    let file = file(of: state)
+    let loaded = try RunbookDirectory(of: file).load(file)
+    var inputs: [String: String] = [:]
+    for input in loaded.plan.inputs {
+      guard let value = state.binding.inputs[input.name] else { continue }
+      let old = state.plan.inputs.first { $0.name == input.name }
+      if old?.defaultValue != value { inputs[input.name] = value.inputText }
+    }
+    inputs.merge(given) { $1 }
+    let (binding, warnings) = try RunbookDirectory.bind(
+      loaded, inventory: inventory ?? state.description?.inventory, inputs: inputs)
+    let texts = loaded.sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }
+    return EditedRunbook(
+      plan: loaded.plan,
+      binding: try binding.limited(to: state.description?.limit ?? [], loaded.plan),
+      sources: Dictionary(texts) { first, _ in first },
+      inventory: inventory.map(Path.whole),
+      warnings: warnings)
+  }
+
+  package func review(
+    _ state: RunState, rerun: [TaskName], accepted: [TaskName]
+  ) -> AdoptionReview {
+    AdoptionReview(
+      state, plan: plan, binding: binding, sources: sources, inventory: inventory, rerun: rerun,
+      accepted: accepted, by: Person.current.description)
+  }
+
+  /// The runbook's recorded path, if that still leads to the same file from here; otherwise its
+  /// absolute path.
+  private static func file(of state: RunState) -> String {
+    let known = state.plan.origin.file
+    guard let directory = state.description?.directory,
+      Path.absolute(Path.directory(of: known)) != directory
+    else { return known }
+    return Path.join(directory, Path.name(of: known))
+  }
+}

@@ -1,0 +1,159 @@
+import Runbook
+import RunbookSystem
+
+/// A directory of runbooks: `NAME.runbook`, `site.runbook`, `parts/`.
+package struct RunbookDirectory {
+  package let path: String
+  /// Texts that an editor has not saved yet, by the paths of their files.
+  package var unsaved: [String: SourceFile] = [:]
+
+  /// A runbook with everything that it is made of.
+  package struct Loaded {
+    package var plan: Plan
+    package var sources: [SourceFile]
+    /// Warnings.
+    package var diagnostics: [Diagnostic]
+  }
+
+  package var names: [String] { TextFile.runbooks(in: path).filter { $0 != "site" } }
+
+  /// Resolves a runbook argument, which is a name or a path that ends in `.runbook`.
+  package static func find(
+    _ runbook: String, in directory: String
+  ) throws(CommandError) -> (directory: RunbookDirectory, file: String) {
+    if runbook.hasSuffix(".runbook") {
+      let own = Path.join(directory, runbook)
+      if !runbook.contains("/"), !TextFile.exists(runbook), TextFile.exists(own) {
+        return (RunbookDirectory(path: directory), own)
+      }
+      return (RunbookDirectory(of: runbook), runbook)
+    }
+    let own = RunbookDirectory(path: directory)
+    let file = Path.join(directory, runbook + ".runbook")
+    guard TextFile.exists(file) else {
+      // The documentation's first example must work even with a runbooks directory of one's own. Other
+      // embedded runbooks are no fallback: they may be meant for another site.
+      let brought = Path.join(BuiltInRunbooks.directory, "hello.runbook")
+      if runbook == "hello", TextFile.exists(brought) {
+        return (RunbookDirectory(of: brought), brought)
+      }
+      throw .noSuchRunbook(runbook, directory: directory, known: own.names)
+    }
+    return (own, file)
+  }
+
+  package init(path: String) { self.path = path }
+
+  /// Compiles standard input as if it were a file in this directory.
+  package func compileInput() throws(CommandError) -> Compiler.Result {
+    let bytes = try TextFile.read("/dev/stdin").bytes
+    return try compile(SourceFile(name: Path.join(path, "-"), bytes: bytes))
+  }
+
+  /// The runbooks directory of a file. For a file in `parts/`, that is the parent directory.
+  package init(of file: String) {
+    let around = Path.directory(of: file)
+    path = Path.name(of: around) == "parts" ? Path.directory(of: around) : around
+  }
+
+  /// Compiles a file together with the site file and the parts that it uses.
+  ///
+  /// - Throws: `unreadable`; mistakes are part of the result.
+  package func compile(_ file: String) throws(CommandError) -> Compiler.Result {
+    try compile(try TextFile.read(file))
+  }
+
+  /// The same with a text that need not be in a file yet.
+  package func compile(_ main: SourceFile) throws(CommandError) -> Compiler.Result {
+    LargePages.prepare(forText: main.bytes.count)
+    let sitePath = Path.join(path, "site.runbook")
+    let site = exists(sitePath) ? try read(sitePath) : nil
+    let parts = Path.join(path, "parts")
+    var failure: CommandError?
+    func part(_ name: String) -> SourceFile? {
+      let part = Path.join(parts, name + ".runbook")
+      guard exists(part) else { return nil }
+      do throws(CommandError) {
+        return try read(part)
+      } catch {
+        failure = error
+        return nil
+      }
+    }
+    var result = Compiler.compile(
+      file: main, site: site, partNames: TextFile.runbooks(in: parts), parts: part,
+      texts: { try? TextFile.read(Path.join(path, $0), isTyped: false) })
+    if let failure { throw failure }
+    result.diagnostics += Binder.missingFiles(of: result) { name in
+      TextFile.isFile(Path.join(path, name))
+    }
+    return result
+  }
+
+  /// A file of the directory as it is now, saved or not.
+  package func read(_ path: String) throws(CommandError) -> SourceFile {
+    if let text = unsaved[path] { text } else { try TextFile.read(path, isTyped: false) }
+  }
+
+  private func exists(_ path: String) -> Bool { unsaved[path] != nil || TextFile.exists(path) }
+
+  /// Checks a compiled file against its inventory.
+  package static func examine(
+    _ result: Compiler.Result, inventory override: String? = nil
+  ) throws(CommandError) -> [Diagnostic] {
+    guard let plan = result.draft else { return [] }
+    let (found, mistakes) = try inventory(of: plan, sources: result.sources, override: override)
+    if found == nil, !mistakes.isEmpty { return mistakes }
+    return mistakes + Binder.examine(result, inventory: found)
+  }
+
+  /// Compiles a runbook, and throws if it has errors.
+  package func load(_ file: String) throws(CommandError) -> Loaded {
+    let result = try compile(file)
+    guard let plan = result.plan else { throw .mistakes(result.diagnostics) }
+    return Loaded(plan: plan, sources: result.sources, diagnostics: result.diagnostics)
+  }
+
+  /// Reads the inventory of a plan. The declared path is relative to the declaring file, `override` to the
+  /// current directory. A plan without groups needs no inventory.
+  package static func inventory(
+    of plan: Plan, sources: [SourceFile], override: String?
+  ) throws(CommandError) -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
+    guard !plan.groups.isEmpty else { return (nil, []) }
+    let declared =
+      plan.inventory
+      ?? override.map { InventoryDeclaration(path: $0, origin: plan.origin) }
+    guard let declared else { return (nil, []) }
+    let path =
+      override ?? Path.join(Path.directory(of: declared.origin.file), declared.path)
+    let file = try TextFile.read(
+      path, isTyped: override != nil,
+      help: override == nil
+        ? "\(declared.origin.place) names it; --inventory FILE gives another one"
+        : "give the path of an inventory, as seen from here")
+    return Inventory.parse(file, declaration: declared, sources: sources)
+  }
+
+  /// Binds a plan to its hosts and inputs, and returns any warnings.
+  ///
+  /// - Parameter onlyAllowed: refuse unless `reprise allow` covers the files exactly as they are now.
+  package static func bind(
+    _ loaded: Loaded, inventory override: String?, inputs: [String: String],
+    onlyAllowed: Bool = false
+  ) throws(CommandError) -> (binding: Binding, warnings: [Diagnostic]) {
+    let (inventory, mistakes) = try inventory(
+      of: loaded.plan, sources: loaded.sources, override: override)
+    // Check the bytes already loaded: the files may change before a second read.
+    if onlyAllowed, !AllowedRunbooks.contains(loaded.sources, inventory) {
+      throw .usage(
+        "nobody has allowed \(loaded.plan.name) as its files are now",
+        help: "a person reads them and types:  reprise allow "
+          + Commands.quoted(loaded.plan.origin.file))
+    }
+    if mistakes.contains(where: \.isError) { throw .mistakes(mistakes) }
+    let (binding, diagnostics) = Binder.bind(
+      loaded.plan, inventory: inventory, inputs: inputs, sources: loaded.sources)
+    guard let binding else { throw .mistakes(diagnostics) }
+    return (binding, loaded.diagnostics + mistakes + diagnostics)
+  }
+}

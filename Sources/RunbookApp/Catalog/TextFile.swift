@@ -1,0 +1,151 @@
+import Glibc
+import Runbook
+
+/// Reads and writes text files: runbooks, parts, inventories. A `reprise:` path names an embedded file.
+package enum TextFile {
+  /// The size limit. No hand-written file is larger, and it stops the reading of an endless device.
+  private static let limit = 64 << 20
+
+  /// - Parameters:
+  ///   - isTyped: false for a path from a runbook, which may be untrusted. Pipes and devices are
+  ///     then refused.
+  ///   - help: the advice to show if the file can't be read.
+  package static func read(
+    _ path: String, isTyped: Bool = true, help: String = "check its name and its permissions"
+  ) throws(CommandError) -> SourceFile {
+    if let bytes = BuiltInRunbooks.file(path) { return SourceFile(name: path, bytes: bytes) }
+    do throws(LocalFileProblem) {
+      return SourceFile(name: path, bytes: try bytes(of: path, mayWait: isTyped))
+    } catch {
+      throw .unreadable(path: path, reason: error.reason, help: help)
+    }
+  }
+
+  /// The whole content of a local file.
+  package static func bytes(
+    of path: String, mayWait: Bool = true
+  ) throws(LocalFileProblem) -> [UInt8] {
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC | (mayWait ? 0 : O_NONBLOCK))
+    guard descriptor >= 0 else { throw unreadable(path, errno) }
+    defer { close(descriptor) }
+    var status = stat()
+    if !mayWait, fstat(descriptor, &status) == 0,
+      ![S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT)
+    {
+      throw LocalFileProblem(path: path, reason: "it is a pipe or a device, not a file")
+    }
+    var bytes: [UInt8] = []
+    var buffer = [UInt8](repeating: 0, count: 65_536)
+    while true {
+      let count = Glibc.read(descriptor, &buffer, buffer.count)
+      if count < 0, errno == EINTR { continue }
+      guard count >= 0 else { throw unreadable(path, errno) }
+      if count == 0 { return bytes }
+      bytes += buffer[..<count]
+      guard bytes.count <= limit else {
+        throw LocalFileProblem(path: path, reason: "it is longer than 64 MiB")
+      }
+    }
+  }
+
+  /// Replaces a file atomically, keeping its owner and mode. A device or pipe is written to directly.
+  ///
+  /// The directory may be an untrusted checkout, so a symbolic link must not redirect the write to another
+  /// file. Such a link is refused, both at `path` and at the temporary file's path.
+  package static func write(_ text: String, to path: String) throws(CommandError) {
+    var status = stat()
+    let isThere = stat(path, &status) == 0
+    if isThere, status.st_mode & S_IFMT != S_IFREG {
+      let descriptor = open(path, O_WRONLY | O_CLOEXEC)
+      guard descriptor >= 0 else { throw unwritable(path, errno) }
+      if let failure = write(text, to: descriptor) { throw unwritable(path, failure) }
+      return
+    }
+    var own = stat()
+    if lstat(path, &own) == 0, own.st_mode & S_IFMT == S_IFLNK {
+      let target = realpath(path, nil)
+      defer { free(target) }
+      throw .output(
+        reason: "\(path) is a link, and what it points to is not written: name that file itself"
+          + (target.map { ": " + String(cString: $0) } ?? ""))
+    }
+    let part = "\(path).\(getpid()).part"
+    let descriptor = open(
+      part, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
+      isThere ? status.st_mode & 0o777 : 0o666)
+    guard descriptor >= 0 else { throw unwritable(errno == EEXIST ? part : path, errno) }
+    if isThere {
+      // Best effort: only root can change a file's owner.
+      _ = fchown(descriptor, status.st_uid, status.st_gid)
+      _ = fchmod(descriptor, status.st_mode & 0o777)
+    }
+    var failure = write(text, to: descriptor)
+    if failure == nil, rename(part, path) != 0 { failure = errno }
+    guard let failure else { return }
+    unlink(part)
+    throw unwritable(path, failure)
+  }
+
+  /// Creates a new file. Fails if anything exists at the path, even a link.
+  package static func create(_ text: String, at path: String) throws(CommandError) {
+    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o666)
+    guard descriptor >= 0 else { throw unwritable(path, errno) }
+    guard let failure = write(text, to: descriptor) else { return }
+    unlink(path)
+    throw unwritable(path, failure)
+  }
+
+  /// Writes the whole text and closes the descriptor. Returns `errno` on failure.
+  private static func write(_ text: String, to descriptor: Int32) -> Int32? {
+    var bytes = Array(text.utf8)[...]
+    var failure: Int32?
+    while !bytes.isEmpty, failure == nil {
+      let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+      if count >= 0 {
+        bytes = bytes.dropFirst(count)
+      } else if errno != EINTR {
+        failure = errno
+      }
+    }
+    if close(descriptor) != 0, failure == nil { failure = errno }
+    return failure
+  }
+
+  package static func exists(_ path: String) -> Bool {
+    BuiltInRunbooks.file(path) != nil || access(path, F_OK) == 0
+  }
+
+  /// Whether the path exists and is not a directory.
+  package static func isFile(_ path: String) -> Bool {
+    var status = stat()
+    return stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR
+  }
+
+  /// The sorted names of the `.runbook` files in a directory, without extension; empty if it can't be read.
+  package static func runbooks(in directory: String) -> [String] {
+    names(in: directory).filter { $0.hasSuffix(".runbook") }
+      .map { String($0.dropLast(".runbook".count)) }.sorted()
+  }
+
+  package static func names(in directory: String) -> [String] {
+    if let names = BuiltInRunbooks.names(in: directory) { return names }
+    guard let stream = opendir(directory.isEmpty ? "." : directory) else { return [] }
+    defer { closedir(stream) }
+    var names: [String] = []
+    while let entry = readdir(stream) {
+      let name = withUnsafePointer(to: &entry.pointee.d_name) {
+        $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
+      }
+      names.append(name)
+    }
+    return names
+  }
+
+  private static func unwritable(_ path: String, _ code: Int32) -> CommandError {
+    .output(reason: "\(path): " + String(cString: strerror(code)))
+  }
+
+  private static func unreadable(_ path: String, _ code: Int32) -> LocalFileProblem {
+    LocalFileProblem(path: path, reason: String(cString: strerror(code)))
+  }
+}

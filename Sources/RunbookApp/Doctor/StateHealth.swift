@@ -1,0 +1,138 @@
+import Glibc
+import Runbook
+import RunbookSystem
+
+/// Whether the state directory can be used and holds what was written to it.
+@MainActor package struct StateHealth {
+  package let location: StateLocation
+  package let notedHead: [UInt8]?
+
+  package init(_ location: StateLocation, notedHead: [UInt8]?) {
+    self.location = location
+    self.notedHead = notedHead
+  }
+
+  package var findings: [Finding] {
+    get async {
+      do {
+        let place = location.isDatabase ? [] : writable + disk
+        return try await place + chains(try await location.openStore())
+      } catch CommandError.noRuns {
+        return [
+          Finding(
+            area: .state, grade: notedHead == nil ? .note : .bad,
+            text: "no state in \(location.shownState) yet")
+        ]
+      } catch {
+        let text = ErrorText(commands: Commands(), style: .plain).text(CommandError(error))
+        let lines = text.split(separator: "\n").map(String.init)
+        return [
+          Finding(
+            area: .state, grade: .bad,
+            text: lines.first?.replacing("error: ", with: "") ?? "it can't be used",
+            help: lines.dropFirst().first?.replacing("  = help: ", with: ""))
+        ]
+      }
+    }
+  }
+
+  private var directory: String { location.state }
+
+  /// Checked separately: a read-only directory can be opened, but no run can start in it.
+  private var writable: [Finding] {
+    if access(directory, W_OK | X_OK) == 0 { return [] }
+    return [
+      Finding(
+        area: .state, grade: .bad,
+        text: "\(directory) can't be written: \(String(cString: strerror(errno)))",
+        help: "let it belong to the user who runs reprise, or give another one with --state DIR")
+    ]
+  }
+
+  private var disk: [Finding] {
+    var facts = statvfs()
+    guard statvfs(directory, &facts) == 0 else { return [] }
+    let free = Int(facts.f_bavail) * Int(facts.f_frsize)
+    if free < 256 << 20 {
+      return [
+        Finding(
+          area: .disk, grade: .bad, text: "only \(Words.size(free)) are free in \(directory)",
+          help: "make room: a full disk stops every run before its next step")
+      ]
+    }
+    return [Finding(area: .disk, grade: .good, text: "\(Words.size(free)) free in \(directory)")]
+  }
+
+  /// Warns about runbooks whose newest run works on a host that stores the state.
+  private func stateHostWarnings(
+    _ runs: [RunSummary], _ store: any RunStore
+  ) async throws(JournalError) -> [Finding] {
+    guard location.isDatabase else { return [] }
+    var findings: [Finding] = []
+    var seen: Set<String> = []
+    for run in runs where seen.insert(run.runbook).inserted {
+      let hosts = try await store.bindings(of: run.id).last?.hosts ?? []
+      let shared = location.hostsOfState(among: hosts)
+      guard !shared.isEmpty else { continue }
+      findings.append(
+        Finding(
+          area: .state, grade: .note,
+          text: "\(run.runbook) works on \(Words.list(shared)), where this state lies",
+          help:
+            "give it another one: `reprise run \(run.runbook) --state DIR`, or `reprise copy RUN --to DIR`"
+        ))
+    }
+    return findings
+  }
+
+  /// Verifies the hash of every event of every run.
+  private func chains(_ store: any RunStore) async throws(JournalError) -> [Finding] {
+    let runs = try await store.runs(limit: .max)
+    var events = 0
+    var broken: [Finding] = []
+    let patience = ProgressNotice()
+    patience.begins("reading \(Words.count(runs.count, "run"))")
+    defer { patience.end() }
+    for run in runs {
+      switch try await store.verify(run.id) {
+      case .intact(let count, _): events += count
+      case .broken(let breach):
+        broken.append(
+          Finding(
+            area: .state, grade: .bad, text: "run \(run.id) is damaged: \(breach.detail(run.id))",
+            help: "put back a good copy of the state directory; other runs are not touched by it"))
+      }
+    }
+    let open = runs.filter(\.isResumable)
+    var findings = broken + (try await stateHostWarnings(runs, store))
+    if broken.isEmpty {
+      findings.append(
+        Finding(
+          area: .state, grade: .good,
+          text: "\(Words.count(runs.count, "run")) with \(Words.count(events, "event")) in "
+            + "\(location.shownState), every chain intact",
+          help: "this finds accidents, not forgers" + (notedHead == nil ? ": see --head" : "")))
+    }
+    if let notedHead {
+      let found = try await store.event(hash: notedHead)
+      findings.append(
+        found.map {
+          Finding(
+            area: .state, grade: .good,
+            text: "the noted head is event \($0.sequence) of run \($0.run)"
+              + (broken.isEmpty ? ": up to there it is what it was" : ""))
+        }
+          ?? Finding(
+            area: .state, grade: .bad, text: "no event of any run has the noted head",
+            help: "the run was removed or forged since, or the head is of another state directory"))
+    }
+    if !open.isEmpty {
+      findings.append(
+        Finding(
+          area: .state, grade: .note,
+          text: "\(Words.count(open.count, "run")) can be resumed: "
+            + Words.list(open.map(\.id))))
+    }
+    return findings
+  }
+}

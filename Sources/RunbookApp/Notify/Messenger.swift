@@ -1,0 +1,240 @@
+import Runbook
+import RunbookSystem
+
+/// Sends the `notify` messages of runs, derived from their journals.
+///
+/// Any process that uses the state may send them: the run's own, `serve` or `standby`. The first to take the
+/// lease on a receiver sends the message. If it dies, another takes over, so a message may arrive twice with
+/// the same id. No run waits for a message.
+///
+/// A class because it caches the events that it has read.
+@MainActor package final class Messenger {
+  private let store: any RunStore
+  private let state: String
+  private let say: (String) -> Void
+  private let clock = SystemClock()
+  private var runs: [String: Notices] = [:]
+  /// Receivers with a message in flight, as `[run, receiver number]`.
+  private var atWork: Set<[String]> = []
+  /// Receivers whose address can't be read on this machine, and when to try again.
+  private var resting: [[String]: Timestamp] = [:]
+  /// Runs whose owner died, and when this process first noticed.
+  private var lost: [String: Timestamp] = [:]
+  /// Problems already reported, so that each is reported once.
+  private var complaints: Set<String> = []
+  private var lacksCurl = false
+  private var rounds: Task<Void, Never>?
+
+  /// Milliseconds that a process has for one message.
+  private static let lease = 60_000
+  /// An undelivered message is dropped after this many milliseconds.
+  private static let patience = 24 * 3_600_000
+
+  /// - Parameters:
+  ///   - state: the location of the state, used to find the web page's address for links.
+  ///   - say: reports to the operator why messages can't be sent.
+  package init(_ store: any RunStore, state: String, say: @escaping (String) -> Void) {
+    self.store = store
+    self.state = state
+    self.say = say
+  }
+
+  /// - Parameter isUrgent: false to poll slowly, when only messages left by other processes are expected.
+  package func start(isUrgent: Bool) {
+    rounds = Task {
+      while !Task.isCancelled {
+        await tell()
+        await clock.sleep(until: clock.now() + (isUrgent ? 500 : 10_000))
+      }
+    }
+  }
+
+  /// Spends a few seconds on the last messages of a run. The next process sends any that remain.
+  package func finish(_ run: String) async {
+    rounds?.cancel()
+    let deadline = clock.now() + 5_000
+    repeat {
+      // `tell` skips a receiver with a message in flight, so only a round that began idle proves
+      // that all is sent.
+      let wasIdle = !isTelling(run)
+      await tell()
+      if wasIdle, !isTelling(run) { return }
+      await clock.sleep(until: clock.now() + 50)
+    } while clock.now() < deadline
+  }
+
+  private func isTelling(_ run: String) -> Bool { atWork.contains { $0[0] == run } }
+
+  /// Starts sending every message that is due.
+  private func tell() async {
+    // Ignore store errors: the code that depends on the state reports them.
+    guard !lacksCurl, let receivers = try? await store.untold() else { return }
+    let now = clock.now()
+    for receiver in receivers where receiver.until <= now {
+      let key = [receiver.run, String(receiver.number)]
+      guard !atWork.contains(key), resting[key] ?? now <= now else { continue }
+      // Start nothing after the loop is cancelled: `finish` would not wait for it.
+      guard let notices = try? await read(receiver), !Task.isCancelled else { continue }
+      var next = notices.all.first { $0.event > receiver.event }
+      if next == nil, !notices.isLeft {
+        // While the run has an owner, more messages may follow.
+        guard await isLost(receiver.run) else { continue }
+        next = notices.death
+      }
+      atWork.insert(key)
+      Task {
+        try? await tell(receiver, next, notices)
+        atWork.remove(key)
+      }
+    }
+  }
+
+  /// Whether the run has been interrupted for over a minute. One that is resumed sooner needs no message.
+  private func isLost(_ run: String) async -> Bool {
+    guard let summary = try? await store.summary(of: run), summary.state == .interrupted else {
+      lost[run] = nil
+      return false
+    }
+    let since = lost[run] ?? clock.now()
+    lost[run] = since
+    return clock.now() > since + 60_000
+  }
+
+  private func read(_ receiver: ReceiverPosition) async throws(JournalError) -> Notices {
+    let run = receiver.run
+    if runs[run] == nil {
+      let source = try await store.source(of: run)
+      runs[run] = Notices(plan: source.plan, binding: source.binding)
+    }
+    while let event = runs[run]?.event, event < receiver.last {
+      let page = try await store.facts(of: run, after: event, limit: 1000)
+      if page.isEmpty { break }
+      for stored in page where stored.sequence > runs[run]?.event ?? 0 {
+        runs[run]?.take(stored.fact)
+      }
+    }
+    guard let notices = runs[run] else { throw .noSuchRun(run, suggestions: []) }
+    return notices
+  }
+
+  /// - Parameter next: nil if none of the remaining events needs a message.
+  private func tell(
+    _ receiver: ReceiverPosition, _ next: Notice?, _ notices: Notices
+  ) async throws(JournalError) {
+    var told = receiver
+    told.until = Timestamp(milliseconds: 0)
+    guard let notice = next, notice.time > clock.now() + -Self.patience,
+      let declared = notices.state.plan.receivers?.dropFirst(receiver.number).first
+    else {
+      told.event = next?.event ?? notices.event
+      _ = try await store.move(receiver, to: told)
+      return
+    }
+    guard let address = await address(declared, notices.state) else {
+      resting[[receiver.run, String(receiver.number)]] = clock.now() + 60_000
+      return
+    }
+    var claimed = receiver
+    claimed.until = clock.now() + Self.lease
+    guard try await store.move(receiver, to: claimed) else { return }
+    let page = try? Invitations(state: state).address
+    let link = page.map { $0 + Markup.address("run", receiver.run) }
+    let message = notice.json(of: notices.state, link: link)
+    switch await blocking({ Self.post(message, to: address) }) {
+    case .arrived: told.event = notice.event
+    case .lacksCurl:
+      lacksCurl = true
+      complain(once: "no message can be sent from here (`notify`): curl is not installed")
+    case .problem(let problem):
+      let place = declared.origin.place
+      complain(once: "the receiver of messages in \(place) \(problem); it is tried again for a day")
+      // Back off: the older the message, the longer the pause.
+      let age = clock.now().milliseconds - notice.time.milliseconds
+      told.until = clock.now() + min(max(age / 2, 2_000), 600_000)
+    }
+    _ = try await store.move(claimed, to: told)
+  }
+
+  private func complain(once text: String) {
+    if complaints.insert(text).inserted { say(text) }
+  }
+
+  /// The receiver's URL, with its secrets read afresh for each message; nil if it can't be built here.
+  private func address(_ receiver: ReceiverDeclaration, _ state: RunState) async -> String? {
+    let reader = SecretReading(directory: state.description?.directory ?? "")
+    var address = ""
+    for piece in receiver.address.pieces {
+      guard case .name(let name) = piece,
+        let secret = receiver.secrets.first(where: { $0.id == name })
+      else {
+        address += state.text(
+          Template([piece]), for: TaskID(""), environment: receiver.environment)
+        continue
+      }
+      do throws(SecretProblem) {
+        address += String(decoding: try await reader.read(secret), as: UTF8.self)
+      } catch {
+        complain(
+          once: "no message can be sent to the receiver in \(receiver.origin.place): "
+            + "the secret \(error.name) can't be read: \(error.reason)")
+        return nil
+      }
+    }
+    let isWhole =
+      ["http://", "https://"].contains(where: address.hasPrefix)
+      && address.utf8.allSatisfy { (0x21...0x7E).contains($0) }
+    if !isWhole {
+      complain(
+        once:
+          "no message can be sent to the receiver in \(receiver.origin.place): its address is none "
+          + "of the web, such as https://…")
+    }
+    return isWhole ? address : nil
+  }
+
+  private enum Sending {
+    case arrived, lacksCurl
+    /// A description that reveals nothing of the address.
+    case problem(String)
+  }
+
+  /// Passes the address to curl on standard input: it may be secret, and anyone can read a
+  /// process's arguments.
+  nonisolated private static func post(_ message: String, to address: String) -> Sending {
+    func quoted(_ text: String) -> String {
+      "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
+    }
+    let options = """
+      url = \(quoted(address))
+      header = "Content-Type: application/json"
+      data-raw = \(quoted(message))
+      output = "/dev/null"
+      write-out = "%{http_code}"
+      max-time = 10
+      proto = "=http,https"
+      globoff
+      silent
+
+      """
+    do throws(Program.Failure) {
+      let curl = try Program.run(
+        "curl", ["--disable", "--config", "-"], input: Array(options.utf8), seconds: 15)
+      let status = String(decoding: curl.output, as: UTF8.self)
+      switch curl.exitStatus {
+      case 0:
+        return status.hasPrefix("2") ? .arrived : .problem("answers with status \(status)")
+      case 6: return .problem("has a name that is not known here")
+      case 7: return .problem("can't be reached")
+      case 28: return .problem("does not answer")
+      case 35, 60: return .problem("has a certificate that is not trusted here")
+      case let code: return .problem("can't be told anything: curl ends with status \(code)")
+      }
+    } catch {
+      switch error {
+      case .notInstalled: return .lacksCurl
+      case .late: return .problem("does not answer")
+      case .reason(let reason): return .problem("can't be told anything: \(reason)")
+      }
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import Glibc
+import Runbook
+import RunbookSystem
+import Synchronization
+
+/// The operator at the command line and their machine, as recorded in history.
+package struct Person: CustomStringConvertible, Sendable {
+  package let name: String
+  package let machine: String
+  /// Whether the name was verified by the secret of an invitation. Any other name can be faked.
+  package private(set) var isKnown = false
+
+  /// The invited guest if a valid secret was given, otherwise `SUDO_USER`, otherwise the process's user.
+  package static var current: Person { invited.withLock(\.self) ?? user }
+
+  private static let user = Person(
+    name: isStandby
+      ? Owner.standby : Terminal.environment("SUDO_USER") ?? userName ?? "uid \(getuid())",
+    machine: RunOwner.thisMachine)
+  private static let invited = Mutex<Person?>(nil)
+
+  /// The environment variable with an invitation's secret, or with its whole address.
+  package static let variable = "REPRISE_TOKEN"
+  package static let help =
+    "say who you are: \(variable)= and the address that `reprise invite` has printed for you"
+
+  /// Sets `current` to the invited guest, if `REPRISE_TOKEN` has the secret of one who may answer.
+  package static func identify(in state: @autoclosure () -> String) {
+    guard !isStandby, let given = Terminal.environment(variable),
+      let secret = given.split(separator: "/").last,
+      let guest = try? Invitations(state: state()).guest(secret: String(secret)), guest.mayWrite
+    else { return }
+    invited.withLock { $0 = Person(name: guest.name, machine: user.machine, isKnown: true) }
+  }
+
+  /// `reprise standby` started this process: no person is there.
+  package static let isStandby = Terminal.environment(Reservation.variable) != nil
+
+  /// `root@install-01`
+  package var description: String { name + "@" + machine }
+
+  /// The name recorded with an answer. A verified person signs with the name alone, as on the web page.
+  package var signature: String { isKnown ? name : description }
+
+  private static var userName: String? {
+    guard let entry = getpwuid(getuid()), let name = entry.pointee.pw_name else { return nil }
+    return String(cString: name)
+  }
+}
+
+extension RunState {
+  /// Whether the person at the command line may answer what a step asks.
+  package func mayAnswerHere(_ step: StepPath) -> Bool {
+    mayAnswer(step, Person.current.signature, isKnown: Person.current.isKnown)
+  }
+}
+
+extension CommandError {
+  /// The error for a person who is not allowed to answer this step.
+  package static func mayNotAnswer(_ step: StepPath, _ state: RunState) -> CommandError {
+    .usage(
+      "you can't answer `\(step)` as \(Person.current.signature): "
+        + (state.answerersText(step) ?? ""),
+      help: Person.current.isKnown
+        ? "ask them: their page of the run has the question" : Person.help)
+  }
+}

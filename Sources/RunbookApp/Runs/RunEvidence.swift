@@ -1,0 +1,114 @@
+import Runbook
+
+extension RunStore {
+  /// Collects the output of failed and in-doubt actions for the closing lines of a command.
+  ///
+  /// Best effort: a failure is still reported if its output can't be read.
+  @MainActor package func evidence(of state: RunState) async -> ClosingText.Evidence {
+    var evidence = ClosingText.Evidence()
+    let failed = state.tasks.values.filter(\.hasFailed)
+      .sorted { ($0.endOrder ?? 0) < ($1.endOrder ?? 0) }
+    for task in failed.prefix(32) {
+      guard case .failed(.action)? = task.outcome else { continue }
+      evidence.tails[task.id] = await lastLines(of: task, .forward, state)
+      if await hasWritten(task, state) { evidence.written.insert(task.id) }
+    }
+    for task in state.tasks.values.prefix(while: { _ in evidence.undoTails.count < 32 }) {
+      guard case .ended(.failed(.action)) = task.undo else { continue }
+      evidence.undoTails[task.id] = await lastLines(of: task, .rollback, state)
+    }
+    for (id, _) in state.doubts.prefix(32) {
+      guard let key = state.tasks[id]?.attempts.last else { continue }
+      evidence.lineCounts[id] = try? await countLines(of: key, state.runID)
+    }
+    return evidence
+  }
+
+  /// Whether the file was written and only the step's `apply` failed. `write.sh` prints a line
+  /// before applying.
+  @MainActor private func hasWritten(_ task: TaskState, _ state: RunState) async -> Bool {
+    guard state.index.step(task.id.step)?.apply != nil,
+      let key = task.attempts.last(where: { state.attempts[$0]?.attempt.purpose == .forward }),
+      let pieces = try? await output(
+        of: state.runID, key: key, .output, from: OutputPosition(), limit: 4096)
+    else { return false }
+    var bytes: [UInt8] = []
+    for case .bytes(let more, _) in pieces { bytes += more }
+    return String(decoding: bytes, as: UTF8.self).split(separator: "\n").contains {
+      $0.hasPrefix("wrote /") || $0.hasSuffix(" already has this content")
+    }
+  }
+
+  /// The last lines of the task's latest attempt with this purpose; nil if it printed nothing.
+  @MainActor private func lastLines(
+    of task: TaskState, _ purpose: Attempt.Purpose, _ state: RunState
+  ) async -> [String]? {
+    guard let key = task.attempts.last(where: { state.attempts[$0]?.attempt.purpose == purpose })
+    else { return nil }
+    let lines = (try? await lastLines(of: key, state)) ?? []
+    return lines.isEmpty ? nil : lines
+  }
+
+  /// The last three lines on standard error, or on standard output where there are none.
+  @MainActor private func lastLines(
+    of key: AttemptKey, _ state: RunState
+  ) async throws(JournalError) -> [String] {
+    guard let attempt = state.attempts[key] else { return [] }
+    for stream in [OutputStream.error, .output] {
+      let known = attempt[stream]
+      let start = OutputPosition(
+        generation: known.generation, offset: max(0, known.offset - 4096))
+      var bytes: [UInt8] = []
+      for piece in try await output(
+        of: state.runID, key: key, stream, from: start, limit: 8192)
+      {
+        if case .bytes(let more, _) = piece { bytes += more }
+      }
+      let lines = bytes.split(separator: 0x0A).map { Printable.line($0) }
+        .filter { !$0.allSatisfy(\.isWhitespace) }
+      if !lines.isEmpty { return lines.suffix(3).map { Printable.head(of: $0, width: 300) } }
+    }
+    return []
+  }
+
+  @MainActor private func countLines(of key: AttemptKey, _ run: String) async throws(JournalError)
+    -> Int
+  {
+    var count = 0
+    for stream in OutputStream.allCases {
+      var position = OutputPosition()
+      while true {
+        let pieces = try await output(of: run, key: key, stream, from: position, limit: 256 << 10)
+        guard let last = pieces.last else { break }
+        for case .bytes(let bytes, _) in pieces { count += bytes.count { $0 == 0x0A } }
+        position = last.end
+      }
+    }
+    return count
+  }
+}
+
+extension RunStore {
+  /// Builds the report of a run from its events, after verifying their hash chain.
+  ///
+  /// - Parameter path: the directory of the state, for the error.
+  @MainActor package func document(
+    of run: RunSummary, state path: String
+  ) async throws(JournalError) -> RunDocument {
+    var facts: [Fact] = []
+    let source = try await source(of: run.id)
+    let verdict = try await verify(run.id)
+    try await forEachFact(of: run.id) { facts.append($0.fact) }
+    switch verdict {
+    case .broken(let breach): throw .damaged(path: path, detail: breach.detail(run.id))
+    case .intact(let events, let head):
+      var state = RunState(plan: source.plan, binding: source.binding)
+      // Events appended after the verification are left to the next report.
+      let proven = Array(facts.prefix(events))
+      for fact in proven { state.apply(fact) }
+      var document = RunDocument(state, facts: proven, chainHead: head.hexadecimal)
+      document.isInterrupted = run.state == .interrupted
+      return document
+    }
+  }
+}

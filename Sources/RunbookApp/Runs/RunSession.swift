@@ -1,0 +1,251 @@
+import Glibc
+import Runbook
+import RunbookSystem
+
+/// One process driving one run: the journal, the transports and the driver put together.
+package struct RunSession {
+  package let store: any RunStore
+  package let journal: any Journal
+  /// The run as it was before this process took it over, and how many events it had.
+  package let before: RunState
+  package let eventCount: Int
+  package var opening: RunOpening
+  package let options: DriveOptions
+  /// Whether an operator requested the rollback. Ending rolled back is then not a failure.
+  package var isRollbackRequested = false
+  /// Whether this session only ends running actions and starts nothing.
+  var isCancelling = false
+  package var secrets: SecretVault?
+
+  package var run: String { opening.state.runID }
+
+  /// Begins a run of a compiled and bound runbook. No event is journaled until it is driven.
+  ///
+  /// - Parameters:
+  ///   - sources: every file of the runbook by path, to be stored with the run.
+  ///   - inventory: the path that overrides the declared inventory.
+  ///   - connection: the command-line options that later owners need to reach the hosts.
+  ///   - place: the place that a standby must serve to take this run.
+  ///   - isQueued: whether the run is left to a standby.
+  package static func begin(
+    _ store: any RunStore, plan: Plan, sources: [String: String], binding: Binding,
+    inventory: String? = nil, limit: [String] = [], connection: [String] = [],
+    place: String? = nil, isQueued: Bool = false, options: DriveOptions
+  ) async throws(JournalError) -> RunSession {
+    let description = RunDescription(
+      id: try await store.newRunID(), runbook: plan.name, title: plan.title,
+      operator: Person.current.name, machine: Person.current.machine,
+      directory: Path.absolute(Path.directory(of: plan.origin.file)),
+      inventory: inventory.map(Path.whole), connection: connection, leavesNotes: true,
+      startsInDirectory: BuiltInRunbooks.file(plan.origin.file) == nil, limit: limit,
+      place: place)
+    let journal = try await store.createRun(
+      RunSource(description: description, plan: plan, sources: sources, binding: binding))
+    let opening = RunOpening(
+      beginning: description, plan: plan, binding: binding, isQueued: isQueued,
+      by: opener(1, after: nil))
+    return RunSession(
+      store: store, journal: journal, before: RunState(plan: plan, binding: binding), eventCount: 0,
+      opening: opening, options: options)
+  }
+
+  /// Takes a run over where it stopped.
+  ///
+  /// - Parameter resumeOptions: the operator's options for the given state. If they don't fit the run, the
+  ///   result is a failure and nothing is journaled.
+  package static func resume(
+    _ store: any RunStore, run: String, _ resumeOptions: @Sendable (RunState) -> ResumeOptions,
+    options: DriveOptions
+  ) async throws(JournalError) -> Result<RunSession, ResumeProblem> {
+    try await takeOver(
+      run, in: store, options: options, copyIsLost: { resumeOptions($0).ignoresDrift },
+      { (state, opener) throws(ResumeProblem) in
+        let opening = try RunOpening(resuming: state, resumeOptions(state), by: opener)
+        for case .confirmed(let id, _, _) in opening.facts.map(\.event)
+        where !opening.state.mayAnswerHere(id.step) {
+          throw ResumeProblem.mayNotAnswer(id.step)
+        }
+        return opening
+      })
+  }
+
+  /// How a run is brought to an end.
+  package enum Ending {
+    /// Ends the running actions of a run that has no owner.
+    case cancelled
+    case undone
+    /// Final: the run can't be resumed.
+    case closed
+  }
+
+  /// Takes a run over to end it; nil if it has already ended that way.
+  ///
+  /// - Parameter copyIsLost: the run was copied to another state, and the operator says that the
+  ///   copy is lost.
+  package static func end(
+    _ run: String, as ending: Ending, in store: any RunStore, copyIsLost: Bool = false,
+    options: DriveOptions
+  ) async throws(JournalError) -> RunSession? {
+    let isLost: (RunState) -> Bool = { _ in copyIsLost }
+    let taken = try await takeOver(
+      run, in: store, options: options, copyIsLost: isLost
+    ) { (state, opener) throws(EndedProblem) in
+      switch ending {
+      case .cancelled: try RunOpening(cancelling: state, by: opener)
+      case .undone: try RunOpening(rollingBack: state, by: opener)
+      case .closed: try RunOpening(closing: state, by: opener)
+      }
+    }
+    var session = try? taken.get()
+    switch ending {
+    case .cancelled, .closed: session?.isCancelling = true
+    case .undone: session?.isRollbackRequested = true
+    }
+    return session
+  }
+
+  /// Records a person's answer in a run that has no owner. Returns false if the question is no longer open.
+  package static func answer(
+    _ question: Instance, of run: String, isApproved: Bool, comment: String? = nil,
+    by name: String = Person.current.signature, in store: any RunStore
+  ) async throws(JournalError) -> Bool {
+    let taken = try await takeOver(run, in: store, options: DriveOptions(), by: name) {
+      (state, opener) throws(NotAskedProblem) in
+      try RunOpening(
+        answering: question, isApproved: isApproved, comment: comment, in: state, by: opener)
+    }
+    guard case .success(let session) = taken else { return false }
+    do throws(JournalError) {
+      try await session.journal.append(session.opening.facts.map { JournalEntry($0) })
+    } catch {
+      await session.journal.release()
+      throw error
+    }
+    await session.journal.release()
+    return true
+  }
+
+  /// Takes a run over.
+  ///
+  /// - Parameters:
+  ///   - copyIsLost: the run was copied to another state, and the operator says that the copy is lost.
+  ///   - open: makes the opening events. If it throws, the result is that failure and nothing is journaled.
+  private static func takeOver<Problem: Error>(
+    _ run: String, in store: any RunStore, options: DriveOptions,
+    by name: String? = nil,
+    copyIsLost: (RunState) -> Bool = { _ in false },
+    _ open: (RunState, RunOpening.Opener) throws(Problem) -> RunOpening
+  ) async throws(JournalError) -> Result<RunSession, Problem> {
+    let (journal, stored) = try await store.takeOver(run: run)
+    var state = RunState(plan: stored.source.plan, binding: stored.source.binding)
+    for fact in stored.facts { state.apply(fact) }
+    if !state.hadEnded, EndedRuns.has(run, state.endMark) {
+      await journal.release()
+      throw .outdated(run: run, detail: "this machine knows that it has ended")
+    }
+    if case .copied(let place)? = state.owner.stopReason, !copyIsLost(state) {
+      await journal.release()
+      throw .copied(run: run, to: place)
+    }
+    do throws(Problem) {
+      let opening = try open(state, opener(stored.epoch, after: state.lastEventAt, by: name))
+      return .success(
+        RunSession(
+          store: store, journal: journal, before: state, eventCount: stored.facts.count,
+          opening: opening, options: options, isRollbackRequested: isRollbackRequested(stored.facts)
+        ))
+    } catch {
+      await journal.release()
+      return .failure(error)
+    }
+  }
+
+  /// Whether the run's rollback was requested by an operator, and not triggered by a failure.
+  private static func isRollbackRequested(_ facts: [Fact]) -> Bool {
+    guard let start = facts.lastIndex(where: { $0.event == .rollbackStarted(Instance("")) }) else {
+      return false
+    }
+    for fact in facts[..<start].reversed() {
+      switch fact.event {
+      case .locksTaken: continue
+      case .ownerTook: return true
+      default: return false
+      }
+    }
+    return false
+  }
+
+  /// Reads every secret, so that an unusable one is found before anything starts, and all are
+  /// masked from the beginning.
+  ///
+  /// Cancelling starts nothing and a rollback needs few secrets, so both skip those that can't be read. The
+  /// output of actions that used such a secret is withheld.
+  package mutating func readSecrets() async throws(SecretProblem) {
+    let declared = opening.state.plan.secrets
+    let directory = opening.state.description?.directory ?? ""
+    let prompted = isCancelling ? [:] : try SecretPrompt.ask(declared)
+    var vault = SecretVault(
+      declared, reader: SecretReading(prompted: prompted, directory: directory))
+    if isCancelling || isRollbackRequested {
+      for secret in declared {
+        if let value = try? await vault.read([secret.id]) { vault.keep(value) }
+      }
+    } else {
+      vault.keep(try await vault.read(Set(declared.map(\.id))))
+    }
+    secrets = vault
+  }
+
+  /// Leaves the run to a machine that has what this one lacks.
+  package func leave(lacking what: String) async {
+    let took = opening.facts.filter { if case .ownerTook = $0.event { true } else { false } }
+    let left = Fact(time: took.last?.time ?? SystemClock().now(), event: .ownerLeft(.lacking(what)))
+    try? await journal.append((took + [left]).map { JournalEntry($0) })
+  }
+
+  /// Drives the run until it ends or has to stop; then the journal is released.
+  package func drive(
+    reaching hosts: HostAccess, commands: AsyncStream<OperatorCommand>,
+    observe: @escaping @Sendable (RunUpdate) -> Void
+  ) async -> (end: DriveEnd, state: RunState) {
+    let transport = SessionTransport(
+      hosts, hiding: opening.state.plan.secretVariables.union([Reservation.variable])
+    ) {
+      observe(.notice($0))
+    }
+    journal.tell { observe(.notice($0)) }
+    let driver = RunDriver(
+      opening: opening, journal: crashing(journal), transport: transport,
+      clock: SystemClock(notBefore: before.lastEventAt),
+      known: secrets, reporter: SessionReporter(store: store),
+      files: LocalFileReading(), options: options, commands: commands, observe: observe)
+    let end = await driver.drive()
+    if end == .ended(.succeeded) || end == .ended(.rolledBack) {
+      EndedRuns.add(run, await driver.state.endMark)
+    }
+    await transport.shutDown()
+    await journal.release()
+    return (end, await driver.state)
+  }
+
+  /// The hook of the end-to-end tests, described in `docs/testing.md`: the process kills itself right
+  /// after that event of the run is committed.
+  private func crashing(_ journal: any Journal) -> any Journal {
+    guard let text = Terminal.environment("REPRISE_CRASH_AFTER_EVENT"), let number = Int(text),
+      number > eventCount
+    else { return journal }
+    return CrashingJournal(journal, after: number - eventCount) {
+      kill(getpid(), SIGKILL)
+      while true { pause() }
+    }
+  }
+
+  private static func opener(
+    _ epoch: Int, after last: Timestamp?, by name: String? = nil
+  ) -> RunOpening.Opener {
+    RunOpening.Opener(
+      process: Int(getpid()), epoch: epoch, operator: name ?? Person.current.description,
+      person: name ?? Person.current.signature,
+      now: SystemClock(notBefore: last).now())
+  }
+}

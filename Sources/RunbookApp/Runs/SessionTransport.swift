@@ -1,0 +1,70 @@
+import Logging
+import Runbook
+import RunbookSystem
+import RunbookTransport
+
+/// Reaches this machine through a child shell, and all other hosts over SSH.
+package struct SessionTransport: Transport {
+  private let remote: SupervisedTransport
+  private let local: SupervisedTransport
+
+  /// - Parameters:
+  ///   - secrets: variables of this process that local steps do not get.
+  ///   - notice: gets a sentence for people, from any thread.
+  package init(
+    _ hosts: HostAccess, hiding secrets: Set<String> = [],
+    notice: @escaping @Sendable (String) -> Void = { Output.error.write(Printable.text($0) + "\n") }
+  ) {
+    if hosts.verbose { VerboseLog.start() }
+    remote = SupervisedTransport(
+      dialer: hosts.transport.dialer(options: hosts.ssh, notice: notice))
+    local = SupervisedTransport(dialer: LocalDialer(hiding: secrets.union(Self.ownSecrets)))
+  }
+
+  /// Our own variables to hide from local steps: the operator's token, and the state if it has a password.
+  private static var ownSecrets: [String] {
+    let state = Terminal.environment(StateLocation.stateVariable) ?? ""
+    return [Person.variable]
+      + (StateLocation.shown(state) == state ? [] : [StateLocation.stateVariable])
+  }
+
+  package func connect(
+    to host: Runbook.Host?, handshake: Handshake,
+    receive: @escaping @Sendable (HostReport) -> Void
+  ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
+    try await (host == nil ? local : remote)
+      .connect(to: host, handshake: handshake, receive: receive)
+  }
+
+  package func bring(_ uploadData: UploadData, to host: Runbook.Host?) async throws(UploadProblem) {
+    try await (host == nil ? local : remote).bring(uploadData, to: host)
+  }
+
+  package func shutDown() async {
+    await remote.shutDown()
+    await local.shutDown()
+  }
+}
+
+/// `--verbose`: `11:57:52.123 db-1 → run t12-1, 2145 bytes`, on standard error.
+private struct VerboseLog: LogHandler {
+  let place: String
+  var logLevel = Logger.Level.debug
+  var metadata: Logger.Metadata = [:]
+
+  subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+    get { metadata[key] }
+    set { metadata[key] = newValue }
+  }
+
+  func log(event: LogEvent) {
+    let time = SystemClock().now()
+    let milliseconds = String(1000 + time.milliseconds % 1000).dropFirst()
+    let text = Printable.text("\(place) \(event.message)")
+    Output.error.write("\(ClockText.local.time(time)).\(milliseconds) \(text)\n")
+  }
+
+  /// Once for each process, as swift-log demands.
+  static func start() { _ = started }
+  private static let started: Void = LoggingSystem.bootstrap { VerboseLog(place: $0) }
+}

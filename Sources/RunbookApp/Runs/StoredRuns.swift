@@ -1,0 +1,54 @@
+import Runbook
+import RunbookSystem
+
+extension RunStore {
+  /// The state of a run, computed from all its events.
+  @MainActor package func state(of run: String) async throws(JournalError) -> RunState {
+    let source = try await source(of: run)
+    var state = RunState(plan: source.plan, binding: source.binding)
+    try await forEachFact(of: run) { state.apply($0.fact) }
+    return state
+  }
+
+  /// The facts of a run in order, read in pages.
+  @MainActor package func forEachFact(
+    of run: String, _ body: (StoredFact) throws(JournalError) -> Void
+  ) async throws(JournalError) {
+    var sequence = 0
+    while true {
+      let page = try await facts(of: run, after: sequence, limit: 1000)
+      for fact in page { try body(fact) }
+      guard let last = page.last else { return }
+      sequence = last.sequence
+    }
+  }
+
+  /// Adds the details that only the events provide. Skips runs that are over or have very many events.
+  @MainActor package func detailed(_ run: RunSummary) async throws(JournalError) -> RunSummary {
+    if run.isOver || run.eventCount > 100_000 { return run }
+    let state = try await state(of: run.id)
+    var run = run
+    run.isWaiting = run.owner != nil && !state.questions.isEmpty
+    run.isRollingBack = state.isRollingBack
+    run.isDeadEnd = state.isDeadEnd
+    run.limit = state.limitWords
+    return run
+  }
+}
+
+extension RunSummary {
+  /// Whether a process drives the run or a standby soon may. Noticing a lost machine takes a while.
+  package var mayGoOnByItself: Bool {
+    switch state {
+    case .stopped(.queued): true
+    case .interrupted: owner?.machine != nil || SystemClock().now() < lastEvent + 60_000
+    default: owner != nil
+    }
+  }
+
+  /// The error for an operation that is not possible while another process owns the run.
+  package func isOwned(by owner: RunOwner) -> JournalError {
+    .owned(
+      run: id, process: owner.process, isStopped: owner.isStopped, machine: owner.machine)
+  }
+}

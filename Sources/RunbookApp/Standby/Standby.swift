@@ -1,0 +1,193 @@
+import Dispatch
+import Glibc
+import Runbook
+import RunbookSystem
+import Synchronization
+
+/// Resumes runs that have no owner, each in its own `reprise resume RUN` process.
+///
+/// A class because it owns those processes.
+@MainActor package final class Standby {
+  private struct Work {
+    var process: ChildProcess
+    var reservation: Reservation
+  }
+
+  package let store: any RunStore
+  private let options: [String]
+  /// The state's location. Passed in the environment, since anyone can read a process's arguments.
+  private let place: String
+  private let atMost: Int
+  private let serves: Set<String>
+  private let style: Style
+  private let clock = SystemClock()
+  private let beginning: Timestamp
+  private var atWork: [String: Work] = [:]
+  /// Runs that this standby does not retry until the given time, unless their event count changes.
+  private var refused: [String: (events: Int, until: Timestamp)] = [:]
+  private var problem: String?
+
+  /// Milliseconds for which an interrupted run is resumed automatically. After that a person must decide.
+  private static let memory = 24 * 3_600_000
+  private static let machine = Person.current.machine
+
+  /// - Parameter options: extra arguments for `reprise resume`.
+  package init(
+    store: any RunStore, options: [String], place: String, atMost: Int, serves: Set<String>,
+    style: Style
+  ) {
+    self.store = store
+    self.options = options
+    self.place = place
+    self.atMost = atMost
+    self.serves = serves
+    self.style = style
+    beginning = clock.now()
+  }
+
+  /// Resumes runs until a signal arrives, then makes the child processes detach from theirs.
+  package func stand() async throws {
+    let isEnding = Ending()
+    say("Standing by" + (serves.isEmpty ? "" : " for " + serves.sorted().joined(separator: ", ")))
+    while !isEnding.isAsked {
+      await reapChildren()
+      do {
+        try await takeUp()
+        if problem != nil { say("The state answers again") }
+        problem = nil
+      } catch {
+        // Report an error once, however long it lasts.
+        let text = ErrorText(commands: Commands(), style: .plain).text(CommandError(error))
+        if text != problem { say(text.split(separator: "\n").first.map(String.init) ?? "") }
+        problem = text
+      }
+      // A run that has ended makes room for the next one at once.
+      for _ in 0..<10
+      where !isEnding.isAsked && !atWork.values.contains(where: { $0.process.hasEnded }) {
+        await clock.sleep(until: clock.now() + 100)
+      }
+    }
+    for work in atWork.values { work.process.end() }
+    let deadline = clock.now() + 30_000
+    while !atWork.isEmpty {
+      // A second signal ends a child at once, like a second Ctrl-C.
+      if clock.now() > deadline { for work in atWork.values { work.process.end() } }
+      await reapChildren()
+      await clock.sleep(until: clock.now() + 50)
+    }
+  }
+
+  /// Collects the children that have exited, reports their runs and frees their slots.
+  private func reapChildren() async {
+    for (id, work) in atWork {
+      guard let status = work.process.exitStatus else { continue }
+      atWork[id] = nil
+      work.reservation.giveUp()
+      guard let now = try? await store.summary(of: id) else { continue }
+      say("run \(id) of \(now.runbook): " + now.word)
+      // Retry sooner if a lock was held, since it may be released any moment.
+      let pause = status == ExitStatus.locked.rawValue ? 5_000 : 60_000
+      refused[id] = (now.eventCount, clock.now() + pause)
+    }
+  }
+
+  private func takeUp() async throws {
+    guard atWork.count < atMost else { return }
+    for run in try await store.openRuns() where atWork[run.id] == nil && run.owner == nil {
+      guard atWork.count < atMost else { return }
+      if let refused = refused[run.id], refused.events == run.eventCount,
+        clock.now() < refused.until
+      {
+        continue
+      }
+      guard try await isForUs(run), let reservation = try await store.reserve(run.id) else {
+        continue
+      }
+      // Since the list was read, another standby may have resumed the run and left it for a person.
+      guard try await store.summary(of: run.id).eventCount == run.eventCount else {
+        reservation.giveUp()
+        continue
+      }
+      start(run, reservation)
+    }
+  }
+
+  private func isForUs(_ run: RunSummary) async throws -> Bool {
+    switch run.state {
+    case .interrupted: if clock.now() > run.lastEvent + Self.memory { return false }
+    case .stopped(.queued): break
+    case .stopped(.lacking), .stopped(.hostUnreachable):
+      // The cause may be gone by now: retry when a standby starts, and every five minutes.
+      let isRecentStop = run.lastEvent >= beginning && clock.now() < run.lastEvent + 300_000
+      if try await hasGivenUp(run.id, isRecentStop: isRecentStop) {
+        // Cache the decision, instead of rereading the same events every round.
+        refused[run.id] = (
+          run.eventCount, isRecentStop ? run.lastEvent + 300_000 : clock.now() + Self.memory
+        )
+        return false
+      }
+    case .running, .stopped, .ended: return false
+    }
+    guard let place = try await store.source(of: run.id).description.place else { return true }
+    return serves.contains(place)
+  }
+
+  /// Whether to leave the run alone: its last owner was a person, or the stop is recent (`isRecentStop`) and this
+  /// machine's standby has already tried it since a person last owned it.
+  private func hasGivenUp(_ run: String, isRecentStop: Bool) async throws -> Bool {
+    var owner = ""
+    var machines: Set<String> = []
+    try await store.forEachFact(of: run) { stored in
+      switch stored.fact.event {
+      case .ownerTook(_, _, let name, _):
+        owner = name
+        if !name.hasPrefix(Owner.standby + "@") { machines = [] }
+      case .ownerLeft where owner.hasPrefix(Owner.standby + "@"):
+        machines.insert(String(owner.dropFirst(Owner.standby.count + 1)))
+      default: break
+      }
+    }
+    return !owner.hasPrefix(Owner.standby + "@") || isRecentStop && machines.contains(Self.machine)
+  }
+
+  private func start(_ run: RunSummary, _ reservation: Reservation) {
+    let nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC)
+    defer { close(nowhere) }
+    let started = ChildProcess.spawn(
+      "/proc/self/exe", ["resume", run.id] + options, input: nil, output: nowhere, errors: 2,
+      environment: [Reservation.variable: reservation.word, "REPRISE_STATE": place])
+    switch started {
+    case .success(let process):
+      say("run \(run.id) of \(run.runbook): taken up (\(run.word))")
+      atWork[run.id] = Work(process: process, reservation: reservation)
+    case .failure(.system(let code)):
+      reservation.giveUp()
+      refused[run.id] = (run.eventCount, clock.now() + 60_000)
+      Output.error.write("run \(run.id) can't go on: \(String(cString: strerror(code)))\n")
+    }
+  }
+
+  private func say(_ text: String) {
+    let line = Line(ClockText.local.time(clock.now()) + "  " + text)
+    Output.standard.write([line].rendered(style))
+  }
+}
+
+/// Whether this process was asked to end: SIGTERM, SIGINT or SIGHUP.
+private final class Ending: Sendable {
+  private let asked = Mutex(false)
+  private let sources: [EventSource]
+
+  init() {
+    sources = [SIGTERM, SIGINT, SIGHUP].map { number in
+      signal(number, SIG_IGN)
+      return EventSource(DispatchSource.makeSignalSource(signal: number))
+    }
+    for kept in sources {
+      kept.source.setEventHandler { [weak self] in self?.asked.withLock { $0 = true } }
+      kept.source.resume()
+    }
+  }
+
+  var isAsked: Bool { asked.withLock(\.self) }
+}

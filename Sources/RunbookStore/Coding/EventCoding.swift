@@ -1,0 +1,283 @@
+import Runbook
+
+/// The JSON of an event, as stored in the journal and printed by `history --events --json`.
+///
+/// One object for each event. `event` is the name of its case; the other fields are named beside
+/// the cases in `fields(of:)`, and these rules hold for all of them:
+///
+/// - A `host` that is missing (or null in a list) is the machine that runs the engine; a `batch`
+///   that is missing is empty; any other optional field is left out where it has no value.
+/// - Times are milliseconds since 1970 in UTC, durations milliseconds, sizes and offsets bytes.
+/// - Bytes that a program printed are a string where they are UTF-8, else `{"base64":"…"}`.
+/// - Fields are only ever added, and a reader ignores unknown ones. An unknown event, state or reason means
+///   that a newer version wrote it.
+///
+/// Example:
+///
+///     {"event":"attemptStarted","task":{"step":"precheck/xfs","host":"db-1"},
+///      "attempt":{"key":"t12-1","number":1,"purpose":"forward"}}
+package enum EventCoding {
+  /// The bytes of `event`, the same for equal events.
+  package static func encode(_ event: Event) -> [UInt8] {
+    var json = JSONWriter()
+    json.object { $0.fields(of: event) }
+    return json.bytes
+  }
+
+  /// The event in `bytes`.
+  ///
+  /// - Throws: `unknown` if a newer version wrote the event, `malformed` for damaged bytes.
+  package static func decode(_ bytes: some Collection<UInt8>) throws(EventCodingError) -> Event {
+    let json: JSON
+    do {
+      json = try JSONReader.parse(bytes)
+    } catch let error as JSONSyntaxError {
+      throw .malformed("\(error.reason) at byte \(error.offset)")
+    } catch {
+      throw .malformed("\(error)")
+    }
+    return try Event(Fields(json, of: "event"))
+  }
+}
+
+/// Why bytes are not an event.
+package enum EventCodingError: Error, Hashable, Sendable {
+  /// `what` (an event, a failure, …) has a name that this version does not know.
+  case unknown(what: String, name: String)
+  case malformed(String)
+}
+
+extension Event {
+  init(_ json: Fields) throws(EventCodingError) {
+    let name: String = try json("event")
+    switch name {
+    case "runStarted":
+      self = try .runStarted(
+        RunDescription(
+          id: json("run"), runbook: json("runbook"), title: json("title"),
+          operator: json("operator"),
+          machine: json("machine"), directory: json("directory"), inventory: json("inventory"),
+          connection: json("connection") ?? [], leavesNotes: json("leavesNotes") ?? false,
+          startsInDirectory: json("startsInDirectory") ?? false, limit: json("limit") ?? [],
+          place: json("place")))
+    case "ownerTook":
+      self = try .ownerTook(
+        epoch: json("epoch"), process: json("process"), operator: json("operator"),
+        only: json("only"))
+    case "ownerLeft": self = try .ownerLeft(StopReason(json))
+    case "runEnded": self = try .runEnded(json("outcome"))
+    case "cancelRequested": self = try .cancelRequested(by: json("by"))
+    case "closeRequested": self = try .closeRequested(by: json("by"))
+    case "hostGreeted":
+      self = try .hostGreeted(
+        host: json("host"), bootID: json("bootID"), directoryID: json("directoryID"),
+        freeBytes: json("freeBytes"))
+    case "hostLost": self = try .hostLost(host: json("host"), reason: json("reason"))
+    case "hostGivenUp":
+      self = try .hostGivenUp(
+        host: json("host"), reason: json("reason"), remedy: json("remedy"),
+        isDistrusted: json("distrusted") ?? false)
+    case "scopeEntered": self = try .scopeEntered(json("scope"))
+    case "scopeLeftOut": self = try .scopeLeftOut(json("scope"))
+    case "stepLeftOut": self = try .stepLeftOut(json("step"))
+    case "stepStarted": self = try .stepStarted(json("step"), hosts: json("hosts"))
+    case "stepFailed": self = try .stepFailed(json("step"), json("failure"))
+    case "groupResolved":
+      self = try .groupResolved(json("group"), batch: json("batch") ?? [], members: json("members"))
+    case "batchesFixed": self = try .batchesFixed(json("block"), batches: json("batches"))
+    case "fileFixed":
+      self = try .fileFixed(
+        json("step"), path: json("path"),
+        FileDigest(size: json.count("size"), sha256: json("sha256"), mode: json("mode")))
+    case "rollbackStarted": self = try .rollbackStarted(json("scope"))
+    case "rollbackEnded": self = try .rollbackEnded(json("scope"), succeeded: json("succeeded"))
+    case "attemptStarted": self = try .attemptStarted(json("task"), json("attempt"))
+    case "secretsSealed":
+      let (secrets, checks): ([SecretID], [Int]) = (try json("secrets"), try json("checks"))
+      self = try .secretsSealed(
+        key: json("key"),
+        SecretSeal(
+          salt: json("salt"), checks: Dictionary(zip(secrets, checks)) { first, _ in first }))
+    case "outputReceived":
+      self = try .outputReceived(
+        key: json("key"), json("stream"), generation: json.count("generation"),
+        offset: json.count("offset"), length: json.count("length"))
+    case "outputSkipped":
+      self = try .outputSkipped(
+        key: json("key"), json("stream"), generation: json.count("generation"),
+        offset: json.count("offset"), length: json.count("length"), reason: json("reason") ?? .limit
+      )
+    case "probeAnswered":
+      self = try .probeAnswered(
+        key: json("key"), json("answer"), logOffset: json.count("logOffset"))
+    case "exchangeEnded":
+      self = try .exchangeEnded(
+        key: json("key"), json("end"), mayLackOutput: json("mayLackOutput"))
+    case "polled": self = try .polled(json("task"), json("end"), answers: json("answers"))
+    case "retryScheduled":
+      self = try .retryScheduled(
+        json("task"), at: Timestamp(milliseconds: json("at")), after: json("after"))
+    case "outputSet": self = try .outputSet(json("task"), name: json("name"), value: json("value"))
+    case "outputHeld":
+      self = try .outputHeld(json("task"), name: json("name"), check: json("check"))
+    case "outputLost":
+      self = try .outputLost(json("task"), name: json("name"), problem: json("problem"))
+    case "outputUnreadable":
+      self = try .outputUnreadable(json("task"), name: json("name"), problem: json("problem"))
+    case "taskEnded": self = try .taskEnded(json("task"), json("outcome"))
+    case "rollbackTaskEnded": self = try .rollbackTaskEnded(json("task"), json("outcome"))
+    case "doubtRaised": self = try .doubtRaised(json("task"), json("doubt"))
+    case "compared": self = try .compared(json("task"), json("end"), answers: json("answers"))
+    case "rechecked": self = try .rechecked(json("task"), json("end"), answers: json("answers"))
+    case "confirmed": self = try .confirmed(json("task"), by: json("by"), comment: json("comment"))
+    case "denied": self = try .denied(json("task"), by: json("by"), comment: json("comment"))
+    case "doubtSettled":
+      self = try .doubtSettled(json("task"), json("decision"), by: json("by"))
+    case "taskReopened": self = try .taskReopened(json("task"), by: json("by"))
+    case "conditionReopened": self = try .conditionReopened(json("place"))
+    case "locksTaken": self = try .locksTaken(json("names"))
+    case "hostLocked": self = try .hostLocked(host: json("host"))
+    case "hostUnlocked": self = try .hostUnlocked(host: json("host"), problem: json("problem"))
+    case "hostLockRefused":
+      self = try .hostLockRefused(host: json("host"), holder: json("holder"))
+    case "adopted": self = try .adopted(Adoption(json))
+    case "driftIgnored": self = try .driftIgnored(by: json("by"))
+    default: throw .unknown(what: "event", name: name)
+    }
+  }
+}
+
+extension JSONWriter {
+  mutating func fields(of event: Event) {
+    switch event {
+    case .runStarted(let run):
+      fields(
+        ("event", "runStarted"), ("run", run.id), ("runbook", run.runbook), ("title", run.title),
+        ("operator", run.operator), ("machine", run.machine), ("directory", run.directory),
+        ("inventory", run.inventory), ("connection", run.connection.unlessEmpty),
+        ("leavesNotes", run.leavesNotes ? true : nil),
+        ("startsInDirectory", run.startsInDirectory ? true : nil), ("limit", run.limit.unlessEmpty),
+        ("place", run.place))
+    case .ownerTook(let epoch, let process, let name, let only):
+      fields(
+        ("event", "ownerTook"), ("epoch", epoch), ("process", process), ("operator", name),
+        ("only", only))
+    case .ownerLeft(let reason):
+      fields(("event", "ownerLeft"))
+      fields(of: reason)
+    case .runEnded(let outcome): fields(("event", "runEnded"), ("outcome", outcome))
+    case .cancelRequested(let by): fields(("event", "cancelRequested"), ("by", by))
+    case .closeRequested(let by): fields(("event", "closeRequested"), ("by", by))
+    case .hostGreeted(let host, let bootID, let directoryID, let freeBytes):
+      fields(
+        ("event", "hostGreeted"), ("host", host), ("bootID", bootID), ("directoryID", directoryID),
+        ("freeBytes", freeBytes))
+    case .hostLost(let host, let reason):
+      fields(("event", "hostLost"), ("host", host), ("reason", reason))
+    case .hostGivenUp(let host, let reason, let remedy, let isDistrusted):
+      fields(
+        ("event", "hostGivenUp"), ("host", host), ("reason", reason), ("remedy", remedy),
+        ("distrusted", isDistrusted ? true : nil))
+    case .scopeEntered(let scope): fields(("event", "scopeEntered"), ("scope", scope))
+    case .scopeLeftOut(let scope): fields(("event", "scopeLeftOut"), ("scope", scope))
+    case .stepLeftOut(let step): fields(("event", "stepLeftOut"), ("step", step))
+    case .stepStarted(let step, let hosts):
+      fields(("event", "stepStarted"), ("step", step), ("hosts", hosts))
+    case .stepFailed(let step, let failure):
+      fields(("event", "stepFailed"), ("step", step), ("failure", failure))
+    case .groupResolved(let group, let batch, let members):
+      fields(
+        ("event", "groupResolved"), ("group", group), ("batch", batch.unlessEmpty),
+        ("members", members))
+    case .batchesFixed(let block, let batches):
+      fields(("event", "batchesFixed"), ("block", block), ("batches", batches))
+    case .fileFixed(let step, let path, let digest):
+      fields(
+        ("event", "fileFixed"), ("step", step), ("path", path), ("size", digest.size),
+        ("sha256", digest.sha256), ("mode", digest.mode))
+    case .rollbackStarted(let scope): fields(("event", "rollbackStarted"), ("scope", scope))
+    case .rollbackEnded(let scope, let succeeded):
+      fields(("event", "rollbackEnded"), ("scope", scope), ("succeeded", succeeded))
+    case .attemptStarted(let task, let attempt):
+      fields(("event", "attemptStarted"), ("task", task), ("attempt", attempt))
+    case .secretsSealed(let key, let seal):
+      let secrets = seal.checks.keys.sorted()
+      fields(
+        ("event", "secretsSealed"), ("key", key), ("salt", seal.salt), ("secrets", secrets),
+        ("checks", secrets.compactMap { seal.checks[$0] }))
+    case .outputReceived(let key, let stream, let generation, let offset, let length):
+      fields(
+        ("event", "outputReceived"), ("key", key), ("stream", stream), ("generation", generation),
+        ("offset", offset), ("length", length))
+    case .outputSkipped(let key, let stream, let generation, let offset, let length, let reason):
+      fields(
+        ("event", "outputSkipped"), ("key", key), ("stream", stream), ("generation", generation),
+        ("offset", offset), ("length", length),
+        // `limit` is the default: the oldest journals have no such field.
+        ("reason", reason == .limit ? nil : reason))
+    case .probeAnswered(let key, let answer, let logOffset):
+      fields(("event", "probeAnswered"), ("key", key), ("answer", answer), ("logOffset", logOffset))
+    case .exchangeEnded(let key, let end, let mayLackOutput):
+      fields(
+        ("event", "exchangeEnded"), ("key", key), ("end", end), ("mayLackOutput", mayLackOutput))
+    case .polled(let task, let end, let answers):
+      fields(("event", "polled"), ("task", task), ("end", end), ("answers", answers))
+    case .retryScheduled(let task, let time, let failure):
+      fields(
+        ("event", "retryScheduled"), ("task", task), ("at", time.milliseconds), ("after", failure))
+    case .outputSet(let task, let name, let value):
+      fields(("event", "outputSet"), ("task", task), ("name", name), ("value", value))
+    case .outputHeld(let task, let name, let check):
+      fields(("event", "outputHeld"), ("task", task), ("name", name), ("check", check))
+    case .outputLost(let task, let name, let problem):
+      fields(("event", "outputLost"), ("task", task), ("name", name), ("problem", problem))
+    case .outputUnreadable(let task, let name, let problem):
+      fields(("event", "outputUnreadable"), ("task", task), ("name", name), ("problem", problem))
+    case .taskEnded(let task, let outcome):
+      fields(("event", "taskEnded"), ("task", task), ("outcome", outcome))
+    case .rollbackTaskEnded(let task, let outcome):
+      fields(("event", "rollbackTaskEnded"), ("task", task), ("outcome", outcome))
+    case .doubtRaised(let task, let doubt):
+      fields(("event", "doubtRaised"), ("task", task), ("doubt", doubt))
+    case .compared(let task, let end, let answers):
+      fields(("event", "compared"), ("task", task), ("end", end), ("answers", answers))
+    case .rechecked(let task, let end, let answers):
+      fields(("event", "rechecked"), ("task", task), ("end", end), ("answers", answers))
+    case .confirmed(let task, let by, let comment):
+      fields(("event", "confirmed"), ("task", task), ("by", by), ("comment", comment))
+    case .denied(let task, let by, let comment):
+      fields(("event", "denied"), ("task", task), ("by", by), ("comment", comment))
+    case .doubtSettled(let task, let decision, let by):
+      fields(("event", "doubtSettled"), ("task", task), ("decision", decision), ("by", by))
+    case .taskReopened(let task, let by):
+      fields(("event", "taskReopened"), ("task", task), ("by", by))
+    case .conditionReopened(let place):
+      fields(("event", "conditionReopened"), ("place", place))
+    case .locksTaken(let names): fields(("event", "locksTaken"), ("names", names))
+    case .hostLocked(let host): fields(("event", "hostLocked"), ("host", host))
+    case .hostUnlocked(let host, let problem):
+      fields(("event", "hostUnlocked"), ("host", host), ("problem", problem))
+    case .hostLockRefused(let host, let holder):
+      fields(("event", "hostLockRefused"), ("host", host), ("holder", holder))
+    case .driftIgnored(let by): fields(("event", "driftIgnored"), ("by", by))
+    case .adopted(let adoption):
+      fields(("event", "adopted"))
+      fields(of: adoption)
+    }
+  }
+}
+
+extension EventCoding {
+  /// An event as one line of `history --events --json`, without the line's end: the event's own
+  /// object with `run`, `sequence` and `time` (RFC 3339, UTC) before its fields.
+  package static func line(run: String, sequence: Int, _ fact: Fact) -> [UInt8] {
+    var json = JSONWriter()
+    json.object {
+      // `runStarted` already has a `run` field.
+      if case .runStarted = fact.event {} else { $0.fields(("run", run)) }
+      $0.fields(("sequence", sequence), ("time", fact.time.rfc3339))
+      $0.fields(of: fact.event)
+    }
+    return json.bytes
+  }
+}

@@ -1,0 +1,36 @@
+import Runbook
+
+/// The tables of `Schema` in PostgreSQL. They have their own schema, so the database can hold other data.
+enum PostgresSchema {
+  /// Creates the tables or upgrades them to the newest version, in the caller's transaction.
+  ///
+  /// - Throws: `newerVersion`.
+  static func migrate(_ db: any Database, _ place: String) throws {
+    // A second process waits here, then finds the migration done.
+    try db.run("SELECT pg_advisory_xact_lock(\(Schema.applicationID))")
+    let found = try version(db)
+    if found == Schema.version { return }
+    guard found <= Schema.version else {
+      throw JournalError.newerVersion(path: place, found: found, supported: Schema.version)
+    }
+    if found == 0 {
+      try db.run("CREATE SCHEMA IF NOT EXISTS reprise")
+      try db.run("CREATE TABLE version (number BIGINT NOT NULL)")
+      try db.run("INSERT INTO version (number) VALUES (0)")
+    }
+    for step in Schema.steps[found...] {
+      for statement in PostgresSQL.statements(step) { try db.run(statement) }
+    }
+    if found == 0 { try db.run(PostgresSQL.leases) }
+    try db.run("UPDATE version SET number = ?", Schema.version)
+  }
+
+  /// 0 where there are no tables.
+  static func version(_ db: any Database) throws -> Int {
+    let tables = try db.first(
+      "SELECT count(*) FROM pg_tables WHERE schemaname = 'reprise' AND tablename = 'version'"
+    ) { try $0.int(0) }
+    if tables == 0 { return 0 }
+    return try db.first("SELECT number FROM reprise.version") { try $0.int(0) } ?? 0
+  }
+}

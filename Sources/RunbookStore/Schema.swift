@@ -1,0 +1,141 @@
+import Runbook
+
+/// The tables by version, in SQLite's dialect; `PostgresSQL` translates them. Never change a released
+/// version: add a migration step after it.
+enum Schema {
+  /// The newest version, which this program reads and writes; stored as SQLite's `user_version`.
+  static let version = steps.count
+  /// "RPRS": tells our file from any other SQLite file.
+  static let applicationID = 0x5250_5253
+
+  /// Brings the file to the newest version, in one transaction.
+  static func migrate(_ db: SQLiteDatabase, path: String) throws {
+    // In one transaction: another process could create the tables between two queries.
+    if try db.transaction(.reading, { try isCurrent(db, path: path) }) { return }
+    try db.transaction(.writing) {
+      // Another process may have done it while this one waited for the lock.
+      if try isCurrent(db, path: path) { return }
+      for step in try steps[number("PRAGMA user_version", db)...] { try db.runAll(step) }
+      try db.run("PRAGMA application_id = \(applicationID)")
+      try db.run("PRAGMA user_version = \(version)")
+    }
+  }
+
+  /// True for the newest version, false for an older one or an empty file.
+  ///
+  /// - Throws: `newerVersion`; `damaged` for a file that is not ours.
+  static func isCurrent(_ db: any Database, path: String) throws -> Bool {
+    let found = try number("PRAGMA user_version", db)
+    let application = try number("PRAGMA application_id", db)
+    let tables = try number("SELECT count(*) FROM sqlite_schema", db)
+    guard application == applicationID || found == 0 && tables == 0 && application == 0 else {
+      throw Damage(detail: "not a file of reprise")
+    }
+    guard found <= version else {
+      throw JournalError.newerVersion(path: path, found: found, supported: version)
+    }
+    return found == version
+  }
+
+  private static func number(_ sql: String, _ db: any Database) throws -> Int {
+    try db.first(sql) { try $0.int(0) } ?? 0
+  }
+
+  static let steps = [version1, version2]
+
+  private static let version1 = """
+    -- What a run began with; never changed afterwards. description, plan, sources and binding are
+    -- JSON; start is the hash that the first event is chained to.
+    CREATE TABLE run (
+      number INTEGER PRIMARY KEY,
+      id TEXT NOT NULL UNIQUE,
+      description BLOB NOT NULL,
+      plan BLOB NOT NULL,
+      sources BLOB NOT NULL,
+      binding BLOB NOT NULL,
+      start BLOB NOT NULL
+    ) STRICT;
+
+    -- The newest owner's epoch, the number of events and the hash of the last one.
+    CREATE TABLE head (
+      run INTEGER PRIMARY KEY REFERENCES run (number),
+      epoch INTEGER NOT NULL,
+      events INTEGER NOT NULL,
+      hash BLOB NOT NULL
+    ) STRICT;
+
+    -- Facts, from sequence 1; time in milliseconds since 1970, body as JSON, output the SHA-256 of
+    -- the bytes that the event speaks of.
+    CREATE TABLE event (
+      run INTEGER NOT NULL REFERENCES run (number),
+      sequence INTEGER NOT NULL,
+      time INTEGER NOT NULL,
+      body BLOB NOT NULL,
+      output BLOB,
+      hash BLOB NOT NULL,
+      PRIMARY KEY (run, sequence)
+    ) STRICT, WITHOUT ROWID;
+
+    -- What actions printed, by raw offset. Without bytes: a gap, which the output limit made.
+    CREATE TABLE output (
+      piece INTEGER PRIMARY KEY,
+      run INTEGER NOT NULL REFERENCES run (number),
+      key TEXT NOT NULL,
+      stream TEXT NOT NULL,
+      generation INTEGER NOT NULL,
+      offset INTEGER NOT NULL,
+      length INTEGER NOT NULL,
+      bytes BLOB
+    ) STRICT;
+    CREATE UNIQUE INDEX output_by_offset ON output (run, key, stream, generation, offset);
+
+    -- What other processes ask of a run's owner; taken is the sequence of the event that answers.
+    CREATE TABLE request (
+      id INTEGER PRIMARY KEY AUTOINCREMENT,
+      run INTEGER NOT NULL REFERENCES run (number),
+      kind TEXT NOT NULL,
+      step TEXT,
+      by TEXT NOT NULL,
+      taken INTEGER
+    ) STRICT;
+    CREATE INDEX request_waiting ON request (run) WHERE taken IS NULL;
+
+    -- One line for each run, made from its events and rebuildable from them.
+    CREATE TABLE summary (
+      run INTEGER PRIMARY KEY REFERENCES run (number),
+      runbook TEXT NOT NULL,
+      title TEXT,
+      operator TEXT NOT NULL,
+      machine TEXT NOT NULL,
+      hosts INTEGER NOT NULL,
+      started INTEGER,
+      ended INTEGER,
+      outcome TEXT,
+      stopped BLOB
+    ) STRICT;
+    CREATE INDEX summary_by_runbook ON summary (runbook, run);
+
+    -- Locks by their names, each with the run that holds it from `locksTaken` to `runEnded`, also
+    -- while no process drives the run; made from the events too.
+    CREATE TABLE held (
+      name TEXT PRIMARY KEY,
+      run INTEGER NOT NULL REFERENCES run (number)
+    ) STRICT, WITHOUT ROWID;
+    CREATE INDEX held_by_run ON held (run);
+    """
+
+  private static let version2 = """
+    -- What a person said beside a yes or a no.
+    ALTER TABLE request ADD COLUMN comment TEXT;
+
+    -- The last event that a receiver of a run's messages knows of; receivers are numbered as the plan has
+    -- them. Until that time (milliseconds since 1970) a process is at the next message, or lets it rest.
+    CREATE TABLE told (
+      run INTEGER NOT NULL REFERENCES run (number),
+      receiver INTEGER NOT NULL,
+      event INTEGER NOT NULL,
+      until INTEGER NOT NULL,
+      PRIMARY KEY (run, receiver)
+    ) STRICT, WITHOUT ROWID;
+    """
+}

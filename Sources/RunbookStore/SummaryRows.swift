@@ -1,0 +1,55 @@
+import Runbook
+
+/// Reads the table `summary`. A run with neither an outcome nor a stop reason reads as interrupted.
+enum SummaryRows {
+  static func newest(_ limit: Int, _ db: any Database) throws -> [RunSummary] {
+    try db.all(columns + " ORDER BY summary.run DESC LIMIT ?", limit) {
+      try summary($0)
+    }
+  }
+
+  static func open(_ db: any Database) throws -> [RunSummary] {
+    try db.all(columns + " WHERE summary.outcome IS NULL ORDER BY summary.run") { try summary($0) }
+  }
+
+  static func one(_ run: String, _ db: any Database) throws -> RunSummary? {
+    try db.first(columns + " WHERE run.id = ?", run) { try summary($0) }
+  }
+
+  private static let columns = """
+    SELECT run.id, summary.runbook, summary.title, summary.operator, summary.machine,
+      summary.hosts, summary.started, summary.ended, summary.outcome, summary.stopped,
+      head.events, event.time
+    FROM summary
+    JOIN run ON run.number = summary.run
+    JOIN head ON head.run = summary.run
+    LEFT JOIN event ON event.run = summary.run AND event.sequence = head.events
+    """
+
+  private static func summary(_ row: Row) throws -> RunSummary {
+    let id = try row.text(0)
+    return RunSummary(
+      id: id, runbook: try row.text(1), title: try row.optional(2, row.text),
+      state: try state(row, run: id),
+      started: Timestamp(milliseconds: try row.int(6)),
+      ended: try row.optional(7, row.int).map(Timestamp.init(milliseconds:)),
+      lastEvent: Timestamp(milliseconds: try row.int(11)), operator: try row.text(3),
+      machine: try row.text(4), hostCount: try row.count(5), eventCount: try row.count(10))
+  }
+
+  private static func state(
+    _ row: Row, run: String
+  ) throws -> RunSummary.State {
+    if let name = try row.optional(8, row.text) {
+      guard let outcome = RunOutcome(rawValue: name) else {
+        throw Damage(detail: "run \(run): outcome \(name)")
+      }
+      return .ended(outcome)
+    }
+    guard !row.isNull(9) else { return .interrupted }
+    guard case .ownerLeft(let reason) = try EventCoding.decode(row.bytes(9)) else {
+      throw Damage(detail: "run \(run): why it stopped")
+    }
+    return .stopped(reason)
+  }
+}

@@ -1,0 +1,157 @@
+import Glibc
+import Synchronization
+
+/// Runs a local program to completion, with a timeout, and captures its output. Blocks the calling thread.
+package struct Program {
+  package enum Failure: Error {
+    case notInstalled
+    /// The program timed out and was killed with its process group.
+    case late
+    case reason(String)
+  }
+
+  package var exitStatus: Int32
+  package var output: [UInt8]
+  package var errors: String
+
+  /// Bytes of output after which the program is ended as a failure.
+  private static let outputLimit = 64 << 20
+
+  package var lines: [Substring] {
+    String(decoding: output, as: UTF8.self).split(separator: "\n")
+  }
+
+  /// - Parameters:
+  ///   - input: the program's standard input.
+  ///   - seconds: the timeout, after which its process group is killed.
+  package static func run(
+    _ program: String, _ arguments: [String], input: [UInt8] = [], seconds: Int = 10
+  ) throws(Failure) -> Program {
+    try run(program, arguments, input: input, by: Deadline(after: .seconds(seconds)))
+  }
+
+  package static func run(
+    _ program: String, _ arguments: [String], input: [UInt8] = [], by deadline: Deadline
+  ) throws(Failure) -> Program {
+    let file = input.isEmpty ? nil : unnamedFile(input)
+    if file == nil, !input.isEmpty { throw .reason(systemMessage()) }
+    defer { if let file { close(file) } }
+    guard let output = DescriptorPair() else { throw .reason(systemMessage()) }
+    defer { close(output.first) }
+    guard let errors = DescriptorPair() else {
+      close(output.second)
+      throw .reason(systemMessage())
+    }
+    defer { close(errors.first) }
+
+    let spawned = ChildProcess.spawn(
+      program, arguments, input: file, output: output.second, errors: errors.second)
+    close(output.second)
+    close(errors.second)
+    let child: ChildProcess
+    switch spawned {
+    case .success(let process): child = process
+    case .failure(.system(ENOENT)): throw .notInstalled
+    case .failure(.system(let code)):
+      throw .reason("\(program) can't be started: \(systemMessage(code))")
+    }
+
+    var text: [[UInt8]] = [[], []]
+    var open = [output.first, errors.first]
+    while open.contains(where: { $0 >= 0 }) {
+      var entries = open.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+      let count = poll(&entries, 2, deadline.milliseconds)
+      if count < 0 && errno == EINTR { continue }
+      if count <= 0 || text[0].count + text[1].count > outputLimit {
+        child.killAndReap()
+        if count <= 0 { throw .late }
+        throw .reason("\(program) prints more than \(outputLimit >> 20) MiB")
+      }
+      for index in 0..<2 where entries[index].revents != 0 {
+        if let bytes = readAvailable(open[index]) {
+          text[index] += bytes
+        } else {
+          open[index] = -1
+        }
+      }
+    }
+    guard let status = child.reap(by: deadline) else { throw .late }
+    return Program(
+      exitStatus: status, output: text[0], errors: String(decoding: text[1], as: UTF8.self))
+  }
+
+  /// Nil at the end of the file.
+  private static func readAvailable(_ descriptor: Int32) -> [UInt8]? {
+    var buffer = [UInt8](repeating: 0, count: 16384)
+    let count = read(descriptor, &buffer, buffer.count)
+    if count < 0 && (errno == EINTR || errno == EAGAIN) { return [] }
+    return count > 0 ? Array(buffer[..<count]) : nil
+  }
+
+  /// An unlinked temporary file. Used for input, which may be more than a pipe holds.
+  static func unnamedFile(_ bytes: [UInt8]) -> Int32? {
+    let directory = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+    var path = Array("\(directory)/reprise-XXXXXX".utf8CString)
+    let descriptor = mkstemp(&path)
+    guard descriptor >= 0 else { return nil }
+    _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+    unlink(path)
+    var rest = bytes[...]
+    while !rest.isEmpty {
+      let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+      if count > 0 {
+        rest = rest.dropFirst(count)
+      } else if errno != EINTR {
+        close(descriptor)
+        return nil
+      }
+    }
+    lseek(descriptor, 0, SEEK_SET)
+    return descriptor
+  }
+}
+
+/// A program that may outlive this process. Only its standard error is kept.
+///
+/// A class because it is shared with the thread that reaps the program.
+package final class DetachedProgram: Sendable {
+  package let process: Int
+  private let errors: Int32
+  private let end = Atomic(false)
+
+  /// - Parameter environment: added to our own.
+  package init(
+    _ program: String, _ arguments: [String], environment: [String: String]
+  ) throws(Program.Failure) {
+    guard let errors = Program.unnamedFile([]) else { throw .reason(systemMessage()) }
+    self.errors = errors
+    let nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC)
+    defer { close(nowhere) }
+    let spawned = ChildProcess.spawn(
+      program, arguments, input: nil, output: nowhere, errors: errors, environment: environment)
+    let child: ChildProcess
+    switch spawned {
+    case .success(let process): child = process
+    case .failure(.system(let code)):
+      close(errors)
+      throw .reason("\(program) can't be started: \(systemMessage(code))")
+    }
+    process = Int(child.pid)
+    _ = OperatingSystemThread.start { [self] in
+      var status: Int32 = 0
+      while waitpid(child.pid, &status, 0) < 0 && errno == EINTR {}
+      end.store(true, ordering: .releasing)
+    }
+  }
+
+  deinit { close(errors) }
+
+  package var hasEnded: Bool { end.load(ordering: .acquiring) }
+
+  /// The beginning of what it wrote to its standard error.
+  package var complaint: String {
+    var buffer = [UInt8](repeating: 0, count: 16 << 10)
+    let count = pread(errors, &buffer, buffer.count, 0)
+    return String(decoding: buffer.prefix(max(0, count)), as: UTF8.self)
+  }
+}

@@ -1,0 +1,63 @@
+import Glibc
+import Runbook
+
+/// `--color`
+package enum ColorChoice: String, CaseIterable, Sendable {
+  case auto, always, never
+}
+
+/// Properties of the terminal that a stream is connected to.
+package enum Terminal {
+  package static func isTerminal(_ output: Output) -> Bool { isatty(output.descriptor) == 1 }
+
+  /// A terminal on which the cursor can be moved.
+  package static func isCapable(_ output: Output) -> Bool {
+    isTerminal(output) && environment("TERM") != nil && environment("TERM") != "dumb"
+  }
+
+  /// Whether a person can be asked: stdin and stdout are terminals, and this process is in the foreground.
+  package static var isAttended: Bool {
+    isatty(0) == 1 && isTerminal(.standard) && tcgetpgrp(0) == getpgrp()
+  }
+
+  /// Asks a question and returns the answer in lower case, without whitespace.
+  package static func answer(to question: String, on output: Output = .standard) -> String {
+    output.write(question + " ")
+    return readLine()?.lowercased().filter { !$0.isWhitespace } ?? ""
+  }
+
+  package static func isYes(to question: String, on output: Output = .standard) -> Bool {
+    ["y", "yes"].contains(answer(to: question + " [y/n]", on: output))
+  }
+
+  package static func style(_ output: Output, color: ColorChoice) -> Style {
+    let isColored: Bool
+    switch color {
+    case .always: isColored = true
+    case .never: isColored = false
+    case .auto: isColored = environment("NO_COLOR") == nil && isCapable(output)
+    }
+    return Style(isUnicode: isUnicode, isColored: isColored)
+  }
+
+  /// Columns and rows of the screen; 80 by 24 where it does not say.
+  package static func size(_ output: Output) -> (width: Int, height: Int) {
+    var size = winsize()
+    guard ioctl(output.descriptor, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0, size.ws_row > 0
+    else { return (80, 24) }
+    return (Int(size.ws_col), Int(size.ws_row))
+  }
+
+  /// Whether the locale's characters are UTF-8, by the first of its variables that is set.
+  private static var isUnicode: Bool {
+    let name = environment("LC_ALL") ?? environment("LC_CTYPE") ?? environment("LANG") ?? ""
+    let lowered = name.lowercased()
+    return lowered.contains("utf-8") || lowered.contains("utf8")
+  }
+
+  /// A variable that is set and not empty.
+  package static func environment(_ name: String) -> String? {
+    guard let value = getenv(name), value.pointee != 0 else { return nil }
+    return String(cString: value)
+  }
+}

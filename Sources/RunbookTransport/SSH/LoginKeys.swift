@@ -1,0 +1,170 @@
+import Glibc
+import RunbookSystem
+
+/// The keys to offer to one host, in order, and what became of them.
+struct LoginKeys {
+  enum Candidate {
+    case file(PrivateKeyFile, text: [UInt8])
+    case agent(SSHAgent.Key)
+
+    var publicKey: HostKey? {
+      switch self {
+      case .file(let file, _): file.publicKey
+      case .agent(let key): key.publicKey
+      }
+    }
+
+    var described: String {
+      let type = publicKey.map { " (\($0.shortType))" } ?? ""
+      return switch self {
+      case .file(let file, _): file.path + type
+      case .agent(let key): "the agent's key \(key.comment)" + type
+      }
+    }
+  }
+
+  /// The connection to the agent, once it was asked.
+  private(set) var agent: SSHAgent?
+  /// Why libssh2 can't be used, if one of the user's keys has a certificate.
+  private(set) var certificateReason: String?
+  /// Keys that were refused.
+  var tried: [String] = []
+  /// Keys that could not be offered, and why.
+  var notes: [String] = []
+
+  private let target: SSHTarget
+  private let deadline: Deadline
+  private var candidates: [Candidate] = []
+  /// Offered last: libssh2 signs with RSA keys only using SHA-1, which current servers refuse.
+  private var rsaCandidates: [Candidate] = []
+  /// Files that only the agent can use.
+  private var locked: [PrivateKeyFile] = []
+  private var used: Set<HostKey> = []
+  private var hasAskedAgent = false
+  private var hasEncrypted = false
+  /// Files that others can read.
+  private var exposed: [String] = []
+  private var needsOpenSSH: [String] = []
+
+  /// Reads the key files. The agent is asked later, only if they don't get us in.
+  init(target: SSHTarget, deadline: Deadline) {
+    self.target = target
+    self.deadline = deadline
+    for path in target.identityFiles {
+      if let file = PrivateKeyFile(path: path) {
+        add(file)
+      } else if !target.options.identities.isEmpty {
+        notes.append("\(path) does not exist")
+      }
+    }
+  }
+
+  /// The key to offer next; nil: there is none left.
+  mutating func next() -> Candidate? {
+    if candidates.isEmpty && !hasAskedAgent {
+      hasAskedAgent = true
+      addAgentKeys()
+    }
+    if !candidates.isEmpty { return candidates.removeFirst() }
+    return rsaCandidates.isEmpty ? nil : rsaCandidates.removeFirst()
+  }
+
+  private mutating func add(_ file: PrivateKeyFile) {
+    if file.hasCertificate && certificateReason == nil {
+      certificateReason = "offer the certificate \(file.path)-cert.pub"
+    }
+    if file.isSecurityKey {
+      needsOpenSSH.append("sign with the security key \(file.path)")
+      return
+    }
+    switch file.content {
+    case .plain(let text):
+      if let key = file.publicKey { used.insert(key) }
+      guard file.isRSA else { return candidates.append(.file(file, text: text)) }
+      rsaCandidates.append(.file(file, text: text))
+      needsOpenSSH.append("sign with the RSA key \(file.path) as the host wants")
+    case .encrypted, .publicOnly: locked.append(file)
+    case .exposed:
+      exposed.append(file.path)
+      notes.append("\(file.path) can be read by others, so it is not used")
+    case .unusable(let reason): notes.append("\(file.path) \(reason)")
+    }
+  }
+
+  /// Adds first the agent's keys that match a key file, then the others unless `IdentitiesOnly` is set.
+  private mutating func addAgentKeys() {
+    let keys = readAgent()
+    for file in locked {
+      if let key = keys.first(where: { $0.publicKey == file.publicKey }) {
+        add(key)
+      } else if case .encrypted = file.content {
+        hasEncrypted = true
+        notes.append("\(file.path) is encrypted and no agent has it")
+      } else {
+        notes.append("\(file.path) is a public key and no agent has the private one")
+      }
+    }
+    guard !target.configuration.isOn("identitiesonly") else { return }
+    for key in keys { add(key) }
+  }
+
+  private mutating func readAgent() -> [SSHAgent.Key] {
+    guard let path = target.agentSocket else { return [] }
+    do {
+      let agent = try SSHAgent(path: path, deadline: deadline)
+      self.agent = agent
+      return try agent.keys()
+    } catch {
+      notes.append("the agent can't be asked (\(error.reason))")
+      return []
+    }
+  }
+
+  private mutating func add(_ key: SSHAgent.Key) {
+    guard used.insert(key.publicKey).inserted else { return }
+    let type = key.publicKey.type
+    if type.hasPrefix("sk-") || type.contains("-cert-") {
+      needsOpenSSH.append("sign with the agent's key \(key.comment) (\(type))")
+    } else if type == "ssh-rsa" {
+      rsaCandidates.append(.agent(key))
+      needsOpenSSH.append("sign with the agent's RSA key \(key.comment) as the host wants")
+    } else {
+      candidates.append(.agent(key))
+    }
+  }
+
+  /// The error when no key was accepted: the keys tried, and the remedy.
+  var failure: SSHFailure {
+    var reason =
+      tried.isEmpty
+      ? "\(target.place): there is no key to log in with"
+      : "\(target.place) refused " + tried.joined(separator: ", ")
+    if !notes.isEmpty { reason += "; " + notes.joined(separator: "; ") }
+    var remedies: [String] = []
+    if !exposed.isEmpty { remedies.append("chmod 600 " + exposed.joined(separator: " ")) }
+    if hasEncrypted {
+      remedies.append("unlock the encrypted key for this session: eval $(ssh-agent); ssh-add FILE")
+    }
+    if !tried.isEmpty {
+      remedies.append(
+        "add the public key to ~\(target.user)/.ssh/authorized_keys on \(target.address)")
+    } else if remedies.isEmpty, needsOpenSSH.isEmpty {
+      remedies.append("make one with ssh-keygen and take it there with ssh-copy-id")
+    }
+    // Don't suggest another key if the only problem is a key file's permissions.
+    if exposed.isEmpty || !tried.isEmpty {
+      remedies.append("name the right key with --identity KEY")
+    }
+    if !needsOpenSSH.isEmpty { remedies.append("use --transport openssh") }
+    return SSHFailure(
+      .refused(reason, remedy: remedies.joined(separator: ", or ")),
+      beyondLibSSH2: needsOpenSSH.first ?? gssapi)
+  }
+
+  private var gssapi: String? {
+    let hasTicket =
+      environmentVariable("KRB5CCNAME") != nil || SmallFile.exists("/tmp/krb5cc_\(getuid())")
+    guard hasTicket, target.configuration.isOn("gssapiauthentication") else { return nil }
+    return "log in with Kerberos (GSSAPI)"
+  }
+}

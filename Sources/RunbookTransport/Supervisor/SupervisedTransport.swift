@@ -1,0 +1,95 @@
+import Glibc
+import Runbook
+import RunbookSystem
+
+/// Links to supervisors over any kind of byte stream to a shell.
+///
+///     let transport = SupervisedTransport(dialer: LocalDialer())
+///     let (link, facts) = try await transport.connect(to: nil, handshake: handshake) { report in … }
+package final class SupervisedTransport: Transport {
+  private let dialer: any Dialer
+  private let shell: String
+  private let timing: LinkTiming
+  private let pulses = IOThreads(limit: 1)
+
+  /// - Parameters:
+  ///   - shell: the words of the POSIX shell that hosts run the supervisor with.
+  ///   - timing: other than the default only in tests.
+  package init(
+    dialer: any Dialer, shell: String = "/bin/sh", timing: LinkTiming = LinkTiming()
+  ) {
+    self.dialer = dialer
+    self.shell = shell
+    self.timing = timing
+  }
+
+  package func connect(
+    to host: Host?, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
+  ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
+    guard let run = StateName.encode(handshake.run),
+      let hostName = StateName.encode(handshake.hostName)
+    else {
+      throw .unsuitable(
+        "the names of the run and the host are too long for a directory",
+        remedy: "give the host a shorter name in the inventory")
+    }
+    guard let pulse = pulses.assign() else {
+      throw .unreachable("this process can't start another thread or was shut down")
+    }
+    let nonce = Self.random()
+    let log = HostLog(host)
+    let link = SupervisorLink(nonce: nonce, timing: timing, log: log, receive: receive)
+    let channel: any ByteChannel
+    do throws(TransportError) {
+      channel = try await dialer.dial(
+        host, command: SupervisorProgram.command(shell: shell), receive: { link.take($0) })
+    } catch {
+      log("no connection: \(error.reason)")
+      throw ProcessLimits.descriptorShortage.map { .unreachable($0) } ?? error
+    }
+    log("a shell answers; starting the supervisor")
+    link.open(
+      channel, pulse: pulse,
+      SupervisorProgram.opening(
+        handshake, run: run, hostName: hostName, nonce: nonce, directoryID: Self.random(),
+        shell: shell))
+    let facts = try await link.handshaken()
+    log("the supervisor is ready; \(facts.freeBytes >> 20) MiB are free")
+    return (link, facts)
+  }
+
+  package func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
+    try await UploadChannel(dialer: dialer, shell: shell, nonce: Self.random(), timing: timing)
+      .bring(uploadData, to: host)
+  }
+
+  package func shutDown() async {
+    await pulses.shutDown()
+    await dialer.shutDown()
+  }
+
+  /// 128 random bits, so that no output looks like ours and no two directories share a name.
+  private static func random() -> String {
+    var generator = SystemRandomNumberGenerator()
+    let number = [generator.next(), generator.next()].map { String($0, radix: 36) }
+    return number.joined()
+  }
+}
+
+/// The timeouts of a link.
+package struct LinkTiming: Sendable {
+  /// For the answer to the handshake, counted from the opening of the channel.
+  package var handshake = Duration.seconds(10)
+  /// From the handshake to the first ping.
+  package var ping = Duration.seconds(20)
+  /// For any sign of life after a ping; also the interval between later pings.
+  package var answer = Duration.seconds(20)
+  /// For the answer to the oldest request, even while bytes keep arriving. Restarts with each answer.
+  package var status = Duration.seconds(120)
+  /// For an upload's first answer, and for each further sign of progress.
+  package var uploadData = Duration.seconds(60)
+  /// For the loop to confirm its exit, before the channel is closed anyway.
+  package var leave = Duration.seconds(3)
+
+  package init() {}
+}

@@ -1,0 +1,103 @@
+import Runbook
+
+/// The supervisor as it is sent to a host, and the command that receives it.
+package enum SupervisorProgram {
+  /// The command for the login shell. It is also valid in csh and fish, and short enough for any limit.
+  /// - Parameter shell: the words of a POSIX shell; tests run it under several.
+  package static func command(shell: String = "/bin/sh") -> String {
+    #"exec \#(shell) -c 'unset TMOUT; IFS= read -r p; eval "$p"'"#
+  }
+
+  /// The first bytes sent on a link: the program, followed by the call of `_hello`.
+  ///
+  /// - Parameters:
+  ///   - nonce: begins every line of the host's answers.
+  ///   - directoryID: the id to give the state directory if it is new.
+  static func opening(
+    _ handshake: Handshake, run: String, hostName: String, nonce: String, directoryID: String,
+    shell: String
+  ) -> [UInt8] {
+    var program = text
+    program += "_hello \(nonce) ".utf8
+    program += ShellWord.quote(shell)
+    program += " \(run) \(hostName) \(EpochName.encode(handshake.epoch)) \(directoryID)".utf8
+    program += " '\(handshake.owner)' '\(handshake.endMark)'\n".utf8
+    return sent(program, nonce)
+  }
+
+  /// Like `opening`, for `bring.sh`, which receives the bytes of an upload.
+  static func bringing(
+    run: String, hostName: String, key: String, _ size: Int, nonce: String
+  ) -> [UInt8] {
+    sent(bringText + "_bring \(nonce) \(run) \(hostName) \(key) \(size)\n".utf8, nonce)
+  }
+
+  static let text = stripped(PackageResources.supervisor_sh)
+  private static let bringText = stripped(PackageResources.bring_sh)
+
+  /// Removes whole-line comments and indentation and shortens long names, since every host has to receive and
+  /// parse the program.
+  private static func stripped(_ program: [UInt8]) -> [UInt8] {
+    var result: [UInt8] = []
+    for line in program.split(separator: UInt8(ascii: "\n")) {
+      let code = line.drop { $0 == UInt8(ascii: " ") }
+      guard let first = code.first, first != UInt8(ascii: "#") else { continue }
+      result += code
+      result.append(UInt8(ascii: "\n"))
+    }
+    return shortened(result)
+  }
+
+  /// Names that frames use have up to this many characters and stay as they are.
+  private static let longestFixedName = 4
+  /// The entry points that the engine calls; their names are not shortened.
+  private static let calls: Set<ArraySlice<UInt8>> = [
+    Array("_hello".utf8)[...], Array("_bring".utf8)[...],
+  ]
+
+  /// Replaces every long name that begins with `_` by `_` and two capital letters. The source must not use
+  /// names of that form.
+  private static func shortened(_ program: [UInt8]) -> [UInt8] {
+    func isWord(_ byte: UInt8) -> Bool {
+      byte == UInt8(ascii: "_") || (48...57).contains(byte) || (65...90).contains(byte)
+        || (97...122).contains(byte)
+    }
+    let pieces = program.split(omittingEmptySubsequences: false) { !isWord($0) }
+    let names = pieces.filter {
+      $0.first == UInt8(ascii: "_") && $0.count > longestFixedName && !calls.contains($0)
+    }
+    let uses = Dictionary(grouping: names) { $0 }.mapValues(\.count)
+    let often = uses.sorted { ($0.value, $1.key.description) > ($1.value, $0.key.description) }
+    var short: [ArraySlice<UInt8>: [UInt8]] = [:]
+    for (number, name) in often.enumerated() {
+      short[name.key] = [UInt8(ascii: "_")] + [number / 26, number % 26].map { UInt8(65 + $0) }
+    }
+    var result: [UInt8] = []
+    for piece in pieces {
+      result += short[piece] ?? Array(piece)
+      if piece.endIndex < program.endIndex { result.append(program[piece.endIndex]) }
+    }
+    return result
+  }
+
+  /// Prefixes the program with a line that reads exactly its bytes and evaluates them.
+  ///
+  /// The shell's `read` would go byte by byte and append line to line; `head` costs less than half of that.
+  /// Some versions of `head` read ahead, so nothing more may be sent until the host answers. In every shell
+  /// `IFS` starts as blank, tab, newline, which gives `_n` its newline without a fork.
+  private static func sent(_ program: [UInt8], _ nonce: String) -> [UInt8] {
+    let reader =
+      "command -v head >/dev/null||{ printf '\\n\(nonce) G\\n\(nonce) U head\\n';exit;};"
+      + "_n=${IFS#??};_p=$(head -c \(program.count));eval \"$_p\"\n"
+    return reader.utf8 + program
+  }
+}
+
+/// Epochs as file names that sort as the numbers do.
+enum EpochName {
+  static func encode(_ epoch: Int) -> String {
+    precondition(epoch >= 0, "greeting: epoch \(epoch)")
+    let digits = String(epoch)
+    return String(repeating: "0", count: max(0, 19 - digits.count)) + digits
+  }
+}

@@ -1,0 +1,59 @@
+import Glibc
+import Runbook
+import RunbookApp
+import RunbookSystem
+
+/// Hosts that are visited one after the other, outside any run, to see what runs left there.
+@MainActor struct HostVisits {
+  let hosts: HostOptions
+  let common: CommonOptions
+  /// Names the temporary directory that the visit uses on each host.
+  let purpose: String
+  var patience = ProgressNotice()
+
+  /// Visits each host; nil is this machine. Unreachable hosts are reported on standard error.
+  ///
+  /// - Returns: `done`, or `unreachable`.
+  func forEach(
+    _ places: [Runbook.Host?],
+    _ body: (Runbook.Host?, HostInquiry) async throws(TransportError) -> Void
+  ) async -> ExitStatus {
+    let transport = SessionTransport(hosts.access)
+    let clock = SystemClock()
+    let name = "\(purpose)-\(clock.now().milliseconds)-\(getpid())"
+    var status = ExitStatus.done
+    defer { patience.end() }
+    for (index, place) in places.enumerated() {
+      patience.begins("asking \(Words.host(place?.name)), \(index + 1) of \(places.count)")
+      do throws(TransportError) {
+        let host = try await HostInquiry.open(transport, to: place, name: name, clock: clock)
+        do throws(TransportError) {
+          try await body(place, host)
+        } catch {
+          await host.close()
+          throw error
+        }
+        await host.close()
+      } catch {
+        status = .unreachable
+        var line = Line()
+        line.append(ShownState.failed.glyph)
+        line.append(" " + Words.host(place?.name), .strong)
+        line.append(": " + error.reason)
+        let lines = [line] + (error.remedy.map { [Line("    do      " + $0)] } ?? [])
+        Output.error.write(lines.rendered(common.errorStyle))
+      }
+    }
+    await transport.shutDown()
+    return status
+  }
+
+  /// This machine and the hosts of several runs. Each login appears once, with the newest run's details.
+  static func places(of bindings: [Binding]) -> [Runbook.Host?] {
+    var seen: Set<String> = []
+    let all = bindings.flatMap(\.hosts).filter {
+      seen.insert("\($0.user ?? "")@\($0.address):\($0.port ?? 22)").inserted
+    }
+    return [nil] + all
+  }
+}

@@ -1,0 +1,74 @@
+import Runbook
+import RunbookApp
+import RunbookSystem
+
+/// The output of `reprise` without arguments: waiting runs, available runbooks and first commands.
+@MainActor enum Overview {
+  /// The most entries per list. `reprise runs` and `reprise list` show the rest.
+  private static let most = 12
+
+  static func lines() async -> [Line] {
+    let waiting = await waitingRuns()
+    let runbooks = runbooks()
+    var lines: [Line] = []
+    for part in [waiting, runbooks] where !part.isEmpty { lines += part + [""] }
+    var table = TextTable()
+    if !runbooks.isEmpty { table.add(["  reprise run NAME", "run one of them"]) }
+    table.add(["  reprise new NAME", "write one, also of commands that you have just typed"])
+    table.add(["  reprise help", "all commands"])
+    lines += table.lines
+    return lines + ["", "Usage: reprise COMMAND"]
+  }
+
+  /// The runs that wait to be resumed or answered, each with the command to do so.
+  private static func waitingRuns() async -> [Line] {
+    let state = Terminal.environment("REPRISE_STATE") ?? DefaultPlaces.state
+    let commands = Commands()
+    var table = TextTable()
+    do {
+      let store = try await StateLocation.openStore(state)
+      for run in try await store.runs(limit: 1000) where !run.isOver {
+        let row = try await store.detailed(run)
+        var command = commands.resume(run.id, Commands.limit(row.limit))
+        if run.owner != nil {
+          let tasks = try await row.isWaiting ? store.state(of: run.id).questions : []
+          guard let task = tasks.first else { continue }
+          command = commands.approve(run.id, task.step.description)
+        } else if !row.isResumable {
+          continue
+        }
+        table.add([Line("  " + run.runbook), Line(row.word), Line(command, .strong)])
+        if table.lines.count == most { break }
+      }
+    } catch CommandError.noRuns {
+      return []
+    } catch {
+      let place = StateLocation.shown(state)
+      return [Line("The runs in \(place) can't be read: `reprise doctor` says why.", .bad)]
+    }
+    return table.lines.isEmpty ? [] : ["Runs that wait for somebody:"] + table.lines
+  }
+
+  private static func runbooks() -> [Line] {
+    let directory = RunbookDirectory(path: DefaultPlaces.runbooks)
+    let names = directory.names
+    if names.isEmpty { return [] }
+    var table = TextTable()
+    for name in names.prefix(most) {
+      table.add([
+        Line("  " + name, .strong), Line(title(of: Path.join(directory.path, name + ".runbook"))),
+      ])
+    }
+    let place = directory.path == BuiltInRunbooks.directory ? "this program" : directory.path
+    let rest = names.count > most ? [Line("  … `reprise list` has all \(names.count)", .quiet)] : []
+    return [Line("Runbooks in \(place):")] + table.lines + rest
+  }
+
+  /// Reads a runbook's title without compiling it, so that the overview appears at once.
+  static func title(of file: String) -> String {
+    let lines = (try? TextFile.read(file).bytes)?.split(separator: 0x0A) ?? []
+    guard let header = lines.first(where: { $0.starts(with: "runbook ".utf8) }) else { return "" }
+    let parts = String(decoding: header, as: UTF8.self).split(separator: "\"")
+    return parts.count > 1 ? String(parts[1]) : ""
+  }
+}

@@ -1,0 +1,226 @@
+import Runbook
+import RunbookApp
+import RunbookSystem
+import Synchronization
+
+/// A run that this process drives, with its screen and its signals.
+@MainActor struct WatchedRun {
+  var session: RunSession
+  /// Milliseconds that each step took in an earlier run.
+  var expected: [StepPath: Int]
+  /// Lines to print before driving starts.
+  var introduction: [Line] = []
+
+  /// How the run is displayed and how its hosts are reached.
+  struct Manner {
+    var common: CommonOptions
+    var hosts: HostOptions
+    var driving: DrivingOptions
+    /// Every question is answered with yes.
+    var confirmsAll: Bool
+    var isJSON: Bool
+    /// Show only the closing lines. For commands that print their own JSON.
+    var isQuiet = false
+    /// The connection options stored with the run. Suggested commands need not repeat them.
+    var kept: [String] = []
+
+    var commands: Commands {
+      Commands(
+        stateFlags: common.location.stateFlags, hostFlags: hosts.kept == kept ? [] : hosts.flags,
+        runFlags: hosts.flags, runbooks: DefaultPlaces.wholeRunbooks)
+    }
+    /// A copy with missing connection options filled in from the run.
+    func knowing(_ run: RunDescription?) -> Manner {
+      var manner = self
+      manner.kept = run?.connection ?? []
+      manner.hosts = hosts.completed(by: manner.kept)
+      return manner
+    }
+    /// A person is at the terminal and can be asked.
+    var isAttended: Bool { !isJSON && Terminal.isAttended }
+    var driveOptions: DriveOptions {
+      driving.options(confirmsAll: confirmsAll, isAttended: isAttended)
+    }
+    /// Whether to use the live view. `--verbose` output would corrupt a frame that is redrawn in place.
+    var isLive: Bool { !isJSON && !hosts.verbose && Terminal.isCapable(.standard) }
+    /// The stream for the closing lines: standard error if standard output carries JSON.
+    var output: Output { isJSON ? .error : .standard }
+    var style: Style { isJSON ? common.errorStyle : common.style }
+  }
+
+  /// Drives the run until it ends or stops, then prints its status and how to continue.
+  func drive(_ manner: Manner) async throws -> ExitStatus {
+    let manner = manner.knowing(session.opening.state.description)
+    var session = session
+    do throws(SecretProblem) {
+      try await session.readSecrets()
+    } catch {
+      if Person.isStandby { await session.leave(lacking: "\(error.name): \(error.reason)") }
+      await session.journal.release()
+      throw CommandError.secret(error)
+    }
+    manner.output.write(introduction.rendered(manner.style))
+    let screen = Screen(renderer(manner))
+    let (commands, sender) = AsyncStream.makeStream(of: OperatorCommand.self)
+    let interruptions = Interruptions(lastWord: manner.commands.resume(session.opening.state)) {
+      screen.show(.detaching)
+      sender.yield(.detach)
+    }
+    interruptions.start(screen: screen)
+    if manner.isAttended { listen(interruptions, screen, sender) }
+    screen.start()
+    var isShown = true
+    let messenger = Messenger(session.store, state: manner.common.location.state) { notice in
+      if isShown {
+        screen.show(.engine(.notice(notice)))
+      } else {
+        Output.error.write(Printable.text(notice) + "\n")
+      }
+    }
+    messenger.start(isUrgent: session.opening.state.plan.receivers != nil)
+    let hasRecorded = Mutex(false)
+    let (end, state) = await session.drive(reaching: manner.hosts.access, commands: commands) {
+      update in
+      if case .facts = update { hasRecorded.withLock { $0 = true } }
+      screen.show(.engine(update))
+      if Output.standard.isTerminalGone { interruptions.terminalIsGone() }
+    }
+    isShown = false
+    await screen.close()
+    interruptions.runIsOver()
+    await close(end, state, manner, hasRecorded: hasRecorded.withLock(\.self))
+    let status =
+      session.isRollbackRequested && end == .ended(.rolledBack) ? ExitStatus.done : ExitStatus(end)
+    // Notifications may be slow. The result is already printed, so a signal may now end the process.
+    interruptions.end(with: status)
+    await messenger.finish(session.run)
+    interruptions.stop()
+    if manner.isAttended, end == .stopped(.inDoubt) {
+      interruptions.restoreSignals()
+      if let next = try await decideAboutChanges(state, manner) {
+        return try await next.drive(manner)
+      }
+    }
+    return status
+  }
+
+  /// Asks once whether to restore or leave all files that were changed after the run left them. Returns the
+  /// resumed run, or nil if the decision is postponed.
+  private func decideAboutChanges(
+    _ state: RunState, _ manner: Manner
+  ) async throws -> WatchedRun? {
+    let doubts = state.doubts
+    guard doubts.allSatisfy({ $0.doubt == .changed }) else { return nil }
+    let answer = Terminal.answer(
+      to: "Decide now? b: put back what was there, l: leave it, Enter: later ", on: manner.output)
+    guard answer == "b" || answer == "l" else { return nil }
+    let names = doubts.map { doubt in
+      var name = TaskName(doubt.task.step)
+      name.host = doubt.task.host
+      name.batch = doubt.task.batch
+      return name
+    }
+    let resumed = try await RunSession.resume(
+      session.store, run: session.run,
+      { _ in
+        var resumeOptions = ResumeOptions()
+        resumeOptions.only = state.owner.only?.sorted()
+        if answer == "b" { resumeOptions.rerun = names } else { resumeOptions.accepted = names }
+        return resumeOptions
+      }, options: manner.driveOptions)
+    // If somebody else took the run first, the closing lines above still say how to continue.
+    return (try? resumed.get()).map { WatchedRun(session: $0, expected: expected) }
+  }
+
+  private func renderer(_ manner: Manner) -> any Renderer {
+    if manner.isQuiet { return SilentRenderer() }
+    if manner.isJSON { return JSONRenderer(run: session.run, sequence: session.eventCount) }
+    if manner.isLive {
+      return LiveRenderer(
+        view: LiveView(
+          state: session.before, commands: manner.commands,
+          liveProgress: LiveProgress(expected: expected)),
+        style: manner.style)
+    }
+    return PlainRenderer(
+      log: PlainLog(state: session.before, clock: .local, commands: manner.commands),
+      style: manner.style, isAttended: manner.isAttended,
+      isPatient: manner.driving.waitForAnswers && !manner.isAttended)
+  }
+
+  /// Answers to a `confirm`, typed below the frame.
+  private func listen(
+    _ interruptions: Interruptions, _ screen: Screen,
+    _ sender: AsyncStream<OperatorCommand>.Continuation
+  ) {
+    let person = Person.current.signature
+    let state = session.opening.state
+    interruptions.readLines { text in
+      if let text { screen.show(.typed(text)) }
+      guard let question = screen.question() else { return }
+      // End of input: nobody will answer, so stop as if there were no terminal.
+      guard let text else { return interruptions.leave() }
+      let answer = text.lowercased().filter { !$0.isWhitespace }
+      if ["y", "yes", "n", "no"].contains(answer), !state.mayAnswerHere(question.step) {
+        if case .usage(let what, let help) = CommandError.mayNotAnswer(question.step, state) {
+          screen.show(.engine(.notice("\(what); \(help)")))
+        }
+        return
+      }
+      switch answer {
+      case "y", "yes": sender.yield(.confirm(question, by: person))
+      case "n", "no": sender.yield(.deny(question, by: person))
+      default: screen.show(.unclear)
+      }
+    }
+  }
+
+  private func close(
+    _ end: DriveEnd, _ state: RunState, _ manner: Manner, hasRecorded: Bool
+  ) async {
+    var evidence = ClosingText.Evidence()
+    // Don't read a damaged journal again: a truncated file may crash this process.
+    if case .journalFailed(.damaged) = end {
+    } else {
+      evidence = await session.store.evidence(of: state)
+    }
+    let text = ClosingText(
+      state, clock: .local, commands: manner.commands, now: SystemClock().now(),
+      evidence: evidence)
+    let lines: [Line]
+    switch end {
+    case .ended(let outcome): lines = text.lines(ended: outcome)
+    case .stopped(let reason): lines = text.lines(stopped: reason)
+    case .journalFailed(let error):
+      Output.error.write(
+        ErrorText(commands: manner.commands, style: manner.common.errorStyle).text(error))
+      lines = hasRecorded ? self.lines(after: error, text) : Self.again(error, manner.common)
+    }
+    manner.output.write(lines.rendered(manner.style))
+  }
+
+  private func lines(after error: JournalError, _ text: ClosingText) -> [Line] {
+    switch error {
+    case .lockHeld: text.lines(unrecorded: "When that run has ended")
+    case .owned, .superseded: text.lines(stopped: .superseded)
+    case .notWritable, .full, .busy, .away:
+      text.lines(unrecorded: "When the state can be written again")
+    case .notFound, .noSuchRun, .ambiguousRun, .damaged, .newerVersion, .networkFilesystem,
+      .foreign, .tracked, .outdated, .forgotten, .copied, .other:
+      text.lines(unrecorded: "When the state is mended")
+    }
+  }
+
+  /// The closing lines if nothing was recorded: nothing was started, so suggest the same command again.
+  private static func again(_ error: JournalError, _ common: CommonOptions) -> [Line] {
+    var lead = "Nothing was started. To try again:  "
+    if case .lockHeld = error { lead = "Nothing was started. When that run has ended:  " }
+    // Don't print the state's password.
+    let words = CommandLine.arguments.dropFirst().map { word in
+      let state = common.stateOption
+      return Commands.quoted(
+        state.map { word.replacing($0, with: StateLocation.shown($0)) } ?? word)
+    }
+    return Line(lead).ending(with: (["reprise"] + words).joined(separator: " "))
+  }
+}
