@@ -10,7 +10,7 @@ struct StoredRunTests {
     URL(fileURLWithPath: #filePath).deletingLastPathComponent().path + "/Fixtures/stored"
 
   static let journals = ((try? FileManager.default.contentsOfDirectory(atPath: fixtures)) ?? [])
-    .filter { $0.hasSuffix(".sqlite") }.sorted()
+    .filter { $0.hasSuffix(".sqlite") || $0.hasSuffix(".pgsql") }.sorted()
 
   /// Where local steps begin: in the operator's home for the first version, then where the runbook lay.
   private func start(_ journal: String, in place: Workplace) -> String {
@@ -20,10 +20,16 @@ struct StoredRunTests {
   /// A place with a copy of the journal, and what the run left where its steps begin.
   private func place(_ journal: String) async throws -> Workplace {
     let place = try Workplace()
-    try FileManager.default.createDirectory(
-      atPath: place.directory + "/state", withIntermediateDirectories: true)
-    try FileManager.default.copyItem(
-      atPath: "\(Self.fixtures)/\(journal)", toPath: place.directory + "/state/reprise.sqlite")
+    let fixture = "\(Self.fixtures)/\(journal)"
+    var state = place.directory + "/state"
+    var load = "mkdir state && cp '\(fixture)' state/reprise.sqlite"
+    if journal.hasSuffix(".pgsql") {
+      state = try PostgresServer.shared.database("stored\(UInt32.random(in: 0 ... .max))")
+      load = "psql -Xq -v ON_ERROR_STOP=1 -f '\(fixture)' \(state)"
+    }
+    let loaded = try await place.shell(load)
+    try #require(loaded.status == 0, "\(loaded.text)")
+    try place.write("location", state)
     let start = start(journal, in: place)
     try FileManager.default.createDirectory(atPath: start, withIntermediateDirectories: true)
     try "x\n".write(toFile: start + "/prepared", atomically: true, encoding: .utf8)
@@ -46,7 +52,7 @@ struct StoredRunTests {
     var runs: [(id: String, directoryID: String)] = []
     for name in ["stored", "undone"] {
       let events = try await place.shell(
-        "\"$reprise\" history \(name) --events --json --state state"
+        "\"$reprise\" history \(name) --events --json --state \"$(cat location)\""
       ).text
       let id = try #require(events.firstMatch(of: #/"run":"([^"]+)"/#)).1
       let directory = try #require(events.matches(of: #/"directoryID":"([^"]+)"/#).last).1
@@ -67,7 +73,9 @@ struct StoredRunTests {
     _ arguments: String..., in place: Workplace
   ) async throws -> RepriseProcess.Result {
     try await RepriseProcess(
-      arguments + ["--state", place.directory + "/state"], in: place.directory,
+      arguments + [
+        "--state", String(contentsOfFile: place.directory + "/location", encoding: .utf8),
+      ], in: place.directory,
       environment: [
         "HOME": place.directory, "XDG_STATE_HOME": place.directory + "/supervisor",
         "STORED_TOKEN": "a stored token",

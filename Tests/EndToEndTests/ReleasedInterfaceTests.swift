@@ -1,0 +1,23 @@
+import Foundation
+import RunbookTestSupport
+import Testing
+
+/// Commands, flags, exit codes, JSON fields, routes, and the shipped runbooks' inputs and step paths may be
+/// added to, but never removed or redefined.
+@Suite("The released interface")
+struct ReleasedInterfaceTests {
+  @Test(.timeLimit(.minutes(5)), arguments: ["a3c996c"])
+  func isStillThere(release: String) async throws {
+    let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().path
+    let fixtures = tests + "/Fixtures/released"
+    let place = try Workplace()
+    let current = try await place.shell(
+      "python3 '\(fixtures)/interface.py' \"$reprise\" '\(tests)/../../runbooks'")
+    try #require(current.status == 0, "\(current.text)")
+    let released = try String(contentsOfFile: "\(fixtures)/\(release).txt", encoding: .utf8)
+      .split(separator: "\n")
+    #expect(released.count > 1000)
+    let missing = Set(released).subtracting(current.text.split(separator: "\n")).sorted()
+    #expect(missing == [])
+  }
+}
