@@ -100,7 +100,7 @@ enum Main {
 
       OPTIONS:
         -h, --help              Show help information.
-        --version               The commit that this program was made of.
+        --version               Show the version.
 
       SUBCOMMANDS:
       \(rows.joined(separator: "\n"))

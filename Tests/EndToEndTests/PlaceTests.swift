@@ -109,7 +109,10 @@ struct PlaceTests {
 
   @Test func runbooksInTheProgramAreThereWhereNoOthersAre() async throws {
     let place = try Workplace()
-    _ = try await place.shell("mkdir -p own/parts")
+    _ = try await place.shell("mkdir -p own/parts own/examples/parts")
+    try place.write("own/examples/parts/deep.runbook", "part deep() { step c { check `true` } }")
+    #expect(
+      try await place.reprise("--version").text.wholeMatch(of: /reprise \d+\.\d+\.\d+\n/) != nil)
     try place.write(
       "own/hello.runbook",
       "runbook hello \"Built in\" { use more(text: \"x\") step a { run `true` no rollback \"a test\" } }"
@@ -126,7 +129,9 @@ struct PlaceTests {
       ../one list --copy runbooks; diff -r runbooks ../own; echo copied; ../one list
       """)
     #expect(ran.status == 0, "\(ran.text)")
-    #expect(ran.text.contains(/reprise ([0-9a-f]+ )?of [0-9]{4}-[0-9]{2}-[0-9]{2}/), "\(ran.text)")
+    #expect(
+      ran.text.contains(/reprise [0-9.]+ \(([0-9a-f]+ )?of [0-9]{4}-[0-9]{2}-[0-9]{2}\)/),
+      "\(ran.text)")
     #expect(ran.text.contains("no runbook is called `helo` in this program"), "\(ran.text)")
     #expect(ran.text.contains("reprise:/hello.runbook: no mistakes"), "\(ran.text)")
     #expect(ran.text.contains("copied"), "\(ran.text)")

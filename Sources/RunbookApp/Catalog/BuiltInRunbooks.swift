@@ -13,9 +13,9 @@ package enum BuiltInRunbooks {
 
   package static var isEmpty: Bool { files.isEmpty }
 
-  /// The commit that this program was built from, and its date.
+  /// The version number and, in a release build, the commit and its date.
   package static var version: String {
-    files["version"].map { String(decoding: $0, as: UTF8.self) } ?? "built from its sources"
+    "1.1.0" + (files["version"].map { " (\(String(decoding: $0, as: UTF8.self)))" } ?? "")
   }
 
   /// The content of an embedded file; nil for any other path.
@@ -31,10 +31,11 @@ package enum BuiltInRunbooks {
 
   /// Writes all of them to a new directory, to be read and changed there.
   package static func copy(to target: String) throws(CommandError) {
-    let below = ["parts", "tests"].filter { name in
-      files.keys.contains { $0.hasPrefix(name + "/") }
-    }
-    let directories = [target] + below.map { Path.join(target, $0) }
+    let below: Set<String> = Set(
+      files.keys.flatMap { name in
+        name.indices.filter { name[$0] == "/" }.map { String(name[..<$0]) }
+      })
+    let directories = [target] + below.sorted().map { Path.join(target, $0) }
     for directory in directories where mkdir(directory, 0o777) != 0 {
       throw .output(reason: "\(directory): " + String(cString: strerror(errno)))
     }
