@@ -15,7 +15,8 @@ demo:
 
 test:
 	.ci/packages build test
-	swift build --build-tests
+	.ci/lint
+	swift build --build-tests -Xswiftc -warnings-as-errors
 	.ci/test
 
 # The same with everything of which make test takes a sample, as often as somebody has time for it.
@@ -55,9 +56,9 @@ install:
 	@test -e .build/reprise || { echo "make release comes first" >&2; exit 69; }
 	DESTDIR=$(DESTDIR) .ci/install .build/reprise $(PREFIX)
 
-# A package for Debian 12, with the runbook hello alone.
+# A package for Debian 12, of the same file.
 package: release
-	.ci/package .build/release/reprise
+	.ci/package .build/reprise
 
 bench:
 	Benchmarks/run
@@ -75,17 +76,11 @@ fuzz-host:
 soak-runs:
 	swift run -c release -Xswiftc -enable-testing soak-runs
 
-SWIFT_FILES := Package.swift Sources Tests
-# The scripts that hosts run have no #! line: they are handed to the host's sh, with values in its
-# environment.
-HOST_SCRIPTS := $(wildcard Sources/Runbook/Engine/Actions/*.sh)
-lint: lab-lint
-	swift format lint --strict --recursive $(SWIFT_FILES)
-	shellcheck .ci/* docs/demo Benchmarks/run Sources/RunbookTransport/supervisor.sh
-	shellcheck --shell=sh --exclude=SC2154,SC2034 $(HOST_SCRIPTS)
+lint:
+	.ci/lint
 
 format:
-	swift format --in-place --recursive $(SWIFT_FILES)
+	.ci/lint --fix
 
 lab:
 	lab/up
