@@ -62,7 +62,10 @@ package struct Invitations {
   }
 
   /// Invites a guest. An existing invitation with the same name and rights is reused, with its secret.
-  package mutating func invite(_ name: String, mayWrite: Bool) -> Guest {
+  ///
+  /// - Parameter mayWrite: nil keeps an existing guest's rights, and lets a new guest write.
+  package mutating func invite(_ name: String, mayWrite: Bool? = nil) -> Guest {
+    let mayWrite = mayWrite ?? known(name).mayWrite
     if let known = guests.first(where: { $0.name == name }), known.mayWrite == mayWrite {
       return known
     }

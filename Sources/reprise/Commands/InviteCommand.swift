@@ -18,10 +18,13 @@ struct InviteCommand: Command {
 
   @Argument(help: "A person, as history is to name them.") var name: String?
   @Flag(help: "They may look, not answer.") var readOnly = false
+  @Flag(help: "Let a read-only guest answer and start runs, with a new address.")
+  var readWrite = false
   @Flag(help: "Let them in no more.") var remove = false
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
+    if readOnly, readWrite { throw ValidationError("use --read-only or --read-write, not both") }
     guard let name else { return }
     guard (1...64).contains(name.count), name == Printable.text(name) else {
       throw ValidationError("a name has 1 to 64 characters, none of them a control character")
@@ -46,7 +49,10 @@ struct InviteCommand: Command {
       try invitations.save()
       return .done
     }
-    let guest = invitations.invite(name, mayWrite: !readOnly)
+    let guest = invitations.invite(name, mayWrite: readOnly || readWrite ? readWrite : nil)
+    if !readOnly, !guest.mayWrite {
+      Output.error.write("\(name) remains read-only; use --read-write to change that.\n")
+    }
     try invitations.save()
     Output.standard.write(invitations.address(of: guest) + "\n")
     return .done

@@ -67,7 +67,7 @@ struct ServeCommand: Command {
     var invitations = try Invitations(state: common.location.state)
     let shown = host.contains(":") ? "[\(host)]" : host.isEmpty ? "127.0.0.1" : host
     invitations.listens(on: url ?? "http://\(shown):\(server.port)")
-    let guest = invitations.invite(Person.current.name, mayWrite: true)
+    let guest = invitations.invite(Person.current.name)
     try invitations.save()
     Output.standard.write(invitations.address(of: guest) + "\n")
     let messenger = Messenger(store, state: common.location.state) { Output.error.write($0 + "\n") }
