@@ -12,7 +12,7 @@ package struct EditedRunbook: Sendable {
 
   /// Rereads the file that the run was started from.
   ///
-  /// Inputs keep their values, except that one whose value equals the old default gets the current default.
+  /// Inputs that the operator gave keep their values; the others get the current defaults.
   ///
   /// The `given` inputs and the `inventory` override those of the run.
   package static func of(
@@ -24,7 +24,7 @@ package struct EditedRunbook: Sendable {
     for input in loaded.plan.inputs {
       guard let value = state.binding.inputs[input.name] else { continue }
       let old = state.plan.inputs.first { $0.name == input.name }
-      if old?.defaultValue != value { inputs[input.name] = value.inputText }
+      if old.map(state.binding.isGiven) ?? true { inputs[input.name] = value.inputText }
     }
     inputs.merge(given) { $1 }
     let (binding, warnings) = try RunbookDirectory.bind(

@@ -53,6 +53,9 @@ package struct PlanDifference: Hashable, Sendable {
     around += Self.parts(was.values, becomes.values).filter {
       $0.before != nil && $0.after != nil && shown.insert($0).inserted
     }
+    let masks = [CredentialMask(old, oldBinding), CredentialMask(new, newBinding)]
+    around = around.map { $0.masked(by: masks) }
+    changed = changed.map { Change(step: $0.step, parts: $0.parts.map { $0.masked(by: masks) }) }
   }
 
   /// Hosts in both bindings whose user, address or port changed.

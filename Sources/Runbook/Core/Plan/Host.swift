@@ -14,6 +14,8 @@ package struct Binding: Codable, Hashable, Sendable {
   /// The members of each group that is known before the run, in inventory order.
   package var groups: [GroupID: [String]]
   package var inputs: [String: Value]
+  /// The names of the inputs that the operator gave. Nil if there are none, and in older runs.
+  package var givenInputs: [String]?
   /// The hosts that `--limit` removed from each group; nil if it removed none.
   package var lost: [GroupID: [String]]?
   /// Names and addresses of each group before `--limit`, which `$db` and `$db_addresses` still list. Nil if
@@ -25,6 +27,11 @@ package struct Binding: Codable, Hashable, Sendable {
     self.hosts = hosts
     self.groups = groups
     self.inputs = inputs
+  }
+
+  /// Whether the operator chose the input's value, even if it equals the default.
+  package func isGiven(_ input: InputDeclaration) -> Bool {
+    givenInputs?.contains(input.name) ?? false || inputs[input.name] != input.defaultValue
   }
 
   package func host(_ name: String) -> Host? { hosts.first { $0.name == name } }

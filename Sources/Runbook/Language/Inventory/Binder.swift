@@ -36,8 +36,9 @@ package struct Binder {
     let found = binder.diagnostics.inReadingOrder()
     guard !binder.diagnostics.hasErrors else { return (nil, found) }
     let hosts = (inventory?.rows ?? []).enumerated().filter { binder.selected.contains($0.offset) }
-    let binding = Binding(
+    var binding = Binding(
       hosts: hosts.map(\.element.host), groups: binder.members, inputs: binder.inputs)
+    binding.givenInputs = inputs.isEmpty ? nil : inputs.keys.sorted()
     return (binding, found)
   }
 

@@ -27,7 +27,7 @@ package struct Commands: Hashable, Sendable {
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
     var words = [file(of: state)]
     for input in state.plan.inputs {
-      guard let value = state.binding.inputs[input.name], value != input.defaultValue else {
+      guard let value = state.binding.inputs[input.name], state.binding.isGiven(input) else {
         continue
       }
       words += ["--input", input.name + "=" + value.inputText]
