@@ -22,9 +22,14 @@ package enum Terminal {
 
   /// Asks a question and returns the answer in lower case, without whitespace.
   package static func answer(to question: String, on output: Output = .standard) -> String {
+    discardTypeahead()
     output.write(question + " ")
+    defer { AnswerDebouncer.terminal.questionClosed() }
     return readLine()?.lowercased().filter { !$0.isWhitespace } ?? ""
   }
+
+  /// Drops unread input: what was typed before a question appeared is not an answer to it.
+  package static func discardTypeahead() { tcflush(0, TCIFLUSH) }
 
   package static func isYes(to question: String, on output: Output = .standard) -> Bool {
     ["y", "yes"].contains(answer(to: question + " [y/n]", on: output))

@@ -83,6 +83,16 @@ final class Browser {
     _ = try await run("document.querySelector('\(selector)').click()")
   }
 
+  /// WebDriver's code for the Enter key.
+  static let enter = "\u{E007}"
+
+  /// Presses real keys, so that the browser's default actions apply.
+  func type(_ keys: String, into selector: String) async throws {
+    let found = try await ask("POST", "/element", ["using": "css selector", "value": selector])
+    let element = try #require((found as? [String: String])?.values.first)
+    _ = try await ask("POST", "/element/\(element)/value", ["text": keys])
+  }
+
   func complaints() async throws -> [String] {
     let log = try await ask("POST", "/se/log", ["type": "browser"]) as? [[String: Any]] ?? []
     return log.compactMap { $0["message"] as? String }

@@ -41,6 +41,7 @@ struct ShowCommand: Command {
     let tree =
       [head] + LimitText.lines(state.plan, state.binding) + StepGraphText(state, now: now).lines
     Output.standard.write(tree.rendered(common.style, width: common.tableWidth))
+    Output.standard.write(RunInput.lines(of: state).rendered(common.style))
     Output.standard.write(await closing(summary, state, store).rendered(common.style))
     return .done
   }

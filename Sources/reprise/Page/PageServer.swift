@@ -248,7 +248,8 @@ extension PageServer {
       return redirect(to: back + "?note=others")
     }
     let isApproved = answer == "yes"
-    let said = String((form["comment"] ?? "").prefix(ApproveCommand.longestComment))
+    let said = String(
+      (form["comment"] ?? "").replacing("\r\n", with: " ").prefix(ApproveCommand.longestComment))
     let comment = said.allSatisfy(\.isWhitespace) ? nil : said
     if summary.owner != nil {
       let request = OwnerRequest(store: store, run: run, patience: 10_000)

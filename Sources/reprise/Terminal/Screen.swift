@@ -14,6 +14,11 @@ enum ScreenUpdate: Sendable {
   case typed(String)
   /// The typed line is not a valid answer.
   case unclear
+
+  fileprivate var closesQuestion: Bool {
+    guard case .engine(.facts(let facts)) = self else { return false }
+    return facts.contains { if case .confirmed = $0.event { true } else { false } }
+  }
 }
 
 /// One way of showing a run that is driven: on a terminal, as lines, as JSON.
@@ -78,7 +83,11 @@ final class Screen: Sendable {
       defer { inbox = Inbox() }
       return inbox.updates
     }
-    if !updates.isEmpty { renderer.withLock { $0.take(updates, at: clock.now()) } }
+    if updates.isEmpty { return }
+    renderer.withLock { renderer in
+      renderer.take(updates, at: clock.now())
+      if updates.contains(where: \.closesQuestion) { AnswerDebouncer.terminal.questionClosed() }
+    }
   }
 }
 

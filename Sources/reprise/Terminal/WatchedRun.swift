@@ -155,6 +155,7 @@ import Synchronization
   ) {
     let person = Person.current.signature
     let state = session.opening.state
+    Terminal.discardTypeahead()
     interruptions.readLines { text in
       if let text { screen.show(.typed(text)) }
       guard let question = screen.question() else { return }
@@ -168,7 +169,13 @@ import Synchronization
         return
       }
       switch answer {
-      case "y", "yes": sender.yield(.confirm(question, by: person))
+      case "y", "yes":
+        guard AnswerDebouncer.terminal.acceptsYes() else {
+          let notice = "Ignored a yes typed within a second of the previous answer."
+          screen.show(.engine(.notice(notice)))
+          return screen.show(.unclear)
+        }
+        sender.yield(.confirm(question, by: person))
       case "n", "no": sender.yield(.deny(question, by: person))
       default: screen.show(.unclear)
       }
@@ -190,6 +197,8 @@ import Synchronization
     let lines: [Line]
     switch end {
     case .ended(let outcome): lines = text.lines(ended: outcome)
+    case .stopped(.waitingForPerson):
+      lines = RunInput.lines(of: state) + text.lines(stopped: .waitingForPerson)
     case .stopped(let reason): lines = text.lines(stopped: reason)
     case .journalFailed(let error):
       Output.error.write(

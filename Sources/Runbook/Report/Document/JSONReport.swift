@@ -12,7 +12,8 @@ package enum JSONReport {
         ("limit", document.description.limit.unlessEmpty), ("owners", document.owners),
         ("events", document.events), ("chainHead", document.chainHead),
         ("tasks", document.rows.map { Task(row: $0, words: words) }), ("checks", document.checks),
-        ("outputs", document.outputs), ("decisions", document.decisions))
+        ("outputs", document.outputs), ("decisions", document.decisions),
+        ("inputs", document.inputs))
     }
     return text + "\n"
   }

@@ -80,6 +80,10 @@ struct ReportPage {
       .table(
         ["", words("condition", "condition"), words("hosts", "hôtes"), words("found", "constaté")],
         conditions))
+    add(
+      words("Inputs", "Paramètres"),
+      .items(document.inputs.map { ReportBlock.Item(name: $0.name, value: $0.value, isCode: true) })
+    )
     add(words("Decisions of people", "Décisions"), .items(decisions))
     let evidence = outputs.filter { $0.value.contains("\n") }
     if !evidence.isEmpty { blocks.append(.heading(words("Evidence", "Pièces"))) }

@@ -105,6 +105,7 @@ package struct RunDocument: Sendable {
   package var description: RunDescription
   package var documentation: String
   package var hosts: [String]
+  package var inputs: [RunInput]
   package var started: Timestamp?
   package var ended: Timestamp?
   package var outcome: RunOutcome?
@@ -132,6 +133,7 @@ package struct RunDocument: Sendable {
       ?? RunDescription(id: "", runbook: state.plan.name, title: nil, operator: "", machine: "")
     documentation = state.plan.documentation
     hosts = state.binding.hosts.map(\.name)
+    inputs = RunInput.all(of: state)
     started = state.startedAt
     ended = state.endedAt ?? (state.owner.stopReason == nil ? nil : state.lastEventAt)
     outcome = state.outcome

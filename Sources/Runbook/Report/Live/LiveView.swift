@@ -36,7 +36,7 @@ package struct LiveView: Sendable {
   /// At most `height` lines, each at most `width` columns wide when rendered with that width.
   package func frame(width: Int, height: Int, now: Timestamp) -> [Line] {
     let head = [header(now: now, width: width)]
-    let foot = footer(now: now, width: width)
+    let foot = footer(now: now, width: width, height: height)
     let room = max(1, height - head.count - foot.count)
     var body: [Line] = []
     for detail in LiveTree.Detail.allCases {
@@ -58,7 +58,7 @@ package struct LiveView: Sendable {
     return Line(title: state.plan.title ?? state.plan.name, Line(facts), width: width)
   }
 
-  private func footer(now: Timestamp, width: Int) -> [Line] {
+  private func footer(now: Timestamp, width: Int, height: Int) -> [Line] {
     if isOver { return [] }
     var lines = ConnectionLines(state, liveProgress, now: now).lines
     guard state.outcome == nil else { return lines }
@@ -66,6 +66,8 @@ package struct LiveView: Sendable {
     if isDetaching {
       lines.append(Line("Detaching; `\(command)` picks it up. Ctrl-C again: at once.", .quiet))
     } else if let question = waitingQuestion(width: width) {
+      let room = min(height / 3, height - 2 - lines.count - question.count)
+      if room > 0 { lines += RunInput.lines(of: state, width: width, maxLines: room) }
       lines += question
     } else {
       let hints = [

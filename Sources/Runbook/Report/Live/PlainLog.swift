@@ -136,12 +136,14 @@ package struct PlainLog: Sendable {
     line.append(text, .strong)
     if let who = state.answerersText(id.step) { line.append(" (\(who))") }
     line.append("  type y or n, then Enter", .strong)
-    return [stamped(line, now)]
+    return RunInput.lines(of: state) + [stamped(line, now)]
   }
 
   /// The questions of an unattended run, with the commands that answer them from elsewhere.
   package func asked(_ ids: [TaskID], at now: Timestamp) -> [Line] {
-    ClosingText(state, clock: clock, commands: commands, now: now, evidence: .init()).asked(ids)
+    if ids.isEmpty { return [] }
+    return RunInput.lines(of: state)
+      + ClosingText(state, clock: clock, commands: commands, now: now, evidence: .init()).asked(ids)
   }
 
   package func notice(_ text: String, at now: Timestamp) -> Line { stamped(Line(text), now) }

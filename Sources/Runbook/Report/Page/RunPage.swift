@@ -69,6 +69,7 @@ package struct RunPage {
     [
       ("now", headline), ("question", questions), ("trouble", trouble), ("said", decisions),
       ("steps", "<ol>\(children(of: state.index.root))</ol>"),
+      ("inputs", state.question == nil ? inputs : ""),
     ]
   }
 
@@ -94,7 +95,7 @@ package struct RunPage {
     func part(_ id: String) -> Markup { "<section id=\"\(id)\">\(parts[id])</section>" }
     return """
       <h1>\(title)</h1>\(said)\(part("now"))\(part("question"))\(part("trouble"))
-      <h2>\(words("Steps", "Étapes"))</h2>\(part("steps"))\(part("said"))
+      <h2>\(words("Steps", "Étapes"))</h2>\(part("steps"))\(part("inputs"))\(part("said"))
       <nav class="filter"><a href="\(Markup.address("run", run, "history"))">\(words("What happened", "Ce qui s'est passé"))</a>
       <a href="\(Markup.address("run", run, "report"))">\(words("Report", "Rapport"))</a>
       <a href="\(Markup.address("run", run, "graph"))">\(words("Graph", "Graphe"))</a></nav>
@@ -223,13 +224,14 @@ extension RunPage {
 
   private func question(_ step: Step, _ ids: [TaskID]) -> Markup {
     let approve = known.commands.approve(run, state.commandName(of: TaskID(step.path)))
+    // A textarea, because Enter in a one-line field would submit the form with its first button.
     let form: Markup =
       mayWrite
       ? """
       <form method="post" action="\(Markup.address("run", run, "answer"))">
       <input type="hidden" name="token" value="\(Self.token)">
       <input type="hidden" name="task" value="\(ids[0].description)">
-      <input name="comment" maxlength="1000" placeholder="\(words("Comment", "Commentaire"))" aria-label="\(words("Comment", "Commentaire"))">
+      <textarea name="comment" rows="2" maxlength="1000" placeholder="\(words("Comment", "Commentaire"))" aria-label="\(words("Comment", "Commentaire"))"></textarea>
       <button name="answer" value="yes" class="yes">\(words("Yes", "Oui"))</button>
       <button name="answer" value="no" class="no">\(words("No", "Non"))</button>
       </form>
@@ -239,11 +241,27 @@ extension RunPage {
     return """
       <article class="question" role="alert" data-key="\(ids[0].description)"><h2>\(state.questionText(ids[0]) ?? "")</h2>
       <p class="quiet">\(step.path)\(place.isEmpty ? "" : words(" on ", " sur ") + words.list(place))</p>
-      \(state.answerersText(step.path, words).map { "<p>\($0)</p>" })\(form)
+      \(state.answerersText(step.path, words).map { "<p>\($0)</p>" })\(inputs)\(form)
       \(lastChecks(before: step))\(whatFollows(step))
       <details><summary>\(words("From a terminal", "Depuis un terminal"))</summary>\(copyable(approve))</details>
       </article>
       """
+  }
+
+  /// The run's inputs. A long list of defaults is collapsed, so that it does not bury the rest.
+  private var inputs: Markup {
+    let all = RunInput.all(of: state)
+    if all.isEmpty { return "" }
+    let rows = all.map { input -> Markup in
+      let tone = input.source == .given ? "strong" : "quiet"
+      return "<dt>\(input.name)</dt><dd><code class=\"\(tone)\">\(input.value)</code></dd>"
+    }
+    let visible = max(6, all.count { $0.source == .given })
+    let rest = Array(rows.dropFirst(visible))
+    let label = words("\(rest.count) more", "\(rest.count) de plus")
+    let more: Markup =
+      rest.isEmpty ? "" : "<details><summary>\(label)</summary><dl>\(rest)</dl></details>"
+    return "<h3>\(words("Inputs", "Paramètres"))</h3><dl>\(Array(rows.prefix(visible)))</dl>\(more)"
   }
 
   /// The most recent checks, newest first.

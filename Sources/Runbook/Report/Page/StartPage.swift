@@ -64,7 +64,10 @@ package enum StartPage {
       let options = ["true", "false"].map { option -> Markup in
         "<option\(option == value ? " selected" : "" as Markup)>\(option)</option>"
       }
-      control = "<select name=\"\(name)\">\(options)</select>"
+      let placeholder: Markup =
+        input.defaultValue == nil
+        ? "<option value=\"\">\(words("Choose…", "Choisir…"))</option>" : ""
+      control = "<select name=\"\(name)\"\(required)>\(placeholder)\(options)</select>"
     case .int:
       control = "<input type=\"number\" step=\"1\" name=\"\(name)\" value=\"\(value)\"\(required)>"
     case .duration:
