@@ -3,8 +3,8 @@
 ///     let result = Compiler.compile(file: runbook, site: site) { name in readPart(name) }
 ///     print(DiagnosticRenderer.render(result.diagnostics))
 ///
-/// There are three passes, each in its own folder: `Syntax` turns text into a tree, `Analysis` resolves names
-/// and lowers the tree into the plan, and `Inventory` later binds the plan to hosts and inputs. None of them
+/// `Parse` turns text into the tree of `Syntax`. `Resolve`, `Check` and `Lower` resolve its names, validate it
+/// and lower it into the plan, and `Inventory` later binds the plan to hosts and inputs. None of them
 /// reads a file: the caller supplies the text.
 package enum Compiler {
   package struct Result: Sendable {
@@ -35,7 +35,7 @@ package enum Compiler {
     texts: @escaping (String) -> SourceFile? = { _ in nil }
   ) -> Result {
     withoutActuallyEscaping(parts) { parts in
-      var loader = FileLoader(partNames: partNames, parts: parts, texts: texts)
+      let loader = FileLoader(partNames: partNames, parts: parts, texts: texts)
       guard let main = loader.load(file, isSite: file.isSite) else {
         return Result(
           plan: nil, draft: nil, diagnostics: loader.diagnostics.inReadingOrder(),
@@ -43,13 +43,13 @@ package enum Compiler {
       }
       loader.checkPlace(of: main)
       let siteFile = file.isSite ? nil : site.flatMap { loader.load($0, isSite: true) }
-      var lowering = Lowering(loader, site: siteFile, main: main)
-      let plan = lowering.run()
+      let compilation = Compilation(loader, site: siteFile, main: main)
+      let plan = compilation.run()
       return Result(
-        plan: lowering.loader.diagnostics.hasErrors ? nil : plan,
-        draft: lowering.hasLostInventory ? nil : plan,
-        diagnostics: lowering.loader.diagnostics.inReadingOrder(),
-        sources: lowering.loader.sources)
+        plan: loader.diagnostics.hasErrors ? nil : plan,
+        draft: compilation.hasLostInventory ? nil : plan,
+        diagnostics: loader.diagnostics.inReadingOrder(),
+        sources: loader.sources)
     }
   }
 }

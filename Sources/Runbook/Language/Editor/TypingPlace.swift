@@ -32,7 +32,7 @@ struct TypingPlace {
     let (tree, parser) = Parser.parse(file, isSite: file.isSite)
     let bytes = file.bytes
     word = SourceRange(offset, offset)
-    let tokens = parser.tokens
+    let tokens = parser.cursor.tokens
     if let token = tokens.first(where: { $0.end >= offset && $0.start < offset }) {
       // A cursor after the closing quote is outside the token.
       let isOpen = offset < token.end || token.isDamaged
@@ -42,7 +42,8 @@ struct TypingPlace {
       default: break
       }
     }
-    if parser.comments.contains(where: { $0.range.start < offset && offset <= $0.range.end }) {
+    if parser.cursor.comments.contains(where: { $0.range.start < offset && offset <= $0.range.end })
+    {
       inside = .comment
     }
     while word.start > 0,
@@ -62,7 +63,7 @@ struct TypingPlace {
       let text = token.kind == .word ? file.text(token.range) : ""
       if token.kind == .word { lastWord = text }
       if let form = token.form,
-        parser.layout[index].contains(.item) || token.isFirstOnLine && level != nil
+        parser.cursor.layout[index].contains(.item) || token.isFirstOnLine && level != nil
       {
         level?.form = form
       } else if token.kind == .word, index > 0, let form = tokens[index - 1].form,

@@ -10,7 +10,7 @@ package struct Formatter {
   private let file: SourceFile
   private let tokens: [Token]
   private let comments: [Comment]
-  private let layout: [Parser.Layout]
+  private let layout: [TokenLayout]
   /// The closing brace of each opening one.
   private let closings: [Int: Int]
   private var text = ""
@@ -36,12 +36,12 @@ package struct Formatter {
 
   private init(_ file: SourceFile, _ parser: Parser) {
     self.file = file
-    tokens = parser.tokens
-    comments = parser.comments
-    layout = parser.layout
+    tokens = parser.cursor.tokens
+    comments = parser.cursor.comments
+    layout = parser.cursor.layout
     var open: [Int] = []
     var closings: [Int: Int] = [:]
-    for (index, layout) in parser.layout.enumerated() {
+    for (index, layout) in parser.cursor.layout.enumerated() {
       if layout.contains(.blockOpen) { open.append(index) }
       if layout.contains(.blockClose), let start = open.popLast() { closings[start] = index }
     }

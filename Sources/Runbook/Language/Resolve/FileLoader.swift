@@ -1,11 +1,12 @@
 /// Parses each file once, however often it is used, and collects its diagnostics.
-struct FileLoader {
+final class FileLoader {
   let partNames: [String]
   private let parts: (String) -> SourceFile?
   private let texts: (String) -> SourceFile?
   private var loadedParts: [String: LoadedFile?] = [:]
   private(set) var sources: [SourceFile] = []
-  var diagnostics = DiagnosticList()
+  private(set) var diagnostics = DiagnosticList()
+  private var missingParts: Set<String> = []
 
   init(
     partNames: [String], parts: @escaping (String) -> SourceFile?,
@@ -16,15 +17,20 @@ struct FileLoader {
     self.texts = texts
   }
 
+  func report(_ diagnostic: Diagnostic) { diagnostics.report(diagnostic) }
+
+  /// Returns true the first time for each part, so that it is reported once.
+  func noteMissing(part: String) -> Bool { missingParts.insert(part).inserted }
+
   /// A file that a `write` takes its content from.
-  mutating func text(_ path: String) -> SourceFile? {
+  func text(_ path: String) -> SourceFile? {
     guard let file = texts(path) else { return nil }
     if !sources.contains(where: { $0.name == file.name }) { sources.append(file) }
     return file
   }
 
   /// Parses a file and builds its outline. Returns nil if not even its header can be parsed.
-  mutating func load(_ file: SourceFile, isSite: Bool) -> LoadedFile? {
+  func load(_ file: SourceFile, isSite: Bool) -> LoadedFile? {
     if !sources.contains(where: { $0.name == file.name }) { sources.append(file) }
     let (tree, parser) = Parser.parse(file, isSite: isSite)
     diagnostics.report(contentsOf: parser.diagnostics)
@@ -37,7 +43,7 @@ struct FileLoader {
 
   /// Loads a part by name. `isMissing` means that there is no such file; any other failure is
   /// already reported.
-  mutating func part(_ name: String) -> (loaded: LoadedFile?, isMissing: Bool) {
+  func part(_ name: String) -> (loaded: LoadedFile?, isMissing: Bool) {
     if let known = loadedParts[name] { return (known, false) }
     guard let file = parts(name) else { return (nil, true) }
     var loaded = load(file, isSite: false)
@@ -55,7 +61,7 @@ struct FileLoader {
 
   /// Checks that parts, and only parts, are in `parts/`, where `use` looks for them. Skips the check if the
   /// file was given without its directory.
-  mutating func checkPlace(of main: LoadedFile) {
+  func checkPlace(of main: LoadedFile) {
     let (tree, file) = (main.tree, main.file)
     let path = file.name.split(separator: "/")
     guard path.count > 1, tree.kind != .site, tree.name.text == file.stem else { return }
@@ -75,7 +81,7 @@ struct FileLoader {
           : "move the file to the runbooks, or write `part \(name) { … }`"))
   }
 
-  private mutating func checkName(of tree: FileSyntax, in file: SourceFile) {
+  private func checkName(of tree: FileSyntax, in file: SourceFile) {
     // The parser has already reported an invalid name, with a suggestion. Standard input, `-`, has no file
     // name to compare with.
     guard tree.kind != .site, tree.name.text != file.stem, file.stem != "-",

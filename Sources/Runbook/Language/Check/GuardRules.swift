@@ -1,0 +1,72 @@
+/// Finds checks that would fail open, and function calls that are invalid in their context.
+struct GuardRules: FilePass {
+  let scope: FileScope
+
+  func checkGuard(_ shell: ShellCode, _ code: CodeSyntax, _ role: CodeContext.Role) {
+    guard role == .check || role == .openGuard else { return }
+    for offset in shell.negations { reportNegation(mark(offset, in: code)) }
+    guard role == .openGuard else { return }
+    for offset in shell.pipelines { reportPipeline(mark(offset, in: code)) }
+  }
+
+  private static let example = "`x=$(command …) || exit 2`, then test `$x`"
+
+  private func reportNegation(_ range: SourceRange) {
+    report(
+      .guardNegation, "`!` turns a missing tool into a check that holds", range,
+      help: "write `not` before the code, or ask in two steps: \(Self.example)")
+  }
+
+  private func reportPipeline(_ range: SourceRange) {
+    report(
+      .guardPipeline, "a pipeline hides the failure of its first commands, and this guard opens",
+      range, help: "write \(Self.example)")
+  }
+
+  func mark(_ offset: Int, in code: CodeSyntax) -> SourceRange {
+    let start = CodeText.sourceOffset(scope.file, code: code.range, of: offset)
+    return SourceRange(start, start + 1)
+  }
+
+  func checkCalls(_ shell: ShellCode, _ code: CodeSyntax, _ context: CodeContext) {
+    let own = Set(shell.functions.map(\.name))
+    // Report each finding once, even if several calls lead to it.
+    var told: Set<Int> = []
+    for command in Set(shell.commands.map(\.name)).subtracting(own).sorted() {
+      guard let function = library.reach[command] else { continue }
+      if context.group != nil, function.host != nil { askColumns(of: command) }
+      if context.group == nil, let host = function.host, told.insert(host.start).inserted {
+        report(
+          .noHost, "there is no host here, and \(host.shown(from: command)) reads one", code.range,
+          help: "`host` and `host_…` have a value in steps on a group: `step … on GROUP`",
+          notes: [.init(text: "read here", place: host.place)])
+      }
+      guard context.role == .check || context.role == .openGuard else { continue }
+      if let negation = function.negation, told.insert(negation.start).inserted {
+        report(
+          .guardNegation,
+          "`!` in \(negation.shown(from: command)) turns a missing tool into a check that holds",
+          code.range, help: "let the function ask in two steps: \(Self.functionExample)",
+          notes: [.init(text: "it stands here", place: negation.place)])
+      }
+      guard context.role == .openGuard, let pipeline = function.pipeline,
+        told.insert(pipeline.start).inserted
+      else { continue }
+      report(
+        .guardPipeline,
+        "a pipeline in \(pipeline.shown(from: command)) hides the failure of its first commands, "
+          + "and this guard opens",
+        code.range, help: "let the function ask in two steps: \(Self.functionExample)",
+        notes: [.init(text: "it stands here", place: pipeline.place)])
+    }
+  }
+
+  /// Has the binder check the columns read by a function and by the functions it calls, once per file.
+  private func askColumns(of command: String) {
+    for (column, place) in library.takeColumns(of: command) {
+      nameResolver.askColumn(column, at: place.file.origin(at: place.range.start))
+    }
+  }
+
+  private static let functionExample = "`x=$(command …) || return 2`, then test `$x`"
+}

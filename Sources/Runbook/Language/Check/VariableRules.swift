@@ -1,0 +1,128 @@
+/// Checks the variables that shell code reads.
+struct VariableRules: FilePass {
+  let scope: FileScope
+
+  private static let proxies: Set<String> = [
+    "http_proxy", "https_proxy", "ftp_proxy", "rsync_proxy", "all_proxy", "no_proxy",
+  ]
+
+  func checkReads(
+    _ shell: ShellCode, _ code: CodeSyntax, _ context: CodeContext
+  ) {
+    if shell.reads.isEmpty { return }
+    let assigned = Set(shell.assigned)
+    var seen: Set<String> = []
+    for read in shell.reads where shell.reads.count == 1 || seen.insert(read.name).inserted {
+      let name = read.name
+      guard canBeOurs(name), assigned.isEmpty || !assigned.contains(name),
+        library.assigned.isEmpty || !isSetByShell(name, for: code.text)
+      else { continue }
+      let range = range(of: read, in: code)
+      if let symbol = symbols.values[name] {
+        readInCode(name, symbol, range, context)
+      } else if name == "host" || name.hasPrefix("host_") {
+        if context.role == .shell { continue }
+        if context.group != nil {
+          nameResolver.askColumn(name, at: origin(range))
+        } else if !symbols.isDoubtful(name) {
+          nameResolver.reportNoHost(name, range)
+        }
+      } else if !["reprise_run", "reprise_step", "reprise_attempt"].contains(name),
+        !shell.setsAnything, !library.setsAnything, !symbols.isDoubtful(name)
+      {
+        reportUnknown(name, range, shell, onHost: context.group != nil)
+      }
+    }
+  }
+
+  /// Whether `shell` sets this variable. If it is also the name of an output, that counts only when `code`
+  /// reaches the part of `shell` that mentions it.
+  private func isSetByShell(_ name: String, for code: String) -> Bool {
+    guard library.assigned.contains(name) else { return false }
+    guard case .output? = symbols.values[name]?.kind else { return true }
+    let callers = library.callers(of: name)
+    return callers == [""] || !SecretFlow.words(of: code).isDisjoint(with: callers)
+  }
+
+  /// Whether a variable is spelt like a name of the runbook.
+  private func canBeOurs(_ name: String) -> Bool {
+    guard let first = name.utf8.first, isLowerLetter(first) else { return false }
+    return name.utf8.allSatisfy { isLowerLetter($0) || isDigit($0) || $0 == UInt8(ascii: "_") }
+      && !(name.hasSuffix("_proxy") && Self.proxies.contains(name))
+  }
+
+  private func reportUnknown(
+    _ name: String, _ range: SourceRange, _ shell: ShellCode, onHost: Bool
+  ) {
+    let known = symbols.candidates() + shell.assigned + ["host", "host_address", "reprise_run"]
+    report(
+      .unknownVariable, "nothing declares or sets `$\(name)`", range,
+      help: symbols.suggestion(for: name, among: known).map { "did you mean `$\($0)`?" }
+        ?? "declare it, set it in the code, or write `${\(name):-}` where it may be unset"
+        + (onHost ? "; a column of the inventory is `$host_\(name)`" : ""))
+  }
+
+  private func readInCode(
+    _ name: String, _ symbol: Symbol, _ range: SourceRange, _ context: CodeContext
+  ) {
+    let base: String
+    var isList = false
+    switch symbol.kind {
+    case .output: base = name
+    case .byHost(let output):
+      base = output
+      isList = true
+    case .group, .addresses:
+      guard let found = nameResolver.outputThatFinds(name) else { return }
+      base = found
+      isList = true
+    case .value, .secret: return
+    }
+    guard case .output(let output)? = symbols.values[base]?.kind else { return }
+    if context.role == .shell {
+      if output.reference.defaultValue == nil {
+        nameResolver.reportMissing(base, output, .foreignShell, at: range)
+      }
+      return
+    }
+    nameResolver.read(base, output, at: range, group: context.group, isList: isList)
+  }
+
+  /// The source range of a variable, including its `$`. Inside `$((…))` there may be no `$`.
+  func range(of read: ShellCode.Read, in code: CodeSyntax) -> SourceRange {
+    let start = CodeText.sourceOffset(scope.file, code: code.range, of: read.offset)
+    let signs = scope.file.bytes[min(start, scope.file.bytes.count)...].prefix(2)
+    let length = !signs.starts(with: "$".utf8) ? 0 : signs.elementsEqual("${".utf8) ? 3 : 1
+    let end = start + length + read.name.utf8.count
+    return SourceRange(start, min(end, code.range.end))
+  }
+
+  /// The command of a secret runs in isolation. Reports `#!` lines, names and functions that it can't use.
+  func checkAlone(_ code: Code, _ syntax: CodeSyntax) {
+    let help = "the command of a secret runs in `/bin/sh` and gets nothing of the runbook"
+    if code.interpreter != nil {
+      return report(
+        .wrongKind, "the command of a secret has no `#!` line", syntax.range,
+        help: "\(help); call the program that is meant")
+    }
+    let shell = ShellCode(code.text, wantsCommands: true)
+    var seen: Set<String> = []
+    for read in shell.reads
+    where !shell.setsAnything && canBeOurs(read.name) && !shell.assigned.contains(read.name)
+      && seen.insert(read.name).inserted && !symbols.isDoubtful(read.name)
+    {
+      let what = symbols.values[read.name].map { "is \($0.noun)" } ?? "has no value"
+      // Mark the name as used, so that it is not also reported as unused.
+      _ = symbols.use(read.name)
+      report(
+        .wrongKind, "`\(read.name)` \(what), and the command of a secret can't read it",
+        range(of: read, in: syntax),
+        help: "\(help); write what it needs out, or `${\(read.name):-}` for a variable of its own")
+    }
+    for function in Set(shell.commands.map(\.name)).intersection(library.functions.keys).sorted() {
+      report(
+        .wrongKind, "`\(function)` is a function of `shell`, which no secret's command can call",
+        syntax.range, help: help)
+    }
+  }
+}

@@ -1,0 +1,117 @@
+/// Lowers the action of a step.
+struct ActionLowering: FilePass {
+  let scope: FileScope
+
+  func lower(_ action: ActionSyntax, _ context: ReadingContext) -> Action {
+    switch action {
+    case .run(let code, _):
+      return .run(codeLowering.lower(code, .init(role: .action, group: context.group)))
+    case .write(let write): return lower(write, context)
+    case .stash(let globs, let directory, _):
+      for glob in globs { pathRules.checkPath(glob, isMoved: true) }
+      if let directory { pathRules.checkPath(directory, isMoved: false) }
+      return .stash(
+        globs: globs.map { valueLowering.template($0, context) },
+        to: directory.map { valueLowering.template($0, context) })
+    case .upload(let local, let write):
+      literalRules.checkText(local, "the file to copy")
+      pathRules.checkPath(write.path, isMoved: false)
+      pathRules.checkFile(write.path)
+      return .upload(
+        local: valueLowering.template(local, context),
+        path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
+        owner: literalRules.owner(of: write))
+    case .confirm(let text, let by, _):
+      literalRules.checkText(text, "what to confirm")
+      for name in by?.names ?? [] { literalRules.checkText(name, "the name of a person") }
+      return .confirm(
+        valueLowering.template(text, context),
+        by: by.map { by in
+          Answerers(
+            names: by.names.compactMap { valueLowering.plainText($0) }, isAnother: by.isAnother)
+        })
+    }
+  }
+
+  func lower(_ write: WriteSyntax, _ context: ReadingContext) -> Action {
+    pathRules.checkPath(write.path, isMoved: false)
+    pathRules.checkFile(write.path)
+    var content = Action.Content.text(Template(text: ""))
+    switch write.content {
+    case .code(let code)?:
+      content = .code(codeLowering.lower(code, .init(role: .action, group: context.group)))
+    case .text(let text)?: content = .text(valueLowering.template(text, context))
+    case .file(let path, let names)?: content = .text(text(of: path, names, context))
+    case nil:
+      if !write.isDamaged {
+        report(
+          .emptyBlock, "this `write` has no content", write.keyword,
+          help: "add `content` with a string, or with code that prints it")
+      }
+    }
+    return .write(
+      path: valueLowering.template(write.path, context), content: content,
+      mode: literalRules.mode(of: write),
+      owner: literalRules.owner(of: write))
+  }
+
+  /// Reads a file beside the runbook into a template. `$NAME` and `${NAME}` are replaced only for `names`,
+  /// because configuration files are full of other dollar signs.
+  private func text(
+    of path: StringSyntax, _ names: [Name], _ context: ReadingContext
+  ) -> Template {
+    guard let name = valueLowering.plainText(path), name != "?" else { return Template(text: "") }
+    guard let file = loader.text(name) else {
+      report(
+        .missingFile, "`\(name)` can't be read", path.range,
+        help: "a relative path begins in the directory of the runbook")
+      return Template(text: "")
+    }
+    guard let whole = String(validating: file.bytes, as: UTF8.self) else {
+      report(
+        .notUTF8, "`\(name)` is not UTF-8", path.range,
+        help: "save it as UTF-8, or copy it as it is: `upload \"\(name)\" to \"…\"`")
+      return Template(text: "")
+    }
+    // The content reaches the host in a variable, which limits its size and can't hold NUL.
+    if file.bytes.count > 96 << 10 || file.bytes.contains(0) {
+      report(
+        .tooLarge,
+        file.bytes.contains(0) ? "`\(name)` is no text" : "`\(name)` has more than 96 KiB",
+        path.range,
+        help: "copy it as it is: `upload \"\(name)\" to \"…\"`")
+      return Template(text: "")
+    }
+    var missing = Dictionary(names.map { ($0.text, $0.range) }) { first, _ in first }
+    let known = missing
+    var pieces: [StringSyntax.Piece] = []
+    var rest = whole[...]
+    var text = ""
+    while let dollar = rest.firstIndex(of: "$") {
+      text += rest[..<dollar]
+      rest = rest[dollar...]
+      let hasBrace = rest.dropFirst().first == "{"
+      let word = rest.dropFirst(hasBrace ? 2 : 1).prefix {
+        $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")
+      }
+      let isClosed = !hasBrace || rest[word.endIndex...].first == "}"
+      guard isClosed, let range = known[String(word)] else {
+        text += "$"
+        rest = rest.dropFirst()
+        continue
+      }
+      missing[String(word)] = nil
+      pieces.append(.init(content: .text(text), range: path.range))
+      pieces.append(.init(content: .name(String(word)), range: range))
+      text = ""
+      rest = rest[word.endIndex...].dropFirst(hasBrace ? 1 : 0)
+    }
+    pieces.append(.init(content: .text(text + rest), range: path.range))
+    for (word, range) in missing.sorted(by: { $0.value.start < $1.value.start }) {
+      report(
+        .unused, "`$\(word)` does not stand in `\(name)`", range,
+        help: "write `$\(word)` or `${\(word)}` there, or remove the name here")
+    }
+    return valueLowering.template(StringSyntax(pieces: pieces, range: path.range), context)
+  }
+}

@@ -1,0 +1,75 @@
+/// Adds `shell` declarations to the library of a file.
+struct ShellLowering: FilePass {
+  let scope: FileScope
+
+  /// Adds a `shell` declaration. It may read any input or group, but only outputs that have a default.
+  func addShell(_ code: CodeSyntax) {
+    guard !code.isDamaged else { return }
+    let shell = ShellCode(code.text, wantsCommands: true)
+    library.add(code.text, shell)
+    for function in shell.functions { addFunction(function, of: shell, code) }
+    if ShellCode.interpreter(of: code.text).isShell { checkOutside(shell, code) }
+    _ = codeLowering.lower(code, .init(role: .shell))
+  }
+
+  /// Builtins that set something and print nothing, tests, and words that end a compound command.
+  private static let settings: Set<String> = [
+    ":", "true", "false", "set", "shopt", "setopt", "enable", "export", "readonly", "local",
+    "declare", "typeset", "alias", "unalias", "unset", "umask", "ulimit", "trap", "hash", "cd",
+    "exec", "eval", "source", ".", "test", "[", "type", "let", "read", "readarray", "mapfile",
+    "getopts", "return", "exit", "shift", "break", "continue", "fi", "done", "esac", "in", "}",
+    "]]",
+  ]
+
+  /// Reports commands outside functions, at most one per line. They would run before every piece of code and
+  /// print into its output.
+  private func checkOutside(_ shell: ShellCode, _ code: CodeSyntax) {
+    let bytes = Array(code.text.utf8)
+    var last: Int?
+    for command in shell.commands where command.isOutside {
+      if Self.settings.contains(command.name) || command.name.hasPrefix("-") { continue }
+      let end = command.offset + command.name.utf8.count
+      // It only sets a variable.
+      if command.name == "printf", bytes[end...].starts(with: " -v ".utf8) { continue }
+      let isTold = last.map { !bytes[$0..<command.offset].contains(0x0A) } ?? false
+      last = command.offset
+      if isTold { continue }
+      let start = guardRules.mark(command.offset, in: code).start
+      report(
+        .shellCommand, "`\(command.name)` would run before every piece of code",
+        SourceRange(start, start + command.name.utf8.count),
+        help: "`shell` holds functions and assignments; call it where it is needed")
+      if loader.diagnostics.all.count >= DiagnosticList.limit { return }
+    }
+  }
+
+  private func addFunction(
+    _ function: ShellCode.Function, of shell: ShellCode, _ code: CodeSyntax
+  ) {
+    func first(_ offsets: [Int]) -> ShellFunction.Finding? {
+      offsets.first { function.range.contains($0) }.map {
+        .init(function: function.name, place: Place(scope.file, guardRules.mark($0, in: code)))
+      }
+    }
+    let host = shell.reads.first {
+      function.range.contains($0.offset) && isOfHost($0.name)
+        && !shell.assigned.contains($0.name)
+    }
+    var seen: Set<String> = []
+    let columns = shell.reads.filter {
+      function.range.contains($0.offset) && $0.name.hasPrefix("host_")
+        && !shell.assigned.contains($0.name) && seen.insert($0.name).inserted
+    }
+    let facts = ShellFunction(
+      negation: first(shell.negations), pipeline: first(shell.pipelines),
+      host: host.map {
+        .init(
+          function: function.name, place: Place(scope.file, variableRules.range(of: $0, in: code)))
+      },
+      columns: columns.map { ($0.name, Place(scope.file, variableRules.range(of: $0, in: code))) },
+      calls: shell.commands(in: function.range))
+    library.define(function.name, facts)
+  }
+
+  private func isOfHost(_ name: String) -> Bool { name == "host" || name.hasPrefix("host_") }
+}
