@@ -28,7 +28,7 @@ wipe() {
   for directory in "$@"; do
     in_host "$host" find "/opt/keybuzz/postgres/$directory" -mindepth 1 -delete || return
     in_host "$host" chown 999:999 "/opt/keybuzz/postgres/$directory" || return
-    in_host "$host" chmod 700 "/opt/keybuzz/postgres/$directory" || return
+    [[ $directory == archive ]] || in_host "$host" chmod 700 "/opt/keybuzz/postgres/$directory" || return
   done
 }
 
@@ -46,11 +46,10 @@ ensure_image() {
     <"$LAB_HOME/image/db/patroni-4.1.0/Dockerfile" >/dev/null
 }
 
-# empty HOST: a member without container, RAFT state and data, and without what the install script
-# writes beside its configuration.
+# empty HOST: a member without container, RAFT state and data, and without the install script's STATE.
 empty() {
   remove_container "$1" && wipe "$1" raft data archive &&
-    in_host "$1" rm -f /opt/keybuzz/patroni/Dockerfile /opt/keybuzz/postgres/status/STATE
+    in_host "$1" rm -f /opt/keybuzz/postgres/status/STATE
 }
 
 # blank HOST: an empty member with the site's image and configuration.
@@ -91,7 +90,7 @@ installed_members() {
   in_host install-01 env BOOTSTRAP_WAIT=5 LEADER_WAIT=3 "$INSTALL_SCRIPT" >"$log" 2>&1 </dev/null
   grep -q 'CLUSTER NON OPÉRATIONNEL (1/3 nœuds)' "$log" ||
     fail "the install script did not end as the site's does" "read $log"
-  # A copy begins with a checkpoint, which takes minutes after databases were made, unless one is
+  # A copy begins with a checkpoint, which can take minutes unless one is
   # asked for: only then do the members fail to clone, or clone.
   in_host "$(leader)" docker exec patroni psql -qU postgres -c CHECKPOINT
 }

@@ -43,21 +43,30 @@ install -m 600 "$secrets/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
 
 fill "site/$(kind_of "$name")"
 if is_db_host "$name"; then
-  install -d -o 999 -g 999 -m 700 "$root"/opt/keybuzz/postgres/{raft,archive}
-  install -d "$root"/opt/keybuzz/postgres/{data,status}
-  # The site's file is root's and readable, passwords and all.
-  render_patroni_config "$name" >"$root/opt/keybuzz/patroni/config/patroni.yml"
+  install -d -o 999 -g 999 "$root"/opt/keybuzz/postgres/{,archive,config,logs,status}
+  install -d -o 999 -g 999 -m 700 "$root"/opt/keybuzz/postgres/{data,raft}
+  install -d "$root/opt/keybuzz/patroni/logs"
+  install -m 644 "$LAB_HOME/image/db/patroni-4.1.0/Dockerfile" "$root/opt/keybuzz/patroni/"
+  # As at the site: world-readable despite its passwords, with a private copy that nothing reads.
+  config=$root/opt/keybuzz/patroni/config/patroni.yml
+  render_patroni_config "$name" >"$config"
+  chown 999:999 "$config"
+  chmod 644 "$config"
+  install -D -m 600 "$config" "$root/etc/patroni/patroni.yml"
 fi
 fill "site/$name"
 if [[ $(kind_of "$name") == proxy ]]; then
-  with_credentials <"$LAB_HOME/site/proxy/opt/keybuzz/pgbouncer/userlist.txt" \
-    >"$root/opt/keybuzz/pgbouncer/userlist.txt"
+  with_credentials <"$LAB_HOME/site/proxy/etc/pgbouncer/userlist.txt" \
+    >"$root/etc/pgbouncer/userlist.txt"
+  chmod 600 "$root/etc/pgbouncer/userlist.txt"
 fi
 if [[ $name == install-01 ]]; then
+  # Most of the site's scripts prefer keybuzz_infra; that of Option A uses only the default keys.
+  install -m 600 "$secrets/id_ed25519" "$root/root/.ssh/keybuzz_infra"
   install -m 600 "$secrets/id_ed25519" "$root/root/.ssh/id_ed25519"
   install -m 644 "$secrets/id_ed25519.pub" "$root/root/.ssh/id_ed25519.pub"
   install -m 644 "$secrets/known_hosts" "$root/root/.ssh/known_hosts"
-  install -d "$root/opt/keybuzz-installer/credentials"
+  install -d -m 700 "$root/opt/keybuzz-installer/credentials"
   install -m 600 "$secrets/postgres.env" "$root/opt/keybuzz-installer/credentials/postgres.env"
 fi
 umount "$disk"

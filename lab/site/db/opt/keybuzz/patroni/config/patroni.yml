@@ -16,19 +16,13 @@ bootstrap:
   dcs:
     ttl: 30
     loop_wait: 10
-    retry_timeout: 10
+    retry_timeout: 30
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true
       use_slots: true
       parameters:
-        wal_level: replica
-        hot_standby: 'on'
         max_connections: 200
-        max_wal_senders: 10
-        max_replication_slots: 10
-        wal_keep_size: 128MB
-        wal_log_hints: 'on'
         shared_buffers: 64MB
   initdb:
     - encoding: UTF8
@@ -36,7 +30,6 @@ bootstrap:
     - data-checksums
   pg_hba:
     - local all all trust
-    - host all all 127.0.0.1/32 scram-sha-256
     - host all all 10.0.0.0/16 scram-sha-256
     - host replication kb_repl 10.0.0.0/16 scram-sha-256
   users:
@@ -45,12 +38,15 @@ bootstrap:
       options:
         - createrole
         - createdb
+    kb_repl:
+      password: '@POSTGRES_REPL_PASS@'
+      options:
+        - replication
 
 postgresql:
   listen: 0.0.0.0:5432
   connect_address: @ADDRESS@:5432
   data_dir: /var/lib/postgresql/data
-  bin_dir: /usr/lib/postgresql/16/bin
   pgpass: /tmp/pgpass
   authentication:
     superuser:
@@ -62,12 +58,9 @@ postgresql:
   parameters:
     # Built into the official image's PostgreSQL, not into the lab's.
     unix_socket_directories: /var/run/postgresql
-    password_encryption: scram-sha-256
-    archive_mode: 'on'
-    archive_command: 'test ! -f /opt/keybuzz/postgres/archive/%f && cp %p /opt/keybuzz/postgres/archive/%f'
 
 tags:
   nofailover: false
   noloadbalance: false
-  clonefrom: true
+  clonefrom: false
   nosync: false

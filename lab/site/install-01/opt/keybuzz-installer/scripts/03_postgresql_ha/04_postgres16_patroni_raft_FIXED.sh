@@ -52,9 +52,9 @@ if [ -z "$POSTGRES_PASSWORD" ] || [ -z "$REPLICATOR_PASSWORD" ] || [ -z "$PATRON
   PATRONI_API_PASSWORD=$(od -An -N 16 -tx1 /dev/urandom | tr -d ' \n')
   mkdir -p "$(dirname "$CREDENTIALS")"
   cat >"$CREDENTIALS" <<ENV
-POSTGRES_PASSWORD=$POSTGRES_PASSWORD
-REPLICATOR_PASSWORD=$REPLICATOR_PASSWORD
-PATRONI_API_PASSWORD=$PATRONI_API_PASSWORD
+export POSTGRES_PASSWORD="$POSTGRES_PASSWORD"
+export REPLICATOR_PASSWORD="$REPLICATOR_PASSWORD"
+export PATRONI_API_PASSWORD="$PATRONI_API_PASSWORD"
 ENV
   chmod 600 "$CREDENTIALS"
 fi
@@ -79,12 +79,13 @@ if ! mountpoint -q "$BASE/data"; then
   echo "$BASE/data n'est pas un point de montage"
   exit 1
 fi
-mkdir -p "$BASE/raft" "$BASE/archive" "$BASE/status" /opt/keybuzz/patroni/config
+mkdir -p "$BASE"/{raft,archive,config,logs,status} /opt/keybuzz/patroni/{config,logs}
 rm -rf "${BASE:?}/raft"/*
 if [ "$NAME" != db-master-01 ]; then
   rm -rf "${BASE:?}/data"/*
 fi
-chown -R 999:999 "$BASE/data" "$BASE/raft" "$BASE/archive"
+chown -R 999:999 "$BASE"
+chmod 755 "$BASE/raft"
 chmod 700 "$BASE/data"
 
 cat >/opt/keybuzz/patroni/config/patroni.yml <<YML
@@ -93,7 +94,7 @@ namespace: /service/
 name: $NAME
 
 restapi:
-  listen: 0.0.0.0:8008
+  listen: $IP:8008
   connect_address: $IP:8008
   authentication:
     username: patroni
@@ -116,24 +117,22 @@ bootstrap:
       use_pg_rewind: true
       use_slots: true
       parameters:
-        wal_level: replica
-        hot_standby: 'on'
         max_connections: 200
-        max_wal_senders: 10
-        max_replication_slots: 10
-        wal_log_hints: 'on'
         shared_buffers: 64MB
   initdb:
     - encoding: UTF8
     - locale: en_US.UTF-8
     - data-checksums
+  pg_hba:
+    - local all all trust
+    - host all all 10.0.0.0/16 scram-sha-256
+    - host replication replicator 10.0.0.0/16 scram-sha-256
 
 postgresql:
-  listen: 0.0.0.0:5432
+  listen: $IP:5432
   connect_address: $IP:5432
   data_dir: /var/lib/postgresql/data
   bin_dir: /usr/lib/postgresql/16/bin
-  pgpass: /tmp/pgpass
   authentication:
     superuser:
       username: postgres
@@ -141,22 +140,21 @@ postgresql:
     replication:
       username: replicator
       password: '$REPL_PASS'
+    rewind:
+      username: replicator
+      password: '$REPL_PASS'
   parameters:
     unix_socket_directories: /var/run/postgresql
     password_encryption: scram-sha-256
+  create_replica_methods:
+    - basebackup
   basebackup:
     waldir: /var/lib/postgresql/data/pg_wal
-  pg_hba:
-    - local all all trust
-    - host all all 127.0.0.1/32 scram-sha-256
-    - host all all 10.0.0.0/16 scram-sha-256
-    - host replication replicator 127.0.0.1/32 scram-sha-256
-    - host replication replicator 10.0.0.0/16 scram-sha-256
 
 tags:
   nofailover: false
   noloadbalance: false
-  clonefrom: true
+  clonefrom: false
   nosync: false
 YML
 
@@ -246,7 +244,8 @@ done
 READY=0
 if [ -n "$LEADER" ]; then
   title "Étape 4/4 : bases et utilisateurs"
-  sql "$LEADER" <<SQL
+  # As in the original, docker exec lacks -i: psql reads nothing, creates nothing and succeeds.
+  ssh "${SSH_OPTIONS[@]}" "root@$LEADER" docker exec patroni psql -U postgres <<SQL
 CREATE DATABASE keybuzz;
 CREATE DATABASE n8n;
 CREATE DATABASE chatwoot;
