@@ -33,11 +33,3 @@ struct OutputShare: Hashable {
     max(0, limit - limit / 2 - stream.kept)
   }
 }
-
-extension RunDriver {
-  /// The offset for a status request: `StatusRequest.beyond` if only the stream's size is needed.
-  func offset(_ stream: StreamState, isOver: Bool) -> Int {
-    let waits = !isOver && OutputShare.head(options.outputLimit, stream) == 0
-    return waits ? StatusRequest.beyond : stream.offset
-  }
-}

@@ -32,35 +32,8 @@ package struct Adoption: Codable, Hashable, Sendable {
 }
 
 extension RunState {
-  /// Switches to the new plan. The existing state is matched to it by name.
-  mutating func adopt(_ adoption: Adoption) {
-    let before = index
-    let planBefore = plan
-    if let inventory = adoption.inventory { description?.inventory = inventory }
-    replacePlan(adoption.plan, adoption.binding)
-    // An approval is void if the question, or the people who may answer it, changed.
-    for (id, task) in tasks where task.confirmedBy != nil && task.outcome == nil {
-      let path = adoption.renamed[id.step] ?? id.step
-      if before.step(id.step)?.action != index.step(path)?.action {
-        tasks[id]?.confirmedBy = nil
-      }
-    }
-    rename(adoption.renamed)
-    removedSteps = (removedSteps + before.steps).filter {
-      index.step($0.path) == nil && adoption.renamed[$0.path] == nil
-    }
-    steps = steps.filter { !adoption.opened.contains($0.key.path) }
-    // A reopened `upload` pins its file again.
-    files = files.filter { !adoption.opened.contains($0.key.step) }
-    for id in adoption.rerun { reopen(id) }
-    let rerun = Set(adoption.rerun.map(\.step))
-    foundGroups = foundGroups.filter { isStillFound($0.key.path, planBefore, rerun) }
-    leftOutScopes = leftOutScopes.filter(isStillLeftOut)
-    askAgain()
-  }
-
   /// Whether a resolved group is still valid: it comes from the same output, and no writer of that is rerun.
-  private func isStillFound(_ id: GroupID, _ before: Plan, _ rerun: Set<StepPath>) -> Bool {
+  func isStillFound(_ id: GroupID, _ before: Plan, _ rerun: Set<StepPath>) -> Bool {
     guard let selection = plan.group(id)?.selection, selection == before.group(id)?.selection else {
       return false
     }
@@ -69,7 +42,7 @@ extension RunState {
   }
 
   /// Whether a skipped block stays skipped: its `when` is still false, or another alternative has started.
-  private func isStillLeftOut(_ scope: Instance) -> Bool {
+  func isStillLeftOut(_ scope: Instance) -> Bool {
     guard let node = index.node(named: scope.path),
       case .sequence(_, let when?, let environment?) = index[node].kind
     else { return false }
@@ -85,39 +58,4 @@ extension RunState {
 
   /// The step's name before any adoption renamed it.
   package func originalName(of step: StepPath) -> StepPath { originalNames[step] ?? step }
-
-  private mutating func rename(_ names: [StepPath: StepPath]) {
-    guard !names.isEmpty else { return }
-    originalNames = Dictionary(names.map { ($1, originalName(of: $0)) }) { $1 }
-      .merging(originalNames.filter { names[$0.key] == nil }) { new, _ in new }
-    func new(_ id: TaskID) -> TaskID {
-      var id = id
-      id.step = names[id.step] ?? id.step
-      return id
-    }
-    var renamed: [TaskID: TaskState] = [:]
-    for (id, task) in tasks {
-      var task = task
-      task.id = new(id)
-      renamed[task.id] = task
-    }
-    tasks = renamed
-    for (key, attempt) in attempts { attempts[key]?.task = new(attempt.task) }
-    steps = Dictionary(
-      steps.map { (Instance(names[$0.path] ?? $0.path, batch: $0.batch), $1) }
-    ) { $1 }
-    func new(_ slot: OutputSlot) -> OutputSlot {
-      var slot = slot
-      slot.step = names[slot.step] ?? slot.step
-      return slot
-    }
-    outputs = Dictionary(outputs.map { (new($0), $1) }) { $1 }
-    secretWriters = Dictionary(secretWriters.map { (new($0), new($1)) }) { $1 }
-    files = Dictionary(
-      files.map { (FileSlot(step: names[$0.step] ?? $0.step, path: $0.path), $1) }
-    ) { $1 }
-    owner.drifted = Dictionary(owner.drifted.map { (new($0), $1) }) { $1 }
-    perhapsInDoubt = Set(perhapsInDoubt.map(new))
-    previouslyExcluded = Set(previouslyExcluded.map(new))
-  }
 }

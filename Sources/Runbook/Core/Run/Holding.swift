@@ -34,13 +34,6 @@ extension RunState {
     guard let due = nextPoll(at: task) else { return false }
     return time <= due + answers.reduce(60_000) { $0 + ($1.duration ?? 0) }
   }
-
-  /// Restarts the `for` period of a host's checks: they were not polled while the connection was down.
-  mutating func breakHolding(on host: String?) {
-    for (id, task) in tasks where id.host == host && !holding(task).isEmpty {
-      tasks[id]?.lastPoll = nil
-    }
-  }
 }
 
 extension Check {

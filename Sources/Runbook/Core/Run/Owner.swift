@@ -21,32 +21,32 @@ package struct Owner: Sendable {
   /// The owner starts tasks only on these hosts; nil means all hosts.
   package private(set) var only: Set<String>?
   /// Why the owner stopped before the end of the run.
-  package internal(set) var stopReason: StopReason?
+  package private(set) var stopReason: StopReason?
   /// Keyed by host; nil is the engine's machine. Hosts that were not tried yet have no entry.
-  package internal(set) var connections: [String?: Connection] = [:]
+  package private(set) var connections: [String?: Connection] = [:]
   /// Hosts that were given up because they violated the supervisor protocol.
-  package internal(set) var distrustedHosts: Set<String?> = []
+  package private(set) var distrustedHosts: Set<String?> = []
   /// A `confirm` was denied: nothing starts until another owner asks again.
-  package internal(set) var denied: (task: TaskID, by: String)?
+  package private(set) var denied: (task: TaskID, by: String)?
 
   /// Hosts on which this owner has taken or confirmed the run's locks.
-  package internal(set) var lockedHosts: Set<String> = []
+  package private(set) var lockedHosts: Set<String> = []
   /// Hosts on which this owner has released the locks at the end. It never takes them again.
-  var unlockedHosts: Set<String> = []
+  private(set) var unlockedHosts: Set<String> = []
   /// Hosts that refused a lock, with the lock's holder. The run then releases its other locks and stops.
-  package internal(set) var refusedLocks: [String: String] = [:]
+  package private(set) var refusedLocks: [String: String] = [:]
 
   /// Secret outputs whose values this owner has in memory.
-  package internal(set) var heldOutputs: Set<OutputSlot> = []
+  package private(set) var heldOutputs: Set<OutputSlot> = []
   /// Secret outputs that this owner failed to reload, with the reason.
-  package internal(set) var lostOutputs: [OutputSlot: String] = [:]
+  package private(set) var lostOutputs: [OutputSlot: String] = [:]
   /// Secret outputs of earlier owners that are not reloaded yet, with the tasks that wrote them.
-  var outputsToReload: [OutputSlot: TaskID] = [:]
+  private(set) var outputsToReload: [OutputSlot: TaskID] = [:]
 
   /// Tasks whose lasting checks must be repeated before anything new starts.
-  package internal(set) var toRecheck: Set<TaskID> = []
-  package internal(set) var drifted: [TaskID: [ProbeAnswer]] = [:]
-  package internal(set) var isDriftIgnored = false
+  package private(set) var toRecheck: Set<TaskID> = []
+  package private(set) var drifted: [TaskID: [ProbeAnswer]] = [:]
+  package private(set) var isDriftIgnored = false
 
   init() {}
 
@@ -55,6 +55,57 @@ package struct Owner: Sendable {
     self.name = name
     self.only = only.map(Set.init)
     self.since = since
+  }
+
+  mutating func apply(_ fact: Fact) {
+    switch fact.event {
+    case .ownerLeft(let reason): stopReason = reason
+    case .closeRequested: toRecheck = []
+    case .hostGreeted(let host, _, _, _): connections[host] = .up
+    case .hostLocked(let host):
+      lockedHosts.insert(host)
+    case .hostUnlocked(let host, _):
+      lockedHosts.remove(host)
+      unlockedHosts.insert(host)
+    case .hostLockRefused(let host, let holder):
+      refusedLocks[host] = holder
+    case .hostLost(let host, let reason):
+      connections[host] = .lost(since: fact.time, reason: reason)
+    case .hostGivenUp(let host, let reason, let remedy, let isDistrusted):
+      connections[host] = .givenUp(reason: reason, remedy: remedy)
+      if isDistrusted { distrustedHosts.insert(host) }
+    case .rechecked(let id, let end, let answers):
+      toRecheck.remove(id)
+      if end.verdict != .complete { drifted[id] = answers }
+    case .denied(let id, let by, _):
+      denied = (id, by)
+    case .driftIgnored:
+      isDriftIgnored = true
+    default: break
+    }
+  }
+
+  /// Queues the lasting checks and secret outputs that this owner must ask for again before anything starts.
+  mutating func askAgain(checks: Set<TaskID>, outputs: [OutputSlot: TaskID]) {
+    toRecheck = checks
+    outputsToReload = outputs
+  }
+
+  mutating func dropRechecks(of ids: Set<TaskID>) { toRecheck.subtract(ids) }
+
+  mutating func hold(_ slot: OutputSlot) {
+    heldOutputs.insert(slot)
+    lostOutputs[slot] = nil
+    outputsToReload[slot] = nil
+  }
+
+  mutating func lose(_ slot: OutputSlot, problem: String) {
+    lostOutputs[slot] = problem
+    outputsToReload[slot] = nil
+  }
+
+  mutating func rename(_ new: StepRenaming) {
+    drifted = Dictionary(drifted.map { (new($0), $1) }) { $1 }
   }
 
   /// What the operator can do about a host that was given up, if known.

@@ -25,8 +25,8 @@ extension RunState {
   package mutating func isExcluded(_ node: Int, batch: [Int], on host: String? = nil) -> Bool {
     // Older plans continue on all hosts.
     guard plan.leavesFailedHostsOut ?? false else { return false }
-    let known = outages ?? findOutages()
-    outages = known
+    let known = cache.outages ?? findOutages()
+    cache.outages = known
     if known.isEmpty { return false }
     var acts = index[node].acts
     var piece: Instance?
@@ -82,8 +82,8 @@ extension RunState {
 
   /// Whether a scope that continued after a failure has work left for a resume on `host` (nil: on any host).
   mutating func isUnfinished(_ scope: Instance, on host: String?) -> Bool {
-    let known = outages ?? findOutages()
-    outages = known
+    let known = cache.outages ?? findOutages()
+    cache.outages = known
     guard let outage = known[scope] else { return false }
     return outage.isWhole || (host.map(outage.hosts.contains) ?? !outage.hosts.isEmpty)
   }
@@ -100,8 +100,8 @@ extension RunState {
   /// a load balancer), and all hosts of a batch that can't continue at all. A retried host
   /// counts only if it fails again.
   package mutating func droppedOut(of rolling: Instance) -> Set<String> {
-    let known = outages ?? findOutages()
-    outages = known
+    let known = cache.outages ?? findOutages()
+    cache.outages = known
     return droppedOut(of: rolling, known)
   }
 
@@ -206,7 +206,7 @@ extension RunState {
     var state = self
     let known = state.findOutages()
     if known.isEmpty { return [] }
-    state.outages = known
+    state.cache.outages = known
     let instances = Dictionary(grouping: steps) { $0.key.path }
     return index.steps.flatMap { step -> [TaskID] in
       guard let node = index.node(of: step.path) else { return [] }

@@ -1,4 +1,4 @@
-/// Numbers with units, as files and command lines write them.
+/// Numbers with units, as files, command lines and outputs write them.
 enum Amounts {
   /// Far beyond anything sensible and far from overflowing: about 30,000 years in milliseconds.
   static let limit = 1_000_000_000_000_000
@@ -10,7 +10,9 @@ enum Amounts {
   }
 
   static func duration(_ text: String) -> Reading {
-    let digits = text.utf8.prefix { $0 == UInt8(ascii: "-") || isDigit($0) }
+    let digits = text.utf8.prefix {
+      $0 == UInt8(ascii: "-") || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0)
+    }
     let unit = String(text[digits.endIndex...])
     let factor =
       switch unit {

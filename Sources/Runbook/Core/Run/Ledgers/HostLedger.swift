@@ -1,0 +1,24 @@
+/// What the hosts reported in their latest handshakes, under any owner.
+struct HostLedger: Sendable {
+  private(set) var hosts: [String?: HostState] = [:]
+
+  /// - Parameter machine: where the owner's process runs.
+  mutating func greeted(
+    _ host: String?, bootID: String, directoryID: String, freeBytes: Int, from machine: String
+  ) {
+    var state = HostState()
+    state.bootID = bootID
+    state.directoryID = directoryID
+    if host == nil { state.machine = machine }
+    state.freeBytes = freeBytes
+    hosts[host] = state
+  }
+
+  /// After a final outcome, the hosts are told to remove the run's state directory.
+  mutating func runEnded(_ outcome: RunOutcome, under owner: Owner) {
+    guard outcome.isFinal else { return }
+    for host in hosts.keys where outcome != .closed || owner.connections[host] == .up {
+      hosts[host]?.isCleanedUp = true
+    }
+  }
+}

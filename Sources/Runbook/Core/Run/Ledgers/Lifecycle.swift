@@ -1,0 +1,43 @@
+/// Whether a run has ended, is being cancelled, or is being retried.
+struct Lifecycle: Sendable {
+  private(set) var outcome: RunOutcome?
+  /// The run has reached a final outcome before. Only a rollback of the whole run can follow that.
+  private(set) var hadEnded: Bool = false
+  private(set) var cancelledBy: String?
+  /// Who asked to close the run. Closing also sets `cancelledBy`.
+  private(set) var closedBy: String?
+  /// An owner took the run over after it had ended, and nothing has failed since. The earlier failures must
+  /// be retried, by the next owner if this one dies at once.
+  private(set) var isTriedAgain: Bool = false
+  /// The run is left to the standbys: any free machine continues it, without an operator.
+  private(set) var isWithStandbys: Bool = false
+
+  mutating func apply(_ event: Event) {
+    switch event {
+    case .ownerTook(_, _, let name, _):
+      if name.hasPrefix(Owner.standby + "@") { isWithStandbys = true }
+      // Clear a cancel only if the run has ended. If the owner died while cancelling, finish the cancel first.
+      if outcome != nil {
+        cancelledBy = nil
+        closedBy = nil
+        isTriedAgain = true
+      }
+      outcome = nil
+    case .ownerLeft(.queued): isWithStandbys = true
+    case .ownerLeft(.detached): isWithStandbys = false
+    case .runEnded(let outcome):
+      self.outcome = outcome
+      if outcome.isFinal { hadEnded = true }
+    case .cancelRequested(let by):
+      cancelledBy = by
+    case .closeRequested(let by):
+      cancelledBy = by
+      closedBy = by
+    case .rollbackStarted:
+      // While a cancel is pending only an operator can start a rollback, and that overrides the cancel.
+      cancelledBy = nil
+    case .stepFailed, .taskEnded(_, .failed): isTriedAgain = false
+    default: break
+    }
+  }
+}

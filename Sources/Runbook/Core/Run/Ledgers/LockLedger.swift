@@ -1,0 +1,56 @@
+/// The locks that any owner of the run has taken.
+struct LockLedger: Sendable {
+  private(set) var names: [String] = []
+  /// Hosts on which any owner may have taken the run's locks. These are released before the run ends.
+  private(set) var unreleasedHosts: Set<String> = []
+  /// Hosts on which the run's locks could not be released, with the reason.
+  private(set) var keptLocks: [String: String] = [:]
+
+  mutating func took(_ names: [String]) { self.names = names }
+  mutating func willLock(_ host: String) { unreleasedHosts.insert(host) }
+  mutating func locked(_ host: String) { keptLocks[host] = nil }
+
+  mutating func unlocked(_ host: String, problem: String?) {
+    unreleasedHosts.remove(host)
+    keptLocks[host] = problem
+  }
+}
+
+/// The locks of a run: names in the journal, and files on the hosts that `on GROUP` says.
+extension RunState {
+  /// The names that the run holds in the journal.
+  package var lockNamesOfPlan: [String] {
+    plan.locks.map { name(of: $0) }
+  }
+
+  /// The names that the run holds on a host.
+  package func lockNames(on host: String) -> [String] {
+    plan.locks.filter { lock in
+      lock.group.map { members(of: $0, at: nil).contains(host) } ?? false
+    }.map { name(of: $0) }
+  }
+
+  /// Every host that a lock is held on.
+  package var hostsWithLocks: [String] {
+    let names = Set(plan.locks.compactMap(\.group).flatMap { members(of: $0, at: nil) })
+    return binding.hosts.map(\.name).filter(names.contains)
+  }
+
+  /// The hosts on which this owner has yet to take the locks. After a refusal or a cancel, only those where
+  /// locking may be in progress: it must finish before the locks can be released.
+  package var hostsToLock: [String] {
+    guard !plan.locks.isEmpty else { return [] }
+    return hostsWithLocks.filter { owner.only?.contains($0) ?? true }.filter {
+      !owner.lockedHosts.contains($0) && !owner.unlockedHosts.contains($0)
+        && owner.refusedLocks[$0] == nil
+        && (owner.refusedLocks.isEmpty && cancelledBy == nil || unreleasedHosts.contains($0))
+        // Skip an unreachable host that still has the locks of an earlier owner.
+        && !(owner.hasGivenUp($0) && unreleasedHosts.contains($0))
+    }
+  }
+
+  private func name(of lock: LockDeclaration) -> String {
+    guard plan.environments.indices.contains(lock.environment) else { return "" }
+    return text(lock.name, for: TaskID(""), environment: lock.environment)
+  }
+}

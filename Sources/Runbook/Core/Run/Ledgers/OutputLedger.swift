@@ -1,0 +1,69 @@
+/// The values of outputs, and the writers of those that are secret.
+struct OutputLedger: Sendable {
+  private(set) var values: [OutputSlot: Value] = [:]
+  /// The task that wrote each secret output.
+  private(set) var secretWriters: [OutputSlot: TaskID] = [:]
+
+  mutating func set(_ slot: OutputSlot, to value: Value) {
+    for slot in Self.withOuterSlots(slot) { values[slot] = value }
+  }
+
+  mutating func hold(_ slot: OutputSlot, writer: TaskID, isReload: Bool) {
+    // A value that a later owner only reloaded must not replace that of a later batch.
+    for slot in isReload ? [slot] : Self.withOuterSlots(slot) { secretWriters[slot] = writer }
+  }
+
+  mutating func rename(_ new: StepRenaming) {
+    values = Dictionary(values.map { (new($0), $1) }) { $1 }
+    secretWriters = Dictionary(secretWriters.map { (new($0), new($1)) }) { $1 }
+  }
+
+  /// The slot, plus the slots for readers outside the batch, who see the latest value.
+  private static func withOuterSlots(_ slot: OutputSlot) -> [OutputSlot] {
+    (0...slot.batch.count).map { depth in
+      var slot = slot
+      slot.batch.removeLast(depth)
+      return slot
+    }
+  }
+}
+
+extension RunState {
+  /// The slot for the value that a task writes to an output: per host, or else per batch.
+  package func slot(of output: String, by id: TaskID) -> OutputSlot {
+    let isByHost = index.step(id.step)?.outputs.first { $0.name == output }?.isByHost ?? false
+    return OutputSlot(
+      step: id.step, name: output, host: isByHost ? id.host : nil, batch: isByHost ? [] : id.batch)
+  }
+
+  /// The slots of the secret outputs that the task's code mentions.
+  package func secretSlots(readBy id: TaskID) -> [OutputSlot] {
+    index.secretFlow.readings(of: id.step).flatMap { slots(of: $0, for: id).map(\.slot) }
+  }
+
+  /// Where the values of a reading are kept, by host.
+  package func slots(
+    of reading: SecretFlow.Reading, for id: TaskID
+  ) -> [(host: String?, slot: OutputSlot)] {
+    let reference = reading.reference
+    let hosts: [String?] =
+      !reference.isByHost
+      ? [nil] : reading.isList ? binding.hosts.map { Optional($0.name) } : [id.host]
+    return hosts.compactMap { host in
+      let slots = slots(of: reference, host: host, at: id.instance)
+      // The value may come from another alternative, in which the output is not secret.
+      guard let known = slots.first(where: { secretWriters[$0] != nil || outputs[$0] != nil }),
+        let writer = secretWriters[known]
+      else { return nil }
+      return (host, slot(of: reference.name, by: writer))
+    }
+  }
+}
+
+extension OutputSlot {
+  /// The id of this output's value in the secret vault.
+  package var secretID: SecretID {
+    "output \(step) \(name)" + (host.map { "@" + $0 } ?? "")
+      + batch.map { "#\($0)" }.joined()
+  }
+}

@@ -1,0 +1,63 @@
+/// How far the run is in each step and block, and the decisions that it made on entering them.
+struct ScopeLedger: Sendable {
+  private(set) var steps: [Instance: StepState] = [:]
+  private(set) var enteredScopes: Set<Instance> = []
+  private(set) var leftOutScopes: Set<Instance> = []
+  private(set) var rollbacks: [Instance: RollbackState] = [:]
+  private(set) var batches: [Instance: [[String]]] = [:]
+  private(set) var foundGroups: [Instance: [String]] = [:]
+  /// The pinned content of each uploaded file, by step and local path.
+  private(set) var files: [FileSlot: FileDigest] = [:]
+
+  mutating func apply(_ fact: Fact) {
+    switch fact.event {
+    case .scopeEntered(let scope):
+      enteredScopes.insert(scope)
+    case .scopeLeftOut(let scope):
+      leftOutScopes.insert(scope)
+    case .stepLeftOut(let step):
+      steps[step] = StepState(hosts: [], isLeftOut: true)
+    case .stepStarted(let step, let hosts):
+      steps[step] = StepState(hosts: hosts, isLeftOut: hosts.isEmpty, startedAt: fact.time)
+    case .stepFailed(let step, let failure):
+      steps[step] = StepState(hosts: [], failure: failure)
+    case .groupResolved(let group, let batch, let members):
+      foundGroups[Instance(group, batch: batch)] = members
+    case .batchesFixed(let block, let batches):
+      self.batches[block] = batches
+    case .fileFixed(let step, let path, let digest):
+      files[FileSlot(step: step, path: path)] = digest
+    case .rollbackStarted(let scope):
+      rollbacks[scope] = .underway
+    case .rollbackEnded(let scope, let succeeded):
+      rollbacks[scope] = succeeded ? .succeeded : .failed
+    case .conditionReopened(let instance):
+      leftOutScopes.remove(instance)
+      steps[instance] = nil
+    default: break
+    }
+  }
+
+  /// Lets failed steps start again, and failed rollbacks continue where they stopped.
+  mutating func reopenFailures() {
+    steps = steps.filter { $0.value.failure == nil }
+    for (scope, rollback) in rollbacks where rollback == .failed { rollbacks[scope] = .underway }
+  }
+
+  /// Forgets the conditions, hosts and pinned files of these steps, so that they are decided again.
+  mutating func reopen(_ paths: [StepPath]) {
+    steps = steps.filter { !paths.contains($0.key.path) }
+    files = files.filter { !paths.contains($0.key.step) }
+  }
+
+  mutating func forget(groups: [Instance]) {
+    for group in groups { foundGroups[group] = nil }
+  }
+
+  mutating func forget(leftOut scopes: Set<Instance>) { leftOutScopes.subtract(scopes) }
+
+  mutating func rename(_ new: StepRenaming) {
+    steps = Dictionary(steps.map { (Instance(new($0.path), batch: $0.batch), $1) }) { $1 }
+    files = Dictionary(files.map { (FileSlot(step: new($0.step), path: $0.path), $1) }) { $1 }
+  }
+}

@@ -1,0 +1,203 @@
+/// How events move one task from phase to phase. `step` is nil if an adopted runbook removed the step.
+extension TaskState {
+  mutating func start(_ attempt: Attempt, of step: Step?, at time: Timestamp) {
+    attempts.append(attempt.key)
+    switch attempt.purpose {
+    case .forward:
+      phase = .inFlight
+      condition = step?.condition
+      isCompared = false
+      isDecided = false
+      attemptsInSeries += 1
+      outputsSet = []
+      outputFailure = nil
+      lastAnswers = []
+      pollCount = 0
+      if startedAt == nil { startedAt = time }
+    case .rollback:
+      undo = .inFlight
+      undoAnswers = []
+    }
+  }
+
+  /// Keeps the latest answer to each probe.
+  mutating func remember(_ answer: ProbeAnswer, _ purpose: Attempt.Purpose) {
+    func replace(in answers: inout [ProbeAnswer]) {
+      answers.removeAll { $0.stage == answer.stage && $0.index == answer.index }
+      answers.append(answer)
+    }
+    switch purpose {
+    case .forward: replace(in: &lastAnswers)
+    case .rollback: replace(in: &undoAnswers)
+    }
+  }
+
+  /// The exchange is over. `TaskScheduler` decides what its end means.
+  mutating func ended(
+    _ end: ExchangeEnd, _ purpose: Attempt.Purpose, of step: Step?, at time: Timestamp
+  ) {
+    let checks = purpose == .forward ? step?.checks : step?.rollbackChecks
+    let polled = Self.polledCheck(end, among: checks ?? [])
+    let isHolding = polled != nil && end.verdict == .complete
+    let isInterrupted = end.wasInterrupted
+    switch purpose {
+    case .forward:
+      if end.status != nil { isTouched = true }
+      lastPoll = nil
+      if isInterrupted {
+        phase = .polling(since: time, .interrupted)
+      } else if let polled {
+        phase = .polling(since: time, .afterAction(check: polled))
+      }
+    case .rollback:
+      lastPoll = nil
+      if let position = isInterrupted ? 0 : polled {
+        undo = .polling(since: time, check: position)
+      }
+    }
+    guard isHolding else { return }
+    lastPoll = end
+    lastPollAt = time
+    heldSince = time
+  }
+
+  /// The index of the check to poll: one that failed and has `within`, or one that must keep holding (`for`).
+  private static func polledCheck(_ end: ExchangeEnd, among checks: [Check]) -> Int? {
+    if end.verdict == .complete { return checks.firstIndex(where: \.mustGoOnHolding) }
+    guard case .checkFailed(let position) = end.verdict, position < checks.count else { return nil }
+    return checks[position].within == nil ? nil : position
+  }
+
+  /// - Parameter isSeamless: this poll follows the previous one without a gap.
+  mutating func polled(
+    _ end: ExchangeEnd, _ answers: [ProbeAnswer], isSeamless: Bool, at time: Timestamp
+  ) {
+    if !isSeamless { heldSince = time }
+    for answer in answers { remember(answer, undo == .none ? .forward : .rollback) }
+    pollCount += 1
+    lastPollAt = time
+    lastPoll = end
+  }
+
+  mutating func raise(
+    _ doubt: Doubt, _ purpose: Attempt.Purpose, of step: Step?, at time: Timestamp
+  ) {
+    lastPoll = nil
+    pollCount = 0
+    switch purpose {
+    case .forward:
+      isTouched = true
+      if case .polling(_, .settling) = phase {
+        phase = .inDoubt(doubt)
+      } else if doubt == .unreachable {
+        // No check can run on an unreachable host.
+        phase = .inDoubt(doubt)
+      } else {
+        phase =
+          Self.canSettle(step?.checks) ? .polling(since: time, .settling(doubt)) : .inDoubt(doubt)
+      }
+    case .rollback:
+      if case .settling = undo {
+        undo = .inDoubt(doubt)
+      } else {
+        undo =
+          Self.canSettle(step?.rollbackChecks) ? .settling(since: time, doubt) : .inDoubt(doubt)
+      }
+    }
+  }
+
+  /// - Parameter isOverdue: an owner has given up waiting for the task's last attempt.
+  mutating func settle(
+    _ decision: DoubtDecision, by: String, isOverdue: Bool, of step: Step?, at time: Timestamp
+  ) {
+    let doubt = isOverdue ? Doubt.overdue : .unreachable
+    let printed = step?.outputs.filter { $0.source == nil }.map(\.name) ?? []
+    switch undo {
+    case .inDoubt, .settling, .inFlight:
+      undo = decision == .accept ? .ended(.accepted(by: by)) : .none
+      isCompared = true
+      isDecided = true
+      return
+    case .none, .polling, .ended: break
+    }
+    lastPoll = nil
+    switch (decision, phase) {
+    case (.rerun, _):
+      phase = .toCome
+      // A rerun by `if interrupted rerun` counts towards `retry`; a person's rerun resets the count.
+      if by != DoubtDecision.runbook { attemptsInSeries = 0 }
+    case (.accept, .inDoubt(let doubt)), (.accept, .polling(_, .settling(let doubt))):
+      phase = .polling(since: time, .accepted(by: by, doubt))
+      // Keep the failure of a printed output, since that text won't change. Other outputs are
+      // fetched again.
+      if case .output(let name, _)? = outputFailure, printed.contains(name) { return }
+      outputFailure = nil
+    // The task was in doubt because its host did not answer; the takeover put it back in flight.
+    case (.accept, .inFlight): phase = .polling(since: time, .accepted(by: by, doubt))
+    case (.accept, _): break
+    }
+  }
+
+  /// Only the answer "does not hold" means that a file has changed. Without an answer the rollback may
+  /// proceed: it detects problems itself, and keeps a copy of anything that it replaces.
+  mutating func compared(_ answers: [ProbeAnswer]) {
+    let isChanged = answers.contains { $0.answer == .doesNotHold }
+    isCompared = true
+    undo = isChanged ? .inDoubt(.changed) : .none
+    undoAnswers = answers
+  }
+
+  /// Resets the task so that it runs again.
+  mutating func reopen() {
+    // A task that was undone needs no rollback until it starts again.
+    if isUndoneWell { isTouched = false }
+    phase = .toCome
+    undo = .none
+    attemptsInSeries = 0
+    confirmedBy = nil
+    lastAnswers = []
+    undoAnswers = []
+    wasCancelled = false
+  }
+
+  /// Prepares the task for a new owner, which repeats read-only checks and status requests.
+  mutating func takeOver(of step: @autoclosure () -> Step?, at now: Timestamp) {
+    if mayBeRunning, !attempts.isEmpty {
+      if undo == .none { phase = .inFlight } else { undo = .inFlight }
+      lastPoll = nil
+      return
+    }
+    if case .inDoubt(let doubt) = phase, Self.canSettle(step()?.checks) {
+      phase = .polling(since: now, .settling(doubt))
+      lastPoll = nil
+    } else if case .polling(_, let polling) = phase {
+      phase = .polling(since: now, polling)
+      lastPoll = nil
+    }
+    switch undo {
+    case .none, .inDoubt(.changed):
+      // Compare the files again: someone may have changed or fixed them since.
+      if !isDecided { isCompared = false }
+      return
+    case .polling(_, let check): undo = .polling(since: now, check: check)
+    case .settling(_, let doubt): undo = .settling(since: now, doubt)
+    case .inDoubt(let doubt) where Self.canSettle(step()?.rollbackChecks):
+      undo = .settling(since: now, doubt)
+    case .inFlight, .inDoubt, .ended: return
+    }
+    lastPoll = nil
+  }
+
+  /// Whether one of the checks runs on the host. An expression can't settle a doubt.
+  private static func canSettle(_ checks: [Check]?) -> Bool {
+    checks?.contains(where: \.isAskedOnHost) ?? false
+  }
+}
+
+extension Check {
+  /// False for an expression, which the engine decides by itself.
+  package var isAskedOnHost: Bool {
+    if case .expression = subject { return false }
+    return true
+  }
+}

@@ -1,0 +1,99 @@
+/// Queries about the work that a run's tasks have left.
+extension RunState {
+  /// Tasks whose `rollback at end` is still pending, because the block has not ended or the
+  /// host failed in it.
+  package var owedAtEnd: [TaskID] {
+    tasks.values.filter { task in
+      guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
+      return task.undo == .none && !isUndone(task.id)
+        && (task.isTouched || step.action == nil && task.outcome?.isGood ?? false)
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// Tasks whose `apply` (of a phase or a step) has not succeeded since a file action ran. Only the hosts
+  /// know whether the files really changed.
+  package var unapplied: [TaskID] {
+    var ids: Set<TaskID> = []
+    for task in tasks.values where task.isTouched && task.undo == .none && !isUndone(task.id) {
+      for id in index.applies(after: task.id) where !(tasks[id]?.outcome?.isGood ?? false) {
+        ids.insert(id)
+      }
+      guard index.step(task.id.step)?.apply != nil else { continue }
+      switch task.outcome {
+      case nil, .failed(.action)?, .failed(.cancelled)?: ids.insert(task.id)
+      // A failed check means that `apply` succeeded: it runs before the checks.
+      case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?: break
+      }
+    }
+    return ids.sorted { $0.description < $1.description }
+  }
+
+  /// Tasks that succeeded, have not been undone, and have a lasting check.
+  func lastingTasks() -> Set<TaskID> {
+    var result: Set<TaskID> = []
+    for (id, task) in tasks where task.outcome?.isGood ?? false {
+      guard case .none = task.undo, !isUndone(id), let step = index.step(id.step) else { continue }
+      if step.checks.contains(where: { $0.isLasting && $0.isAskedOnHost }) { result.insert(id) }
+    }
+    return result
+  }
+
+  /// Whether the task's last attempt has no known end, and an owner has already given up waiting for it.
+  package func isOverdue(_ task: TaskState) -> Bool {
+    task.attempts.last.flatMap { attempts[$0] }.map { $0.isOverdue && $0.isInFlight } ?? false
+  }
+
+  /// Whether a rollback has started for a scope around the task. A scope around a `rolling`
+  /// covers all batches.
+  package func isUndone(_ id: TaskID) -> Bool {
+    guard !rollbacks.isEmpty else { return false }
+    var node = index.node(of: id.step)
+    while let scope = node {
+      for depth in 0...id.batch.count {
+        let instance = Instance(index[scope].name, batch: Array(id.batch.prefix(depth)))
+        if rollbacks[instance] != nil { return true }
+      }
+      node = index[scope].parent
+    }
+    return false
+  }
+
+  /// The run failed and a resume has nothing to retry: the failed part was rolled back, and nothing after it
+  /// may start. The operator can still roll back the rest.
+  package var isDeadEnd: Bool {
+    outcome == .failed && reopenable.isEmpty && steps.values.allSatisfy { $0.failure == nil }
+      && !rollbacks.values.contains(.failed)
+      && !tasks.values.contains(where: \.isUndoneBadly)
+  }
+
+  /// The failed tasks that a resume retries. Never those that are being undone; inside `on failure rollback`
+  /// or `first of`, only those that were cancelled.
+  package var reopenable: [TaskID] {
+    tasks.values.filter { task in
+      guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
+        index.step(task.id.step) != nil
+      else { return false }
+      if task.wasCancelled { return true }
+      var node = index.node(of: task.id.step)
+      while let id = node {
+        if case .sequence(.rollback, _, _) = index[id].kind { return false }
+        if case .firstOf = index[id].kind { return false }
+        node = index[id].parent
+      }
+      return true
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// The `no rollback` steps whose action may have run in a scope where a rollback has started. In reading
+  /// order, each with the runbook's reason.
+  package var notUndone: [(step: StepPath, reason: String)] {
+    if rollbacks.isEmpty { return [] }
+    let touched = Set(tasks.values.filter { $0.isTouched && isUndone($0.id) }.map(\.id.step))
+    return index.steps.compactMap { step in
+      guard touched.contains(step.path), case .refused(let reason) = step.rollback else {
+        return nil
+      }
+      return (step.path, reason)
+    }
+  }
+}

@@ -1,0 +1,62 @@
+/// Starts an attempt of an action or of its rollback, once everything that it needs is ready.
+enum AttemptStarter {
+  /// Journals the intent of an attempt, once its host is connected.
+  static func start(_ id: TaskID, _ purpose: Attempt.Purpose, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
+    guard pass.isUp(id.host) else {
+      // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
+      if purpose == .forward || !pass.state.isUndone(id), let reason = pass.state.toleratedLoss(id)
+      {
+        let failure =
+          pass.state.isDistrusted(id.host) ? Failure.notStarted(reason) : .unreachable(reason)
+        return purpose == .forward
+          ? pass.end(id, .failed(failure)) : pass.endRollback(id, .failed(failure))
+      }
+      guard pass.state.owner.hasGivenUp(id.host) else { return .active }
+      if purpose == .rollback { pass.gate.rollbackNeeds(id.host) }
+      return .idle
+    }
+    // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
+    // action unless it can write the claim.
+    if purpose == .forward, let reason = pass.state.hosts[id.host]?.lackOfSpace {
+      return pass.end(id, .failed(.notStarted(reason)))
+    }
+    switch pass.reloadSecretOutputs(for: id) {
+    case .done: break
+    case .underway: return .active
+    case .failed(let failure):
+      switch purpose {
+      case .forward: return pass.end(id, .failed(failure))
+      case .rollback: return pass.endRollback(id, .failed(failure))
+      }
+    }
+    if purpose == .forward, waitsForTemporaryChanges(id, &pass) { return .active }
+    if purpose == .rollback { reopenApplies(after: id, &pass) }
+    let number = (pass.state.tasks[id]?.attempts.count ?? 0) + 1
+    let attempt = Attempt(key: pass.state.nextAttemptKey, number: number, purpose: purpose)
+    pass.record(.attemptStarted(id, attempt))
+    pass.request(.follow(attempt.key))
+    return .active
+  }
+
+  /// A resume may start a task in a block that had ended. The changes that `rollback at end` undid there are
+  /// made again first.
+  private static func waitsForTemporaryChanges(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    let changes = pass.state.temporaryChanges(around: id)
+    for change in changes where pass.state.tasks[change]?.isUndoneWell ?? false {
+      pass.reopen(change)
+    }
+    return changes.contains(where: pass.reopened.contains)
+  }
+
+  /// A block's rollback may continue after the phase around it has applied its files. That `apply` must run
+  /// again once the file is restored.
+  private static func reopenApplies(after id: TaskID, _ pass: inout SchedulingPass) {
+    guard pass.state.isUndone(id) else { return }
+    for apply in pass.state.applies(after: id)
+    where pass.state.tasks[apply]?.outcome != nil && !pass.state.isUndone(apply) {
+      pass.reopen(apply)
+    }
+  }
+}

@@ -1,0 +1,120 @@
+/// Undoes a scope step by step, in reverse of the order in which its tasks really ended.
+enum RollbackScheduler {
+  /// Advances the rollback of a scope. Returns `.failed` when it is over, so that the enclosing
+  /// scope sees the failure.
+  static func undo(_ node: Int, _ scope: Instance, _ pass: inout SchedulingPass) -> Advancement {
+    let begun = pass.state.tasks(in: node, scope).filter { pass.state.tasks[$0]?.phase != .toCome }
+    if isDeferred(begun, pass.state) { return .idle }
+    if settle(node, scope, &pass) == .active { return .active }
+    let progress = undo(pass.state.undoOrder(node, scope), &pass)
+    switch progress {
+    case .active, .idle: return progress
+    case .ended, .failed: pass.record(.rollbackEnded(scope, succeeded: progress == .ended))
+    }
+    return .failed
+  }
+
+  /// Runs the `rollback at end` steps of a block that has ended. Skips hosts that failed in the block,
+  /// because a resume may continue there, unless that rollback has already started on them.
+  static func leave(
+    _ node: PlanIndex.Node, _ instance: Instance, mayStart: Bool, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    let order = pass.state.undoOrder(node.id, instance) { node.undoneAtEnd.contains($0) }
+      .map { group in
+        group.filter { id in
+          pass.state.tasks[id].map { $0.undo != .none } ?? false
+            || !pass.state.isUnfinished(instance, on: id.host)
+        }
+      }
+    let isOver = order.joined().allSatisfy { id in
+      if case .ended? = pass.state.tasks[id]?.undo { true } else { false }
+    }
+    // Keep following rollbacks that have started, even if nothing new may start.
+    let hasBegun = order.joined().contains { pass.state.tasks[$0]?.isBeingUndone ?? false }
+    guard isOver || hasBegun || mayStart && !pass.gate.isHeld else { return .idle }
+    // A failed rollback on one host does not block the rollback on the others.
+    func hasDroppedOut(_ id: TaskID) -> Bool {
+      pass.state.tasks[id]?.isUndoneBadly ?? false && pass.state.isUnfinished(instance, on: id.host)
+    }
+    let others = order.map { $0.filter { !hasDroppedOut($0) } }
+    let progress = undo(others, &pass)
+    if progress == .failed, others.joined().contains(where: hasDroppedOut) {
+      return leave(node, instance, mayStart: mayStart, &pass)
+    }
+    return progress == .ended && order.joined().contains(where: hasDroppedOut) ? .failed : progress
+  }
+
+  /// Whether `resume --limit` defers any task that is still to be undone. If so, the whole rollback waits.
+  private static func isDeferred(_ ids: some Sequence<TaskID>, _ state: RunState) -> Bool {
+    guard state.owner.only != nil else { return false }
+    return ids.contains { id in
+      if case .ended? = state.tasks[id]?.undo { return false }
+      return state.isDeferred(id)
+    }
+  }
+
+  /// Undoes groups of tasks one after the other; stops at the first that fails.
+  private static func undo(_ order: [[TaskID]], _ pass: inout SchedulingPass) -> Advancement {
+    if isDeferred(order.joined(), pass.state) { return .idle }
+    let compared = compare(order, &pass)
+    guard compared == .ended else {
+      // Keep following rollbacks that an earlier owner started.
+      for id in order.joined() where pass.state.tasks[id]?.isBeingUndone ?? false {
+        _ = TaskRollback.advance(id, &pass)
+      }
+      return compared
+    }
+    for group in order {
+      var results: Set<Advancement> = []
+      for id in group { results.insert(TaskRollback.advance(id, &pass)) }
+      for progress in [Advancement.active, .failed, .idle] where results.contains(progress) {
+        return progress
+      }
+    }
+    return .ended
+  }
+
+  /// Waits for the scope's running tasks and for doubts that must be resolved before the rollback.
+  private static func settle(_ node: Int, _ scope: Instance, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
+    var isActive = false
+    for id in pass.state.tasks(in: node, scope) {
+      guard let step = pass.state.index.step(id.step), let task = pass.state.tasks[id] else {
+        continue
+      }
+      switch task.phase {
+      case .toCome, .ended: continue
+      case .inDoubt(let doubt) where step.canBeUndoneAsItIs && !doubt.mayBeRunning: continue
+      case .inFlight, .polling, .pausing, .inDoubt:
+        let tasks = TaskScheduler(step, isUndoing: true)
+        if tasks.run(id, mayStart: false, &pass) == .active { isActive = true }
+      }
+    }
+    return isActive ? .active : .ended
+  }
+
+  /// Before anything is undone, checks for all file actions whether someone has changed their files since.
+  private static func compare(_ order: [[TaskID]], _ pass: inout SchedulingPass) -> Advancement {
+    var progress = Advancement.ended
+    for id in order.joined() where pass.state.index.step(id.step)?.rollback == .byAction {
+      guard let task = pass.state.tasks[id], task.undo == .none || task.undo == .inDoubt(.changed)
+      else {
+        continue
+      }
+      if task.isCompared {
+        if task.undo != .none { progress = .active }
+        continue
+      }
+      // Nothing can be undone on this host now, but the rollback proceeds on the others.
+      if pass.state.owner.hasGivenUp(id.host) { continue }
+      // No new rollback starts in this state, so skip the comparison and let running rollbacks finish.
+      guard pass.state.cancelledBy == nil, pass.state.owner.refusedLocks.isEmpty else {
+        return .ended
+      }
+      progress = .active
+      if pass.state.hostsToLock.isEmpty, pass.isUp(id.host) { pass.request(.compare(id)) }
+    }
+    return progress
+  }
+}

@@ -1,0 +1,88 @@
+/// How far a statement is.
+enum Advancement: Hashable {
+  /// Succeeded or skipped.
+  case ended
+  /// Failed, and none of its tasks is underway.
+  case failed
+  /// At least one task is underway or in doubt.
+  case active
+  /// No task is underway: the statement has yet to start, or waits for a person.
+  case idle
+}
+
+/// One walk over the plan: the run's state, and the events and effects decided so far.
+///
+/// The parts of the scheduler take it `inout`. With a second reference to the state, the first event of a
+/// turn would copy every task.
+struct SchedulingPass {
+  var state: RunState
+  let now: Timestamp
+  var gate: StartGate = .init()
+  /// The events of this pass and of the earlier passes of the turn.
+  private(set) var facts: [Fact] = []
+  private(set) var effects: Set<Effect> = []
+  /// Tasks that this pass reopened. The walk is already past them, so the next pass starts them.
+  private(set) var reopened: Set<TaskID> = []
+  private var reloader: SecretReloader = .init()
+
+  init(state: consuming RunState, now: Timestamp) {
+    self.state = state
+    self.now = now
+  }
+
+  /// Starts the next pass of the same turn.
+  mutating func restart() {
+    effects = []
+    reopened = []
+    reloader = SecretReloader()
+  }
+
+  mutating func record(_ event: Event) {
+    let fact = Fact(time: now, event: event)
+    facts.append(fact)
+    state.apply(fact)
+  }
+
+  mutating func request(_ effect: Effect) { effects.insert(effect) }
+
+  mutating func end(_ id: TaskID, _ outcome: TaskOutcome) -> Advancement {
+    record(.taskEnded(id, outcome))
+    return outcome.isGood ? .ended : .failed
+  }
+
+  mutating func endRollback(_ id: TaskID, _ outcome: TaskOutcome) -> Advancement {
+    record(.rollbackTaskEnded(id, outcome))
+    return outcome.isGood ? .ended : .failed
+  }
+
+  mutating func reopen(_ id: TaskID) {
+    record(.taskReopened(id, by: state.owner.name))
+    reopened.insert(id)
+  }
+
+  /// Whether the host is connected. If not, requests a connection, unless the host was given up.
+  mutating func isUp(_ host: String?) -> Bool {
+    switch state.owner.connections[host] {
+    case .up?: return true
+    case .givenUp?: return false
+    case .lost?, nil:
+      effects.insert(.connect(host))
+      return false
+    }
+  }
+
+  /// Requests an effect that runs the task's code, once its host is connected and secret outputs can be
+  /// masked. Returns false if the host is not connected.
+  @discardableResult
+  mutating func request(_ effect: Effect, for id: TaskID) -> Bool {
+    guard isUp(id.host) else { return false }
+    if reloadSecretOutputs(for: id) != .underway { request(effect) }
+    return true
+  }
+
+  mutating func reloadSecretOutputs(for id: TaskID) -> SecretReloader.Reload {
+    var reloader = reloader
+    defer { self.reloader = reloader }
+    return reloader.request(for: id, &self)
+  }
+}

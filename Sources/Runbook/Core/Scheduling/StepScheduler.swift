@@ -1,0 +1,91 @@
+/// Turns a step into tasks, and decides when the step has ended.
+enum StepScheduler {
+  static func run(
+    _ step: Step, node: Int, batch: [Int], mayStart: Bool, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    let instance = Instance(step.path, batch: batch)
+    guard let known = pass.state.steps[instance] else {
+      guard mayStart, !pass.gate.isHeld else { return .idle }
+      return open(step, node: node, instance, &pass)
+    }
+    if known.isLeftOut { return .ended }
+    if known.failure != nil { return .failed }
+    if let rollback = pass.state.rollbacks[instance] {
+      return rollback == .underway ? RollbackScheduler.undo(node, instance, &pass) : .failed
+    }
+    let tasks = TaskScheduler(step)
+    var results: Set<Advancement> = []
+    for host in known.hosts {
+      let id = TaskID(step.path, host: host, batch: batch)
+      if pass.state.tasks[id]?.phase == .toCome, pass.state.isExcluded(node, batch: batch, on: host)
+      {
+        continue
+      }
+      results.insert(tasks.run(id, mayStart: mayStart, &pass))
+    }
+    // All hosts of the step are excluded.
+    if results.isEmpty, !known.hosts.isEmpty { return .failed }
+    if results.contains(.active) { return .active }
+    if results.contains(.failed) {
+      // Let the remaining hosts run before the step fails: the tasks of a step belong together.
+      if results.contains(.idle), mayStart, pass.gate.blockingHosts(in: pass.state).isEmpty,
+        pass.state.owner.only == nil
+      {
+        return .idle
+      }
+      guard step.onFailure == .rollback, pass.state.cancelledBy == nil else { return .failed }
+      pass.record(.rollbackStarted(instance))
+      return RollbackScheduler.undo(node, instance, &pass)
+    }
+    return results.contains(.idle) ? .idle : .ended
+  }
+
+  /// Evaluates `when`, resolves the step's hosts, and records both.
+  private static func open(
+    _ step: Step, node: Int, _ instance: Instance, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    if let when = step.when {
+      switch pass.state.decide(when, environment: step.environment, at: instance) {
+      case .success(true): break
+      case .success(false):
+        pass.record(.stepLeftOut(instance))
+        return .ended
+      case .failure(let reason):
+        pass.record(.stepFailed(instance, reason.failure))
+        return .failed
+      }
+    }
+    var hosts: [String?] = [nil]
+    if let group = step.group {
+      switch GroupResolver.resolve(group, at: instance, &pass) {
+      case .success(let members): hosts = members
+      case .failure(let reason):
+        pass.record(.stepFailed(instance, reason.failure))
+        return .failed
+      }
+    }
+    if let condition = step.condition, !hosts.isEmpty {
+      var chosen: [String?] = []
+      for host in hosts {
+        // An excluded host may lack the values for `where`. Keep it; `begin` evaluates the condition later.
+        if pass.state.isExcluded(node, batch: instance.batch, on: host) {
+          chosen.append(host)
+          continue
+        }
+        switch pass.state.decide(condition, environment: step.environment, at: instance, on: host) {
+        case .success(let holds): if holds { chosen.append(host) }
+        case .failure(let reason):
+          pass.record(.stepFailed(instance, reason.failure))
+          return .failed
+        }
+      }
+      if chosen.isEmpty {
+        pass.record(.stepLeftOut(instance))
+        return .ended
+      }
+      hosts = chosen
+    }
+    pass.record(.stepStarted(instance, hosts: hosts))
+    return run(step, node: node, batch: instance.batch, mayStart: true, &pass)
+  }
+}

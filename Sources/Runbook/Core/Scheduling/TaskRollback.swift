@@ -1,0 +1,87 @@
+/// Moves the rollback of one task from its attempt to its outcome.
+enum TaskRollback {
+  static func advance(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    guard let step = pass.state.index.step(id.step) else { return .ended }
+    // An `apply` task has no state yet if the rollback began before it started.
+    let task = pass.state.tasks[id] ?? TaskState(id)
+    switch task.undo {
+    case .none:
+      guard pass.state.cancelledBy == nil else { return .idle }
+      // Take the locks first: another run may have started on these hosts since this run stopped.
+      guard pass.state.owner.refusedLocks.isEmpty else { return .idle }
+      return pass.state.hostsToLock.isEmpty ? AttemptStarter.start(id, .rollback, &pass) : .active
+    case .inDoubt: return .active
+    case .ended(let outcome): return outcome.isGood ? .ended : .failed
+    case .inFlight:
+      guard let key = task.attempts.last, let attempt = pass.state.attempts[key] else {
+        return .active
+      }
+      guard let end = attempt.end else {
+        pass.request(.follow(key), for: id)
+        return .active
+      }
+      if case .complete = end.verdict { return conclude(id, step, .done, &pass) }
+      return pass.endRollback(id, .failed(failure(of: end)))
+    case .polling(let since, let position):
+      return poll(id, step, task, since: since, at: position, settling: nil, &pass)
+    case .settling(let since, let doubt):
+      var position = 0
+      if case .checkFailed(let failed)? = task.lastPoll?.verdict { position = failed }
+      return poll(id, step, task, since: since, at: position, settling: doubt, &pass)
+    }
+  }
+
+  /// Polls a rollback's checks until they hold or time runs out. If they fail to settle a
+  /// doubt, a person must decide.
+  private static func poll(
+    _ id: TaskID, _ step: Step, _ task: TaskState, since: Timestamp, at position: Int,
+    settling doubt: Doubt?, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    guard case .code = step.rollback else { return pass.endRollback(id, .done) }
+    let next = pass.state.nextPoll(at: task)
+    if case .complete? = task.lastPoll?.verdict, next == nil {
+      return conclude(id, step, doubt == nil ? .done : .doneByCheck, &pass)
+    }
+    let asking =
+      next.map(PollTime.at)
+      ?? pass.state.nextPollTime(
+        of: step.rollbackChecks, at: position, step.environment, task, answers: task.undoAnswers,
+        since: since, atOnce: true, now: pass.now)
+    switch asking {
+    case .over:
+      guard let doubt else { return pass.endRollback(id, .failed(.check(position))) }
+      pass.record(.doubtRaised(id, doubt))
+      return .active
+    case .at(let due):
+      if pass.now < due {
+        pass.request(.wake(due))
+      } else {
+        pass.request(.poll(id), for: id)
+      }
+      return .active
+    }
+  }
+
+  /// All checks on the host hold. What remains: expressions.
+  private static func conclude(
+    _ id: TaskID, _ step: Step, _ outcome: TaskOutcome, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    if let position = step.rollbackChecks.firstIndex(where: { pass.state.isFalse($0, id, step) }) {
+      return pass.endRollback(id, .failed(.check(position)))
+    }
+    return pass.endRollback(id, outcome)
+  }
+
+  private static func failure(of end: ExchangeEnd) -> Failure {
+    switch end.verdict {
+    case .complete, .satisfied, .alreadyClaimed, .interrupted, .actionFailed:
+      end.cancelled
+        ? .cancelled : .action(status: end.status ?? -1, timedOut: end.timedOut)
+    case .requireFailed(let position): .require(position)
+    case .unlessCannotTell(let position): .unlessCannotTell(position)
+    case .checkFailed(let position): .check(position)
+    case .outputFailed: .output("output", end.outputProblem)
+    case .notStarted(let reason): .notStarted(reason)
+    }
+  }
+}

@@ -1,0 +1,262 @@
+/// Moves the tasks of one step from their first attempt to their outcome.
+struct TaskScheduler {
+  private let step: Step
+  /// Set while a rollback waits for running tasks. No task is retried during that time.
+  private let isUndoing: Bool
+
+  init(_ step: Step, isUndoing: Bool = false) {
+    self.step = step
+    self.isUndoing = isUndoing
+  }
+
+  private var outputs: StepOutputs { StepOutputs(step) }
+
+  func run(_ id: TaskID, mayStart: Bool, _ pass: inout SchedulingPass) -> Advancement {
+    guard let task = pass.state.tasks[id] else { return .idle }
+    if task.outcome == nil, pass.state.isDeferred(id) {
+      return task.phase == .toCome ? .idle : .active
+    }
+    switch task.phase {
+    case .ended(let outcome):
+      return outcome.isGood ? .ended : .failed
+    case .toCome:
+      return mayStart && !pass.gate.isHeld ? begin(id, &pass) : .idle
+    case .inFlight:
+      return follow(id, task, &pass)
+    case .polling(let since, let polling):
+      return poll(id, task, since: since, polling, &pass)
+    case .pausing(let until, let failure):
+      guard pass.state.cancelledBy == nil else { return pass.end(id, .failed(.cancelled)) }
+      guard !isUndoing else { return pass.end(id, .failed(failure)) }
+      // Ignore `mayStart`: the task has already started, so a failed parallel branch does not
+      // stop its retries.
+      guard !pass.gate.isBarred else { return .active }
+      guard pass.now >= until else {
+        pass.request(.wake(until))
+        return .active
+      }
+      return AttemptStarter.start(id, .forward, &pass)
+    case .inDoubt:
+      guard pass.state.isRerunByItself(id), !pass.gate.isBarred, !isUndoing else { return .active }
+      pass.record(.doubtSettled(id, .rerun, by: DoubtDecision.runbook))
+      return AttemptStarter.start(id, .forward, &pass)
+    }
+  }
+
+  private func begin(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    for (when, environment, place) in pass.state.conditionsMissed(by: id) {
+      if case .success(false) = pass.state.decide(when, environment: environment, at: place) {
+        return pass.end(id, .satisfied)
+      }
+    }
+    // An action that failed halfway may have made its own condition false.
+    let isHalfDone =
+      pass.state.tasks[id].map { $0.isTouched && $0.condition == step.condition } ?? false
+    if !isHalfDone, let condition = step.condition,
+      case .success(false) = pass.state.decide(
+        condition, environment: step.environment, at: id.instance, on: id.host)
+    {
+      return pass.end(id, .satisfied)
+    }
+    for (position, check) in step.requires.enumerated() where pass.state.isFalse(check, id, step) {
+      return pass.end(id, .failed(.require(position)))
+    }
+    for (position, check) in step.unless.enumerated() {
+      guard case .expression(let expression) = check.subject else { continue }
+      switch pass.state.decide(
+        expression, environment: step.environment, at: id.instance, on: id.host)
+      {
+      case .success(let holds): if holds != check.isNegated { return pass.end(id, .satisfied) }
+      case .failure: return pass.end(id, .failed(.unlessCannotTell(position)))
+      }
+    }
+    guard step.needsHost else { return conclude(id, &pass) }
+    return AttemptStarter.start(id, .forward, &pass)
+  }
+
+  /// Follows the task's attempt in flight, or handles its result.
+  private func follow(_ id: TaskID, _ task: TaskState, _ pass: inout SchedulingPass) -> Advancement
+  {
+    guard let key = task.attempts.last, let attempt = pass.state.attempts[key] else {
+      return .active
+    }
+    guard let end = attempt.end else {
+      guard !pass.request(.follow(key), for: id), let reason = pass.state.toleratedLoss(id) else {
+        return .active
+      }
+      if !step.changesHost { return pass.end(id, .failed(.unreachable(reason))) }
+      pass.record(.doubtRaised(id, .unreachable))
+      return .active
+    }
+    switch end.verdict {
+    case .complete: return conclude(id, &pass)
+    case .satisfied:
+      guard let problem = outputs.take(id, &pass) else { return pass.end(id, .satisfied) }
+      let failure = problem.failure
+      guard case .unanswered = problem, task.attemptsInSeries == 1,
+        pass.state.cancelledBy == nil, !isUndoing
+      else { return fail(id, failure, &pass) }
+      // The action did not start, so a second attempt is safe even without `retry`.
+      pass.record(.retryScheduled(id, at: pass.now, after: failure))
+      return .active
+    case .requireFailed(let position): return pass.end(id, .failed(.require(position)))
+    case .unlessCannotTell(let position):
+      return pass.end(id, .failed(.unlessCannotTell(position)))
+    case .actionFailed:
+      if end.cancelled { return pass.end(id, .failed(.cancelled)) }
+      return fail(id, .action(status: end.status ?? -1, timedOut: end.timedOut), &pass)
+    case .checkFailed(let position): return fail(id, .check(position), &pass)
+    case .outputFailed(let position, _): return fail(id, outputs.failure(at: position, end), &pass)
+    case .notStarted(let reason): return pass.end(id, .failed(.notStarted(reason)))
+    case .alreadyClaimed, .interrupted:
+      preconditionFailure("attempt \(key) came back as \(end.verdict): it is to be followed")
+    }
+  }
+
+  private func poll(
+    _ id: TaskID, _ task: TaskState, since: Timestamp, _ polling: TaskState.Polling,
+    _ pass: inout SchedulingPass
+  ) -> Advancement {
+    // Stop polling a task that will be rolled back whatever its checks say. A doubt must still be resolved.
+    switch polling {
+    case .afterAction where isUndoing, .interrupted where isUndoing:
+      return pass.end(id, .failed(.cancelled))
+    case .afterAction, .interrupted, .settling, .accepted: break
+    }
+    if case .accepted(let by, let doubt) = polling {
+      return takeAsDone(id, task, by: by, doubt, &pass)
+    }
+    if let due = pass.state.nextPoll(at: task) { return ask(id, polling, at: due, &pass) }
+    let position: Int
+    if case .checkFailed(let failed)? = task.lastPoll?.verdict {
+      position = failed
+    } else if case .afterAction(let failed) = polling {
+      position = failed
+    } else {
+      position = 0
+    }
+    var isSettling = false
+    var isAtOnce = true
+    switch polling {
+    case .settling: isSettling = true
+    case .interrupted, .accepted: break
+    case .afterAction: isAtOnce = false
+    }
+    if let last = task.lastPoll {
+      switch last.verdict {
+      case .complete:
+        guard isSettling else { return conclude(id, &pass) }
+        if let failure = outputs.take(id, &pass)?.failure { return fail(id, failure, &pass) }
+        // The action's printed output may be incomplete, so it can't serve as a value: the task
+        // stays in doubt.
+        if outputs.isIncomplete(id, pass.state) { break }
+        if let position = step.checks.firstIndex(where: { pass.state.isFalse($0, id, step) }) {
+          return fail(id, .check(position), &pass)
+        }
+        return pass.end(id, .doneByCheck)
+      case .outputFailed(let output, _):
+        return fail(id, outputs.failure(at: output, last), &pass)
+      case .checkFailed, .requireFailed, .unlessCannotTell, .satisfied, .actionFailed, .notStarted,
+        .alreadyClaimed, .interrupted:
+        break
+      }
+    }
+    if case .settling(let doubt) = polling, task.lastPoll?.verdict == .complete {
+      pass.record(.doubtRaised(id, doubt))
+      return .active
+    }
+    let due: Timestamp
+    switch pass.state.nextPollTime(
+      of: step.checks, at: position, step.environment, task, answers: task.lastAnswers,
+      since: since, atOnce: isAtOnce, now: pass.now)
+    {
+    case .at(let time): due = time
+    case .over:
+      switch polling {
+      case .afterAction, .interrupted: return fail(id, .check(position), &pass)
+      case .settling(let doubt), .accepted(_, let doubt):
+        pass.record(.doubtRaised(id, doubt))
+        return .active
+      }
+    }
+    return ask(id, polling, at: due, &pass)
+  }
+
+  /// Polls the task's checks once `due` is reached.
+  private func ask(
+    _ id: TaskID, _ polling: TaskState.Polling, at due: Timestamp, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    if pass.now < due {
+      pass.request(.wake(due))
+    } else if !pass.request(.poll(id), for: id), let reason = pass.state.toleratedLoss(id) {
+      switch polling {
+      case .afterAction, .interrupted: return pass.end(id, .failed(.unreachable(reason)))
+      case .settling(let doubt), .accepted(_, let doubt): pass.record(.doubtRaised(id, doubt))
+      }
+    }
+    return .active
+  }
+
+  /// All checks on the host hold. What remains: outputs, expressions and a person's answer.
+  private func conclude(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    if let failure = outputs.take(id, &pass)?.failure ?? pass.state.tasks[id]?.outputFailure {
+      return fail(id, failure, &pass)
+    }
+    if let key = outputs.attemptToRead(id, pass.state) {
+      pass.request(.readOutput(key))
+      return .active
+    }
+    for (position, check) in step.checks.enumerated() where pass.state.isFalse(check, id, step) {
+      return fail(id, .check(position), &pass)
+    }
+    if case .confirm? = step.action, pass.state.tasks[id]?.confirmedBy == nil {
+      if pass.state.owner.denied == nil { pass.request(.ask(id)) }
+      return .idle
+    }
+    return pass.end(id, .done)
+  }
+
+  /// Schedules another attempt if `retry` allows one; otherwise fails the task.
+  private func fail(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass) -> Advancement {
+    let policy = pass.state.retryPolicy(step)
+    if pass.state.cancelledBy == nil, !isUndoing,
+      let pause = policy.pause(after: pass.state.tasks[id]?.attemptsInSeries ?? 1)
+    {
+      pass.record(.retryScheduled(id, at: pass.now + pause, after: failure))
+      return .active
+    }
+    return pass.end(id, .failed(failure))
+  }
+
+  /// Completes an accepted task. Outputs with `from` are still fetched; other outputs take whatever was kept
+  /// of the action's printed text. If an output still has no value, the task is in doubt again, because later
+  /// steps could only guess it.
+  private func takeAsDone(
+    _ id: TaskID, _ task: TaskState, by: String, _ doubt: Doubt, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    if step.outputs.contains(where: { $0.source != nil }), task.outputFailure == nil {
+      guard let last = task.lastPoll else { return askOutputs(id, doubt, &pass) }
+      if last.verdict != .complete || outputs.take(id, &pass) != nil {
+        pass.record(.doubtRaised(id, doubt))
+        return .active
+      }
+    }
+    if task.outputFailure == nil, let key = outputs.attemptToRead(id, pass.state) {
+      pass.request(.readOutput(key))
+      return .active
+    }
+    guard !outputs.isIncomplete(id, pass.state) else {
+      pass.record(.doubtRaised(id, doubt))
+      return .active
+    }
+    return pass.end(id, .accepted(by: by))
+  }
+
+  private func askOutputs(_ id: TaskID, _ doubt: Doubt, _ pass: inout SchedulingPass) -> Advancement
+  {
+    if !pass.request(.poll(id), for: id), pass.state.toleratedLoss(id) != nil {
+      pass.record(.doubtRaised(id, doubt))
+    }
+    return .active
+  }
+}

@@ -1,0 +1,97 @@
+/// Operator commands, from the terminal or from other processes.
+final class OperatorInbox {
+  private(set) var nextPoll: Timestamp
+  /// Operator requests to refuse, because the run is not waiting for them.
+  private var refusedRequests: [Int] = []
+  private let context: DriverContext
+  private let run: RunRecorder
+  private let attempts: AttemptTracker
+
+  init(_ context: DriverContext, _ run: RunRecorder, _ attempts: AttemptTracker) {
+    self.context = context
+    self.run = run
+    self.attempts = attempts
+    nextPoll = context.clock.now() + 1000
+  }
+
+  /// Whether `--yes` answers at least one pending `confirm`.
+  func answersSome(of effects: Set<Effect>) -> Bool {
+    effects.contains { effect in
+      if case .ask(let id) = effect { return answer(to: id) != nil }
+      return false
+    }
+  }
+
+  /// The person on whose behalf `--yes` confirms the task, if that person may answer it.
+  func answer(to id: TaskID) -> String? {
+    context.options.confirmsAll.flatMap {
+      run.state.mayAnswer(id.step, $0, isKnown: context.options.isKnown) ? $0 : nil
+    }
+  }
+
+  func handle(_ request: OperatorRequest) {
+    switch request.kind {
+    case .cancel: handle(.cancel(by: request.by), request: request.id)
+    case .approve(let asked, let comment), .deny(let asked, let comment):
+      guard run.state.outcome == nil, run.end == nil else { return }
+      let waiting = run.state.questions(of: asked).filter {
+        run.state.mayAnswer($0.step, request.by, isKnown: true)
+      }
+      if waiting.isEmpty { refusedRequests.append(request.id) }
+      var isApproved = false
+      if case .approve = request.kind { isApproved = true }
+      for id in waiting {
+        handle(
+          isApproved
+            ? .confirm(id, by: request.by, comment: comment)
+            : .deny(id, by: request.by, comment: comment),
+          request: request.id)
+      }
+    }
+  }
+
+  func handle(_ command: OperatorCommand, request: Int?) {
+    guard run.state.outcome == nil, run.end == nil else { return }
+    switch command {
+    case .detach: run.leave(context.options.isStandby ? .queued : .detached)
+    case .confirm(let id, let by, let comment):
+      run.record(.confirmed(id, by: by, comment: comment), request: request)
+    case .deny(let id, let by, let comment):
+      run.record(.denied(id, by: by, comment: comment), request: request)
+    case .cancel(let by):
+      guard run.state.cancelledBy == nil else {
+        if let request { refusedRequests.append(request) }
+        return
+      }
+      run.record(.cancelRequested(by: by), request: request)
+      for key in run.state.inFlight { run.afterCommit { self.attempts.cancel(key) } }
+    }
+  }
+
+  /// Polls the journal once a second for requests from other processes.
+  func pollRequests(_ group: inout DiscardingTaskGroup) {
+    let now = context.clock.now()
+    guard now >= nextPoll else { return }
+    nextPoll = now + 1000
+    group.addTask { [context] in
+      do throws(JournalError) {
+        let requests = try await context.journal.requests()
+        if !requests.isEmpty { context.mailbox.put(.requests(requests)) }
+      } catch {
+        context.mailbox.put(.journalFailed(error))
+      }
+    }
+  }
+
+  nonisolated(nonsending) func refuseRequests() async -> JournalError? {
+    guard !refusedRequests.isEmpty else { return nil }
+    let requests = refusedRequests
+    refusedRequests = []
+    do {
+      try await context.journal.refuse(requests)
+      return nil
+    } catch {
+      return error
+    }
+  }
+}
