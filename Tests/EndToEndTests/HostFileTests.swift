@@ -41,7 +41,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aSignalAtTheEndOfAWriteRemovesNothing(_ shell: String) async throws {
     let text = try await run(
-      "files write", shell,
+      "files inode write", shell,
       #"""
       echo old > app/other; echo old > app/.hidden
       exec 2> said
@@ -59,13 +59,13 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aLinkInThePlaceOfAClosedDirectoryIsNotFollowed(_ shell: String) async throws {
     let text = try await run(
-      "files write", shell,
+      "files inode write", shell,
       #"""
       mkdir -m 700 victim; echo precious > victim/file; victim=$PWD/victim
       mkdir() {
         command mkdir "$@"
         for made; do :; done
-        case $made in */app/.reprise-*) rmdir "$made"; ln -s "$victim" "$made" ;; esac
+        case $PWD/$made in */app/./.reprise-*) rmdir "$made"; ln -s "$victim" "$made" ;; esac
       }
       reprise_path=$PWD/app/file
       (reprise_write) 2> said || echo "$?"
@@ -112,7 +112,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aRollbackLeavesNoNoteOfItsApply(_ shell: String) async throws {
     let text = try await run(
-      "files write", shell,
+      "files inode write", shell,
       #"""
       cd app; echo old > file; echo mine > undone
       host=h reprise_owed=$reprise_mark reprise_path=$PWD/file
@@ -145,7 +145,7 @@ struct HostFileTests {
   @Test(.enabled(if: getuid() == 0, "needs root"), arguments: shells)
   func aUserWritesTheirReadOnlyFilesAndNoneTheyCanNotRead(_ shell: String) async throws {
     let text = try await run(
-      "files write upload", shell, as: "nobody",
+      "files inode write upload", shell, as: "nobody",
       #"""
       reprise_verify() { :; }
       reprise_path=$PWD/app/file reprise_mode=0400
@@ -165,7 +165,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func reportsThatAreWrittenAtTheSameTimeKeepAllSections(_ shell: String) async throws {
     let text = try await run(
-      "files report", shell,
+      "files inode report", shell,
       #"""
       echo mine > app/report
       # Another run is faster.

@@ -53,7 +53,7 @@ struct SharedMachineTests {
   func whatWasRefusedKeepsNothingElseFromBeingUndone(_ refused: String) async throws {
     try await run { site in
       try site.write("marks/theirs/d/x1", "theirs\n")
-      try site.shell("chown nobody marks/theirs")
+      try site.shell("cd marks/theirs; chown nobody .; mv d real; ln -s real d")
       try site.writeRunbook(
         "work",
         """
@@ -157,7 +157,7 @@ struct SharedMachineTests {
     }
   }
 
-  /// Root works in directories of others, but not below one where they could lead it elsewhere.
+  /// Root works in directories of others, but follows no link there.
   @Test(
     .timeLimit(.minutes(1)),
     arguments: [
@@ -166,6 +166,9 @@ struct SharedMachineTests {
       (#"stash "$marks/app/etc/*""#, false),
       (#"stash "$marks/root/*" to "$marks/app/aside""#, false),
       (#"upload "servers.tsv" to "$marks/app/etc/conf""#, false),
+      (#"write "$marks/app/real/conf" { content "new" }"#, true),
+      (#"stash "$marks/app/real/*""#, true),
+      (#"upload "servers.tsv" to "$marks/app/real/conf""#, true),
       (#"write "$marks/app/conf" { content "new" }"#, true), (#"stash "$marks/app/c*""#, true),
       (#"stash "$marks/app/c*" to "/dev/shm/reprise-test-$reprise_run""#, true),
     ])
@@ -174,8 +177,9 @@ struct SharedMachineTests {
   ) async throws {
     try await run { site in
       defer { _ = try? site.shell("rm -rf /dev/shm/reprise-test-*") }
-      for path in ["app/etc", "app", "root"] { try site.write("marks/\(path)/conf", "old") }
+      for path in ["app/real", "app", "root"] { try site.write("marks/\(path)/conf", "old") }
       try site.shell("chown -R nobody marks/app; ln -s ../root/conf marks/app/link")
+      try site.shell("mkdir other; cd marks/app; ln -s ../root etc; ln -s ../../other aside")
       let before = site.tree
       try site.writeRunbook("work", "step one on all { \(action) }")
       let result = try await site.reprise("run", "work")

@@ -230,7 +230,8 @@ enum ActionScript {
   }
 
   private static var writeText: String {
-    text(PackageResources.files_sh) + text(PackageResources.write_sh)
+    text(PackageResources.files_sh) + text(PackageResources.inode_sh)
+      + text(PackageResources.write_sh)
   }
   private static var uploadText: String { writeText + text(PackageResources.upload_sh) }
   private static var stashText: String {
@@ -270,8 +271,8 @@ enum ActionScript {
 
   static var report: Exchange.Script {
     Exchange.Script(
-      text: text(PackageResources.files_sh) + text(PackageResources.report_sh)
-        + "reprise_report_write")
+      text: text(PackageResources.files_sh) + text(PackageResources.inode_sh)
+        + text(PackageResources.report_sh) + "reprise_report_write")
   }
 
   /// The name of an action's backup on the host. Unique per run and task, because two hosts of an inventory

@@ -1,5 +1,5 @@
 # For `plan`: reports whether and how `write` or `upload` would change the file. Changes nothing. Needs
-# files.sh and write.sh before it, and upload.sh for `upload`.
+# files.sh, inode.sh and write.sh before it, and upload.sh for `upload`.
 #
 # In:  the inputs of those scripts, including `content`, and
 #      reprise_context  number of context lines around each change
@@ -19,8 +19,6 @@ reprise_foresee_rights() {
     _bits=$((0$1)) _owner=$2 _group=$3 _user=$4
     shift 4
     _is="$(printf %o "$_bits") $_user:$*"
-    # Only root can preserve another user's ownership.
-    case $reprise_uid in 0 | "$_owner") ;; *) _user=$(id -un) ;; esac
     # User and group may be given as numbers.
     _wanted=${reprise_owner%%:*}
     case $_wanted in '' | "$_owner") ;; *) _user=$_wanted ;; esac
@@ -59,8 +57,8 @@ reprise_foresee() {
   reprise_no_strangers
   _old=/dev/null
   if [ -e "$_path" ]; then
-    reprise_regular "$_path"
-    _old=$_path
+    reprise_regular "$_file"
+    _old=$_file
   fi
   if [ ! -r "$_old" ]; then
     echo "$_path can't be read" >&2
@@ -101,7 +99,23 @@ reprise_foresee() {
     echo "$(id -un) can't write in ${_directory:-/}" >&2
     exit 77
   fi
+  if [ -e "$_file" ]; then reprise_foresee_obstacles; fi
   exit 1
+}
+
+# Refuses what the action would refuse, as far as that is known without creating a file.
+reprise_foresee_obstacles() {
+  if [ "$reprise_uid" -ne 0 ]; then
+    _groups=$(id -G)
+    if [ -g "$_parent" ]; then _groups="$_groups $(stat -c %g -- "$_parent")"; fi
+    reprise_look "$_file"
+    case "$_owner: $_groups " in
+      "$reprise_uid:"*" $_group "*) ;;
+      *) reprise_owner_obstacle "$_file" ;;
+    esac
+  fi
+  reprise_check_rename "$_file" "$_path"
+  reprise_require_no_obstacle "$_path"
 }
 
 # For an `upload` that is binary or too large to compare line by line.

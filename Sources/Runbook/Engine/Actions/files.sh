@@ -1,8 +1,9 @@
 # Safe file handling on multi-user machines, shared by `write`, `upload`, `stash` and reports.
 #
-# Two rules. First, root refuses a path if another user could swap a component for a link or another
-# directory, and so redirect the operation. Second, a new file is built in a private ("closed") directory and
-# renamed into place: nobody sees it before it has its mode, and a rename follows no link.
+# Two rules. First, no other user can redirect root: root follows no link that such a user could have placed,
+# and reaches a directory that they could swap through an open descriptor (reprise_pin). Second, a new file is
+# built in a private ("closed") directory and renamed into place: nobody sees it before it has its mode, and a
+# rename follows no link.
 #
 # An action that changes files has four duties; write.sh is the model.
 #   - Before a change it calls `reprise_owe PATH changed`. Otherwise `apply` does not run.
@@ -11,8 +12,6 @@
 #   - It has a function that exits with 1 if someone has changed its files since. A rollback asks that first.
 #
 # Variable names start with `_`, to avoid clashes with runbook code that runs in the same shell.
-#
-# shellcheck disable=SC3013 # dash, bash and BusyBox have -ef
 
 reprise_uid=$(id -u)
 reprise_start=$PWD
@@ -40,41 +39,58 @@ reprise_owner_of() {
   ls -ld -- "$1" | awk '{ print ($3 ~ /^[0-9]+$/ ? "#" : "") $3; exit }'
 }
 
-# As root, refuses where another user can replace the entry $2 of the directory $1.
-reprise_trust() {
-  [ "$reprise_uid" -eq 0 ] || return 0
-  reprise_look "${1:-/}"
-  [ "$_owner" -eq 0 ] || reprise_refuse "$1/$2" "$1 belongs to $(reprise_owner_of "$1")" "$1"
+reprise_has_gnu_cp() { cp --attributes-only --version > /dev/null 2>&1; }
+
+# Requires that $1, which is the file _path or a copy of it, is a regular file.
+reprise_regular() {
+  if [ -L "$1" ] || [ ! -f "$1" ]; then
+    echo "$_path is no regular file" >&2
+    exit 66
+  fi
+}
+
+# Whether we are root and another user can replace the entry $2 of the directory $1.
+reprise_is_swappable() {
+  [ "$reprise_uid" -eq 0 ] && [ -d "$1/" ] || return 1
+  reprise_look "$1/."
+  [ "$_owner" -eq 0 ] || return 0
   case $_mode in
     ?????????[tT]*)
-      # Sticky directory: users can replace only their own entries.
-      if [ -e "$1/$2" ] || [ -L "$1/$2" ]; then
-        reprise_look "$1/$2"
-        [ "$_owner" -eq 0 ] ||
-          reprise_refuse "$1/$2" "it belongs to $(reprise_owner_of "$1/$2")" "$1/$2"
-      fi
+      # Sticky directory: users can replace only their own entries, or take a free name.
+      [ -e "$1/$2" ] || [ -L "$1/$2" ] || return 0
+      reprise_look "$1/$2"
+      [ "$_owner" -ne 0 ]
       ;;
-    ????????w*) reprise_refuse "$1/$2" "everybody may write in $1 (chmod o-w $1)" "" ;;
-    ?????w*)
-      [ "$_group" -eq 0 ] ||
-        reprise_refuse "$1/$2" "a group of users may write in $1 (chmod g-w $1)" ""
-      ;;
+    ????????w* | ?????w????+) return 0 ;;
+    ?????w*) [ "$_group" -ne 0 ] ;;
+    *) return 1 ;;
   esac
 }
 
-# Refuses the path $1 for the reason $2. Suggests running as the owner of $3, if given.
 reprise_refuse() {
-  echo "refused: another user can put something else in the place of $1: $2" >&2
-  if [ -n "$3" ]; then echo "do it as that user:  as \"$(reprise_owner_of "$3")\"" >&2; fi
+  echo "refused: $*" >&2
+  exit 77
+}
+
+# Refuses the link $2 in the directory $1.
+reprise_refuse_link() {
+  echo "refused: another user can put something else in the place of $1/$2, and it is a symbolic link" >&2
+  _user=$(reprise_owner_of "$1/.")
+  if [ "$_user" = root ]; then
+    echo "use the path that it points to" >&2
+  else
+    echo "use the path that it points to, or run the step as that user:  as \"$_user\"" >&2
+  fi
   exit 77
 }
 
 # Resolves the links in the absolute path $1. Sets _real to the result, and _directory and _name to its parts.
-# The last component may be in another user's directory, but root follows no link there.
+# Sets _exposed if another user could swap one of its directories: reach those only through reprise_pin.
 reprise_walk() {
   _walk_rest=$1/
   _walk_links=0
   _real=
+  _exposed=
   while [ -n "$_walk_rest" ]; do
     _name=${_walk_rest%%/*}
     _walk_rest=${_walk_rest#*/}
@@ -86,31 +102,70 @@ reprise_walk() {
         ;;
     esac
     if [ -L "$_real/$_name" ]; then
-      reprise_trust "$_real" "$_name"
       _walk_links=$((_walk_links + 1))
       if [ "$_walk_links" -gt 40 ]; then
-        echo "$1 leads from link to link and to no end" >&2
+        echo "$1: too many levels of symbolic links" >&2
         exit 66
       fi
-      _name=$(readlink -- "$_real/$_name")
+      _name=$(
+        reprise_pin 7 "$_real"
+        if reprise_is_swappable "$_pinned" "$_name"; then reprise_refuse_link "$_real" "$_name"; fi
+        readlink -- "$_pinned/$_name"
+      ) || exit
       case $_name in /*) _real= ;; esac
       _walk_rest=$_name/$_walk_rest
       continue
     fi
     case $_walk_rest in
       *[!/]*)
-        reprise_trust "$_real" "$_name"
-        if [ ! -e "$_real/$_name" ]; then
-          _real=$_real/$_name/${_walk_rest%/}
-          break
-        fi
+        if [ -z "$_exposed" ] && reprise_is_swappable "$_real" "$_name"; then _exposed=yes; fi
         ;;
     esac
     _real=$_real/$_name
   done
-  _real=${_real%/.}
   _directory=${_real%/*}
   _name=${_real##*/}
+}
+
+# Sets _pinned to a name for the directory $2, from the latest reprise_walk, that no other user can redirect.
+# If the path is exposed, opens it as descriptor $1 and asks the kernel which directory that is. A missing
+# directory is created with the umask $3 if given; otherwise it stays missing under that name.
+reprise_pin() {
+  _pinned=${2:-/}
+  if [ -z "$_exposed" ]; then
+    if [ -n "${3-}" ]; then (umask "$3" && mkdir -p -- "$_pinned"); fi
+    return
+  fi
+  if [ -n "${3-}" ] && [ ! -d "$2/" ]; then
+    reprise_pin "$1" "${2%/*}" "$3"
+    (umask "$3" && mkdir -p -- "$_pinned/${2##*/}")
+  fi
+  if [ ! -d "$2/" ]; then
+    _pinned=/dev/null/missing
+    return
+  fi
+  _pinned=/proc/self/fd/$1
+  eval "exec $1< \"\$2/.\""
+  _opened=$(readlink "$_pinned") || reprise_refuse "another user could swap $2, and verifying it needs /proc"
+  [ "$_opened" = "${2:-/}" ] || reprise_refuse "$2 was swapped: it now leads to $_opened"
+  _pinned=$_pinned/.
+}
+
+# Records in _kept which directory the pinned name $1 is, for reprise_require_same_directory.
+reprise_record_directory() {
+  case $1 in /proc/self/fd/*) stat -c %i -- "$1" > "$_kept/inode" ;; esac
+}
+
+# Refuses if another directory was renamed to the path $2 (pinned as $1) since the action. Accepts one that was
+# created since, or that belongs to the account which owns its parent: that account gains nothing by it.
+reprise_require_same_directory() {
+  [ -s "$_kept/inode" ] && [ -d "$1" ] || return 0
+  [ "$(stat -c %i -- "$1")" != "$(cat -- "$_kept/inode")" ] || return 0
+  reprise_look "$1"
+  if [ "$_owner" -ne 0 ] && [ "$_owner" -eq "$(stat -c %u -- "$1/..")" ]; then return 0; fi
+  _born=$(stat -c %.3W -- "$1" | tr -cd 0-9)
+  if [ "${_born:-0}" -gt "$(stat -c %.3Y -- "$_kept/inode" | tr -cd 0-9)" ]; then return 0; fi
+  reprise_refuse "$2 is not the directory that the step changed. To roll back into it anyway:  rm $_kept/inode"
 }
 
 # As root, refuses another user's file in a directory like /tmp. That user would remain its owner, and could
@@ -143,10 +198,14 @@ reprise_enter_closed() {
     fi
     exit 1
   fi
-  mkdir -m 0700 -- "${PWD%/}/$_closed"
+  _outside_id=$(stat -c %d:%i .)
+  if ! _error=$(umask 077 && mkdir -m 0700 -- "./$_closed" 2>&1); then
+    echo "can't write in $_outside: ${_error##*: }" >&2
+    exit 1
+  fi
   cd -P -- "./$_closed" || exit
   reprise_look .
-  if [ ! .. -ef "$_outside" ] || [ -n "$(ls -A)" ]; then _mode=other; fi
+  if ! reprise_is_outside .. || [ -n "$(ls -A)" ]; then _mode=other; fi
   case $_owner$_mode in
     "$reprise_uid"drwx--[-S]---*) ;;
     *)
@@ -157,11 +216,14 @@ reprise_enter_closed() {
   : > ./.reprise-closed
 }
 
+# Whether $1 is the directory that holds the private one.
+reprise_is_outside() { [ "$(stat -c %d:%i -- "$1")" = "$_outside_id" ]; }
+
 # Leaves the private directory and removes it; does nothing outside one. Deletes its content from inside,
 # since another user may have renamed it. The marker file goes last: the next attempt needs it to recognise
 # the leftovers of an interrupted one.
 reprise_leave_closed() {
-  if [ ! -f ./.reprise-closed ] || [ . -ef "$_outside" ]; then return 0; fi
+  if [ ! -f ./.reprise-closed ] || reprise_is_outside .; then return 0; fi
   set --
   for _entry in ./* ./.[!.]* ./..?*; do
     if [ "$_entry" != ./.reprise-closed ]; then set -- "$@" "$_entry"; fi
@@ -169,7 +231,7 @@ reprise_leave_closed() {
   rm -rf -- "$@" ./.reprise-closed
   # Clear the trap: bash also runs it on a signal, and it is not needed outside the directory.
   trap - EXIT
-  cd .. || exit
+  cd -P .. || exit
   rmdir -- "./$_closed" 2> /dev/null || :
 }
 
@@ -183,10 +245,10 @@ reprise_clear_closed() {
   case $_owner$_mode in
     "$reprise_uid"d*)
       _closed=$1
-      _outside=$PWD
+      _outside_id=$(stat -c %d:%i .)
       cd -P -- "./$_closed" || exit
       reprise_look .
-      if [ "$_owner" -eq "$reprise_uid" ] && [ -f ./.reprise-closed ] && [ .. -ef "$_outside" ]; then
+      if [ "$_owner" -eq "$reprise_uid" ] && [ -f ./.reprise-closed ] && reprise_is_outside ..; then
         reprise_leave_closed
         return 0
       fi
@@ -255,6 +317,20 @@ reprise_find_store() {
   if [ -n "${1-}" ]; then _store=$(mktemp -d "/var/tmp/reprise-kept-$reprise_uid.XXXXXX"); fi
 }
 
+# Prints a time ten years ahead, for `touch -t`. systemd-tmpfiles deletes a file in /var/tmp only when all its
+# timestamps are old.
+reprise_far_future() { echo "$(($(date +%Y) + 10))01010000"; }
+
+# Protects this run's backups and notes from age-based cleanup. Leaves their modification times alone.
+reprise_protect_store() {
+  case ${_store-} in
+    /var/tmp/* | /tmp/*)
+      find "$_store/$reprise_run" "$_store/owed" -type f \
+        -exec touch -a -c -t "$(reprise_far_future)" {} + 2> /dev/null || :
+      ;;
+  esac
+}
+
 reprise_is_own() {
   if [ -L "$1" ] || [ ! -d "$1" ] || [ ! -w "$1" ]; then return 1; fi
   reprise_look "$1"
@@ -311,6 +387,7 @@ reprise_owe() {
       done
     done
   )
+  reprise_protect_store
 }
 
 # Runs `applying`, the code of an `apply`, if a file has changed since its last success.
@@ -350,7 +427,7 @@ reprise_is_undone() (
 
 # Removes the backup of an undone step. Keeps any file that the rollback replaced: that is someone's work.
 reprise_forget() {
-  for _note in was had path left nothing leave purged begun; do rm -rf -- "${_kept:?}/$_note"; done
+  for _note in was had path before flags inode left nothing leave purged begun; do rm -rf -- "${_kept:?}/$_note"; done
   reprise_tidy_kept
 }
 

@@ -57,6 +57,7 @@ reprise_lock_one() {
   file=/var/tmp/reprise-lock-$key
   reprise_is_free "$reprise_old_locks/$key"
   (umask 022 && printf '%s\n%s\n%s\n' "$reprise_holder" "$lock" "$reprise_who" > "./${file##*/}")
+  touch -t "$(reprise_far_future)" "./${file##*/}" 2> /dev/null || :
   reprise_sync "./${file##*/}"
   # With a directory as its target, ln creates the name or fails. It never follows an existing entry.
   if ln -- "./${file##*/}" /var/tmp/ 2> /dev/null; then

@@ -1,5 +1,5 @@
 # Writes a report on a host: the whole file, or only the text between its section's markers.
-# Needs files.sh before it.
+# Needs files.sh and inode.sh before it.
 #
 # In:  reprise_report_path      the file; its directory is made where it is missing
 #      reprise_report_section   the section's name, or empty: the whole file
@@ -11,30 +11,36 @@ reprise_report_write() {
     /*) reprise_walk "$reprise_report_path" ;;
     *) reprise_walk "$PWD/$reprise_report_path" ;;
   esac
-  # A device or a pipe is written to, not replaced.
-  if [ -e "$_real" ] && [ ! -f "$_real" ]; then
+  _path=$_real
+  # A device or a pipe is written to, not replaced, unless another user could swap it for a link.
+  if [ -e "$_real" ] && [ ! -f "$_real" ] && [ -z "$_exposed" ] && ! reprise_is_swappable "$_directory" "$_name"; then
     printf '%s\n' "$reprise_report" > "$_real"
     printf '%s\n' "$_real"
     return
   fi
   reprise_no_strangers
-  mkdir -p -- "$_directory/"
-  cd -P -- "$_directory/" || exit
+  reprise_pin 7 "$_directory" "$(umask)"
+  cd -P -- "$_pinned" || exit
   # Hosts that share a filesystem may write the same report at the same time.
   reprise_clear_closed ".reprise-report-$$"
   reprise_enter_closed ".reprise-report-$$"
   trap reprise_leave_closed EXIT
   new=./$_name
-  old=../$_name
-  if [ -e "$old" ]; then cp -a -- "$old" "$new"; else : > "$new"; fi
+  # Read from a copy, because another run may write the report meanwhile.
+  old=./.reprise-read
+  if [ -e "../$_name" ]; then
+    reprise_snapshot "$_path"
+    reprise_create "$new" "$_flags"
+    cp -RP -- "../$_name" "$old"
+    reprise_regular "$old"
+  else
+    : > "$old"
+  fi
   if [ -z "$reprise_report_section" ]; then
     printf '%s\n' "$reprise_report" > "$new"
   else
     begin="<!-- reprise: begin $reprise_report_section -->"
     end="<!-- reprise: end $reprise_report_section -->"
-    # Read from a snapshot, because another run may write the report meanwhile.
-    old=./.reprise-read
-    cp -- "$new" "$old"
     # The line numbers of the section's markers; 0 if missing. head and tail copy the rest of the file,
     # because they keep every byte, even a last line without a newline.
     # shellcheck disable=SC2046 # two numbers
@@ -63,6 +69,8 @@ reprise_report_write() {
       fi
     } > "$new"
   fi
+  if [ -e ./.reprise-old ]; then reprise_copy_metadata ./.reprise-old "$new"; fi
+  reprise_require_no_obstacle "$_path"
   # The rest of the file is someone else's work: a power cut must not leave it empty.
   reprise_sync "$new"
   # Start over if the file has changed meanwhile: another run may have written its own section.

@@ -10,20 +10,60 @@
 # Attempt M moves the files of pattern N to TO/MARK/N.M and writes their number to TO/MARK/N.M.count.
 # TO/MARK/N.from names the source directory. Within a filesystem, files are renamed. Across filesystems they
 # are copied, compared, synced and only then removed. Files that are in the way of a rollback are moved to
-# TO/MARK/displaced…, not deleted.
+# TO/MARK/displaced…, not deleted. In a temporary directory, N.M.total counts the entries at every depth.
+#
+# `directory` and `place` (TO/MARK) are paths for messages and for reading. All changes go through their pinned
+# names `origin` and `stash`, and through `shelf` for TO.
 
 reprise_newline='
 '
 
-# Sets directory, pattern and place for one line of reprise_globs. Root refuses a path in which another user
-# could swap a directory; the last directory may belong to anyone.
+# Sets directory, origin, pattern and place for one line of reprise_globs.
 reprise_locate() {
   pattern=${1##*/}
-  reprise_walk "${1%/*}/."
-  located=$_real
-  reprise_walk "${reprise_to:-${located%/*}/.reprise-stash}/$reprise_mark/."
+  reprise_open_origin "${1%/*}"
+  reprise_walk "${reprise_to:-${directory%/*}/.reprise-stash}/$reprise_mark/."
   place=$_real
-  directory=$located
+}
+
+# Sets directory and origin for the path $1. Creates it with the umask $2, if given.
+reprise_open_origin() {
+  reprise_walk "$1/."
+  directory=$_real
+  reprise_pin 7 "$directory" "${2-}"
+  origin=$_pinned
+}
+
+# Sets shelf and stash. Creates them with the umask $1, if given.
+reprise_open_stash() {
+  reprise_walk "$place/."
+  reprise_pin 9 "$place" "${1-}"
+  stash=$_pinned
+  reprise_pin 8 "${place%/*}"
+  shelf=$_pinned
+  if [ -n "$_exposed" ] && [ -d "$stash" ]; then reprise_verify_stash; fi
+}
+
+# Another user could have put any directory at the stash's path. Accepts only a stash of this directory that
+# belongs to root or, as after `chown -R`, to the directory's owner. Root takes it back before relying on it.
+reprise_verify_stash() {
+  account=$(stat -c %u -- "$origin" 2> /dev/null) || account=0
+  reprise_verify_entries
+  chown 0 -- "$stash"
+  chmod go-rwx -- "$stash"
+  reprise_verify_entries
+  if [ -e "$stash/$number.from" ] && [ "$(head -c 4097 -- "$stash/$number.from")" != "$directory" ]; then
+    reprise_refuse "$place is not the stash of $directory"
+  fi
+}
+
+reprise_verify_entries() {
+  foreign=$(
+    find "$stash" -maxdepth 1 \( -name . -o -name "$number.*" \) ! -user 0 ! -user "$account"
+    find "$stash" -mindepth 1 -maxdepth 1 ! \( -type d \( -name '[0-9]*.*[0-9]' -o -name 'displaced.*' \) \) \
+      ! \( -type f -links 1 \( -name '[0-9]*.from*' -o -name '*.count' -o -name '*.total' -o -name '*.purged' \) \)
+  )
+  if [ -n "$foreign" ]; then reprise_refuse "$place is not this step's stash: another user has replaced or changed it"; fi
 }
 
 # Like reprise_locate, but refuses patterns that must be mistakes, such as system directories.
@@ -81,6 +121,7 @@ reprise_device() {
 
 reprise_check() {
   [ -d "$directory" ] || return 0
+  reprise_open_stash
   here=$(reprise_device "$directory")
   there=$(reprise_device "$place")
   case $place/ in
@@ -146,7 +187,7 @@ reprise_lots() {
     esac
     if [ ! -e "$file" ] && [ ! -L "$file" ]; then continue; fi
     # The exceptions apply only when stashing: a rollback restores everything.
-    if [ "$lots_from" = "$directory" ] && reprise_stays "$file"; then continue; fi
+    if [ "$lots_from" = "$origin" ] && reprise_stays "$directory/${file##*/}"; then continue; fi
     moved=$((moved + 1))
     if [ -z "$lots_into" ]; then break; fi
     set -- "$@" "$file"
@@ -175,13 +216,14 @@ reprise_carry() {
   cd -P -- "$carry_into" || exit
   reprise_clear_closed .reprise-part
   reprise_enter_closed .reprise-part
-  cp -a -- "$@" .
+  # Only an explicit --preserve makes cp fail when it can't copy an attribute.
+  if [ -n "${is_stashing-}" ] && reprise_has_gnu_cp; then cp -a --preserve=xattr -- "$@" .; else cp -a -- "$@" .; fi
   for carried in "$@"; do
     shift
     set -- "$@" "./${carried##*/}"
   done
   if [ "$(reprise_sum "$source" "$@")" != "$(reprise_sum . "$@")" ]; then
-    echo "the copy of what is moved from $source is not the same: all of it was left there" >&2
+    echo "the copy of the files of $directory differs in content, owner or mode: the originals were not removed" >&2
     exit 74
   fi
   reprise_sync -f .
@@ -196,16 +238,30 @@ reprise_carry() {
     shift
     set -- "$@" "../${carried#./}"
   done
-  mv -- "$@" .
+  # If one entry can't be moved, the others are still removed: their copies are complete.
+  carry_status=0
+  mv -- "$@" . || carry_status=$?
   reprise_leave_closed
+  return "$carry_status"
 }
 
-# Prints a checksum of the names and contents of the other arguments, relative to the directory $1.
+# Prints a checksum of the names and contents of the other arguments, relative to the directory $1. When
+# stashing it covers owners and modes too, since a rollback could not restore what the copy has lost.
 reprise_sum() (
-  cd -- "$1" || exit
+  cd -P -- "$1" || exit
   shift
-  { find "$@" | LC_ALL=C sort && find "$@" -type f -exec "$reprise_summer" {} + | LC_ALL=C sort; } | reprise_digest
+  {
+    find "$@" -exec stat -c "%n${is_stashing:+ %f %u %g}" {} + | LC_ALL=C sort
+    find "$@" -type f -exec "$reprise_summer" {} + | LC_ALL=C sort
+    find "$@" -type l -exec stat -c %N {} + | LC_ALL=C sort
+  } | reprise_digest
 )
+
+# Whether the stashed entry $1 is only a copy, whose original a failed step could not remove.
+reprise_never_left() {
+  [ -z "${reprise_done-}" ] && [ "$here" != "$there" ] &&
+    [ "$(is_stashing=yes && reprise_sum "${1%/*}" "./${1##*/}")" = "$(is_stashing=yes && reprise_sum "$origin" "./${1##*/}")" ]
+}
 
 # reprise_each reprise_place|reprise_locate DO: calls DO for each pattern. Only stashing needs the checks of
 # reprise_place, because a refused pattern has moved nothing.
@@ -223,17 +279,17 @@ reprise_each() {
 }
 
 reprise_stash_one() {
-  if [ ! -d "$directory" ]; then
+  if [ ! -d "$origin" ]; then
     echo "$directory does not exist: nothing to move"
     reprise_note_nothing "$line"
     return
   fi
   here=$(reprise_device "$directory")
   there=$(reprise_device "$place")
-  (cd -P -- "$directory" && reprise_clear_closed .reprise-gone)
+  (cd -P -- "$origin" && reprise_clear_closed .reprise-gone)
   own_state=$(cd -P -- "${XDG_STATE_HOME:-${HOME-}/.local/state}/reprise" 2> /dev/null && pwd) || own_state=
   stays=
-  reprise_lots "$directory" "$pattern" ''
+  reprise_lots "$origin" "$pattern" ''
   if [ "$moved" -eq 0 ]; then
     echo "nothing to move from $directory"
     reprise_say_stays
@@ -243,27 +299,29 @@ reprise_stash_one() {
   fi
   reprise_find_kept "$line"
   rm -f -- "$_kept/nothing"
+  reprise_record_directory "$origin"
+  reprise_open_stash 077
   # Sync the source directory's path before anything moves: it is recorded nowhere else.
-  (umask 077 && mkdir -p -- "$place")
-  # Check the path again: in a world-writable directory, another user may have created it first.
-  reprise_locate "$line"
-  printf '%s\n' "$directory" > "$place/$number.from.part"
-  reprise_sync "$place/$number.from.part"
-  mv -f -- "$place/$number.from.part" "$place/$number.from"
+  printf '%s\n' "$directory" > "$stash/$number.from.part"
+  reprise_sync "$stash/$number.from.part"
+  mv -f -- "$stash/$number.from.part" "$stash/$number.from"
   # Each attempt gets its own directory, so files that an earlier attempt moved stay untouched.
   turn=1
-  while [ -e "$place/$number.$turn" ]; do turn=$((turn + 1)); done
-  (umask 077 && mkdir -- "$place/$number.$turn")
+  while [ -e "$stash/$number.$turn" ]; do turn=$((turn + 1)); done
+  (umask 077 && mkdir -- "$stash/$number.$turn")
   reprise_owe "$line" changed
-  reprise_lots "$directory" "$pattern" "$place/$number.$turn"
+  reprise_lots "$origin" "$pattern" "$stash/$number.$turn"
   # Sync before reporting success, so that the move survives a power cut.
-  reprise_sync "$directory"
+  reprise_sync "$origin"
   echo "moved $moved from $directory to $place/$number.$turn"
   reprise_say_stays
   if [ "$moved" -eq 0 ]; then
-    rmdir -- "$place/$number.$turn"
+    rmdir -- "$stash/$number.$turn"
   else
-    echo "$moved" > "$place/$number.$turn.count"
+    echo "$moved" > "$stash/$number.$turn.count"
+    case $place in
+      /var/tmp/* | /tmp/*) find "$stash/$number.$turn" | wc -l > "$stash/$number.$turn.total" ;;
+    esac
   fi
 }
 
@@ -289,55 +347,65 @@ reprise_has_begun() {
 }
 
 reprise_stash() {
+  is_stashing=yes
   reprise_each reprise_place reprise_check
   reprise_each reprise_place reprise_begin_one
   reprise_each reprise_place reprise_stash_one
 }
 
 reprise_unstash_one() {
-  if [ -e "$place.purged" ]; then
+  reprise_open_stash
+  if [ -e "$shelf/$reprise_mark.purged" ]; then
     reprise_is_lost "$line" "what was moved from $directory was removed for good (stash --purge)"
-    rm -f -- "$place.purged"
+    rm -f -- "$shelf/$reprise_mark.purged"
     return
   fi
-  rm -f -- "$place/$number.from.part"
+  if [ -e "$stash/$number.from.part" ]; then rm -f -- "$stash/$number.from.part"; fi
   reprise_find_kept "$line"
-  if [ ! -e "$place/$number.from" ]; then
+  if [ ! -e "$stash/$number.from" ]; then
     if [ -n "${reprise_done-}" ] && [ ! -e "$_kept/nothing" ] && ! reprise_is_undone; then
       reprise_is_lost "$line" "$place has nothing any more of what was moved from $directory"
     fi
     return 0
   fi
-  for counted in "$place/$number".*.count; do
+  for counted in "$stash/$number".*.count; do
     [ -e "$counted" ] || continue
-    reprise_count "${counted%.count}"
+    lot=${counted%.count}
+    reprise_count "$lot"
     expected=$(cat -- "$counted")
+    # Age-based cleanup of temporary directories removes files at any depth.
+    if [ -s "$lot.total" ] && [ "$found" -ge "${expected:-0}" ]; then
+      found=$(find "$lot" | wc -l) expected=$(cat -- "$lot.total")
+    fi
     # A power cut may have left the file without its number.
     if [ "$found" -lt "${expected:-0}" ]; then
-      reprise_is_lost "$line" "of $expected entries only $found are left in ${counted%.count}"
+      reprise_is_lost "$line" "of $expected entries only $found are left in $place/${lot##*/}"
     fi
-    rm -f -- "$counted"
+    rm -f -- "$lot.total" "$counted"
   done
-  reprise_walk "$(cat -- "$place/$number.from")/."
-  directory=$_real
-  mkdir -p -- "$directory"
+  # An exposed stash is known to be of this directory. Any other says where it came from: a link may have changed.
+  if [ "$stash" = "$place" ]; then directory=$(cat -- "$stash/$number.from"); fi
+  reprise_open_origin "$directory"
+  reprise_require_same_directory "$origin" "$directory"
+  reprise_open_origin "$directory" "$(umask)"
+  if [ -d "$_kept" ]; then reprise_record_directory "$origin"; fi
   here=$(reprise_device "$place")
   there=$(reprise_device "$directory")
   turn=0
-  while [ -e "$place/$number.$((turn + 1))" ]; do turn=$((turn + 1)); done
+  while [ -e "$stash/$number.$((turn + 1))" ]; do turn=$((turn + 1)); done
   if [ "$turn" -gt 0 ]; then reprise_owe "$line" changed; fi
   # Restore the latest attempt first, so that the oldest content ends up in place.
   while [ "$turn" -gt 0 ]; do
-    reprise_displace "$place/$number.$turn"
-    reprise_lots "$place/$number.$turn" '*' "$directory"
-    reprise_sync "$directory"
-    rmdir -- "$place/$number.$turn"
+    reprise_displace "$stash/$number.$turn"
+    reprise_lots "$stash/$number.$turn" '*' "$origin"
+    reprise_sync "$origin"
+    rmdir -- "$stash/$number.$turn"
     echo "put $moved back to $directory"
     turn=$((turn - 1))
   done
   # Mark this pattern as done: if another pattern fails, the whole rollback runs again.
   reprise_note_nothing "$line"
-  rm -f -- "$place/$number.from"
+  rm -f -- "$stash/$number.from"
 }
 
 # How many entries the directory $1 has, into found.
@@ -366,13 +434,18 @@ reprise_displace() {
         ;;
     esac
     if [ ! -e "$back" ] && [ ! -L "$back" ]; then continue; fi
-    if [ -e "$directory/$name" ] || [ -L "$directory/$name" ]; then
+    if [ -e "$origin/$name" ] || [ -L "$origin/$name" ]; then
+      if reprise_never_left "$back"; then
+        reprise_sync -f "$origin"
+        rm -rf -- "$back"
+        continue
+      fi
       # Never overwrite a copy that an interrupted attempt displaced: it may be the more complete one.
-      displaced=$place/displaced.$number.$turn
+      displaced=$stash/displaced.$number.$turn
       while [ -e "$displaced/$name" ] || [ -L "$displaced/$name" ]; do displaced=$displaced.again; done
       (umask 077 && mkdir -p -- "$displaced")
-      reprise_carry "$displaced" "$directory/$name"
-      echo "$directory/$name was in the way: it is now $displaced/$name"
+      reprise_carry "$displaced" "$origin/$name"
+      echo "$directory/$name was in the way: it is now $place/${displaced##*/}/$name"
     fi
   done
 }
@@ -381,11 +454,13 @@ reprise_displace() {
 # created while it was active are moved aside and kept, without asking.
 reprise_compare_one() {
   [ -e "$place/$number.from" ] || return 0
+  here=$(reprise_device "$place")
+  there=$(reprise_device "$directory")
   for back in "$place/$number".[0-9]*/* "$place/$number".[0-9]*/.[!.]*; do
     name=${back##*/}
     if [ ! -e "$back" ] && [ ! -L "$back" ]; then continue; fi
     if [ ! -e "$directory/$name" ] && [ ! -L "$directory/$name" ]; then continue; fi
-    if ! reprise_is_of_run W "$directory/$name"; then
+    if ! reprise_is_of_run W "$directory/$name" && ! reprise_never_left "$back"; then
       echo "$directory/$name is new"
       changed=1
     fi
@@ -401,18 +476,18 @@ reprise_compare_stash() {
 
 # Removes the default stash directory if it is empty. A directory named by `to` belongs to the operator.
 reprise_tidy() {
-  if [ -z "$reprise_to" ]; then rmdir -- "${place%/*}" 2> /dev/null || :; fi
+  if [ -z "$reprise_to" ]; then rmdir -- "$shelf/../.reprise-stash" 2> /dev/null || :; fi
 }
 
 reprise_unstash() {
   # If the path was refused before anything moved, it would be refused again, and there is nothing to undo.
-  if [ -z "${reprise_done-}" ] && ! reprise_has_begun && ! (reprise_each reprise_locate :) 2> /dev/null; then
+  if [ -z "${reprise_done-}" ] && ! reprise_has_begun && ! (reprise_each reprise_locate reprise_open_stash) 2> /dev/null; then
     echo "nothing was moved"
     return
   fi
   reprise_each reprise_locate reprise_unstash_one
   reprise_each reprise_locate reprise_forget_one
-  rmdir -- "$place" 2> /dev/null || :
+  rmdir -- "$shelf/$reprise_mark" 2> /dev/null || :
   reprise_tidy
 }
 
@@ -427,9 +502,16 @@ reprise_list_stash() { reprise_each reprise_locate reprise_list_one; }
 
 # Deletes the stash and leaves a marker, so that a later rollback can't claim to have restored it.
 reprise_purge_one() {
-  [ -d "$place" ] || return 0
+  reprise_open_stash
+  [ -d "$stash" ] || return 0
   case $place in
-    /*/"$reprise_mark") : > "$place.purged" && rm -rf -- "$place" ;;
+    /*/"$reprise_mark")
+      # A rename follows no link that another user may have put at the marker's name.
+      : > "$stash/$reprise_mark.purged"
+      mv -f -- "$stash/$reprise_mark.purged" "$shelf/"
+      find "$stash" -mindepth 1 -maxdepth 1 -exec rm -rf -- {} +
+      rmdir -- "$shelf/$reprise_mark"
+      ;;
   esac
   reprise_tidy
 }

@@ -1,5 +1,5 @@
 # Installs a file from the engine's machine. Works like `write`, but takes the content from standard input and
-# verifies its checksum first. Needs files.sh and write.sh before it.
+# verifies its checksum first. Needs files.sh, inode.sh and write.sh before it.
 #
 # In:  reprise_size     of the file, in bytes
 #      reprise_sha256   of the file, in lower-case hexadecimal
@@ -35,7 +35,7 @@ reprise_is_it() {
 }
 
 # If the target already has the right content, nothing was transferred: read the target itself.
-content() { if [ -n "$reprise_is_here" ]; then cat -- "$_path"; else cat; fi; }
+content() { if [ -n "$reprise_is_here" ]; then cat -- "$_file"; else cat; fi; }
 
 reprise_verify() {
   if ! reprise_is_it "./$_name"; then
@@ -49,7 +49,7 @@ reprise_upload() {
   reprise_target
   reprise_no_strangers
   reprise_is_here=
-  if reprise_is_it "$_path"; then
+  if reprise_is_it "$_file"; then
     if [ -z "$reprise_mode$reprise_owner$reprise_closed" ]; then
       echo "$_path already has this content"
       reprise_find_kept "$reprise_path"
@@ -64,6 +64,6 @@ reprise_upload() {
 # Exits with 0 if the file must be transferred, 1 if the target already has the content.
 reprise_upload_wanted() {
   reprise_target
-  if reprise_is_it "$_path"; then exit 1; fi
+  if reprise_is_it "$_file"; then exit 1; fi
   reprise_directory
 }

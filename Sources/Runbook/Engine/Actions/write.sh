@@ -1,4 +1,4 @@
-# Puts a file in place atomically, keeps the old one, and undoes that. Needs files.sh before it.
+# Puts a file in place atomically, keeps the old one, and undoes that. Needs files.sh and inode.sh before it.
 #
 # In:  reprise_path     the file
 #      reprise_run      the run
@@ -17,6 +17,8 @@
 #      mark, path       the step and the file
 #      was/NAME         the old file, if there was one. Saved once, before the first change, so that a
 #                       retry never backs up the content that an earlier attempt wrote
+#      before, flags    the state and the chattr flags of the old file
+#      inode            of the file's directory, if another user could swap that
 #      left             a line for each state in which this step left the file
 #      replaced/…       a changed file that a rollback found there instead
 #      begun            files may have been moved aside
@@ -32,11 +34,19 @@ reprise_target() {
   esac
   reprise_walk "$reprise_path"
   _path=$_real
+  reprise_pin_target
   reprise_no_directory
 }
 
+# Sets _parent and _file, the names through which _directory and _path are accessed.
+reprise_pin_target() {
+  reprise_pin 7 "$_directory"
+  _parent=$_pinned
+  _file=${_parent%/}/$_name
+}
+
 reprise_no_directory() {
-  if [ -d "$_path" ]; then
+  if [ -d "$_file" ]; then
     echo "$_path is a directory" >&2
     exit 64
   fi
@@ -45,8 +55,10 @@ reprise_no_directory() {
 # Sets _path, _name and _directory to the file that was written, even if a link on its path has changed.
 reprise_written() {
   _path=$(cat -- "$_kept/path")
+  reprise_walk "${_path%/*}/."
   _name=${_path##*/}
-  _directory=${_path%/*}
+  _directory=$_real
+  reprise_pin_target
 }
 
 # upload.sh overrides this.
@@ -54,7 +66,7 @@ reprise_verify() { :; }
 
 # Requires the directory and does not create it: a missing directory usually means a wrong path.
 reprise_directory() {
-  if [ ! -d "${_directory:-/}" ]; then
+  if [ ! -d "$_parent" ]; then
     echo "$_directory is no directory" >&2
     exit 66
   fi
@@ -70,16 +82,10 @@ reprise_state_of() {
   printf '%s %s %s %s\n' "$(reprise_digest < "$1")" "$_mode" "$_owner" "$_group"
 }
 
-reprise_regular() {
-  if [ -L "$1" ] || [ ! -f "$1" ]; then
-    echo "$_path is no regular file" >&2
-    exit 66
-  fi
-}
-
 # Enters a new private directory beside the target, in which the new file is built.
 reprise_begin() {
-  cd -P -- "${_directory:-/}" || exit
+  cd -P -- "$_parent" || exit
+  if [ -n "$(reprise_flags_of . ia)" ]; then reprise_refuse "$_directory is immutable or append-only (see lsattr -d)"; fi
   reprise_clear_closed ".reprise-$_key"
   reprise_enter_closed ".reprise-$_key"
   trap reprise_leave_closed EXIT
@@ -97,7 +103,7 @@ reprise_finish() {
 
 # Whether an earlier attempt has changed the file.
 reprise_has_changed() {
-  [ -e "$_kept/path" ] || [ -e "$_path.$reprise_mark" ] || [ -e "$_path.$reprise_mark.absent" ]
+  [ -e "$_kept/path" ] || [ -e "$_file.$reprise_mark" ] || [ -e "$_file.$reprise_mark.absent" ]
 }
 
 # Backs up the file before the first change.
@@ -105,8 +111,8 @@ reprise_keep() {
   if [ -e "$_kept/path" ]; then return 0; fi
   rm -rf -- "$_kept/was.part" "$_kept/was"
   # Earlier versions kept the old file beside the new one.
-  _beside=$_path.$reprise_mark
-  _old=$_path
+  _beside=$_file.$reprise_mark
+  _old=$_file
   if [ -e "$_beside" ] || [ -e "$_beside.absent" ]; then _old=$_beside; fi
   if [ -e "$_old" ]; then
     _needed=$(du -sk -- "$_old" | awk '{ print $1 }')
@@ -120,17 +126,36 @@ reprise_keep() {
     : > "$_kept/had"
     (umask 077 && mkdir -- "$_kept/was.part")
     cp -a -- "$_old" "$_kept/was.part/"
-    if [ "$_old" != "$_path" ]; then mv -- "$_kept/was.part/${_old##*/}" "$_kept/was.part/$_name"; fi
+    if [ "$_old" != "$_file" ]; then mv -- "$_kept/was.part/${_old##*/}" "$_kept/was.part/$_name"; fi
     reprise_regular "$_kept/was.part/$_name"
+    if [ "$_old" = "$_file" ]; then reprise_keep_metadata; fi
     reprise_sync "$_kept/was.part/$_name"
     mv -- "$_kept/was.part" "$_kept/was"
   fi
   rm -f -- "$_kept/nothing"
+  reprise_record_directory "$_parent"
   printf '%s\n' "$_path" > "$_kept/path.part"
   reprise_sync "$_kept/path.part"
   mv -- "$_kept/path.part" "$_kept/path"
   reprise_sync "$_kept"
   rm -f -- "$_beside" "$_beside.absent" "$_beside.new" "$_beside.part"
+}
+
+# Completes the backup with what `cp -a` drops silently.
+reprise_keep_metadata() {
+  if ! reprise_copy_permissions ./.reprise-old "$_kept/was.part/$_name"; then
+    reprise_tidy_kept
+    reprise_refuse "$_store can't hold the ACL or extended attributes of $_path for a rollback"
+  fi
+  reprise_state_of "$_file" > "$_kept/before"
+  echo "$_flags" > "$_kept/flags"
+  reprise_sync "$_kept/before" "$_kept/flags"
+}
+
+# Whether the target already is in the state _left. Its owner counts only if the step names one.
+reprise_is_current() {
+  _now=$(reprise_state_of "../$_name")
+  if [ -n "$reprise_owner" ]; then [ "$_now" = "$_left" ]; else [ "${_now% * *}" = "${_left% * *}" ]; fi
 }
 
 reprise_write() {
@@ -139,27 +164,20 @@ reprise_write() {
   reprise_no_strangers
   reprise_find_kept "$reprise_path"
   reprise_begin
-  if [ -e "../$_name" ]; then
-    # Copy only the attributes, if this cp supports that.
-    cp -a --attributes-only -- "../$_name" . 2> /dev/null || cp -a -- "../$_name" .
-    reprise_regular "./$_name"
+  _flags=
+  if [ -e "../$_name" ]; then reprise_snapshot "$_path"; fi
+  reprise_create "./$_name" "$_flags"
+  # The user may be unable to reach the start directory by its path; fall back to the home directory.
+  (cd -- "$reprise_start" 2> /dev/null || cd || exit; content) > "./$_name"
+  reprise_verify
+  if [ -e ./.reprise-old ]; then
+    reprise_copy_metadata ./.reprise-old "./$_name"
   else
-    (umask 077 && : > "./$_name")
     chmod -- "${reprise_mode:-0644}" "./$_name"
     # A new file with a secret is closed to its group too, since nobody chose that group.
     if [ -z "${reprise_local-}" ]; then reprise_closed=${reprise_closed:+go-rwx}; fi
   fi
-  # Make a read-only file writable for the moment; otherwise only root could write it.
-  reprise_look "./$_name"
-  case $_mode in
-    ??w*) _fixed= ;;
-    *) _fixed=yes; chmod -- u+w "./$_name" ;;
-  esac
-  # The user may be unable to reach the start directory by its path; fall back to the home directory.
-  (cd -- "$reprise_start" 2> /dev/null || cd || exit; content) > "./$_name"
-  if [ -n "$_fixed" ]; then chmod -- u-w "./$_name"; fi
-  reprise_verify
-  if [ -n "$reprise_owner" ]; then chown -- "$reprise_owner" "./$_name"; fi
+  if [ -n "$reprise_owner" ]; then reprise_change_owner "./$_name" "$reprise_owner" "$reprise_mode"; fi
   if [ -n "$reprise_mode" ]; then
     chmod -- "$reprise_mode" "./$_name"
   elif [ -n "$reprise_closed" ]; then
@@ -176,11 +194,12 @@ reprise_write() {
     fi
   fi
   _left=$(reprise_state_of "./$_name")
-  if ! reprise_has_changed && [ "$(reprise_state_of "../$_name")" = "$_left" ]; then
+  if ! reprise_has_changed && reprise_is_current; then
     echo "$_path already has this content"
     reprise_note_nothing "$reprise_path"
     exit 0
   fi
+  reprise_require_no_obstacle "$_path"
   reprise_find_kept "$reprise_path" make
   reprise_keep
   printf '%s\n' "$_left" >> "$_kept/left"
@@ -194,15 +213,21 @@ reprise_write() {
   fi
 }
 
+# Whether the file is as it was before this step. Sets _now to its state.
+reprise_is_original() {
+  _now=$(reprise_state_of "$_file")
+  if [ -s "$_kept/before" ]; then
+    [ "$(cat -- "$_kept/before")" = "$_now" ]
+  elif [ -d "$_kept/was" ]; then
+    [ "$(reprise_state_of "$_kept/was/$_name")" = "$_now" ]
+  else
+    [ ! -e "$_file" ] && [ ! -L "$_file" ]
+  fi
+}
+
 # Whether the file is as this step left it, or as it was before that.
 reprise_is_untouched() {
-  _now=$(reprise_state_of "$_path")
-  if [ -d "$_kept/was" ]; then
-    if [ "$(reprise_state_of "$_kept/was/$_name")" = "$_now" ]; then return 0; fi
-  elif [ ! -e "$_path" ] && [ ! -L "$_path" ]; then
-    return 0
-  fi
-  [ -f "$_kept/left" ] && grep -qxF -- "$_now" "$_kept/left"
+  reprise_is_original || { [ -f "$_kept/left" ] && grep -qxF -- "$_now" "$_kept/left"; }
 }
 
 # Prints ` by run ID` if another run left the file in its current state.
@@ -231,6 +256,23 @@ reprise_compare_write() {
   exit 1
 }
 
+# Removes what an interrupted attempt left beside the file. A read-only directory must not fail the rollback.
+reprise_clear_leftovers() {
+  rm -f -- "$_file.$reprise_mark.part" "$_file.$reprise_mark.new" 2> /dev/null || :
+  if [ -d "$_parent" ]; then (cd -P -- "$_parent" && reprise_clear_closed ".reprise-$_key") || :; fi
+}
+
+# Rebuilds the old file from its backup, in the private directory.
+reprise_rebuild() {
+  reprise_create "./$_name" "$(cat -- "$_kept/flags" 2> /dev/null)"
+  cp -- "$_kept/was/$_name" "./$_name"
+  touch -m -r "$_kept/was/$_name" "./$_name"
+  touch -a "./$_name"
+  # The backup itself lacks a group that the file only inherited from its directory.
+  reprise_copy_metadata "$_kept/was/$_name" "./$_name" "$(awk '{ print $3 ":" $4 }' "$_kept/before" 2> /dev/null)"
+  reprise_require_no_obstacle "$_path"
+}
+
 # Rolls back a `write` or `upload`. One that was refused changed nothing and has no backup.
 reprise_undo_write() {
   reprise_find_kept "$reprise_path"
@@ -243,7 +285,7 @@ reprise_undo_write() {
     reprise_forget
     return
   fi
-  if [ -e "$_kept/had" ] && [ -e "$_kept/path" ] && [ ! -d "$_kept/was" ]; then
+  if [ -e "$_kept/had" ] && [ -e "$_kept/path" ] && [ -z "$(ls -A -- "$_kept/was" 2> /dev/null)" ]; then
     reprise_is_lost "$reprise_path" "somebody has removed the old file from $_kept"
     return
   fi
@@ -255,10 +297,10 @@ reprise_undo_write() {
     fi
     reprise_walk "$reprise_path"
     _path=$_real
-    _beside=$_path.$reprise_mark
+    reprise_pin_target
+    _beside=$_file.$reprise_mark
     if [ ! -e "$_beside" ] && [ ! -e "$_beside.absent" ]; then
-      rm -f -- "$_beside.part" "$_beside.new"
-      if [ -d "$_directory" ]; then (cd -P -- "$_directory" && reprise_clear_closed ".reprise-$_key"); fi
+      reprise_clear_leftovers
       if [ -n "${reprise_done-}" ] && ! reprise_is_undone; then
         reprise_is_lost "$reprise_path" "this host has nothing any more of what stood there"
         return
@@ -270,28 +312,29 @@ reprise_undo_write() {
     reprise_keep
   fi
   reprise_written
-  # Check the path again: another user may have swapped a directory since.
-  reprise_walk "$_directory/."
-  reprise_written
+  reprise_require_same_directory "$_parent" "$_directory"
   reprise_no_directory
-  if { [ -e "$_path" ] || [ -L "$_path" ]; } && ! reprise_is_untouched; then
+  if { [ -e "$_file" ] || [ -L "$_file" ]; } && ! reprise_is_untouched; then
     _replaced=$_kept/replaced
     while [ -e "$_replaced" ]; do _replaced=$_replaced.again; done
     (umask 077 && mkdir -- "$_replaced")
-    cp -a -- "$_path" "$_replaced/"
+    cp -a -- "$_file" "$_replaced/"
     reprise_sync -f "$_replaced"
     echo "what stood in the place of $_path is kept: $_replaced/$_name"
   fi
   reprise_owe "$reprise_path" changed
-  if [ -d "$_kept/was" ]; then
+  if reprise_is_original; then
+    reprise_clear_leftovers
+    echo "$_path is as it was before: nothing to undo"
+  elif [ -d "$_kept/was" ]; then
     reprise_directory
     reprise_begin
-    cp -a -- "$_kept/was/$_name" .
+    reprise_rebuild
     reprise_finish
     echo "put the old $_path back"
   else
-    rm -f -- "$_path"
-    if [ -d "$_directory" ]; then reprise_sync "$_directory"; fi
+    rm -f -- "$_file"
+    reprise_sync "$_parent"
     echo "removed $_path: there was none before"
   fi
   reprise_forget

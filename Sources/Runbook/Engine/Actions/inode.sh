@@ -1,0 +1,119 @@
+# Carries a file's metadata over to the file that replaces it: owner, group, mode, ACL, extended attributes,
+# capabilities, security label and flags. Needs files.sh before it.
+#
+# A function that can't preserve something sets _obstacle to the reason. The caller refuses with
+# reprise_require_no_obstacle once it knows that the file has to change.
+#
+# shellcheck shell=sh disable=SC2154 # `_mode`, `_owner` and `_group` come from files.sh
+
+_obstacle=
+
+reprise_require_no_obstacle() {
+  [ -n "$_obstacle" ] || return 0
+  reprise_refuse "$1 can't be replaced: $_obstacle"
+}
+
+# Prints those chattr flags of $1 that are among the letters $2.
+reprise_flags_of() { { lsattr -d -- "$1" 2> /dev/null || :; } | sed 's/ .*//;q' | tr -cd "$2"; }
+
+# Creates the empty file $1 with the flags $2. Some flags take effect only on an empty file.
+reprise_create() {
+  (umask 077 && : > "$1")
+  if [ -n "$2" ] && ! chattr "+$2" "$1"; then _obstacle="its flags ($2) would be lost"; fi
+}
+
+# Prints all extended attributes of $1 as NAME=HEX, except those that sign its content.
+reprise_xattrs_of() {
+  { getfattr -h -d -m - -e hex -- "$1" 2> /dev/null || :; } | sed '/^#/d; /^$/d; /^security\.ima=/d; /^security\.evm=/d' | sort
+}
+
+# Copies the mode, ACL and extended attributes of $1 to $2. Both must be in private directories, or $2 must be
+# checked afterwards.
+reprise_copy_permissions() {
+  if reprise_has_gnu_cp; then
+    chmod u+w -- "$2"
+    cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2"
+    return
+  fi
+  _xattrs=$(reprise_xattrs_of "$1")
+  if [ "$_xattrs" != "$(reprise_xattrs_of "$2")" ]; then
+    chmod u+w -- "$2"
+    # The directory's default ACL does not apply to a file that already existed.
+    setfattr -h -x system.posix_acl_access -- "$2" 2> /dev/null || :
+    # In reverse order, because the ACL may take away the write permission that `user.` attributes need.
+    printf '%s\n' "$_xattrs" | sort -r | while IFS= read -r _xattr; do
+      if [ -n "$_xattr" ]; then setfattr -h -n "${_xattr%%=*}" -v "${_xattr#*=}" -- "$2" || exit; fi
+    done || return
+  fi
+  chmod -- "$(stat -c %a -- "$1")" "$2"
+}
+
+# Gives $2 the metadata of $1, with the owner $3 (UID:GID) if given. Call it after writing the content:
+# a write clears capabilities and set-ID bits.
+reprise_copy_metadata() {
+  reprise_look "$1"
+  _ids=${3:-$_owner:$_group} _old_mode=$_mode
+  chown -- "$_ids" "$2" 2> /dev/null || :
+  reprise_copy_permissions "$1" "$2" || _obstacle="its ACL, capabilities or extended attributes would be lost"
+  reprise_regular "$2"
+  if _label=$(stat -c %C -- "$1" 2> /dev/null) && [ "$_label" != "$(stat -c %C -- "$2" 2> /dev/null)" ]; then
+    chcon -- "$_label" "$2" || _obstacle="its security label $_label would be lost"
+  fi
+  reprise_look "$2"
+  if [ "$_owner:$_group" != "$_ids" ]; then
+    reprise_owner_obstacle "$1"
+  elif [ "${_mode%.}" != "${_old_mode%.}" ]; then
+    _obstacle="its mode $_old_mode would become $_mode"
+  fi
+}
+
+reprise_owner_obstacle() {
+  _obstacle="$(id -un) can't preserve its owner and group ($(stat -c %U:%G -- "$1")); use as \"root\""
+}
+
+# From a private directory: saves the metadata of ../$_name, whose full path is $1, in the empty file
+# ./.reprise-old and in _flags. Later steps read that snapshot, which no other user can swap.
+reprise_snapshot() {
+  reprise_regular "../$_name"
+  if [ ! -r "../$_name" ]; then
+    echo "$1 can't be read" >&2
+    exit 77
+  fi
+  reprise_create ./.reprise-old ''
+  reprise_copy_metadata "../$_name" ./.reprise-old
+  _flags=$(reprise_flags_of "../$_name" AcCdjmsStux)
+  reprise_check_rename "../$_name" "$1"
+}
+
+# Looks for what rules out replacing $1, whose full path is $2, by a rename.
+reprise_check_rename() {
+  _links=$(stat -c %h -- "$1")
+  if [ "$_links" -gt 1 ]; then
+    _obstacle="it has $_links hard links, and the other names would keep the old content"
+  fi
+  case $(reprise_flags_of "$1" ia) in
+    *i*) _obstacle="it is immutable (chattr -i removes the flag)" ;;
+    a) _obstacle="it is append-only (chattr -a removes the flag)" ;;
+  esac
+  if reprise_is_mount_point "$2"; then _obstacle="it is a mount point; change it in place with \`run\`"; fi
+}
+
+reprise_is_mount_point() {
+  _escaped=$(printf '%s\n' "$1" | sed 's/\\/\\134/g; s/ /\\040/g; s/	/\\011/g') \
+    awk '$5 == ENVIRON["_escaped"] { found = 1 } END { exit !found }' /proc/self/mountinfo 2> /dev/null
+}
+
+# Gives the new file $1 the owner $2, and restores what chown clears. Set-ID bits pass to another owner only
+# with an explicit mode $3: the previous owner may have set them.
+reprise_change_owner() {
+  _set_id=
+  if [ -u "$1" ]; then _set_id=%u; fi
+  if [ -g "$1" ]; then _set_id=$_set_id:%g; fi
+  chown -- "$2" "$1"
+  [ -e ./.reprise-old ] || return 0
+  if [ -z "$3" ] && [ "$(stat -c "=$_set_id" -- "$1")" != "$(stat -c "=$_set_id" ./.reprise-old)" ]; then
+    _obstacle="its set-ID bit would pass to $2; give a \`mode\` with or without that bit"
+  else
+    reprise_copy_permissions ./.reprise-old "$1"
+  fi
+}
