@@ -28,9 +28,9 @@ import Testing
   func compiles(in home: String, _ path: String) throws {
     let file = try #require(Self.read(path))
     #expect(Formatter.format(file).text.map { Array($0.utf8) } == file.bytes)
-    let result = Compiler.compile(file: file, site: Self.read(home + "site.runbook")) { name in
-      Self.read("\(home)parts/\(name).runbook")
-    }
+    let result = Compiler.compile(
+      file: file, site: Self.read(home + "site.runbook"),
+      parts: { Self.read("\(home)parts/\($0).runbook") }, texts: { Self.read(home + $0) })
     var diagnostics = result.diagnostics
     // The inventory of the reported site stands on its own machine.
     if let plan = result.plan, let declaration = plan.inventory,

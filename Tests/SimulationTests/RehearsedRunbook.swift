@@ -41,7 +41,8 @@ struct RehearsedRunbook: CustomTestStringConvertible {
   func plan() throws -> Plan {
     guard let file = read(name + ".runbook") else { throw Missing(what: name) }
     let result = Compiler.compile(
-      file: file, site: read("site.runbook"), parts: { read("parts/\($0).runbook") })
+      file: file, site: read("site.runbook"), parts: { read("parts/\($0).runbook") },
+      texts: { read($0) })
     guard let plan = result.plan else {
       throw Missing(what: DiagnosticRenderer.render(result.diagnostics))
     }

@@ -28,7 +28,7 @@ package enum Compiler {
   ///   - site: what every runbook of the site shares, where there is one.
   ///   - partNames: the parts there are, for suggestions.
   ///   - parts: the text of `parts/NAME.runbook`, or nil where there is none.
-  ///   - texts: a file that a `write` takes its content from, by its path as the runbook has it.
+  ///   - texts: a file with code or with the content of a `write`, by its path as the runbook has it.
   package static func compile(
     file: SourceFile, site: SourceFile? = nil, partNames: [String] = [],
     parts: (String) -> SourceFile? = { _ in nil },

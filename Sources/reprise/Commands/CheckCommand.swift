@@ -80,7 +80,7 @@ struct CheckCommand: Command {
     var names: Set<String> = []
     let (found, unchecked) = ShellReview.diagnostics(
       of: sources.filter {
-        ($0.name.hasSuffix(".runbook") || Path.name(of: $0.name) == "-")
+        ($0.isScript || $0.name.hasSuffix(".runbook") || Path.name(of: $0.name) == "-")
           && names.insert($0.name).inserted
       }
     ) { (program, arguments, input) in

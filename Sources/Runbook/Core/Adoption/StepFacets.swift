@@ -131,7 +131,8 @@ struct StepFacets {
     }
     // If the code calls any `shell` function, all of `shell` counts, since functions can call each other.
     if step.codes.contains(where: \.isShell), !table.shell.isEmpty,
-      !words.isDisjoint(with: Self.functions(of: table.shell))
+      !words.isDisjoint(
+        with: Self.functions(of: table.shell).union((table.shellTexts ?? []).map { $0[...] }))
     {
       facets.append(Facet("shell", table.shell))
     }

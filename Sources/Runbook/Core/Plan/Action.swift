@@ -134,9 +134,13 @@ package struct Code: Codable, Hashable, Sendable {
   /// False if the `#!` line does not name a shell: `shell` declarations are then not prepended.
   package var isShell = true
   package var origin: Origin
+  /// The path in `file "PATH"`; nil for code in backticks.
+  package var file: String?
 
-  /// The first line that is neither blank nor a comment, with an ellipsis if more follow.
+  /// The first line that is neither blank nor a comment, with an ellipsis if more follow. Code from
+  /// a file is shown by its path.
   package var firstLine: String {
+    if let file { return "file " + file }
     let lines = text.split(separator: "\n").filter { line in
       !line.allSatisfy(\.isWhitespace) && !line.hasPrefix("#")
     }

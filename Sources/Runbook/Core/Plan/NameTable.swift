@@ -18,6 +18,8 @@ package struct NameTable: Codable, Hashable, Sendable {
   /// "" means a mention outside any function, which reaches all shell code. Nil in older plans: there every
   /// function counts as called.
   package var shellCallers: [String: [String]]?
+  /// The variables that `shell NAME from file` declares.
+  package var shellTexts: [String]?
 
   /// The `shell` functions that mention `name`, directly or through calls.
   func callers(of name: String, wordsOfShell: Set<String>) -> [String] {

@@ -99,14 +99,18 @@ struct VariableRules: FilePass {
 
   /// The command of a secret runs in isolation. Reports `#!` lines, names and functions that it can't use.
   func checkAlone(_ code: Code, _ syntax: CodeSyntax) {
-    let help = "the command of a secret runs in `/bin/sh` and gets nothing of the runbook"
-    if code.interpreter != nil {
+    let help = "the command of a secret runs in `/bin/sh` and can read only inputs"
+    if let interpreter = code.interpreter, !scope.file.isScript || interpreter != "/bin/sh" {
       return report(
         .wrongKind, "the command of a secret has no `#!` line", syntax.range,
         help: "\(help); call the program that is meant")
     }
     let shell = ShellCode(code.text, wantsCommands: true)
     var seen: Set<String> = []
+    symbols.words.forEach(in: code.text) { word, _ in
+      if case .value? = symbols.values[word]?.kind { seen.insert(word) }
+    }
+    for input in seen { _ = symbols.use(input) }
     for read in shell.reads
     where !shell.setsAnything && canBeOurs(read.name) && !shell.assigned.contains(read.name)
       && seen.insert(read.name).inserted && !symbols.isDoubtful(read.name)

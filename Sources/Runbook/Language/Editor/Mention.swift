@@ -105,6 +105,7 @@ struct MentionFinder {
     case .secret(let secret): declare(.secret, .value(secret.name.text), secret.name)
     case .hosts(let hosts): take(hosts)
     case .shell(let code, _): take(code)
+    case .shellText(_, let path, _): takeFile(path)
     case .lock(let lock):
       take(lock.text)
       read(lock.group)
@@ -263,6 +264,7 @@ struct MentionFinder {
   /// Records every `$name` and `${name…`, even in single quotes: they may be meant for another shell.
   private mutating func take(_ code: CodeSyntax?) {
     guard let code else { return }
+    if let path = code.path { return takeFile(path) }
     let isShell = ShellCode.interpreter(of: code.text).isShell
     let bytes = file.bytes
     var offset = code.range.start

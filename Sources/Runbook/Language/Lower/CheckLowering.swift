@@ -70,9 +70,10 @@ struct CheckLowering: FilePass {
   /// The source text of the check on one line. Multi-line code is cut to its first line.
   private func text(of check: CheckSyntax) -> String {
     guard case .code(let code, let says) = check.subject else { return check.words }
-    let isPlain = !check.isNegated && says == nil && !code.text.hasByte { $0 < 0x20 }
-    if isPlain { return code.text }
-    let lines = code.text.utf8.split(separator: 0x0A).map { oneLine(String(Substring($0))) }
+    let text = code.path.map { "file " + ($0.literal ?? "") } ?? code.text
+    let isPlain = !check.isNegated && says == nil && !text.hasByte { $0 < 0x20 }
+    if isPlain { return text }
+    let lines = text.utf8.split(separator: 0x0A).map { oneLine(String(Substring($0))) }
       .filter { !$0.isEmpty && !$0.hasPrefix("#!") }
     let words =
       (check.isNegated ? "not " : "") + (lines.first ?? "") + (lines.count > 1 ? " …" : "")

@@ -3,6 +3,16 @@ struct CodeLowering: FilePass {
   let scope: FileScope
 
   func lower(_ syntax: CodeSyntax, _ context: CodeContext) -> Code {
+    guard let path = syntax.path else { return lowerText(syntax, context) }
+    let origin = origin(syntax.range)
+    var code =
+      codeFiles.withCode(at: path) { lowerText($0, context) } ?? Code(text: "", origin: origin)
+    code.origin = origin
+    code.file = path.literal
+    return code
+  }
+
+  private func lowerText(_ syntax: CodeSyntax, _ context: CodeContext) -> Code {
     let (interpreter, isShell) = ShellCode.interpreter(of: syntax.text)
     let code = Code(
       text: syntax.text, interpreter: interpreter, isShell: isShell,

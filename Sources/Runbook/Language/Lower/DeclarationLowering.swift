@@ -6,6 +6,10 @@ struct DeclarationLowering: FilePass {
   func lowerAll() {
     declarer.declareAll()
     let declarations = scope.loaded.tree.body.declarations
+    shellLowering.checkInheritedTexts()
+    for case .shellText(let name, let path, _) in declarations {
+      shellLowering.addText(name, from: path)
+    }
     for case .shell(let code, _) in declarations { shellLowering.addShell(code) }
     library.resolveCalls()
     var inventory: SourceRange?
@@ -26,7 +30,7 @@ struct DeclarationLowering: FilePass {
       case .lock(let lock): lower(lock)
       case .report(let syntax): lower(syntax)
       case .notify(let address, let keyword): notify(address, keyword)
-      case .input, .shell: break
+      case .input, .shell, .shellText: break
       }
     }
   }

@@ -32,6 +32,7 @@ struct NameTableBuilder: FilePass {
       }
     }
     table.shellCallers = callers
+    if !library.textNames.isEmpty { table.shellTexts = library.textNames }
     return table
   }
 
@@ -50,7 +51,7 @@ struct NameTableBuilder: FilePass {
 
   /// Reports names that this file declares and never uses.
   private func checkUnused() {
-    if scope.loaded.tree.lacksSomething { return }
+    if scope.loaded.tree.lacksSomething || symbols.lacksCode { return }
     let told = Set((builder.plan.receivers ?? []).flatMap(\.address.names))
     for (name, symbol) in symbols.values where symbol.mustBeUsed && !symbols.used.contains(name) {
       if symbols.lostWords.contains(name) || told.contains(name) { continue }

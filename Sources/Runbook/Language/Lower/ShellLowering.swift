@@ -4,6 +4,45 @@ struct ShellLowering: FilePass {
 
   /// Adds a `shell` declaration. It may read any input or group, but only outputs that have a default.
   func addShell(_ code: CodeSyntax) {
+    guard let path = code.path else { return add(code) }
+    let isShell = codeFiles.withCode(at: path) { code in
+      guard ShellCode.interpreter(of: code.text).isShell else { return false }
+      add(code)
+      return true
+    }
+    if isShell != true { library.noteMissingCode() }
+    if isShell == false {
+      report(
+        .wrongKind, "`\(path.literal ?? "")` is not shell code", path.range,
+        help: "to put its text in a variable, write `shell NAME from file`")
+    }
+  }
+
+  /// `shell NAME from file "PATH"`
+  func addText(_ name: Name, from path: StringSyntax) {
+    if isOfHost(name.text) || name.text.hasPrefix("reprise_") {
+      report(.reservedName, "`\(name.text)` is reserved", name.range, help: "choose another name")
+    } else if symbols.values[name.text] != nil || library.textNames.contains(name.text) {
+      report(
+        .twoMeanings, "`\(name.text)` is already declared", name.range, help: "choose another name")
+    }
+    library.add(variable: name.text, bytes: codeFiles.text(at: path)?.bytes ?? [])
+  }
+
+  /// Reports names of this file that a variable of the site would overwrite in all shell code.
+  func checkInheritedTexts() {
+    for name in library.textNames {
+      guard let symbol = symbols.values[name], scope.site?.symbols.values[name] == nil else {
+        continue
+      }
+      loader.report(
+        Diagnostic(
+          .twoMeanings, "`\(name)` is already a `shell` variable of site.runbook", at: symbol.place,
+          help: "choose another name"))
+    }
+  }
+
+  private func add(_ code: CodeSyntax) {
     guard !code.isDamaged else { return }
     let shell = ShellCode(code.text, wantsCommands: true)
     library.add(code.text, shell)

@@ -125,7 +125,7 @@ struct ActionParser: Grammar {
         write.mode = stringParser.requiredString("a file mode, as \"0644\"")
       } else if form == .owner {
         write.owner = stringParser.requiredString("an owner, as \"user:group\"")
-      } else if current.kind == .code || current.kind == .fence {
+      } else if cursor.beginsCode() {
         write.content = .code(codeParser.code())
       } else if cursor.isWord("from"), !current.isFirstOnLine {
         write.content = contentOfFile()

@@ -50,7 +50,7 @@ struct BlockParser: Grammar {
       declare(declarationParser.inventory().map(DeclarationSyntax.inventory), in: &block)
     case .input: declare(declarationParser.input().map(DeclarationSyntax.input), in: &block)
     case .secret: declare(declarationParser.secret().map(DeclarationSyntax.secret), in: &block)
-    case .shell: declare(declarationParser.shell().map { .shell($0.0, $0.1) }, in: &block)
+    case .shell: declare(declarationParser.shell(), in: &block)
     case .lock: declare(declarationParser.lock().map(DeclarationSyntax.lock), in: &block)
     case .report:
       declare(declarationParser.reportDeclaration().map(DeclarationSyntax.report), in: &block)

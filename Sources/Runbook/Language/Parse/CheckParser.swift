@@ -89,6 +89,7 @@ struct CheckParser: Grammar {
       errors.expected("a check", help: CheckWord.help)
       return .damaged
     }
+    if cursor.beginsCode() { return .code(codeParser.code(), says: says()) }
     if isMisspelt(current, next) { return misspelt() }
     if next.kind == .string, let word = checkWord(current) {
       advance()
@@ -98,9 +99,6 @@ struct CheckParser: Grammar {
       }
     }
     switch current.kind {
-    case .code, .fence:
-      let code = codeParser.code()
-      return .code(code, says: says())
     case .word
     where cursor.isWord("tcp") && next.kind == .word && !next.isFirstOnLine
       && cursor.tokens[min(cursor.index + 2, cursor.tokens.count - 1)].kind == .colon:
@@ -132,7 +130,8 @@ struct CheckParser: Grammar {
           ? "write `http \(text)`" : "code stands between backticks: `` `command` ``")
       _ = http(address)
       return .damaged
-    case .word, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis, .rightParenthesis,
+    case .word, .code, .fence, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis,
+      .rightParenthesis,
       .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual,
       .end:
       guard
@@ -182,7 +181,8 @@ struct CheckParser: Grammar {
   private func isQuestion(_ token: Token, after following: Token) -> Bool {
     switch token.kind {
     case .code, .fence: true
-    case .word: following.kind == .string && checkWord(token) != nil
+    case .word:
+      following.kind == .string && (checkWord(token) != nil || cursor.isWord("file", token))
     case .string, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis,
       .rightParenthesis, .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater,
       .greaterOrEqual, .end:

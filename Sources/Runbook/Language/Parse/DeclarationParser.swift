@@ -172,10 +172,20 @@ struct DeclarationParser: Grammar {
     return hosts
   }
 
-  func shell() -> (CodeSyntax, SourceRange)? {
+  /// `shell CODE` or `shell [NAME] from file "PATH"`
+  func shell() -> DeclarationSyntax? {
     let keyword = current.range
     advance()
-    return codeParser.requiredCode("code").map { ($0, keyword) }
+    let isNamed = current.kind == .word && cursor.isWord("from", next)
+    guard isNamed || cursor.isWord("from") else {
+      return codeParser.requiredCode("code").map { .shell($0, keyword) }
+    }
+    let name = isNamed ? nameParser.valueName("the name of a variable") : nil
+    advance()
+    guard optionParser.require("file"), let path = stringParser.requiredString("the path of a file")
+    else { return nil }
+    if let name { return .shellText(name, path: path, keyword: keyword) }
+    return .shell(CodeSyntax(text: "", range: path.range, path: path), keyword)
   }
 
   func lock() -> LockSyntax? {

@@ -223,7 +223,7 @@ struct StepParser: Grammar {
     } else if cursor.isWord("at"), !current.isFirstOnLine, !atEnd(of: step) {
       step.rollback = step.rollback ?? .damaged
       return false
-    } else if step.rollbackAtEnd != nil, ![.code, .fence, .leftBrace].contains(current.kind),
+    } else if step.rollbackAtEnd != nil, !cursor.beginsCode(), current.kind != .leftBrace,
       !cursor.isWord("run")
     {
       rollback = .byAction(keyword: keyword)
@@ -233,7 +233,7 @@ struct StepParser: Grammar {
       if cursor.isWord("run"), !current.isFirstOnLine {
         errors.expected("code or `{`", help: "write `rollback` and its code, without `run`")
         advance()
-        guard current.kind == .code || current.kind == .fence else { return false }
+        guard cursor.beginsCode() else { return false }
       }
       guard let code = codeParser.requiredCode("code or `{`") else {
         step.rollback = step.rollback ?? .damaged

@@ -58,6 +58,15 @@ final class TokenCursor {
   /// The form that the current word begins, whatever block it belongs to.
   var currentForm: Keyword? { current.form }
 
+  /// Whether code begins this many tokens ahead: backticks, or `file "PATH"`.
+  func beginsCode(ahead: Int = 0) -> Bool {
+    let token = peek(ahead)
+    return token.kind == .code || token.kind == .fence
+      || isWord("file", token) && peek(ahead + 1).kind == .string
+  }
+
+  func peek(_ ahead: Int) -> Token { tokens[min(index + ahead, tokens.count - 1)] }
+
   /// Whether a new form seems to begin here. A heuristic that is good enough for error recovery.
   var beginsForm: Bool { current.isFirstOnLine && currentForm != nil }
 

@@ -4,6 +4,7 @@ final class FileLoader {
   private let parts: (String) -> SourceFile?
   private let texts: (String) -> SourceFile?
   private var loadedParts: [String: LoadedFile?] = [:]
+  private var loadedTexts: [String: SourceFile] = [:]
   private(set) var sources: [SourceFile] = []
   private(set) var diagnostics = DiagnosticList()
   private var missingParts: Set<String> = []
@@ -22,11 +23,23 @@ final class FileLoader {
   /// Returns true the first time for each part, so that it is reported once.
   func noteMissing(part: String) -> Bool { missingParts.insert(part).inserted }
 
-  /// A file that a `write` takes its content from.
+  /// A file beside the runbook. It is read once, so the plan and `sources` agree on its content.
   func text(_ path: String) -> SourceFile? {
-    guard let file = texts(path) else { return nil }
-    if !sources.contains(where: { $0.name == file.name }) { sources.append(file) }
-    return file
+    if let known = loadedTexts[path] { return known }
+    guard let read = texts(path) else { return nil }
+    let known = sources.first { $0.name == read.name }
+    if known == nil { sources.append(read) }
+    loadedTexts[path] = known ?? read
+    return known ?? read
+  }
+
+  /// Marks one of the `sources` as code.
+  func script(_ file: SourceFile) -> SourceFile {
+    guard let index = sources.firstIndex(where: { $0.name == file.name }) else { return file }
+    if !sources[index].isScript {
+      sources[index] = SourceFile(name: file.name, bytes: file.bytes, isScript: true)
+    }
+    return sources[index]
   }
 
   /// Parses a file and builds its outline. Returns nil if not even its header can be parsed.

@@ -29,6 +29,7 @@ extension FilePass {
   var stepLowering: StepLowering { StepLowering(scope: scope) }
   var actionLowering: ActionLowering { ActionLowering(scope: scope) }
   var checkLowering: CheckLowering { CheckLowering(scope: scope) }
+  var codeFiles: CodeFiles { CodeFiles(scope: scope) }
   var codeLowering: CodeLowering { CodeLowering(scope: scope) }
   var shellLowering: ShellLowering { ShellLowering(scope: scope) }
   var valueLowering: ValueLowering { ValueLowering(scope: scope) }

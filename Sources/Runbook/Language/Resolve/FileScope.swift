@@ -49,7 +49,8 @@ final class FileScope {
     }
   }
 
-  var file: SourceFile { loaded.file }
+  /// The file that ranges refer to: this one, or a script while that is checked.
+  var file: SourceFile { reporter.file }
 
   /// The scope of a part that this file uses.
   func entering(_ part: LoadedFile, at name: Name, prefix: String, arguments: [String: Symbol])

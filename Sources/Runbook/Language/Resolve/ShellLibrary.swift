@@ -3,6 +3,8 @@ final class ShellLibrary {
   /// All the code, the site's first.
   private(set) var text: String = ""
   private(set) var assigned: Set<String> = []
+  /// The variables that hold the text of a file.
+  private(set) var textNames: [String] = []
   private(set) var functions: [String: ShellFunction] = [:]
   /// The functions that can't be called everywhere, including findings from the functions they call.
   private(set) var reach: [String: ShellFunction] = [:]
@@ -17,6 +19,7 @@ final class ShellLibrary {
   init(inheriting site: ShellLibrary?) {
     guard let site else { return }
     text = site.text
+    textNames = site.textNames
     assigned = site.assigned
     functions = site.functions
     reach = site.reach
@@ -31,6 +34,18 @@ final class ShellLibrary {
     if shell.setsAnything { setsAnything = true }
     addWords(of: shell, code)
   }
+
+  /// Adds a variable with literal text. Its words are data: they mention no name.
+  func add(variable name: String, bytes: [UInt8]) {
+    let quoted = bytes.split(separator: UInt8(ascii: "'"), omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }.joined(separator: #"'\''"#)
+    text += (text.isEmpty ? "" : "\n") + "\(name)='\(quoted)'"
+    assigned.insert(name)
+    textNames.append(name)
+  }
+
+  /// Records that a declaration could not be read, so that it might set any variable.
+  func noteMissingCode() { setsAnything = true }
 
   /// As in the shell, a later function replaces an earlier one of the same name.
   func define(_ name: String, _ function: ShellFunction) { functions[name] = function }

@@ -12,6 +12,8 @@ final class SymbolTable {
   private(set) var brokenGroups: Set<String> = []
   /// Whether a used part or the name of a declaration is missing. Any unknown name might come from there.
   private var isIncomplete: Bool = false
+  /// Whether a file with code could not be read. It might have used any name.
+  private(set) var lacksCode: Bool = false
 
   init(inheriting site: SymbolTable?, _ reporter: FileReporter, _ usage: DeclarationUsage) {
     self.reporter = reporter
@@ -112,6 +114,8 @@ final class SymbolTable {
   func silence(_ names: some Sequence<String>) { lostWords.formUnion(names) }
 
   func silenceUnknownNames() { isIncomplete = true }
+
+  func noteMissingCode() { lacksCode = true }
 
   func markBroken(group: String) { brokenGroups.insert(group) }
 

@@ -42,6 +42,12 @@ package struct ShellReview {
     var pieces: [String: [Piece]] = [:]
     var known: [String: [String: Int]] = [:]
     for file in files {
+      if file.isScript {
+        let code = CodeText.code(ofScript: file)
+        guard let shell = ShellCode.shell(of: code.text) else { continue }
+        pieces[shell, default: []].append(Piece(text: code.text, places: [(file, code.range)]))
+        continue
+      }
       let tokens = Lexer.lex(file).tokens
       for (index, token) in tokens.enumerated() {
         if token.kind == .word, file.text(token.range) == "hosts" {

@@ -9,8 +9,11 @@ package final class SourceFile: Sendable {
   package let bytes: [UInt8]
   /// The offset at which each line begins.
   let lineStarts: [Int]
+  /// Whether the whole file is one piece of code, as in `run file "deploy.sh"`.
+  package let isScript: Bool
 
-  package init(name: String, bytes: [UInt8]) {
+  package init(name: String, bytes: [UInt8], isScript: Bool = false) {
+    self.isScript = isScript
     self.name = name
     self.bytes = bytes
     var starts = [0]

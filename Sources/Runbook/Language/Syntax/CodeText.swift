@@ -23,6 +23,17 @@ enum CodeText {
     return String(decoding: bytes, as: UTF8.self)
   }
 
+  /// The code of a script. As in a fence, carriage returns and the last line break are removed.
+  static func code(ofScript file: SourceFile) -> CodeSyntax {
+    let range = range(ofScript: file)
+    return CodeSyntax(text: text(file, Token(.fence, range, isFirstOnLine: true)), range: range)
+  }
+
+  private static func range(ofScript file: SourceFile) -> SourceRange {
+    SourceRange(
+      file.startsWithByteOrderMark ? 3 : 0, file.bytes.count - (file.bytes.last == 0x0A ? 1 : 0))
+  }
+
   /// Maps an offset in the code's text to an offset in the file.
   static func sourceOffset(_ file: SourceFile, code: SourceRange, of textOffset: Int) -> Int {
     sourceOffsets(file, code: code, of: [textOffset])[0]
@@ -57,6 +68,7 @@ enum CodeText {
   private static func content(
     _ file: SourceFile, _ token: Token
   ) -> (range: SourceRange, isFence: Bool) {
+    if file.isScript { return (range(ofScript: file), true) }
     let bytes = file.bytes
     guard token.kind == .fence else {
       let isClosed = token.end - token.start >= 2 && bytes[token.end - 1] == UInt8(ascii: "`")
@@ -77,6 +89,7 @@ enum CodeText {
 
   /// The length of the whitespace prefix that all non-blank lines share. A tab matches only a tab.
   private static func indentation(_ file: SourceFile, _ range: SourceRange) -> Int {
+    if file.isScript { return 0 }
     let bytes = file.bytes
     var common: SourceRange?
     forEachLine(file, range) { line in

@@ -92,6 +92,8 @@ struct CodeSyntax: Sendable {
   /// Backticks included.
   var range: SourceRange
   var isDamaged = false
+  /// `file "PATH"`: the code is in that file, and `text` is empty.
+  var path: StringSyntax?
 }
 
 struct LiteralSyntax: Sendable {
@@ -150,6 +152,8 @@ indirect enum DeclarationSyntax: Sendable {
   case secret(SecretSyntax)
   case hosts(HostsSyntax)
   case shell(CodeSyntax, SourceRange)
+  /// `shell NAME from file "PATH"`
+  case shellText(Name, path: StringSyntax, keyword: SourceRange)
   case lock(LockSyntax)
   case report(ReportSyntax)
   case notify(StringSyntax, keyword: SourceRange)
@@ -161,7 +165,7 @@ indirect enum DeclarationSyntax: Sendable {
     case .input(let input): input.keyword
     case .secret(let secret): secret.keyword
     case .hosts(let hosts): hosts.keyword
-    case .shell(_, let keyword): keyword
+    case .shell(_, let keyword), .shellText(_, _, let keyword): keyword
     case .lock(let lock): lock.keyword
     case .report(let report): report.keyword
     case .notify(_, let keyword): keyword
