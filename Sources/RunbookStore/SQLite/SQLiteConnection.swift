@@ -69,6 +69,7 @@ final class SQLiteConnection: Sendable {
     try openFiles.check()
     let result = try use { db in try db.transaction(.writing) { try work(db) } }
     try openFiles.check()
+    try use { db in WALCheckpoint.runIfDue(db, path: path) }
     return result
   }
 

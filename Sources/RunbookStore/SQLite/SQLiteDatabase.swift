@@ -8,6 +8,7 @@ final class SQLiteDatabase: Database {
   private let handle: OpaquePointer
   private var statements: [String: OpaquePointer] = [:]
   private let patience: BusyTimeout?
+  private var logPages: Int = 0
 
   /// - Parameters:
   ///   - address: a path, or a URI that begins with `file:`.
@@ -27,6 +28,13 @@ final class SQLiteDatabase: Database {
     self.handle = handle
     self.patience = patience
     sqlite3_extended_result_codes(handle, 1)
+    // This hook replaces SQLite's automatic checkpoints: see `WALCheckpoint`.
+    sqlite3_wal_hook(
+      handle,
+      { database, _, _, pages in
+        Unmanaged<SQLiteDatabase>.fromOpaque(database!).takeUnretainedValue().logPages = Int(pages)
+        return SQLITE_OK
+      }, Unmanaged.passUnretained(self).toOpaque())
     guard let patience else { return }
     // Unretained is safe: `deinit` closes the handle, and so removes the handler, before `patience` is freed.
     sqlite3_busy_handler(
@@ -40,6 +48,12 @@ final class SQLiteDatabase: Database {
   deinit {
     for statement in statements.values { sqlite3_finalize(statement) }
     sqlite3_close_v2(handle)
+  }
+
+  /// The size of the write-ahead log after this connection's last commit; 0 without a commit since the last call.
+  func takeLogPages() -> Int {
+    defer { logPages = 0 }
+    return logPages
   }
 
   /// Runs several statements, separated by semicolons.
