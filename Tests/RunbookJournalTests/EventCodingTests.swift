@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 @testable import Runbook
@@ -86,13 +87,25 @@ import Testing
     }
   }
 
-  @Test func anyChangedByteIsReadOrRefused() {
-    var source = SystemRandomNumberGenerator()
+  /// Foundation's parser is the judge of what is still JSON.
+  @Test func aChangedByteIsRefusedUnlessTheResultIsStillAnEvent() throws {
+    var source = Choices(seed: 88)
+    var accepted = 0
     for event in EventSamples.all {
-      var bytes = EventCoding.encode(event)
-      bytes[Int.random(in: 0..<bytes.count, using: &source)] = .random(in: 0...255, using: &source)
-      _ = try? EventCoding.decode(bytes)
+      for _ in 0..<20 {
+        var bytes = EventCoding.encode(event)
+        let place = Int.random(in: bytes.indices, using: &source)
+        guard bytes[place] < 128 else { continue }
+        bytes[place] = .random(in: 32...126, using: &source)
+        guard let read = try? EventCoding.decode(bytes) else { continue }
+        accepted += 1
+        let text = String(decoding: bytes, as: UTF8.self)
+        let object = try? JSONSerialization.jsonObject(with: Data(bytes)) as? [String: Any]
+        #expect(object?["event"] as? String == EventSamples.name(read), "\(text)")
+        #expect(try EventCoding.decode(EventCoding.encode(read)) == read, "\(text)")
+      }
     }
+    #expect(accepted > EventSamples.all.count)
   }
 
   @Test func aLineHasTheRunTheNumberAndTheTime() {
