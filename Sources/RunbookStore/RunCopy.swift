@@ -19,7 +19,7 @@ extension DatabaseStore {
       taken = (journal, stored)
     } catch {
       switch error {
-      case .notWritable, .full, .away:
+      case .notWritable, .misconfigured, .full, .away:
         let holder = try await thread.run { [backend] () throws(JournalError) in
           try backend.holder(of: run)
         }

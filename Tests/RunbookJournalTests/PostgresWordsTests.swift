@@ -26,7 +26,15 @@ import Testing
   }
 
   @Test(arguments: [
-    ("postgres://ada:secret@db/runs?sslmode=require", "postgres://ada@db/runs"),
+    ("postgres://ada:secret@db/runs?sslmode=require", "postgres://ada@db/runs?sslmode=require"),
+    (
+      "postgres://db/runs?user=a@b&password=se@c&r=et&sslmode=verify-full&sslpassword=secret",
+      "postgres://db/runs?user=a@b&sslmode=verify-full"
+    ),
+    ("postgres://ada:se/c?ret@db/runs?port=1", "postgres://db/runs?port=1"),
+    ("postgres://db?password=se@cret", "postgres://db"),
+    ("postgres:///runs?host=/run/postgresql", "postgres:///runs?host=/run/postgresql"),
+    ("host=db password='se cret'", "host=db"),
     ("postgres://ada:se?cret@db-1,db-2/runs", "postgres://ada@db-1,db-2/runs"),
     ("postgres://ada:x@secret@db/runs", "postgres://ada@db/runs"),
     ("postgres://ada:x/secret@db/runs", "postgres://db/runs"),

@@ -4,8 +4,8 @@ import Synchronization
 
 /// A PostgreSQL server of the tests' own, on a socket and a port of loopback.
 package final class PostgresServer: Sendable {
-  private let directory: String
-  private let port: Int
+  package let directory: String
+  package let port: Int
   private let server: Mutex<SpawnedProcess>
 
   package static let programs = "/usr/lib/postgresql/15/bin/"
@@ -37,7 +37,7 @@ package final class PostgresServer: Sendable {
 
   deinit { end() }
 
-  private static var asServer: String {
+  package static var asServer: String {
     getuid() == 0 ? "setpriv --reuid=postgres --regid=postgres --init-groups " : ""
   }
 

@@ -86,6 +86,8 @@ package enum JournalError: Error, Hashable, Sendable {
   case busy(path: String, seconds: Int)
   /// The database does not answer, or can only be read.
   case away(place: String, reason: String)
+  /// The database's address, role or privileges are wrong: waiting will not help.
+  case misconfigured(place: String, reason: String, remedy: String)
   /// Another process owns the run.
   /// - Parameter machine: nil for this one.
   case owned(run: String, process: Int, isStopped: Bool, machine: String? = nil)

@@ -121,12 +121,6 @@ package struct ErrorText {
         return text(
           "\(path) is a file: the state needs a directory", "name a directory with --state DIR")
       }
-      if StateLocation.isDatabase(path) {
-        return text(
-          "the state in \(path) can't be used: \(reason)",
-          "its role needs a password in ~/.pgpass, and rights on the schema reprise; `psql` says the same"
-        )
-      }
       return text(
         "the state in \(path) can't be written: \(reason)",
         "make the directory writable for you, or choose another one with --state DIR")
@@ -160,7 +154,10 @@ package struct ErrorText {
     case .away(let place, let reason):
       return text(
         "the state at \(place) can't be used now: \(reason)",
-        "try again when it does: what runs on hosts goes on, and nothing is lost")
+        "check the host and port, and that the server is up; actions keep running, and nothing is lost"
+      )
+    case .misconfigured(let place, let reason, let remedy):
+      return text("the state in \(place) can't be used: \(reason)", remedy)
     case .owned(let run, let process, _, let machine?):
       return text(
         "run \(run) is driven by process \(process) on \(machine)",

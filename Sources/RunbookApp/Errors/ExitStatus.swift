@@ -39,7 +39,7 @@ package enum ExitStatus: Int32 {
     case .owned, .lockHeld, .superseded: self = .locked
     case .noSuchRun, .ambiguousRun, .copied: self = .usage
     case .notFound, .notWritable, .full, .damaged, .newerVersion, .networkFilesystem, .foreign,
-      .tracked, .busy, .away, .outdated, .forgotten, .other:
+      .tracked, .busy, .away, .misconfigured, .outdated, .forgotten, .other:
       self = .state
     }
   }

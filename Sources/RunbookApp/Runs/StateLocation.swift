@@ -15,7 +15,10 @@ package struct StateLocation: Sendable {
   package var state: String {
     let known: String? = Terminal.environment(Self.stateVariable)
     // Commands that we print or start have the address without its password. Restore it from the variable.
-    if let known, Self.shown(known) == given { return known }
+    if let known, let given {
+      let shown = Self.shown(known)
+      if shown == given || Self.isDatabase(given) && shown.hasPrefix(given + "?") { return known }
+    }
     return given ?? known ?? DefaultPlaces.state
   }
 
@@ -43,7 +46,7 @@ package struct StateLocation: Sendable {
   ) async throws(CommandError) -> any RunStore {
     do throws(JournalError) {
       if !isDatabase(state) {
-        guard !state.lowercased().hasPrefix("postgres"), !state.contains("://") else {
+        guard !PostgresAddress.resembles(state) else {
           throw JournalError.other(
             "\(shown(state)) is no address: write postgres://USER@HOST/DATABASE")
         }

@@ -93,23 +93,31 @@ import Synchronization
 
   private func takeUp() async throws {
     guard atWork.count < atMost else { return }
+    var firstProblem: (any Error)?
     for run in try await store.openRuns() where atWork[run.id] == nil && run.owner == nil {
-      guard atWork.count < atMost else { return }
-      if let refused = refused[run.id], refused.events == run.eventCount,
-        clock.now() < refused.until
-      {
-        continue
+      guard atWork.count < atMost else { break }
+      do {
+        try await takeUp(run)
+      } catch {
+        // Unless the whole database is unavailable, one run must not hold up the others.
+        if case JournalError.away = error { throw error }
+        firstProblem = firstProblem ?? error
       }
-      guard try await isForUs(run), let reservation = try await store.reserve(run.id) else {
-        continue
-      }
-      // Since the list was read, another standby may have resumed the run and left it for a person.
-      guard try await store.summary(of: run.id).eventCount == run.eventCount else {
-        reservation.giveUp()
-        continue
-      }
-      start(run, reservation)
     }
+    if let firstProblem { throw firstProblem }
+  }
+
+  private func takeUp(_ run: RunSummary) async throws {
+    if let refused = refused[run.id], refused.events == run.eventCount, clock.now() < refused.until
+    {
+      return
+    }
+    guard try await isForUs(run), let reservation = try await store.reserve(run.id) else { return }
+    // Since the list was read, another standby may have resumed the run and left it for a person.
+    guard try await store.summary(of: run.id).eventCount == run.eventCount else {
+      return reservation.giveUp()
+    }
+    start(run, reservation)
   }
 
   private func isForUs(_ run: RunSummary) async throws -> Bool {

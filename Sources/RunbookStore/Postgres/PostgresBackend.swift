@@ -26,6 +26,17 @@ final class PostgresBackend: Backend {
 
   init(_ address: PostgresAddress, forWriting: Bool) throws(JournalError) {
     self.address = address
+    guard !address.hasPasswordInHost else {
+      throw PostgresSetup.mistake(PostgresAddress.unescaped, at: address.shown)
+    }
+    do {
+      try prepareSchema(forWriting: forWriting)
+    } catch {
+      throw PostgresSetup.diagnose(opening: error)
+    }
+  }
+
+  private func prepareSchema(forWriting: Bool) throws(JournalError) {
     let found = try attempt(isForWriting: forWriting) { db in
       try db.transaction(.reading) { try PostgresSchema.version(db) }
     }
@@ -58,7 +69,7 @@ final class PostgresBackend: Backend {
   private func patiently<Success: Sendable>(
     isForWriting: Bool = true, _ work: @Sendable (PostgresDatabase) throws -> Success
   ) throws(JournalError) -> Success {
-    let start = ContinuousClock.now
+    var firstFailure: ContinuousClock.Instant?
     while true {
       do throws(JournalError) {
         let result = try attempt(isForWriting: isForWriting, work)
@@ -68,6 +79,8 @@ final class PostgresBackend: Backend {
       } catch {
         guard case .away(_, let reason) = error else { throw error }
         let owns = listeners.withLock { $0.owned > 0 }
+        let start = firstFailure ?? .now
+        firstFailure = start
         let waited = ContinuousClock.now - start
         guard waited < (owns ? .seconds(600) : .seconds(5)) else { throw error }
         if waited > .seconds(1), setAway(true) {
@@ -98,7 +111,7 @@ final class PostgresBackend: Backend {
         let db = try connection ?? connect(isForWriting: isForWriting)
         connection = db
         do {
-          return try work(db)
+          return try Self.waitingForLocks(db, work)
         } catch let error as PostgresError where error.isTransient {
           connection = nil
           throw error
@@ -106,6 +119,20 @@ final class PostgresBackend: Backend {
       }
     } own: { error in
       (error as? PostgresError)?.journalError(address.shown)
+    }
+  }
+
+  /// Repeats a transaction that timed out on a lock, whose holder may be a lost machine.
+  private static func waitingForLocks<Success: Sendable>(
+    _ db: PostgresDatabase, _ work: @Sendable (PostgresDatabase) throws -> Success
+  ) throws -> Success {
+    let deadline = ContinuousClock.now + PostgresDatabase.patience
+    while true {
+      do {
+        return try work(db)
+      } catch let error as PostgresError where error.isLockTimeout && .now < deadline {
+        AbandonedTransactions.terminate(db)
+      }
     }
   }
 
@@ -124,7 +151,7 @@ final class PostgresBackend: Backend {
   }
 
   /// - Parameter drives: false if this process only reserves the run for another, and so need not wait out
-  ///   long outages.
+  ///   long outages or a locked row.
   private func own(
     _ run: String, isNew: Bool, drives: Bool
   ) throws(JournalError) -> any Ownership {
@@ -141,7 +168,10 @@ final class PostgresBackend: Backend {
         return try db.first(
           """
           UPDATE head SET owner = ?, lease_until = \(Self.leaseEnd)
-          WHERE run = (SELECT number FROM run WHERE id = ?) AND (
+          WHERE run = (
+            SELECT run FROM head WHERE run = (SELECT number FROM run WHERE id = ?)
+            FOR NO KEY UPDATE \(drives ? "" : "SKIP LOCKED")
+          ) AND (
             owner IS NULL OR owner = ? OR owner = ? OR owner = ? OR lease_until < \(PostgresSQL.now))
           RETURNING epoch
           """, word, run, word, reserved, gone
@@ -164,6 +194,7 @@ final class PostgresBackend: Backend {
     do throws(JournalError) {
       return try own(run, isNew: false, drives: false)
     } catch .owned {
+      try attempt { AbandonedTransactions.terminate($0) }
       return nil
     }
   }

@@ -32,7 +32,9 @@ final class PostgresDatabase: Database {
     }
     guard let handle = connected else { throw PostgresError.lost("there is no memory left") }
     (self.library, self.handle) = (library, handle)
-    if library.status(handle) != 0 { throw PostgresError(connecting: lost.reason) }
+    if library.status(handle) != 0 {
+      throw PostgresError(connecting: address.redacted(lost.reason))
+    }
     guard library.setNonblocking(handle, 1) == 0,
       library.enterPipelineMode(handle) == 1
     else { throw lost }
@@ -51,6 +53,7 @@ final class PostgresDatabase: Database {
       SELECT set_config('search_path', 'reprise', true), set_config('statement_timeout', '20s', true),
         set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), true)
       """, [])
+    try perform(AbandonedTransactions.limits(for: kind), [])
   }
 
   func commit() throws {

@@ -27,8 +27,12 @@ enum PostgresError: Error {
     case .lost: true
     case .refused(let code, _):
       ["08", "57"].contains(code.prefix(2))
-        || ["25006", "40001", "40P01", "53300", "55P03"].contains(code)
+        || ["25006", "25P03", "40001", "40P01", "53300", "55P03"].contains(code)
     }
+  }
+
+  var isLockTimeout: Bool {
+    if case .refused("55P03", _) = self { true } else { false }
   }
 
   var reason: String {
@@ -48,61 +52,14 @@ enum PostgresError: Error {
       return .away(place: place, reason: reason)
     }
     if code == "53100" { return .full(path: place) }
-    // Missing privileges, failed authentication, or no such database.
-    if code == "42501" || ["28", "3D"].contains(code.prefix(2)) {
-      return .notWritable(path: place, reason: text)
+    // Missing privileges, an unsuitable encoding, failed authentication, or no such database.
+    if ["42501", "22P05"].contains(code) || ["28", "3D"].contains(code.prefix(2)) {
+      return PostgresSetup.mistake(text, at: place)
     }
     // Our statements and rows fit our schema, so these errors mean that the database was altered.
     if ["22", "23", "42", "XX"].contains(code.prefix(2)) {
       return .damaged(path: place, detail: text)
     }
-    return .other("\(place): \(text) (\(code))")
-  }
-}
-
-/// A libpq connection URI: `postgres://user@host:port/database?…`. The `PG…` variables and `~/.pgpass` supply
-/// whatever it omits.
-package struct PostgresAddress: Sendable {
-  let text: String
-
-  /// Nil if `text` is not a PostgreSQL URI.
-  package init?(_ text: String) {
-    guard text.hasPrefix("postgres://") || text.hasPrefix("postgresql://") else { return nil }
-    self.text = text
-  }
-
-  /// The servers by name or address.
-  package var hosts: [String] {
-    let place = Self.parts(text).place.prefix { $0 != "/" && $0 != "?" }
-    return place.split(separator: ",").map { server in
-      if server.hasPrefix("[") { return String(server.dropFirst().prefix { $0 != "]" }) }
-      return String(server.prefix { $0 != ":" })
-    }
-  }
-
-  /// The address without password and query, safe to display.
-  package var shown: String { Self.shown(text) }
-
-  /// Like `shown`, for any text that may be a mistyped address. A directory is returned unchanged.
-  package static func shown(_ text: String) -> String {
-    guard text.contains("://") || text.lowercased().hasPrefix("postgres") else { return text }
-    let (scheme, user, place) = parts(text)
-    // If the password contains `@` or `/`, part of it ends up in `place`: hide that too.
-    let shown = place.prefix { $0 != "?" }.split(separator: "@", omittingEmptySubsequences: false)
-    return String(scheme) + user.prefix { $0 != ":" } + (user.isEmpty ? "" : "@")
-      + (shown.last ?? "")
-  }
-
-  /// Splits the address as libpq does: user and password end at the first `@` before any `/`, and may contain
-  /// `?`.
-  private static func parts(
-    _ text: String
-  ) -> (scheme: Substring, user: Substring, place: Substring) {
-    let start = text.firstRange(of: "//")?.upperBound ?? text.startIndex
-    let rest = text[start...]
-    guard let end = rest.firstIndex(where: { $0 == "@" || $0 == "/" }), rest[end] == "@" else {
-      return (text[..<start], "", rest)
-    }
-    return (text[..<start], rest[..<end], rest[rest.index(after: end)...])
+    return .other("\(place): \(text)" + (code.isEmpty ? "" : " (\(code))"))
   }
 }

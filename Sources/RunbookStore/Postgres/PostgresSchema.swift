@@ -14,9 +14,12 @@ enum PostgresSchema {
       throw JournalError.newerVersion(path: place, found: found, supported: Schema.version)
     }
     if found == 0 {
-      try db.run("CREATE SCHEMA IF NOT EXISTS reprise")
-      try db.run("CREATE TABLE version (number BIGINT NOT NULL)")
-      try db.run("INSERT INTO version (number) VALUES (0)")
+      // Even with IF NOT EXISTS, CREATE SCHEMA needs a privilege on the database.
+      let exists = try db.first("SELECT 1 FROM pg_namespace WHERE nspname = 'reprise'") { _ in true
+      }
+      if exists == nil { try db.run("CREATE SCHEMA reprise") }
+      try db.run("CREATE TABLE reprise.version (number BIGINT NOT NULL)")
+      try db.run("INSERT INTO reprise.version (number) VALUES (0)")
     }
     for step in Schema.steps[found...] {
       for statement in PostgresSQL.statements(step) { try db.run(statement) }

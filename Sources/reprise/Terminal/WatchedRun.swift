@@ -212,7 +212,7 @@ import Synchronization
     switch error {
     case .lockHeld: text.lines(unrecorded: "When that run has ended")
     case .owned, .superseded: text.lines(stopped: .superseded)
-    case .notWritable, .full, .busy, .away:
+    case .notWritable, .full, .busy, .away, .misconfigured:
       text.lines(unrecorded: "When the state can be written again")
     case .notFound, .noSuchRun, .ambiguousRun, .damaged, .newerVersion, .networkFilesystem,
       .foreign, .tracked, .outdated, .forgotten, .copied, .other:
