@@ -28,8 +28,7 @@ let package = Package(
     .target(
       name: "Runbook",
       resources: [
-        .embedInCode("Engine/Actions"),
-        .embedInCode("Report/Page/page.css"), .embedInCode("Report/Page/page.js"),
+        .embedInCode("Engine/Actions")
       ]),
     .target(
       name: "RunbookSystem",
@@ -50,11 +49,19 @@ let package = Package(
         "Runbook", "RunbookSystem", "RunbookStore", "RunbookTransport",
         .product(name: "Logging", package: "swift-log"),
       ]),
+    .target(
+      name: "RunbookWeb",
+      dependencies: [
+        "Runbook", "RunbookSystem", "RunbookStore", "RunbookApp",
+        .product(name: "Hummingbird", package: "hummingbird"),
+        .product(name: "Logging", package: "swift-log"),
+      ],
+      resources: [.embedInCode("Pages/page.css"), .embedInCode("Pages/page.js")]),
     .executableTarget(
       name: "reprise",
       dependencies: libraries + [
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
-        .product(name: "Hummingbird", package: "hummingbird"),
+        "RunbookWeb",
       ]),
     .target(
       name: "RunbookTestSupport",
@@ -110,7 +117,7 @@ let package = Package(
         "Runbook", "RunbookTestSupport", "GeneratedRuns",
       ]),
     .testTarget(
-      name: "EndToEndTests", dependencies: ["RunbookTestSupport", "reprise"],
+      name: "EndToEndTests", dependencies: ["RunbookTestSupport", "RunbookWeb", "reprise"],
       exclude: ["Fixtures"]),
     .testTarget(
       name: "LabTests", dependencies: ["RunbookTestSupport"]),

@@ -82,7 +82,7 @@ struct ConsentTests {
 
   @Test func adoptingKeepsGivenInputsAndHidesWebhooks() async throws {
     let place = try Workplace()
-    let chat = try MessageReceiver()
+    let chat = try await MessageReceiver()
     func write(default value: String) throws {
       try place.writeRunbook(
         "deploy",

@@ -22,7 +22,7 @@ struct NotifyTests {
         step go { confirm "Go on?" }
         step work { run `false` no rollback "a test" }
       """)
-    let chat = try MessageReceiver()
+    let chat = try await MessageReceiver()
     try place.write("runbooks/chat", "http://127.0.0.1:\(chat.port)/\(Self.address)\n")
     let asked = try await place.reprise("run", "work")
     #expect(asked.status == 75, "\(asked.errorText)")
@@ -47,7 +47,7 @@ struct NotifyTests {
   @Test(.timeLimit(.minutes(1)))
   func holdNoRunUpAndAreSentByTheNextProcess() async throws {
     let place = try place("  step work { run `true` no rollback \"a test\" }")
-    let first = try MessageReceiver(status: 500)
+    let first = try await MessageReceiver(status: 500)
     let port = first.port
     try place.write("runbooks/chat", "http://127.0.0.1:\(port)/\(Self.address)\n")
     let run = try await place.reprise("run", "work")
@@ -56,7 +56,7 @@ struct NotifyTests {
     #expect(Set(first.messages.map { $0["event"] }) == ["begins"], "one after the other")
     await first.stop()
 
-    let chat = try MessageReceiver(port: port)
+    let chat = try await MessageReceiver(port: port)
     let server = try place.start(["serve", "--listen", "127.0.0.1:0"])
     let areThere = await waitUntil(.seconds(30)) { chat.messages.count == 2 }
     server.kill(SIGTERM)
@@ -103,7 +103,7 @@ struct NotifyTests {
     let step = "  step look { check `test -e ready` }"
     try place.writeRunbook("work", step)
     #expect(try await place.reprise("run", "work").status == 1)
-    let chat = try MessageReceiver()
+    let chat = try await MessageReceiver()
     try place.writeRunbook("work", "  notify \"http://127.0.0.1:\(chat.port)/\"\n" + step)
     let adopted = try await place.reprise("resume", "work", "--adopt", "--yes")
     #expect(adopted.status == 1, "\(adopted.errorText)")

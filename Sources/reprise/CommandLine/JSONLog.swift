@@ -11,7 +11,7 @@ struct JSONLog: LogWriter {
 
   mutating func write(_ bytes: [UInt8], of source: LogSource) {
     var piece = (open.removeValue(forKey: source) ?? []) + bytes
-    let rest = Self.unfinished(piece)
+    let rest = UTF8.unfinished(piece)
     if rest > 0 {
       open[source] = Array(piece.suffix(rest))
       piece.removeLast(rest)
@@ -52,15 +52,5 @@ struct JSONLog: LogWriter {
         ("stream", source.stream.rawValue))
       fields(&$0)
     }
-  }
-
-  /// The number of trailing bytes that form an incomplete UTF-8 character.
-  static func unfinished(_ bytes: [UInt8]) -> Int {
-    for (count, byte) in bytes.suffix(3).reversed().enumerated() {
-      let length = byte >= 0xF0 ? 4 : byte >= 0xE0 ? 3 : byte >= 0xC0 ? 2 : 1
-      if byte >= 0xC0 { return count + 1 < length ? count + 1 : 0 }
-      if byte < 0x80 { return 0 }
-    }
-    return 0
   }
 }

@@ -27,12 +27,10 @@ struct ApproveCommand: Command {
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
-    if comment?.count ?? 0 > Self.longestComment {
-      throw ValidationError("a comment has \(Self.longestComment) characters at most")
+    if comment?.count ?? 0 > Approval.longestComment {
+      throw ValidationError("a comment has \(Approval.longestComment) characters at most")
     }
   }
-
-  static let longestComment = 1000
 
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
@@ -42,18 +40,16 @@ struct ApproveCommand: Command {
     guard state.mayAnswerHere(asked.path) else {
       throw CommandError.mayNotAnswer(asked.path, state)
     }
-    guard let owner = summary.owner else { return try await keep(summary, asked, store) }
-    if owner.isStopped { throw summary.isOwned(by: owner) }
-    let request = OwnerRequest(store: store, run: summary.id, patience: 30_000)
-    let kind: OperatorRequest.Kind =
-      deny ? .deny(asked, comment: comment) : .approve(asked, comment: comment)
-    switch try await request.make(kind) {
-    case .taken:
+    if let owner = summary.owner, owner.isStopped { throw summary.isOwned(by: owner) }
+    let approval = Approval(
+      of: asked, isGranted: !deny, comment: comment, by: Person.current.signature)
+    switch try await approval.submit(to: summary, in: store, timeout: 30_000) {
+    case .delivered:
       write(summary.id, asked.path)
       return .done
-    case .ownerLeft: return try await keep(summary, asked, store)
-    case .refused: throw try await notAsked(summary, store)
-    case .none(let process):
+    case .recorded: return try await explainRecorded(summary, asked, store)
+    case .tooLate: throw try await notAsked(summary, store)
+    case .pending(let process):
       Output.error.write(
         "Process \(process), which drives run \(summary.id), has not taken the answer yet.\n"
           + "How it stands:  \(common.commands.show(summary.id))\n")
@@ -97,13 +93,10 @@ struct ApproveCommand: Command {
       help: "how it stands: `\(common.commands.show(summary.id))`")
   }
 
-  /// Records the answer directly in the journal, since no process drives the run.
-  @MainActor private func keep(
+  /// Says how to continue after an answer to a run that no process drives.
+  @MainActor private func explainRecorded(
     _ summary: RunSummary, _ asked: Instance, _ store: any RunStore
   ) async throws -> ExitStatus {
-    let isKept = try await RunSession.answer(
-      asked, of: summary.id, isApproved: !deny, comment: comment, in: store)
-    guard isKept else { throw try await notAsked(summary, store) }
     write(summary.id, asked.path)
     if case .stopped(.queued) = try await store.summary(of: summary.id).state {
       (json ? Output.error : .standard).write("A standby goes on with run \(summary.id).\n")

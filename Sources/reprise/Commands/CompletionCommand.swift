@@ -166,7 +166,7 @@ struct CompletionCommand: Command {
     switch argument["valueName"]?.text {
     case "name" where words[0] != "new", "file" where words[0] == "check":
       return directory.names.map {
-        ($0, Overview.title(of: Path.join(directory.path, $0 + ".runbook")))
+        ($0, directory.title(of: $0))
       }
     case "name=value":
       let found = values.first.flatMap { try? RunbookDirectory.find($0, in: directory.path) }

@@ -40,7 +40,7 @@ struct GraphCommand: Command {
     case .tree: text = graph.tree.rendered(output == nil ? common.style : .plain)
     case .dot: text = graph.dot
     case .mermaid: text = graph.mermaid
-    case .svg: text = try Self.drawn(graph.dot)
+    case .svg: text = try Graphviz.svg(graph.dot)
     }
     if let output {
       try TextFile.write(text, to: output)
@@ -48,24 +48,5 @@ struct GraphCommand: Command {
       Output.standard.write(text)
     }
     return .done
-  }
-
-  /// Renders DOT text as SVG with Graphviz. Blocks until that is done.
-  static func drawn(_ text: String) throws(CommandError) -> String {
-    let help = "`--format dot` or `--format mermaid` give it to a program elsewhere"
-    do throws(Program.Failure) {
-      let done = try Program.run("dot", ["-Tsvg"], input: Array(text.utf8), seconds: 60)
-      guard done.exitStatus == 0 else { throw .reason("dot: " + Printable.text(done.errors)) }
-      return String(decoding: done.output, as: UTF8.self)
-    } catch {
-      switch error {
-      case .notInstalled:
-        throw .usage(
-          "an SVG is drawn by Graphviz's dot, which is not installed here",
-          help: "install the package graphviz, or " + help)
-      case .late: throw .usage("dot has not drawn the graph within a minute", help: help)
-      case .reason(let reason): throw .usage("the graph can't be drawn: \(reason)", help: help)
-      }
-    }
   }
 }

@@ -2,7 +2,7 @@ import ArgumentParser
 import Runbook
 import RunbookApp
 import RunbookSystem
-import RunbookTransport
+import RunbookWeb
 
 /// `reprise serve`
 struct ServeCommand: Command {
@@ -53,12 +53,14 @@ struct ServeCommand: Command {
     }
     let host = String(listen[..<colon]).filter { $0 != "[" && $0 != "]" }
     let store = try await common.location.openStore(forNewRun: true)
-    let pages = PageServer(store, self)
-    let server: HTTPServer
+    let launcher = RunLauncher(
+      store: store, location: common.location, runbooks: RunbookDirectory(path: runbooks.directory),
+      hostFlags: hosts.flags)
+    let application = WebApplication(
+      store: store, location: common.location, launcher: launcher, publicHost: name, proxy: proxy)
+    let server: WebServer
     do {
-      server = try HTTPServer(on: host.isEmpty ? "127.0.0.1" : host, port: port) {
-        await pages.answer($0)
-      }
+      server = try await application.listen(on: host.isEmpty ? "127.0.0.1" : host, port: port)
     } catch {
       throw CommandError.usage(
         "can't listen on \(listen): \(error.reason)",
@@ -73,7 +75,8 @@ struct ServeCommand: Command {
     let messenger = Messenger(store, state: common.location.state) { Output.error.write($0 + "\n") }
     messenger.start(isUrgent: true)
     // There is nothing to clean up, so a signal may end the process at once.
-    while true { await SystemClock().sleep(until: SystemClock().now() + 3_600_000) }
+    Output.error.write("error: the server stopped: \(await server.waitForFailure().reason)\n")
+    return .failed
   }
 
   /// `runs.example.org` of `https://runs.example.org:8443/`

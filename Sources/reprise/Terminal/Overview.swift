@@ -56,19 +56,11 @@ import RunbookSystem
     var table = TextTable()
     for name in names.prefix(most) {
       table.add([
-        Line("  " + name, .strong), Line(title(of: Path.join(directory.path, name + ".runbook"))),
+        Line("  " + name, .strong), Line(directory.title(of: name)),
       ])
     }
     let place = directory.path == BuiltInRunbooks.directory ? "this program" : directory.path
     let rest = names.count > most ? [Line("  … `reprise list` has all \(names.count)", .quiet)] : []
     return [Line("Runbooks in \(place):")] + table.lines + rest
-  }
-
-  /// Reads a runbook's title without compiling it, so that the overview appears at once.
-  static func title(of file: String) -> String {
-    let lines = (try? TextFile.read(file).bytes)?.split(separator: 0x0A) ?? []
-    guard let header = lines.first(where: { $0.starts(with: "runbook ".utf8) }) else { return "" }
-    let parts = String(decoding: header, as: UTF8.self).split(separator: "\"")
-    return parts.count > 1 ? String(parts[1]) : ""
   }
 }

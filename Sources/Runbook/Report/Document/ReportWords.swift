@@ -6,14 +6,14 @@ package struct ReportWords: Sendable {
   package init(_ language: Language) { self.language = language }
 
   /// French puts a blank before a colon.
-  var colon: String { self(":", " :") }
+  package var colon: String { self(":", " :") }
 
   /// The label for the end time: a run without an outcome has only stopped.
   func ended(_ document: RunDocument) -> String {
     document.outcome == nil ? self("Stopped", "Arrêt") : self("Ended", "Fin")
   }
 
-  func callAsFunction(_ english: String, _ french: String) -> String {
+  package func callAsFunction(_ english: String, _ french: String) -> String {
     language == .en ? english : french
   }
 
@@ -50,7 +50,7 @@ package struct ReportWords: Sendable {
   }
 
   /// Why it failed, and where.
-  func headline(_ row: RunDocument.FailureRow) -> (what: String, why: String) {
+  package func headline(_ row: RunDocument.FailureRow) -> (what: String, why: String) {
     let name = row.title ?? row.step
     let what = row.isRollback ? self("the rollback of ", "retour arrière de ") + name : name
     let place = row.hosts.isEmpty ? "" : " (\(row.hosts.joined(separator: ", ")))"
@@ -58,12 +58,12 @@ package struct ReportWords: Sendable {
   }
 
   /// The output of the failed check, or else its exit status; nil if the failure was not a check's.
-  func found(_ row: RunDocument.FailureRow) -> String? {
+  package func found(_ row: RunDocument.FailureRow) -> String? {
     row.found.isEmpty ? row.status.map { self("status \($0)", "code \($0)") } : row.found
   }
 
   /// The first line that a check printed; or its exit status, if it printed nothing and does not hold.
-  func found(_ check: RunDocument.CheckRow) -> String {
+  package func found(_ check: RunDocument.CheckRow) -> String {
     if let line = check.found.split(separator: "\n").first { return Printable.line(line.utf8) }
     // A negated check fails with status 0, which is not worth showing.
     return check.answer == .holds || check.status == 0
@@ -75,7 +75,7 @@ package struct ReportWords: Sendable {
       + (output.host.map { ", \($0)" } ?? "")
   }
 
-  func failure(_ failure: Failure, _ isUnknown: Bool) -> String {
+  package func failure(_ failure: Failure, _ isUnknown: Bool) -> String {
     switch failure {
     case .require(let n) where isUnknown:
       self("requirement \(n + 1) cannot tell", "le prérequis \(n + 1) ne peut pas répondre")
@@ -100,7 +100,7 @@ package struct ReportWords: Sendable {
     }
   }
 
-  func doubt(_ doubt: Doubt) -> String {
+  package func doubt(_ doubt: Doubt) -> String {
     switch doubt {
     case .rebooted: self("the host rebooted while it ran", "l'hôte a redémarré pendant l'action")
     case .rebootedBeforeClaim:
@@ -170,7 +170,7 @@ package struct ReportWords: Sendable {
     }
   }
 
-  func decision(_ kind: RunDocument.Decision.Kind) -> String {
+  package func decision(_ kind: RunDocument.Decision.Kind) -> String {
     switch kind {
     case .confirmed: self("confirmed", "confirmé")
     case .denied: self("denied", "refusé")

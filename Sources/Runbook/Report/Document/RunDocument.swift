@@ -236,7 +236,7 @@ package struct RunDocument: Sendable {
   }
 
   /// The latest results of a task's `require`, `unless` and `check`.
-  static func checks(of task: TaskState, _ step: Step) -> [CheckRow] {
+  package static func checks(of task: TaskState, _ step: Step) -> [CheckRow] {
     task.lastAnswers.compactMap { answer in
       guard let check = step.check(answer.stage, answer.index) else { return nil }
       let bytes = answer.text.isEmpty ? answer.errorText : answer.text
@@ -270,7 +270,7 @@ extension RunDocument {
   }
 
   /// The failures in step order, including tasks that were rolled back later. Cancelled tasks don't count.
-  static func failures(_ state: RunState) -> [FailureRow] {
+  package static func failures(_ state: RunState) -> [FailureRow] {
     var rows: [FailureRow] = []
     for step in state.index.steps + state.removedSteps {
       let tasks = state.tasks.values.filter { $0.id.step == step.path }

@@ -88,7 +88,7 @@ package enum FailureWords {
 
 extension Failure {
   /// The answer of the failed probe; nil if the failure was not a probe's, or `answers` lacks it.
-  func answer(among answers: [ProbeAnswer]) -> ProbeAnswer? {
+  package func answer(among answers: [ProbeAnswer]) -> ProbeAnswer? {
     guard let (stage, position) = probe else { return nil }
     return answers.last { $0.stage == stage && $0.index == position }
   }

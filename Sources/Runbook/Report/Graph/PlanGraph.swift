@@ -18,7 +18,7 @@ package struct PlanGraph: Sendable {
     var isAlternative = false
   }
 
-  let title: String
+  package let title: String
   private(set) var boxes: [Box] = []
   private(set) var edges: [Edge] = []
   private let plan: Plan

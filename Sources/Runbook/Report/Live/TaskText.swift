@@ -1,9 +1,18 @@
 /// A task's progress, in a few words.
-struct TaskText {
+package struct TaskText {
   let state: RunState
   let liveProgress: LiveProgress
   let now: Timestamp
-  var words = ReportWords(.en)
+  let words: ReportWords
+
+  package init(
+    state: RunState, liveProgress: LiveProgress, now: Timestamp, words: ReportWords = .init(.en)
+  ) {
+    self.state = state
+    self.liveProgress = liveProgress
+    self.now = now
+    self.words = words
+  }
 
   /// Beside the name of a step that has one task: `12s of ~40s`, `by root@install-01`.
   func progress(of task: TaskState, _ step: Step) -> String {
@@ -26,7 +35,7 @@ struct TaskText {
   }
 
   /// On a line of its own under the step, while it runs.
-  func detail(of task: TaskState, _ step: Step) -> String? {
+  package func detail(of task: TaskState, _ step: Step) -> String? {
     guard state.shown(task) == .running else { return nil }
     switch task.phase {
     case .polling(_, .accepted): return words("asks its outputs", "demande ses résultats")

@@ -1,20 +1,25 @@
 /// The tasks of one step as pieces of a line. Hosts in the same state are counted, hosts that differ are
 /// named. With many hosts, the failed ones come first, and the slowest running one is named.
-struct HostGroups {
+package struct HostGroups {
   let state: RunState
   let now: Timestamp
   /// Up to this many hosts are shown by name.
   static let named = 4
 
   /// Tasks that are shown together.
-  enum Group {
+  package enum Group {
     case single(TaskState)
     /// Tasks that need attention, so their hosts are named.
     case named(ShownState, [TaskState])
     case folded(ShownState, [TaskState])
   }
 
-  func groups(of tasks: [TaskState]) -> [Group] {
+  package init(state: RunState, now: Timestamp) {
+    self.state = state
+    self.now = now
+  }
+
+  package func groups(of tasks: [TaskState]) -> [Group] {
     let groups = Dictionary(grouping: tasks) { state.shown($0) }
     if groups.count == 1, let (shown, tasks) = groups.first, tasks.count > 1 {
       if shown != .running || tasks.count > Self.named { return [.folded(shown, tasks)] }

@@ -1,18 +1,18 @@
 /// The display state of one node of the plan: a step with its tasks, or a scope with its steps.
-struct NodePicture {
-  var state: ShownState
+package struct NodePicture {
+  package var state: ShownState
   /// From the first start to the last end, or to now; nil where nothing started.
   var start: Timestamp?
   var end: Timestamp?
   /// Steps in it, by state; a step counts once.
   var steps: [ShownState: Int]
   /// Tasks of a step, in the order of their hosts.
-  var tasks: [TaskState]
+  package var tasks: [TaskState]
 
-  var stepCount: Int { steps.values.reduce(0, +) }
+  package var stepCount: Int { steps.values.reduce(0, +) }
 
   /// Ended well, left out, or not begun: nothing to look at.
-  var isQuiet: Bool {
+  package var isQuiet: Bool {
     switch state {
     case .done, .satisfied, .leftOut, .rolledBack: true
     // A scope that stopped halfway has something to show.
@@ -21,17 +21,17 @@ struct NodePicture {
     }
   }
 
-  func length(now: Timestamp) -> Int? {
+  package func length(now: Timestamp) -> Int? {
     start.map { ((state == .running ? now : end) ?? now).milliseconds - $0.milliseconds }
   }
 }
 
 /// Pictures of all nodes of a run at a moment: one walk over its tasks.
-struct RunPicture {
+package struct RunPicture {
   let state: RunState
-  private(set) var nodes: [NodePicture]
+  package private(set) var nodes: [NodePicture]
 
-  init(_ state: RunState) {
+  package init(_ state: RunState) {
     self.state = state
     var tasks: [StepPath: [TaskState]] = [:]
     for task in state.tasks.values { tasks[task.id.step, default: []].append(task) }

@@ -213,7 +213,7 @@ extension RunState {
   }
 
   /// The name of a task's host in a list of them.
-  func hostName(_ id: TaskID) -> String {
+  package func hostName(_ id: TaskID) -> String {
     id.host ?? batchNames([id]).map { "for " + $0 } ?? Words.host(nil)
   }
 

@@ -1,0 +1,99 @@
+/// Words that only a page in a browser needs.
+extension ReportWords {
+  package var runs: String { self("Runs", "Exécutions") }
+
+  package func shown(_ state: ShownState) -> String {
+    switch state {
+    case .done: self("done", "fait")
+    case .satisfied: self("was so already", "déjà le cas")
+    case .running: self("running", "en cours")
+    case .unwatched: self("begun; nobody watches it now", "commencé ; plus personne ne l'observe")
+    case .waiting: self("waits for a person", "attend une personne")
+    case .inDoubt: self("in doubt", "en doute")
+    case .failed: self("failed", "échec")
+    case .rolledBack: self("rolled back", "défait")
+    case .leftOut: self("left out", "non concerné")
+    case .toCome: self("to come", "à venir")
+    }
+  }
+
+  /// `3 hosts`
+  package func count(_ number: Int, _ noun: String) -> String {
+    let french = ["host": "hôte", "step": "étape", "event": "événement", "task": "tâche"]
+    switch (language, noun) {
+    case (.en, _): return Words.count(number, noun)
+    case (.fr, "time"): return "\(number) fois"
+    case (.fr, _): return "\(number) \(french[noun] ?? noun)" + (number > 1 ? "s" : "")
+    }
+  }
+
+  /// `db-1, db-2 and 3 others`
+  package func list(_ names: [String], most: Int = 5) -> String {
+    if language == .en { return Words.list(names, most: most) }
+    if names.count > most {
+      return names.prefix(most - 1).joined(separator: ", ")
+        + " et \(names.count - most + 1) autres"
+    }
+    guard let last = names.last, names.count > 1 else { return names.first ?? "" }
+    return names.dropLast().joined(separator: ", ") + " et " + last
+  }
+
+  /// A run in the list of runs.
+  package func status(_ run: RunSummary) -> String {
+    switch run.state {
+    case .running where run.owner?.isStopped ?? false:
+      self("⏸ its process is stopped", "⏸ son processus est suspendu")
+    case .running where run.isWaiting: "? " + shown(.waiting)
+    case .running where run.isRollingBack: self("↩ rolling back", "↩ retour arrière en cours")
+    case .running: status(nil)
+    case .interrupted: status(nil, isInterrupted: true)
+    case .stopped(let reason): status(nil, reason)
+    case .ended(let outcome): status(outcome)
+    }
+  }
+
+  /// Why something failed, in the history.
+  func why(_ failure: Failure, _ answers: [ProbeAnswer]) -> String {
+    let isUnknown = failure.answer(among: answers)?.answer == .cannotTell
+    return self(FailureWords.of(failure, answers), self.failure(failure, isUnknown))
+  }
+
+  func stopped(_ reason: StopReason) -> String {
+    self("stopped: " + FailureWords.of(reason), "arrêt : " + stop(reason))
+  }
+
+  func ended(_ outcome: RunOutcome) -> String {
+    switch outcome {
+    case .succeeded: self("run done", "exécution terminée")
+    case .failed: self("run failed", "échec de l'exécution")
+    case .cancelled: self("run cancelled", "exécution annulée")
+    case .rolledBack: self("run rolled back", "retour arrière de l'exécution terminé")
+    case .rollbackFailed: self("run rollback failed", "échec du retour arrière de l'exécution")
+    case .closed: self("run closed", "exécution close")
+    }
+  }
+
+  /// Describes the effect of a suggested command.
+  package func meaning(of command: String) -> String {
+    let meanings = [
+      (" --rerun ", self("start it again", "le relancer")),
+      (" --accept ", self("take it as done", "le considérer comme fait")),
+      (" --ignore-drift", self("go on all the same", "continuer malgré tout")),
+      (
+        " --accept-new-host-keys",
+        self("go on, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")
+      ),
+      (" --deny", self("say no", "répondre non")),
+      (" --approve ", self("say yes, and go on", "répondre oui et reprendre")),
+      ("reprise approve", self("say yes", "répondre oui")),
+      ("reprise resume", self("go on where it stopped", "reprendre là où il s'est arrêté")),
+      ("reprise rollback", self("undo what it changed", "annuler ce qu'il a changé")),
+      ("reprise run", self("begin anew", "recommencer")),
+      ("reprise cancel", self("end what it has at work", "arrêter ce qu'il exécute")),
+      ("reprise gc", self("clean up on the hosts", "nettoyer les hôtes")),
+      ("reprise logs", self("see the output", "voir la sortie")),
+      ("reprise show", self("see how it stands", "voir où il en est")),
+    ]
+    return meanings.first { command.contains($0.0) }?.1 ?? ""
+  }
+}

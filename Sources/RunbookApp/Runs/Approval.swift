@@ -1,0 +1,49 @@
+import Runbook
+
+/// A person's yes or no to an open question, from the command line or the page.
+package struct Approval: Sendable {
+  package enum Outcome: Sendable {
+    /// The process that drives the run has recorded it.
+    case delivered
+    /// No process drives the run, so it was written to the journal directly.
+    case recorded
+    /// The question is no longer open.
+    case tooLate
+    /// The process that drives the run has not responded yet.
+    case pending(process: Int)
+  }
+
+  package static let longestComment: Int = 1000
+
+  private let question: Instance
+  private let isGranted: Bool
+  private let comment: String?
+  private let person: String
+
+  package init(of question: Instance, isGranted: Bool, comment: String?, by person: String) {
+    self.question = question
+    self.isGranted = isGranted
+    self.comment = comment
+    self.person = person
+  }
+
+  /// - Parameter timeout: milliseconds to wait for the process that drives the run.
+  @MainActor package func submit(
+    to run: RunSummary, in store: any RunStore, timeout: Int
+  ) async throws(JournalError) -> Outcome {
+    if run.owner != nil {
+      let request = OwnerRequest(store: store, run: run.id, patience: timeout)
+      let kind: OperatorRequest.Kind =
+        isGranted ? .approve(question, comment: comment) : .deny(question, comment: comment)
+      switch try await request.make(kind, by: person) {
+      case .taken: return .delivered
+      case .refused: return .tooLate
+      case .none(let process): return .pending(process: process)
+      case .ownerLeft: break
+      }
+    }
+    let isRecorded = try await RunSession.answer(
+      question, of: run.id, isApproved: isGranted, comment: comment, by: person, in: store)
+    return isRecorded ? .recorded : .tooLate
+  }
+}

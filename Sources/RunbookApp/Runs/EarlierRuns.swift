@@ -1,0 +1,35 @@
+import Runbook
+
+/// Facts about a runbook's earlier runs, read when a run starts or resumes. Best effort: a run never fails
+/// because they can't be read.
+@MainActor package struct EarlierRuns {
+  /// The latest one.
+  package var last: RunSummary?
+  /// On how many machines actions of the latest run may still be running, according to its journal.
+  package var busyMachineCount: Int = 0
+  /// Milliseconds that each step took in the latest successful run, or else in the latest run.
+  package var lengths: [StepPath: Int] = [:]
+
+  /// A run with more events is too costly to read just for its step durations.
+  private static let mostEvents: Int = 100_000
+
+  /// - Parameter run: the current run, which is left out.
+  package static func of(
+    _ runbook: String, in store: any RunStore, but run: String? = nil
+  ) async -> EarlierRuns {
+    var result = EarlierRuns()
+    guard let all = try? await store.runs(limit: 1000) else { return result }
+    let own = all.filter { $0.runbook == runbook && $0.id != run }
+    result.last = own.first
+    if let last = own.first, !last.isOver, let state = try? await store.state(of: last.id) {
+      if last.state == .ended(.failed), state.isDeadEnd { result.last = nil }
+      result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
+    }
+    let model = own.first { $0.state == .ended(.succeeded) } ?? own.first
+    guard let model, model.eventCount <= mostEvents else { return result }
+    var facts: [Fact] = []
+    _ = try? await store.forEachFact(of: model.id) { facts.append($0.fact) }
+    result.lengths = LiveProgress.lengths(of: facts)
+    return result
+  }
+}

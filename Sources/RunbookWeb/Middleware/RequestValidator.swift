@@ -1,0 +1,48 @@
+import HTTPTypes
+import Hummingbird
+import Runbook
+
+/// Refuses requests that are ambiguous, too large or meant for another host, and decodes the rest.
+struct RequestValidator: RouterMiddleware {
+  static let languageCookie: String = "reprise-language"
+
+  let publicHost: String?
+
+  func handle(
+    _ request: Request, context: WebContext, next: (Request, WebContext) async throws -> Response
+  ) async throws -> Response {
+    try checkFraming(of: request)
+    guard let host = request.head.authority, isOurs(host) else {
+      throw HTTPError(
+        .forbidden, message: "Unknown host name. Set the public URL with `reprise serve --url`.")
+    }
+    var context = context
+    context.path = try request.uri.path.split(separator: "/").map(URLEncoding.pathComponent)
+    context.query = try URLEncoding.fields(request.uri.query ?? "")
+    context.language =
+      request.cookies[Self.languageCookie].flatMap { ReportWords.Language(rawValue: $0.value) }
+      ?? (request.headers[.acceptLanguage]?.hasPrefix("fr") ?? false ? .fr : .en)
+    return try await next(request, context)
+  }
+
+  private func checkFraming(of request: Request) throws {
+    let headers = request.headers
+    guard [.get, .head, .post].contains(request.method) else { throw HTTPError(.methodNotAllowed) }
+    // A proxy may pick another of two values than we do. The first `Host` is not among the fields.
+    guard !headers.contains(where: { $0.name.canonicalName == "host" }),
+      headers[values: .authorization].count <= 1, headers[values: .origin].count <= 1
+    else { throw HTTPError(.badRequest) }
+    if headers.contains(.transferEncoding) { throw HTTPError(.lengthRequired) }
+    guard let length = Int(headers[.contentLength] ?? "0"), length <= WebLimits.bodyBytes else {
+      throw HTTPError(.contentTooLarge)
+    }
+  }
+
+  /// An IP address is always safe. Another site can point its DNS name here to read our pages.
+  private func isOurs(_ host: String) -> Bool {
+    if host.hasPrefix("[") { return true }
+    let name = host.split(separator: ":").first.map { $0.lowercased() } ?? ""
+    let isNumeric = name.split(separator: ".").allSatisfy { UInt8($0) != nil }
+    return isNumeric && !name.isEmpty || name == "localhost" || name == publicHost
+  }
+}

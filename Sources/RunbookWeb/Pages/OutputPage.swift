@@ -1,0 +1,187 @@
+import Runbook
+
+/// The browser page with a task's checks and one section of its output.
+struct OutputPage {
+  /// Identifies one stream of one attempt.
+  struct Place: Hashable, Sendable {
+    var run: String
+    var task: TaskID
+    var key: AttemptKey
+    var stream: OutputStream
+
+    /// - Parameter position: `GENERATION.OFFSET`; empty means the end.
+    func address(
+      _ name: String = "output", at position: String = "", find text: String = "",
+      isMore: Bool = false
+    ) -> String {
+      Markup.address(
+        "run", run, name,
+        query: [
+          ("task", task.description), ("attempt", key), ("stream", stream.rawValue),
+          ("at", position), ("find", text), ("more", isMore ? "1" : ""),
+        ])
+    }
+  }
+
+  /// A piece of output, or a gap.
+  enum Piece: Sendable {
+    case text([UInt8])
+    case missing(Int)
+    /// Output that is not shown here, only linked.
+    case passedOver(from: String)
+  }
+
+  var place: Place
+  var pieces: [Piece] = []
+  /// The search text; empty if there is no search.
+  var wanted = ""
+  /// Positions as `GENERATION.OFFSET`; nil where there is nothing more.
+  var earlier: String?
+  var later: String?
+  /// The position from which `page.js` fetches new output; nil if the task has ended.
+  var next: String?
+  /// Where the next search begins; nil: it was not found.
+  var afterFound: String?
+  /// The search continued after an earlier match.
+  var isNextSearch = false
+
+  private let state: RunState
+  private let words: ReportWords
+
+  init(_ place: Place, _ state: RunState, language: ReportWords.Language) {
+    self.place = place
+    self.state = state
+    words = ReportWords(language)
+  }
+
+  private var output: Markup {
+    let more: Markup? = next.map { " data-more=\"\(place.address(at: $0, isMore: true))\"" }
+    let text = pieces.map { piece -> Markup in
+      switch piece {
+      case .text(let bytes): return marked(bytes)
+      case .missing(let count):
+        return
+          "<span class=\"attention\">[\(words("\(count) bytes are missing here", "\(count) octets manquent ici"))]</span>\n"
+      case .passedOver(let start):
+        return
+          "<a href=\"\(place.address(at: start))\">[\(words("more was printed here", "d'autres lignes sont ici"))]</a>\n"
+      }
+    }
+    return "<pre id=\"output\" class=\"output\" tabindex=\"0\"\(more)>\(text)</pre>"
+  }
+
+  var body: Markup {
+    let id = place.task
+    guard let task = state.tasks[id], let step = state.index.step(id.step) else { return "" }
+    let back = Markup.address("run", place.run)
+    let attempts = task.attempts.compactMap { key in state.attempts[key].map { (key, $0) } }
+    let choices = attempts.flatMap { key, attempt in
+      OutputStream.allCases.compactMap { stream -> Markup? in
+        let size = attempt[stream].kept
+        let other = Place(run: place.run, task: id, key: key, stream: stream)
+        guard size > 0 || other == place else { return nil }
+        let name =
+          (attempt.attempt.purpose == .rollback
+            ? words("rollback", "retour arrière") : words("attempt", "tentative"))
+          + " \(attempt.attempt.number), "
+          + (stream == .output
+            ? words("standard output", "sortie standard")
+            : words("standard error", "erreur standard"))
+        let current: Markup = other == place ? " aria-current=\"true\"" : ""
+        return """
+          <li><a href="\(other.address())"\(current)>\(name)</a> <span class="quiet">\(Words.size(size))</span></li>
+          """
+      }
+    }
+    let shown = state.shown(task)
+    let checks = RunDocument.checks(of: task, step).map { check -> Markup in
+      let sign = check.answer == .holds ? ShownState.done : .failed
+      let found = check.found.isEmpty ? words.found(check) : check.found
+      return """
+        <li>\(sign.glyph.markup) <code>\(check.text)</code> \
+        <pre>\(found)</pre></li>
+        """
+    }
+    let evidence: Markup? =
+      checks.isEmpty
+      ? nil
+      : "<h2>\(words("Its checks", "Ses contrôles"))</h2><ul class=\"checks\">\(checks)</ul>"
+    return """
+      <p><a href="\(back)">← \(state.plan.title ?? state.plan.name)</a></p>
+      <h1>\(Markup.sign(shown, words)) \(id.description)</h1>
+      <p class="quiet">\(step.title ?? "") \(words.shown(shown)) · \(step.origin.place)</p>
+      \(evidence)<h2>\(words("Output", "Sortie"))</h2>
+      <ul class="filter">\(choices)</ul>\(search)\(links)\(output)\(links)
+      """
+  }
+
+  private var search: Markup {
+    func hidden(_ name: String, _ value: String) -> Markup {
+      "<input type=\"hidden\" name=\"\(name)\" value=\"\(value)\">"
+    }
+    let lost: Markup? =
+      !wanted.isEmpty && afterFound == nil
+      ? "<p class=\"attention\" role=\"status\">\(isNextSearch ? words("no more", "rien de plus") : words("not found", "introuvable"))\(words.colon) \(wanted)</p>"
+      : nil
+    return """
+      <form class="filter" method="get">\(hidden("task", place.task.description))\(hidden("attempt", place.key))\
+      \(hidden("stream", place.stream.rawValue))\(hidden("at", afterFound ?? ""))\(hidden("found", wanted))
+      <label><span class="visually-hidden">\(words("Search", "Chercher"))</span>
+      <input type="search" name="find" value="\(wanted)"></label>
+      <button>\(afterFound == nil ? words("Search", "Chercher") : words("Next", "Suivant"))</button>
+      <a href="\(place.address("download"))">\(words("Download all of it", "Tout télécharger"))</a></form>\(lost)
+      """
+  }
+
+  private var links: Markup {
+    func link(_ position: String?, _ text: String) -> Markup? {
+      position.map { "<a href=\"\(place.address(at: $0))\">\(text)</a> " }
+    }
+    return """
+      <nav class="filter">\(earlier == nil ? nil : link("0.0", words("Beginning", "Début")))\
+      \(link(earlier, words("Earlier", "Avant")))\(link(later, words("Later", "Après")))\
+      \(later == nil ? nil : link("", words("End", "Fin")))</nav>
+      """
+  }
+
+  /// The text with search matches highlighted.
+  private func marked(_ bytes: [UInt8]) -> Markup {
+    var markup: Markup = ""
+    var rest = bytes[...]
+    let wanted = Array(self.wanted.utf8)
+    while !wanted.isEmpty, let start = TextSearch.first(wanted, in: rest) {
+      markup +=
+        "\(Self.text(rest[..<start]))<mark>\(Self.text(rest[start..<(start + wanted.count)]))</mark>"
+      rest = rest[(start + wanted.count)...]
+    }
+    return markup + "\(Self.text(rest))"
+  }
+
+  private static func text(_ bytes: ArraySlice<UInt8>) -> String {
+    String(decoding: bytes, as: UTF8.self)
+  }
+}
+
+/// Finds text in bytes, ignoring ASCII case.
+enum TextSearch {
+  static func first(_ wanted: [UInt8], in bytes: ArraySlice<UInt8>) -> Int? {
+    guard let head = wanted.first.map(small), bytes.count >= wanted.count else { return nil }
+    return bytes.withUnsafeBufferPointer { buffer in
+      wanted.withUnsafeBufferPointer { wanted in
+        for start in 0...(buffer.count - wanted.count) where small(buffer[start]) == head {
+          var position = 1
+          while position < wanted.count, small(buffer[start + position]) == small(wanted[position])
+          {
+            position += 1
+          }
+          if position == wanted.count { return bytes.startIndex + start }
+        }
+        return nil
+      }
+    }
+  }
+
+  private static func small(_ byte: UInt8) -> UInt8 {
+    (0x41...0x5A).contains(byte) ? byte + 0x20 : byte
+  }
+}

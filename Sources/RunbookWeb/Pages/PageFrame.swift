@@ -1,0 +1,63 @@
+import Runbook
+
+/// The HTML frame that all pages share.
+struct PageFrame {
+  /// The viewer's name; empty if not authenticated.
+  var person = ""
+  var language: ReportWords.Language
+  var title: String
+  /// This page's address, to return to after a change of language.
+  var place = "/"
+  var now: Timestamp
+  var clock: ClockText
+  /// The address of the live updates, and the last event that the page already reflects.
+  var stream: (address: String, event: Int)?
+
+  init(
+    language: ReportWords.Language, title: String, now: Timestamp, clock: ClockText
+  ) {
+    self.language = language
+    self.title = title
+    self.now = now
+    self.clock = clock
+  }
+
+  func page(_ body: Markup) -> Markup {
+    let words = ReportWords(language)
+    let other: ReportWords.Language = language == .en ? .fr : .en
+    let live: Markup? = stream.map {
+      " data-stream=\"\($0.address)\" data-event=\"\($0.event)\""
+    }
+    let lost = words("As of %, trying again …", "État de %, nouvel essai …")
+    return """
+      <!DOCTYPE html>
+      <html lang="\(language.rawValue)"><head><meta charset="utf-8">
+      <meta name="viewport" content="width=device-width, initial-scale=1">
+      <title>\(title)</title>
+      <link rel="stylesheet" href="/page.css?\(PageAssets.version)">
+      <script src="/page.js?\(PageAssets.version)" defer></script></head>
+      <body data-name="\(title)" data-now="\(now.milliseconds)" data-asof="\(clock.time(now))" \
+      data-lost="\(lost)"\(live)>
+      <header><a href="/"><b>\(words("Runs", "Exécutions"))</b></a> <span class="quiet">\(person)</span>
+      <a lang="\(other.rawValue)" href="\(Markup.address("language", other.rawValue, query: [("back", place)]))">\
+      \(other == .en ? "English" : "Français")</a></header>
+      <div id="link" role="status"></div>
+      <main>\(body)</main>
+      </body></html>
+
+      """
+  }
+}
+
+/// The two files that pages load.
+enum PageAssets {
+  static let style = PackageResources.page_css
+  static let script = PackageResources.page_js
+
+  /// A hash of both files, so that browsers don't use cached copies after a change.
+  static let version: String = {
+    var hash: UInt64 = 0xCBF2_9CE4_8422_2325
+    for byte in style + script { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
+    return String(hash, radix: 36)
+  }()
+}

@@ -1,0 +1,104 @@
+import Runbook
+
+/// The form that begins a run.
+enum StartPage {
+  static func list(
+    _ runbooks: [(name: String, title: String)], language: ReportWords.Language
+  ) -> Markup {
+    let words = ReportWords(language)
+    let rows = runbooks.map { runbook -> Markup in
+      """
+      <li><a href="\(Markup.address("start", runbook.name))"><b>\(runbook.name)</b></a> \(runbook.title)</li>
+      """
+    }
+    return """
+      <h1>\(words("Start a runbook", "Lancer une procédure"))</h1><ul>\(rows)</ul>
+      """
+  }
+
+  /// A new nonce for each form, so that submitting a form twice starts only one run.
+  static var once: String { String(UInt64.random(in: .min ... .max), radix: 36) }
+
+  /// - Parameters:
+  ///   - given: the submitted values, by field name.
+  ///   - found: the output of `plan` for these values; nil if it has not run yet.
+  static func form(
+    _ plan: Plan, given: [String: String], found: String?, language: ReportWords.Language
+  ) -> Markup {
+    let words = ReportWords(language)
+    let main = plan.inputs.filter { $0.origin.file == plan.origin.file || $0.defaultValue == nil }
+    let others = plan.inputs.filter { input in !main.contains { $0.name == input.name } }
+    let more: Markup? =
+      others.isEmpty
+      ? nil
+      : """
+      <details><summary>\(words("Inputs of the whole site", "Paramètres de tout le site"))</summary>
+      \(others.map { field($0, given, words) })</details>
+      """
+    let forecast: Markup? = found.map {
+      "<h2>\(words("What it would do", "Ce qu'elle ferait"))</h2>\(Markup.terminal($0))"
+    }
+    let run: Markup =
+      found == nil
+      ? "" : "<button name=\"do\" value=\"run\" class=\"yes\">\(words("Run it", "Lancer"))</button>"
+    return """
+      <h1>\(plan.title ?? plan.name)</h1><p>\(plan.documentation)</p>
+      <form method="post" class="start" action="\(Markup.address("start", plan.name))">
+      <input type="hidden" name="token" value="\(RunPage.token)">
+      <input type="hidden" name="once" value="\(once)">
+      \(main.map { field($0, given, words) })\(more)
+      <p><label>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))<br>
+      <input name="limit" value="\(given["limit"] ?? "")"></label></p>
+      <p class="filter"><button name="do" value="plan">\(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>
+      \(run)</p></form>\(forecast)
+      """
+  }
+
+  private static func field(
+    _ input: InputDeclaration, _ given: [String: String], _ words: ReportWords
+  ) -> Markup {
+    let name = "input-" + input.name
+    let value = given[name] ?? input.defaultValue.map(\.inputText) ?? ""
+    let required: Markup = input.defaultValue == nil ? " required" : ""
+    let control: Markup
+    switch input.type {
+    case .bool:
+      let options = ["true", "false"].map { option -> Markup in
+        "<option\(option == value ? " selected" : "" as Markup)>\(option)</option>"
+      }
+      let placeholder: Markup =
+        input.defaultValue == nil
+        ? "<option value=\"\">\(words("Choose…", "Choisir…"))</option>" : ""
+      control = "<select name=\"\(name)\"\(required)>\(placeholder)\(options)</select>"
+    case .int:
+      control = "<input type=\"number\" step=\"1\" name=\"\(name)\" value=\"\(value)\"\(required)>"
+    case .duration:
+      control = """
+        <input name="\(name)" value="\(value)"\(required) placeholder="30s" pattern="[0-9]+(ms|s|m|h|d)">
+        """
+    case .string: control = "<input name=\"\(name)\" value=\"\(value)\"\(required)>"
+    }
+    return """
+      <p><label><b>\(input.name)</b> <span class="quiet">\(input.documentation)</span><br>\(control)</label></p>
+      """
+  }
+}
+
+extension Markup {
+  /// Converts the terminal output of one of our commands to HTML, keeping its colours.
+  static func terminal(_ text: String) -> Markup {
+    var markup: Markup = ""
+    for (position, piece) in text.split(separator: "\u{1B}[", omittingEmptySubsequences: false)
+      .enumerated()
+    {
+      guard position > 0, let end = piece.firstIndex(of: "m") else {
+        markup += "\(String(piece))"
+        continue
+      }
+      let words = String(piece[piece.index(after: end)...])
+      let tone = Tone(rawValue: String(piece[..<end]))
+      markup += tone.map { "<span class=\"\($0.name)\">\(words)</span>" } ?? "\(words)"
+    }
+    return "<pre>\(markup)</pre>"
+  }
+}

@@ -1,0 +1,40 @@
+import Hummingbird
+import Runbook
+import RunbookApp
+import RunbookStore
+import RunbookSystem
+
+/// Endpoints for programs. They share their encoders with the commands' `--json`.
+@MainActor struct APIRoutes {
+  let runs: RunCache
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.get("runs") { _, _ in try await jsonLines(runs.recent().map { RunsTable.json($0) }) }
+    routes.get("run/:run") { try await tasks(of: $1.parameter("run")) }
+    routes.get("run/:run/history") { try await history(of: $1.parameter("run")) }
+    routes.get("run/:run/events") { try await events($1) }
+  }
+
+  private func tasks(of run: String) async throws -> Response {
+    jsonLines(StepGraphText(try await runs.store.state(of: run), now: SystemClock().now()).json)
+  }
+
+  private func history(of run: String) async throws -> Response {
+    var rows = HistoryRows()
+    try await runs.store.forEachFact(of: run) { rows.take($0.fact) }
+    return jsonLines(rows.all.map { HistoryTable.json($0, run: run) })
+  }
+
+  private func events(_ visit: Visit) async throws -> Response {
+    let run = try visit.parameter("run")
+    let after = Int(visit.query["after"] ?? "") ?? 0
+    let lines = try await runs.store.facts(of: run, after: after, limit: 10_000).map {
+      String(decoding: EventCoding.line(run: run, sequence: $0.sequence, $0.fact), as: UTF8.self)
+    }
+    return jsonLines(lines)
+  }
+
+  private func jsonLines(_ lines: [String]) -> Response {
+    .content(lines.map { $0 + "\n" }.joined(), type: "application/x-ndjson")
+  }
+}

@@ -1,0 +1,67 @@
+import FoundationEssentials
+import HTTPTypes
+import Hummingbird
+import NIOCore
+import Runbook
+import RunbookSystem
+
+/// Streams the changes of a run's page as server-sent events. A message's id is the number of the
+/// last journal event, so a browser that reconnects gets only what it has missed.
+struct EventRoutes {
+  /// The message that `page.js` applies.
+  private struct PageUpdate: Encodable {
+    let now: Int
+    let asOf: String
+    /// New markup, by element id.
+    let parts: [String: String]
+  }
+
+  let runs: RunCache
+  let authenticator: Authenticator
+
+  private static let heartbeatMilliseconds: Int = 5000
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.get("events") { request, visit in
+      let body = ResponseBody { try await stream(request, visit, to: &$0) }
+      return Response(status: .ok, headers: [.contentType: "text/event-stream"], body: body)
+    }
+  }
+
+  /// An error ends the stream; the page shows that and reconnects.
+  private func stream(
+    _ request: Request, _ visit: Visit, to writer: inout any ResponseBodyWriter
+  ) async throws {
+    let lastID = request.headers.first { $0.name.canonicalName == "last-event-id" }?.value
+    let known = Int(lastID ?? visit.query["after"] ?? "") ?? 0
+    let (clock, encoder) = (SystemClock(), JSONEncoder())
+    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+    var sent: [String: Markup]?
+    var sentAt = Timestamp(milliseconds: 0)
+    while !Task.isCancelled {
+      let (event, isDriven, parts) = try await snapshot(for: visit)
+      let shown = sent ?? (event == known && isDriven ? parts : [:])
+      let changed = parts.filter { shown[$0.key] != $0.value }
+      let now = clock.now()
+      if !changed.isEmpty || now >= sentAt + Self.heartbeatMilliseconds {
+        // The invitation may have been revoked since the stream began.
+        guard try authenticator.guest(of: request, from: visit.peer) == visit.guest else { break }
+        let update = PageUpdate(
+          now: now.milliseconds, asOf: ClockText.local.time(now),
+          parts: changed.mapValues { visit.personalized($0).text })
+        let json = String(decoding: try encoder.encode(update), as: UTF8.self)
+        try await writer.write(ByteBuffer(string: "id: \(event)\ndata: \(json)\n\n"))
+        (sent, sentAt) = (parts, now)
+      }
+      await clock.sleep(until: now + WatchedFacts.pause)
+    }
+    try await writer.finish(nil)
+  }
+
+  @MainActor private func snapshot(
+    for visit: Visit
+  ) async throws -> (event: Int, isDriven: Bool, parts: [String: Markup]) {
+    let run = try await runs.facts(of: visit.parameter("run"))
+    return (run.event, run.summary.owner != nil, run.parts(for: visit.reader))
+  }
+}

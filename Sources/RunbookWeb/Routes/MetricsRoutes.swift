@@ -1,0 +1,34 @@
+import Hummingbird
+import Runbook
+
+/// Metrics in the Prometheus text format.
+struct MetricsRoutes {
+  let runs: RunCache
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.get("metrics") { _, _ in Response.text(metrics(of: try await runs.recent())) }
+  }
+
+  private func metrics(of runs: [RunSummary]) -> String {
+    var counts: [String: Int] = [:]
+    var lastSuccess: [String: Int] = [:]
+    for run in runs {
+      let runbook = label("runbook", run.runbook)
+      counts[runbook + "," + label("state", run.shown.rawValue), default: 0] += 1
+      if run.state == .ended(.succeeded), let ended = run.ended {
+        lastSuccess[runbook] = max(lastSuccess[runbook] ?? 0, ended.milliseconds / 1000)
+      }
+    }
+    return gauge("reprise_runs", counts)
+      + gauge("reprise_last_success_timestamp_seconds", lastSuccess)
+  }
+
+  private func label(_ name: String, _ value: String) -> String {
+    let escaped = value.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+    return "\(name)=\"\(escaped)\""
+  }
+
+  private func gauge(_ name: String, _ valuesByLabels: [String: Int]) -> String {
+    "# TYPE \(name) gauge\n" + valuesByLabels.map { "\(name){\($0)} \($1)\n" }.sorted().joined()
+  }
+}

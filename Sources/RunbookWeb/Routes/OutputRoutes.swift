@@ -1,0 +1,49 @@
+import Hummingbird
+import Runbook
+
+/// What a task printed: a page of it, or all of it as a download.
+@MainActor struct OutputRoutes {
+  let runs: RunCache
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.get("output") { try await page($1) }
+    routes.get("download") { try await download($1) }
+  }
+
+  private func page(_ visit: Visit) async throws -> Response {
+    let state = try await runs.facts(of: visit.parameter("run")).state
+    let query = visit.query
+    let output = try select(query, in: state)
+    let isNewSearch = query["found"].map { $0 != query["find"] } ?? false
+    let page = try await output.page(
+      at: isNewSearch ? "" : query["at"] ?? "", find: query["find"] ?? "",
+      isMore: query["more"] != nil, state, language: visit.language)
+    return visit.page(page.body, title: output.place.task.description)
+  }
+
+  private func download(_ visit: Visit) async throws -> Response {
+    let output = try await select(visit.query, in: runs.facts(of: visit.parameter("run")).state)
+    let (place, attempt) = (output.place, output.attempt)
+    let name = "\(place.run)-\(place.task)-\(attempt.attempt.number).\(place.stream.rawValue)"
+    let safeName = name.replacing(/[^A-Za-z0-9.\-]/, with: "_")
+    let length = attempt.isInFlight ? nil : attempt[place.stream].kept
+    return Response(status: .ok, body: ResponseBody(contentLength: length, output.send))
+      .with(.contentType, "application/octet-stream")
+      .with(.contentDisposition, "attachment; filename=\"\(safeName)\"")
+  }
+
+  /// The stream that the query names; by default the more informative one of the last attempt.
+  private func select(_ query: [String: String], in state: RunState) throws -> PrintedOutput {
+    guard let task = state.tasks.values.first(where: { $0.id.description == query["task"] }) else {
+      throw HTTPError(.notFound, message: "The run has no such task.")
+    }
+    guard let key = query["attempt"] ?? task.attempts.last, task.attempts.contains(key),
+      let attempt = state.attempts[key]
+    else { throw HTTPError(.notFound, message: "This task has not started yet.") }
+    let usual: OutputStream =
+      attempt.error.kept > 0 && (task.hasFailed || attempt.output.kept == 0) ? .error : .output
+    let stream = query["stream"].flatMap(OutputStream.init(rawValue:)) ?? usual
+    let place = OutputPage.Place(run: state.runID, task: task.id, key: key, stream: stream)
+    return PrintedOutput(store: runs.store, place: place, attempt: attempt)
+  }
+}

@@ -1,0 +1,74 @@
+import Hummingbird
+import Runbook
+import RunbookApp
+import RunbookSystem
+
+/// The pages of one run.
+@MainActor struct RunRoutes {
+  let runs: RunCache
+  let location: StateLocation
+
+  /// Reports and graphs are self-contained: they may use their inline style and nothing else.
+  private static let documentPolicy: String =
+    "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.get { try await overview($1) }
+    routes.get("step") { try await step($1) }
+    routes.get("history") { try await history($1) }
+    routes.get("report") { try await report($1) }
+    routes.get("graph") { try await graph($1) }
+    routes.get("graph.svg") { try await image($1) }
+  }
+
+  private func overview(_ visit: Visit) async throws -> Response {
+    let id = try visit.parameter("run")
+    let run = try await runs.facts(of: id)
+    let body = RunPage.body(
+      run.parts(for: visit.reader, hasClocks: false), of: id, title: run.title,
+      note: visit.query["note"] ?? "", language: visit.language)
+    let stream = (Markup.address("run", id, "events"), run.event)
+    return visit.page(visit.personalized(body), title: run.title, stream: stream)
+  }
+
+  private func step(_ visit: Visit) async throws -> Response {
+    let run = try await runs.facts(of: visit.parameter("run"))
+    guard let path = visit.query["step"],
+      let body = StepPage.body(path, run.state, language: visit.language, now: SystemClock().now())
+    else { throw HTTPError(.notFound, message: "The run has no such step.") }
+    return visit.page(body, title: path)
+  }
+
+  private func history(_ visit: Visit) async throws -> Response {
+    let run = try await runs.facts(of: visit.parameter("run"))
+    var rows = HistoryRows(visit.language)
+    try await runs.store.forEachFact(of: run.summary.id) { rows.take($0.fact) }
+    let body = StepPage.history(rows.all, run.state, language: visit.language, clock: .local)
+    return visit.page(body, title: run.title)
+  }
+
+  private func report(_ visit: Visit) async throws -> Response {
+    let summary = try await runs.store.summary(of: visit.parameter("run"))
+    let document = try await runs.store.document(of: summary, state: location.shownState)
+    return .html(HTMLReport.render(document, visit.words, time: SessionReporter.local))
+      .with(.contentSecurityPolicy, Self.documentPolicy)
+  }
+
+  private func graph(_ visit: Visit) async throws -> Response {
+    let run = try await runs.facts(of: visit.parameter("run"))
+    let isDrawn = await svg(of: run.state.plan) != nil
+    let body = StepPage.graph(run.state, isDrawn: isDrawn, language: visit.language)
+    return visit.page(body, title: run.title)
+  }
+
+  private func image(_ visit: Visit) async throws -> Response {
+    guard let svg = try await svg(of: runs.facts(of: visit.parameter("run")).state.plan) else {
+      throw HTTPError(.notFound, message: "Graphviz is not installed here.")
+    }
+    return .content(svg, type: "image/svg+xml").with(.contentSecurityPolicy, Self.documentPolicy)
+  }
+
+  private func svg(of plan: Plan) async -> String? {
+    await blocking { try? Graphviz.svg(PlanGraph(plan).dot) }
+  }
+}

@@ -1,0 +1,47 @@
+import Hummingbird
+import Runbook
+import RunbookApp
+import RunbookSystem
+
+/// The context of an authenticated request. A route that takes one cannot run without a guest.
+struct Visit: ChildRequestContext {
+  var coreContext: CoreRequestContextStorage
+  let guest: Invitations.Guest
+  private let parent: WebContext
+
+  init(context: WebContext) throws {
+    guard let guest = context.guest else { throw HTTPError(.unauthorized) }
+    coreContext = context.coreContext
+    self.guest = guest
+    parent = context
+  }
+
+  var peer: String? { parent.peer }
+  var path: [String] { parent.path }
+  var query: [String: String] { parent.query }
+  var form: [String: String] { parent.form }
+  var language: ReportWords.Language { parent.language }
+  var words: ReportWords { ReportWords(language) }
+  var reader: RunPage.Reader { RunPage.Reader(language: language, mayWrite: guest.mayWrite) }
+
+  /// The decoded value of a `:name` component of the route.
+  func parameter(_ name: String) throws -> String {
+    try URLEncoding.pathComponent(parameters.require(name)[...])
+  }
+
+  /// A complete page around `body`.
+  ///
+  /// - Parameter stream: the URL of live updates, and the last event that `body` reflects.
+  func page(_ body: Markup, title: String, stream: (String, Int)? = nil) -> Response {
+    var frame = PageFrame(language: language, title: title, now: SystemClock().now(), clock: .local)
+    frame.person = guest.name
+    frame.place = Markup.address(path, query: query)
+    frame.stream = stream
+    return .html(frame.page(body).text)
+  }
+
+  /// Puts the guest's CSRF token into the forms of markup that all guests share.
+  func personalized(_ markup: Markup) -> Markup {
+    markup.replacing(RunPage.token, with: "\(guest.token)")
+  }
+}

@@ -1,0 +1,16 @@
+import NIOCore
+
+/// What a client may cost the server; see docs/limits.md.
+enum WebLimits {
+  static let connections: Int = 512
+  static let headerBytes: Int = 16 << 10
+  static let bodyBytes: Int = 64 << 10
+  /// Everything that a client sends on one connection, including what is discarded.
+  static let connectionBytes: Int = 1 << 20
+  /// For the whole request to arrive, however steadily it trickles in.
+  static let requestTimeout: TimeAmount = .seconds(10)
+  /// For the client to accept the next part of a response.
+  static let writeTimeout: TimeAmount = .seconds(30)
+  /// For the client to close its end after the response.
+  static let lingerTimeout: TimeAmount = .seconds(2)
+}

@@ -1,0 +1,122 @@
+import Runbook
+import RunbookApp
+import RunbookSystem
+
+/// The view of a run for all browsers that watch it. Events are read once, and the page is rendered once for
+/// each combination of language and rights.
+///
+/// A class because the connections share it.
+@MainActor final class WatchedFacts {
+  /// Milliseconds between two polls of the journal.
+  nonisolated static let pause = 300
+
+  private let store: any RunStore
+  private let clock = SystemClock()
+  private let commands: Commands
+  /// The number of the last event read.
+  private(set) var event = 0
+  private(set) var summary: RunSummary
+  private(set) var state: RunState
+  private var decisions = RunDocument.Decisions()
+  private var liveProgress: LiveProgress
+  private var evidence = ClosingText.Evidence()
+  /// The tasks that the evidence is about.
+  private var troubled: Set<TaskID> = []
+  /// Incremented on every change that may be visible.
+  private var version = 0
+  private var drawn: [RunPage.Reader: (version: Int, at: Timestamp, parts: [String: Markup])] = [:]
+  private var reading: Task<Void, any Error>?
+  private(set) var readAt = Timestamp(milliseconds: 0)
+
+  init(_ run: String, in store: any RunStore, commands: Commands) async throws(JournalError) {
+    self.store = store
+    self.commands = commands
+    summary = try await store.summary(of: run)
+    let source = try await store.source(of: run)
+    state = RunState(plan: source.plan, binding: source.binding)
+    liveProgress = LiveProgress(
+      expected: await EarlierRuns.of(summary.runbook, in: store, but: run).lengths)
+  }
+
+  var title: String { summary.title ?? summary.runbook }
+
+  /// Reads new events. Concurrent callers wait for the same read.
+  func refresh() async throws {
+    if let reading { return try await reading.value }
+    guard clock.now().milliseconds - readAt.milliseconds >= Self.pause else { return }
+    let task = Task { try await read() }
+    reading = task
+    defer { reading = nil }
+    try await task.value
+  }
+
+  /// The parts of the run's page by their ids.
+  func parts(for reader: RunPage.Reader, hasClocks: Bool = true) -> [String: Markup] {
+    let now = clock.now()
+    if hasClocks, let known = drawn[reader], known.version == version,
+      // Countdowns change without an event, so the cache of a driven run expires.
+      summary.owner == nil || now.milliseconds - known.at.milliseconds < 5000
+    {
+      return known.parts
+    }
+    var known = RunPage.Circumstances(summary: summary, now: now)
+    known.decisions = decisions.all
+    known.liveProgress = liveProgress
+    known.evidence = evidence
+    known.commands = commands
+    known.clock = .local
+    let page = RunPage(state, known, for: reader, hasClocks: hasClocks)
+    let parts = Dictionary(page.parts.map { ($0.id, $0.markup) }) { first, _ in first }
+    if hasClocks { drawn[reader] = (version, now, parts) }
+    return parts
+  }
+
+  private func read() async throws(JournalError) {
+    // Read the summary before the events, so that the owner's last events are not missed.
+    var now = try await store.summary(of: summary.id)
+    var printed: [AttemptKey: (stream: OutputStream, end: OutputPosition)] = [:]
+    while true {
+      let page = try await store.facts(of: summary.id, after: event, limit: 1000)
+      for stored in page {
+        state.apply(stored.fact)
+        decisions.take(stored.fact)
+        liveProgress.take(stored.fact.event)
+        if case .outputReceived(let key, let stream, let generation, let offset, let length) =
+          stored.fact.event
+        {
+          printed[key] = (stream, OutputPosition(generation: generation, offset: offset + length))
+        }
+        event = stored.sequence
+        version += 1
+      }
+      if page.count < 1000 { break }
+    }
+    now.isWaiting = now.owner != nil && !state.questions.isEmpty
+    now.isRollingBack = state.isRollingBack
+    now.isDeadEnd = state.isDeadEnd
+    if now != summary { version += 1 }
+    summary = now
+    try await readLastLines(printed)
+    let troubled = Set(state.tasks.values.filter(\.hasFailed).map(\.id) + state.doubts.map(\.task))
+    if troubled != self.troubled {
+      self.troubled = troubled
+      evidence = await store.evidence(of: state)
+      version += 1
+    }
+    readAt = clock.now()
+  }
+
+  /// Reads the latest output of the few running actions that a page shows.
+  private func readLastLines(
+    _ printed: [AttemptKey: (stream: OutputStream, end: OutputPosition)]
+  ) async throws(JournalError) {
+    for (key, place) in printed.filter({ state.attempts[$0.key]?.isInFlight ?? false }).prefix(8) {
+      guard let task = state.attempts[key]?.task else { continue }
+      var start = place.end
+      start.offset = max(0, start.offset - 1024)
+      let pieces = try await store.output(
+        of: summary.id, key: key, place.stream, from: start, limit: 1024)
+      for case .bytes(let bytes, _) in pieces { liveProgress.printed(task, bytes) }
+    }
+  }
+}

@@ -1,0 +1,40 @@
+import Runbook
+import RunbookApp
+import RunbookSystem
+
+extension EarlierRuns {
+  /// The notice printed first if the last run is not over.
+  func notice(_ commands: Commands) -> [Line] {
+    guard let last, !last.isOver else { return [] }
+    var line = Line("The last run of \(last.runbook), ")
+    line.append(last.id, .strong)
+    line.append(" (\(last.word), \(ClockText.local.dateAndMinute(last.started))), ")
+    line.append(last.isResumable ? "can be resumed:  " : "is not over:  ")
+    return line.ending(
+      with: last.isResumable ? commands.resume(last.id) : commands.show(last.id))
+  }
+
+  enum Choice { case another, goOn, neither }
+
+  /// Asks whether to start another run while the last one is still running, since both would do
+  /// the same work.
+  ///
+  /// - Parameter isSame: whether no inputs or inventory were given, which resuming would ignore.
+  func choose(on output: Output, isSame: Bool) -> Choice {
+    guard let last, last.owner != nil || busyMachineCount > 0 else { return .another }
+    let place = busyMachineCount == 1 ? "one machine" : "\(busyMachineCount) machines"
+    output.write(
+      last.owner != nil
+        ? "It is still at work.\n" : "What it began may still be at work on \(place).\n")
+    let mayGoOn = last.isResumable && isSame
+    // A whole word, because a user who types `n` means "no", not "new".
+    let choices = "another: begin one beside it, Enter: do nothing"
+    switch Terminal.answer(
+      to: (mayGoOn ? "r: go on with that run, " : "") + choices, on: output)
+    {
+    case "another": return .another
+    case "r" where mayGoOn: return .goOn
+    default: return .neither
+    }
+  }
+}
