@@ -37,6 +37,23 @@ struct SecretCommandTests {
     #expect(got == "a value")
   }
 
+  @Test func itReadsTheInputsOfTheRunAlsoOnResume() async throws {
+    let place = try Workplace()
+    try place.writeRunbook(
+      "ask",
+      """
+        input vault = "missing"
+        secret token from command `cat "$vault"`
+        step approve { confirm "Continue?" }
+        step use { run `printf %s "$token" > ../got` no rollback "a test" }
+      """)
+    try place.write("Ada's $vault", "a value")
+    #expect(try await place.reprise("plan", "ask", "--input", "vault=Ada's $vault").status == 0)
+    #expect(try await place.reprise("run", "ask", "--input", "vault=Ada's $vault").status == 75)
+    #expect(try await place.reprise("resume", "--yes").status == 0)
+    #expect(try String(contentsOfFile: place.directory + "/got", encoding: .utf8) == "a value")
+  }
+
   @Test func oneThatFailsEndsTheRunBeforeItBegins() async throws {
     let ended = try await place("echo 'a value'; exit 3").reprise("run", "ask")
     #expect(ended.status == 65)

@@ -161,7 +161,8 @@ import RunbookSystem
 
   /// The receiver's URL, with its secrets read afresh for each message; nil if it can't be built here.
   private func address(_ receiver: ReceiverDeclaration, _ state: RunState) async -> String? {
-    let reader = SecretReading(directory: state.description?.directory ?? "")
+    let reader = SecretReading(
+      state.plan, state.binding, directory: state.description?.directory ?? "")
     var address = ""
     for piece in receiver.address.pieces {
       guard case .name(let name) = piece,

@@ -185,7 +185,9 @@ package struct RunSession {
     let directory = opening.state.description?.directory ?? ""
     let prompted = isCancelling ? [:] : try SecretPrompt.ask(declared)
     var vault = SecretVault(
-      declared, reader: SecretReading(prompted: prompted, directory: directory))
+      declared,
+      reader: SecretReading(
+        opening.state.plan, opening.state.binding, prompted: prompted, directory: directory))
     if isCancelling || isRollbackRequested {
       for secret in declared {
         if let value = try? await vault.read([secret.id]) { vault.keep(value) }

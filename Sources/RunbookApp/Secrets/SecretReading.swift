@@ -15,10 +15,16 @@ package struct SecretReading: SecretReader {
 
   /// The base for relative file paths: the runbook's directory.
   package let directory: String
+  private let environments: [NameTable]
+  private let inputs: [String: Value]
 
-  package init(prompted: [SecretID: [UInt8]] = [:], directory: String) {
+  package init(
+    _ plan: Plan, _ binding: Binding, prompted: [SecretID: [UInt8]] = [:], directory: String
+  ) {
     self.prompted = prompted
     self.directory = directory
+    environments = plan.environments
+    inputs = binding.inputs
   }
 
   package func read(_ secret: SecretDeclaration) async throws(SecretProblem) -> [UInt8] {
@@ -33,7 +39,7 @@ package struct SecretReading: SecretReader {
     case .file(let path, let key):
       return try file(secret.name, Path.join(directory, path), key: key)
     case .command(let code):
-      return try await command(secret.name, code)
+      return try await command(secret.name, code, variables: variables(of: secret, code))
     case .prompt:
       guard let value = prompted[secret.id] else {
         throw SecretProblem(
@@ -41,6 +47,21 @@ package struct SecretReading: SecretReader {
           remedy: "run reprise in a terminal, or declare the secret with from env or from file")
       }
       return value
+    }
+  }
+
+  /// `NAME=VALUE` for each input or parameter that the command mentions.
+  private func variables(of secret: SecretDeclaration, _ code: Code) -> [String] {
+    guard environments.indices.contains(secret.environment) else { return [] }
+    let words = code.text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
+    return Set(words).compactMap { word in
+      let value: Value? =
+        switch environments[secret.environment].meanings[String(word)] {
+        case .input(let name)?: inputs[name]
+        case .literal(let value)?: value
+        default: nil
+        }
+      return value.map { "\(word)=\($0.environmentText)" }
     }
   }
 
@@ -67,11 +88,14 @@ package struct SecretReading: SecretReader {
   }
 
   /// Runs the command on a separate thread. After `patience` seconds it is killed, with all its children.
-  private func command(_ name: String, _ code: Code) async throws(SecretProblem) -> [UInt8] {
+  private func command(
+    _ name: String, _ code: Code, variables: [String]
+  ) async throws(SecretProblem) -> [UInt8] {
     let seconds = patience
     let ended = await blocking {
       Result { () throws(Program.Failure) in
-        try Program.run("/bin/sh", ["-euc", code.text], seconds: seconds)
+        try Program.run(
+          "/usr/bin/env", variables + ["/bin/sh", "-euc", code.text], seconds: seconds)
       }
     }
     switch ended {
@@ -88,8 +112,8 @@ package struct SecretReading: SecretReader {
       return trimmed(program.output)
     case .failure(.notInstalled):
       throw SecretProblem(
-        name: name, reason: "its command can't be started: there is no /bin/sh",
-        remedy: "install a POSIX shell")
+        name: name, reason: "its command can't be started: there is no /usr/bin/env",
+        remedy: "install coreutils")
     case .failure(.late):
       throw SecretProblem(
         name: name, reason: "its command was ended: it took longer than \(seconds) s",

@@ -39,7 +39,7 @@ struct PlanCommand: Command {
       loaded.plan, binding, name: "plan-\(clock.now().milliseconds)-\(getpid())",
       directory: directory, startsThere: BuiltInRunbooks.file(loaded.plan.origin.file) == nil,
       transport: transport, clock: clock,
-      secrets: SecretReading(directory: directory), files: LocalFileReading())
+      secrets: SecretReading(loaded.plan, binding, directory: directory), files: LocalFileReading())
     let forecast: Forecast
     do throws(SecretProblem) {
       forecast = try await forecaster.forecast()

@@ -281,7 +281,8 @@ import RunbookSystem
     func state(after opening: RunOpening) async -> RunState {
       let driver = RunDriver(
         opening: opening, journal: journal, transport: transport, clock: clock,
-        secrets: SecretReading(directory: directory), files: LocalFileReading(), options: options,
+        secrets: SecretReading(plan, opening.state.binding, directory: directory),
+        files: LocalFileReading(), options: options,
         commands: AsyncStream { $0.finish() })
       _ = await driver.drive()
       return await driver.state
