@@ -135,6 +135,13 @@ struct ExampleTests {
     let machines = try #require(Machines.current)
     let look = "select pg_is_in_recovery(), (select count(*) from numbers)"
     try machines.sql("db-01", "create table numbers as select generate_series(1, 1000)")
+    // Patroni keeps this file in each data directory that it manages.
+    let marker = "/var/lib/postgresql/15/main/patroni.dynamic.json"
+    try machines.on("db-02", "echo {} > \(marker)")
+    let refused = try await machines.reprise("run", "switchover")
+    #expect(refused.status == 1 && refused.text.contains("patronictl"), "\(refused.text)")
+    #expect(try machines.sql("db-01", look) == "f|1000\n")
+    try machines.on("db-02", "rm \(marker)")
     // With the old primary stopped and the new one not there yet.
     try await machines.runKilled("switchover", at: "▶ handover/lead on db-02")
     #expect(try machines.sql("db-02", look) == "f|1000\n")
