@@ -3,10 +3,11 @@ import Synchronization
 
 /// Opens channels with libssh2, and with the system's `ssh` where libssh2 can't.
 ///
-/// A feature that libssh2 lacks may turn up in the configuration, the handshake or the login. From then on
-/// this process uses `ssh` for that host. `notice` is called once per reason.
+/// A feature that libssh2 lacks is found before connecting (`LibSSH2Support`), except for the server's
+/// algorithms. From then on this process uses `ssh` for that host. `notice` is called once per reason.
 package final class AutoDialer: Dialer {
   private struct Place: Hashable {
+    var name: String
     var address: String
     var user: String?
     var port: Int?
@@ -29,7 +30,8 @@ package final class AutoDialer: Dialer {
     let connectors = ConnectorPool()
     let threads = IOThreads()
     libssh2 = SSHDialer(
-      options: options, configurations: configurations, connectors: connectors, threads: threads)
+      options: options, configurations: configurations, connectors: connectors, threads: threads,
+      defersToOpenSSH: true)
     openSSH = OpenSSHDialer(
       options: options, configurations: configurations, connectors: connectors, threads: threads)
     self.notice = notice
@@ -38,7 +40,7 @@ package final class AutoDialer: Dialer {
   package func dial(
     _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
-    let place = host.map { Place(address: $0.address, user: $0.user, port: $0.port) }
+    let place = host.map { Place(name: $0.name, address: $0.address, user: $0.user, port: $0.port) }
     if let place, memory.withLock({ $0.servedByOpenSSH.contains(place) }) {
       return try await openSSH.dial(host, command: command, receive: receive)
     }

@@ -1,4 +1,3 @@
-import Glibc
 import RunbookSystem
 
 /// The keys to offer to one host, in order, and what became of them.
@@ -35,10 +34,11 @@ struct LoginKeys {
   private let target: SSHTarget
   private let deadline: Deadline
   private var candidates: [Candidate] = []
-  /// Offered last: libssh2 signs with RSA keys only using SHA-1, which current servers refuse.
+  /// Offered last, and only if the configuration allows SHA-1: libssh2 has no other RSA signature.
   private var rsaCandidates: [Candidate] = []
   /// Files that only the agent can use.
   private var locked: [PrivateKeyFile] = []
+  private var files: [PrivateKeyFile] = []
   private var used: Set<HostKey> = []
   private var hasAskedAgent = false
   private var hasEncrypted = false
@@ -59,6 +59,21 @@ struct LoginKeys {
     }
   }
 
+  /// Asks the agent now, and offers its keys before the files that it does not hold, as `ssh` does.
+  mutating func orderLikeOpenSSH() {
+    hasAskedAgent = true
+    let held = addAgentKeys().map(\.publicKey)
+    let named = Set(files.compactMap(\.publicKey))
+    let first = (held.filter(named.contains) + held.filter { !named.contains($0) })
+    candidates.sort { one, other in
+      let ranks = [one, other].map { $0.publicKey.flatMap(first.firstIndex) ?? first.count }
+      return ranks[0] < ranks[1]
+    }
+  }
+
+  /// A key that `ssh` would use and libssh2 can't, as the end of "libssh2 can't …".
+  var gap: String? { certificateReason ?? needsOpenSSH.first }
+
   /// The key to offer next; nil: there is none left.
   mutating func next() -> Candidate? {
     if candidates.isEmpty && !hasAskedAgent {
@@ -70,6 +85,7 @@ struct LoginKeys {
   }
 
   private mutating func add(_ file: PrivateKeyFile) {
+    files.append(file)
     if file.hasCertificate && certificateReason == nil {
       certificateReason = "offer the certificate \(file.path)-cert.pub"
     }
@@ -79,10 +95,7 @@ struct LoginKeys {
     }
     switch file.content {
     case .plain(let text):
-      if let key = file.publicKey { used.insert(key) }
-      guard file.isRSA else { return candidates.append(.file(file, text: text)) }
-      rsaCandidates.append(.file(file, text: text))
-      needsOpenSSH.append("sign with the RSA key \(file.path) as the host wants")
+      add(.file(file, text: text), named: file.path)
     case .encrypted, .publicOnly: locked.append(file)
     case .exposed:
       exposed.append(file.path)
@@ -92,20 +105,22 @@ struct LoginKeys {
   }
 
   /// Adds first the agent's keys that match a key file, then the others unless `IdentitiesOnly` is set.
-  private mutating func addAgentKeys() {
+  @discardableResult
+  private mutating func addAgentKeys() -> [SSHAgent.Key] {
     let keys = readAgent()
     for file in locked {
       if let key = keys.first(where: { $0.publicKey == file.publicKey }) {
         add(key)
       } else if case .encrypted = file.content {
         hasEncrypted = true
+        if target.prompter != nil { needsOpenSSH.append("ask for the passphrase of \(file.path)") }
         notes.append("\(file.path) is encrypted and no agent has it")
       } else {
         notes.append("\(file.path) is a public key and no agent has the private one")
       }
     }
-    guard !target.configuration.isOn("identitiesonly") else { return }
-    for key in keys { add(key) }
+    if !target.configuration.isOn("identitiesonly") { for key in keys { add(key) } }
+    return keys
   }
 
   private mutating func readAgent() -> [SSHAgent.Key] {
@@ -121,15 +136,25 @@ struct LoginKeys {
   }
 
   private mutating func add(_ key: SSHAgent.Key) {
-    guard used.insert(key.publicKey).inserted else { return }
-    let type = key.publicKey.type
-    if type.hasPrefix("sk-") || type.contains("-cert-") {
-      needsOpenSSH.append("sign with the agent's key \(key.comment) (\(type))")
-    } else if type == "ssh-rsa" {
-      rsaCandidates.append(.agent(key))
-      needsOpenSSH.append("sign with the agent's RSA key \(key.comment) as the host wants")
-    } else {
-      candidates.append(.agent(key))
+    add(.agent(key), named: "\(key.comment) in the agent")
+  }
+
+  private mutating func add(_ candidate: Candidate, named name: String) {
+    guard let key = candidate.publicKey else { return notes.append("\(name) is not a valid key") }
+    guard used.insert(key).inserted else { return }
+    // libssh2 signs with the algorithm that has the name of the key's type.
+    let accepted =
+      target.configuration.list("pubkeyacceptedalgorithms")
+      ?? target.configuration.list("pubkeyacceptedkeytypes")
+    let isAllowed = accepted?.contains(key.type) ?? true
+    let isSupported = LibSSH2Support.isSupported(keyType: key.type)
+    if !isSupported { needsOpenSSH.append("sign with the \(key.shortType) key \(name)") }
+    if !isAllowed {
+      notes.append("PubkeyAcceptedAlgorithms forbids \(key.type) for \(candidate.described)")
+    } else if isSupported {
+      candidates.append(candidate)
+    } else if ["ssh-rsa", "ssh-dss"].contains(key.type) {
+      rsaCandidates.append(candidate)
     }
   }
 
@@ -158,13 +183,6 @@ struct LoginKeys {
     if !needsOpenSSH.isEmpty { remedies.append("use --transport openssh") }
     return SSHFailure(
       .refused(reason, remedy: remedies.joined(separator: ", or ")),
-      beyondLibSSH2: needsOpenSSH.first ?? gssapi)
-  }
-
-  private var gssapi: String? {
-    let hasTicket =
-      environmentVariable("KRB5CCNAME") != nil || SmallFile.exists("/tmp/krb5cc_\(getuid())")
-    guard hasTicket, target.configuration.isOn("gssapiauthentication") else { return nil }
-    return "log in with Kerberos (GSSAPI)"
+      beyondLibSSH2: needsOpenSSH.first)
   }
 }

@@ -2,14 +2,17 @@ import Runbook
 
 /// The command line of `ssh` for one channel.
 enum OpenSSHArguments {
-  static func make(host: Host, command: String, options: SSHOptions, log: String) -> [String] {
-    var arguments = ["-T", "-x", "-a", "-E", log]
+  /// - Parameter destination: replaces the host's address.
+  static func make(
+    host: Host, command: String, options: SSHOptions, log: String, destination: [String]? = nil
+  ) -> [String] {
+    var arguments = ["-T", "-x", "-E", log]
     if let file = options.configurationFile { arguments += ["-F", file] }
     for key in options.identities { arguments += ["-i", key.replacing("%", with: "%%")] }
     if let user = host.user { arguments += ["-l", user] }
     if let port = host.port { arguments += ["-p", String(port)] }
     for setting in settings(options) { arguments += ["-o", setting] }
-    return arguments + ["--", host.address, command]
+    return arguments + (destination ?? ["--", host.address]) + [command]
   }
 
   private static func settings(_ options: SSHOptions) -> [String] {
@@ -17,13 +20,12 @@ enum OpenSSHArguments {
     var settings = [
       // The debug log shows which keys were offered and when the command has started.
       "LogLevel=DEBUG1",
-      "BatchMode=yes",
+      "BatchMode=\(options.prompter == nil ? "yes" : "no")",
       "StrictHostKeyChecking=\(options.acceptNewHostKeys ? "accept-new" : "yes")",
       "ConnectTimeout=\(seconds)",
       "ConnectionAttempts=1",
-      // A shared connection would end, or hang, with another program.
+      // Use an open master, but don't become one: other programs' sessions would end with ours.
       "ControlMaster=no",
-      "ControlPath=none",
       "ServerAliveInterval=15",
       "ServerAliveCountMax=3",
       "TCPKeepAlive=yes",

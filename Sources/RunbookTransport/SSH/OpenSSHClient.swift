@@ -8,9 +8,9 @@ struct OpenSSHClient: Sendable {
 
   /// Starts `ssh`. Takes ownership of `log`, even on failure.
   static func start(
-    _ arguments: [String], log: OpenSSHLogs.Log
+    _ arguments: [String], environment: [String: String], log: OpenSSHLogs.Log
   ) -> Result<OpenSSHClient, ChildProcess.Failure> {
-    let started = ProcessPipes.start("ssh", arguments)
+    let started = ProcessPipes.start("ssh", arguments, environment: environment)
     if case .failure = started { log.remove() }
     return started.map { OpenSSHClient(pipes: $0, log: log) }
   }
@@ -37,6 +37,8 @@ enum OpenSSHReadiness {
   /// It gave up; its messages say why.
   case ended
   case late
+  /// The operator cancelled a prompt.
+  case declined
 }
 
 extension OpenSSHClient {
@@ -45,15 +47,19 @@ extension OpenSSHClient {
   /// `ssh` reports this, and any error, in its debug log. Its standard error carries first the server's
   /// banner and then the command's own errors. Standard error is read before the log: if the log shows no
   /// login yet, those bytes can't have come from the command.
-  func waitUntilReady(by deadline: Deadline, _ messages: inout MessageLines) -> OpenSSHReadiness {
-    var entries = [log.descriptor, pipes.errors].map {
+  func waitUntilReady(_ target: SSHTarget, _ askpass: Askpass?, _ messages: inout MessageLines)
+    -> OpenSSHReadiness
+  {
+    var deadline = Deadline(after: target.options.connectTimeout)
+    var promptAuthor: String?
+    var entries = [log.descriptor, pipes.errors, askpass?.prompts ?? -1].map {
       pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
     }
     var isLoggedIn = false
     var isReady = false
     var early: [UInt8] = []
     while true {
-      let count = poll(&entries, nfds_t(isLoggedIn ? 1 : 2), deadline.milliseconds)
+      let count = poll(&entries, nfds_t(isLoggedIn ? 1 : 3), deadline.milliseconds)
       if count < 0 && errno == EINTR { continue }
       guard count > 0 else { return .late }
       var isErrorOpen = true
@@ -62,15 +68,27 @@ extension OpenSSHClient {
         messages.add(bytes) { line in
           if line.hasPrefix("Authenticated to ") { isLoggedIn = true }
           if line.hasPrefix("debug1: Sending command: ") { isReady = true }
+          if line.hasPrefix("debug1: mux_client_request_session: master session id") {
+            isReady = true
+          }
+          // Passwords are for this server alone; a key's passphrase serves all.
+          if line.hasPrefix("debug1: Next authentication method: ") {
+            promptAuthor = line.hasSuffix(" publickey") ? nil : target.place
+          }
         }
       }
       if isReady {
         unlink(log.path)
         return .ready(early)
       }
+      if let askpass, !isLoggedIn, entries[2].revents != 0 {
+        guard askpass.answer(author: promptAuthor) else { return .declined }
+        deadline = Deadline(after: target.options.connectTimeout)
+      }
       let hasWriter = isLogOpen || entries[0].revents & Int16(POLLHUP) == 0
       if isErrorOpen && hasWriter {
-        if !isLoggedIn {
+        // A master may deliver the command's errors before `ssh` has logged the session.
+        if !isLoggedIn, !target.configuration.hasControlMaster || early.count > 64 << 10 {
           messages.add(early)
           early = []
         }

@@ -3,6 +3,10 @@ import Glibc
 /// What the user's OpenSSH configuration says of one host, as `ssh -G` prints it.
 struct OpenSSHConfiguration: Hashable, Sendable {
   private var values: [String: [String]] = [:]
+  /// The options that differ from OpenSSH's built-in defaults.
+  var customized: Set<String> = []
+  /// The arguments that select this configuration, if the host's address alone does not.
+  var destination: [String]?
 
   /// Reads the output of `ssh -G`: a line per option, some options several times.
   init(lines: [Substring]) {
@@ -23,6 +27,27 @@ struct OpenSSHConfiguration: Hashable, Sendable {
   func all(_ option: String) -> [String] { values[option] ?? [] }
 
   func isOn(_ option: String) -> Bool { self[option] == "yes" || self[option] == "true" }
+
+  var hasControlMaster: Bool { self["controlpath"].map { access($0, F_OK) == 0 } ?? false }
+
+  /// The options whose values differ, apart from the name that was asked for.
+  func differences(from other: OpenSSHConfiguration) -> Set<String> {
+    Set(values.keys).union(other.values.keys).filter { $0 != "host" && all($0) != other.all($0) }
+  }
+
+  /// The arguments that give an option the value that it has here.
+  func arguments(setting option: String) -> [String] {
+    let quoted = all(option).map {
+      "\"" + $0.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
+    }
+    let settings: [String] =
+      switch option {
+      case "setenv": quoted.isEmpty ? [] : [quoted.joined(separator: " ")]
+      case "identityfile", "certificatefile", "identityagent", "controlpath": quoted
+      default: all(option)
+      }
+    return settings.flatMap { ["-o", "\(option)=\($0)"] }
+  }
 
   /// A comma-separated option, such as the allowed ciphers; nil if it is not set.
   func list(_ option: String) -> Set<String>? {

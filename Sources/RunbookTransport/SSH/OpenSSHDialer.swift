@@ -52,14 +52,22 @@ package final class OpenSSHDialer: Dialer {
     _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) throws(TransportError) -> IOChannel {
     let configuration = try configurations.configuration(
-      for: host, by: Deadline(after: .seconds(5)))
+      for: host, by: Deadline(after: max(options.connectTimeout, .seconds(5))))
     let target = SSHTarget(host: host, configuration: configuration, options: options)
-    let deadline = Deadline(after: target.options.connectTimeout)
-    let client = try start(host, command, target.options)
+    guard let log = logs.make() else {
+      throw .unreachable("no place for the messages of ssh: \(systemMessage())")
+    }
+    let askpass = target.prompter.flatMap { Askpass($0, path: log.path) }
+    let client = try start(host, command, target, log, askpass)
     var messages = MessageLines()
     let early: [UInt8]
-    switch client.waitUntilReady(by: deadline, &messages) {
-    case .ready(let bytes): early = bytes
+    switch client.waitUntilReady(target, askpass, &messages) {
+    case .ready(let bytes):
+      early = bytes
+      askpass?.login.succeeded()
+    case .declined:
+      client.dispose()
+      throw target.loginDeclined
     case .ended:
       client.dispose()
       throw OpenSSHFailure(target: target, lines: messages.lines, isLate: false).error
@@ -80,15 +88,16 @@ package final class OpenSSHDialer: Dialer {
   }
 
   private func start(
-    _ host: Host, _ command: String, _ options: SSHOptions
+    _ host: Host, _ command: String, _ target: SSHTarget, _ log: OpenSSHLogs.Log,
+    _ askpass: Askpass?
   ) throws(TransportError) -> OpenSSHClient {
-    guard let log = logs.make() else {
-      throw .unreachable("no place for the messages of ssh: \(systemMessage())")
-    }
+    var options = target.options
+    if askpass == nil { options.prompter = nil }
     let arguments = OpenSSHArguments.make(
-      host: host, command: command, options: options, log: log.path)
+      host: host, command: command, options: options, log: log.path,
+      destination: target.configuration.destination)
     HostLog(host)("starting ssh for \(host.address)")
-    switch OpenSSHClient.start(arguments, log: log) {
+    switch OpenSSHClient.start(arguments, environment: askpass?.environment ?? [:], log: log) {
     case .success(let client): return client
     case .failure(.system(ENOENT)):
       throw OpenSSHConfigurationReader.failure(of: "ssh", .notInstalled)

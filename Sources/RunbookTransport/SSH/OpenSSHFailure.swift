@@ -74,6 +74,11 @@ struct OpenSSHFailure {
     var reason = "\(target.place) refused the login\(detail)"
     if !offered.isEmpty { reason += "; tried " + offered.joined(separator: ", ") }
     for path in encrypted { reason += "; \(path) is encrypted and may be locked" }
+    if target.prompter == nil,
+      detail.contains("password") || detail.contains("keyboard-interactive")
+    {
+      reason += "; a password can only be typed at a terminal"
+    }
     let unlock =
       encrypted.isEmpty
       ? "" : "unlock the encrypted key for this session: eval $(ssh-agent); ssh-add FILE, or "

@@ -51,21 +51,24 @@ struct PrivateKeyFile: Sendable {
       content = container.isEncrypted ? .encrypted : .plain(bytes)
     } else if text.contains("PRIVATE KEY-----") {
       content = text.contains("ENCRYPTED") ? .encrypted : .plain(bytes)
-      if publicKey == nil, text.contains("BEGIN RSA PRIVATE KEY") {
-        publicKey = HostKey(type: "ssh-rsa", blob: [])
+      if publicKey == nil, case .plain = content {
+        let derived = try? Program.run("ssh-keygen", ["-y", "-P", "", "-f", path])
+        publicKey = derived?.lines.first.flatMap { Self.publicKey(in: String($0)) }
       }
     } else {
       content = .unusable("is not a private key")
     }
   }
 
-  var isRSA: Bool { publicKey?.type == "ssh-rsa" }
   var isSecurityKey: Bool { publicKey?.type.hasPrefix("sk-") ?? false }
   /// OpenSSH offers a certificate stored next to the key; libssh2 can't.
   var hasCertificate: Bool { SmallFile.exists(path + "-cert.pub") }
 
   private static func publicLine(_ path: String) -> HostKey? {
-    guard let text = SmallFile.text(path) else { return nil }
+    SmallFile.text(path).flatMap { publicKey(in: $0) }
+  }
+
+  private static func publicKey(in text: String) -> HostKey? {
     let words = text.prefix(16384).split(whereSeparator: \.isWhitespace).prefix(2)
     guard words.count == 2, !words[0].hasPrefix("-----") else { return nil }
     guard let key = HostKey(type: words[0], base64: words[1]), HostKey(blob: key.blob) == key

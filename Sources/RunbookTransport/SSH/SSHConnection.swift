@@ -9,7 +9,7 @@ import RunbookSystem
 final class SSHConnection {
   let session: OpaquePointer
   let target: SSHTarget
-  let deadline: Deadline
+  private(set) var deadline: Deadline
   let socket: Int32
   private var isHandedOver = false
 
@@ -51,6 +51,11 @@ final class SSHConnection {
     return count == 0 || count < 0 && errno != EAGAIN && errno != EINTR
   }
 
+  var isLoggedIn: Bool { libssh2_userauth_authenticated(session) != 0 }
+
+  /// The time that a person takes to type does not count.
+  func restartTimeout() { deadline = Deadline(after: target.options.connectTimeout) }
+
   func unreachable(_ reason: String) -> SSHFailure {
     SSHFailure(.unreachable("\(target.place): \(reason)"))
   }
@@ -68,6 +73,13 @@ final class SSHConnection {
     }
     guard let channel = opened else {
       throw unreachable("no channel (\(code)): \(LibSSH2.lastError(of: session))")
+    }
+    for (name, value) in target.configuration.sessionEnvironment {
+      // Like `ssh`, carry on if the server does not accept a variable.
+      _ = try drive("sending the variable \(name)") {
+        libssh2_channel_setenv_ex(
+          channel, name, UInt32(name.utf8.count), value, UInt32(value.utf8.count))
+      }
     }
     let started = try drive("starting the shell") {
       libssh2_channel_process_startup(
@@ -224,15 +236,17 @@ extension SSHConnection {
 }
 
 extension SSHConnection {
-  /// Logs in with the first key that the host takes.
-  func logIn() throws(SSHFailure) {
-    var loginKeys = LoginKeys(target: target, deadline: deadline)
+  /// Logs in with the first key that the host takes, then with what the operator types.
+  func logIn(with loginKeys: inout LoginKeys) throws(SSHFailure) {
     if let reason = loginKeys.certificateReason {
       throw SSHFailure(
         .refused(
           "\(target.place): \(reason)", remedy: "use --transport openssh"), beyondLibSSH2: reason)
     }
-    while let candidate = loginKeys.next() {
+    let passwords = PasswordLogin(self)
+    // The list costs a round trip, so ask first only if there is a choice.
+    var methods = passwords == nil ? nil : try loginMethods()
+    while methods?.contains("publickey") ?? true, let candidate = loginKeys.next() {
       let code: Int32
       switch candidate {
       case .file(let file, let text): code = try offer(text, of: file)
@@ -248,23 +262,29 @@ extension SSHConnection {
         loginKeys.notes.append("the host ended the login after that many keys (MaxAuthTries)")
         throw loginKeys.failure
       }
+      // This is how libssh2 reports that the key was right, but a second factor is required.
+      if code == LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED { methods = try loginMethods() }
     }
-    if let methods = try otherMethods() {
-      loginKeys.notes.append("without a key it would take \(methods), which reprise can't answer")
+    if methods == nil { methods = try loginMethods() }
+    let others = (methods ?? []).filter { $0 != "publickey" }
+    if isLoggedIn { return }
+    if try passwords?.logIn(by: others) == true { return }
+    if !others.isEmpty {
+      loginKeys.notes.append(
+        "it also offers \(others.joined(separator: ", "))"
+          + (passwords == nil ? "; a password can only be typed at a terminal" : ""))
     }
     throw loginKeys.failure
   }
 
-  /// The login methods that the host offers other than keys; nil if none, or if it has disconnected.
-  private func otherMethods() throws(SSHFailure) -> String? {
+  /// The methods that can continue the login: none if it is complete, nil if the host has disconnected.
+  private func loginMethods() throws(SSHFailure) -> [String]? {
     var list: UnsafeMutablePointer<CChar>?
     _ = try drive("asking for other ways to log in") {
       list = libssh2_userauth_list(session, target.user, UInt32(target.user.utf8.count))
-      return list == nil ? libssh2_session_last_errno(session) : 0
+      return list == nil && !isLoggedIn ? libssh2_session_last_errno(session) : 0
     }
-    guard let list else { return nil }
-    let methods = String(cString: list).split(separator: ",").filter { $0 != "publickey" }
-    return methods.isEmpty ? nil : methods.joined(separator: ", ")
+    return isLoggedIn ? [] : list.map { String(cString: $0).split(separator: ",").map(String.init) }
   }
 
   private func offer(_ text: [UInt8], of file: PrivateKeyFile) throws(SSHFailure) -> Int32 {

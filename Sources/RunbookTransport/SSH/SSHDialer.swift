@@ -13,19 +13,22 @@ package final class SSHDialer: Dialer {
   private let connectors: ConnectorPool
   private let threads: IOThreads
   private let sendBuffer: Int32?
+  /// Refuses, before connecting, every host that `ssh` would treat differently.
+  private let defersToOpenSSH: Bool
 
   /// - Parameter sendBuffer: a small one makes the system take bytes slowly, as a bad network
   ///   does.
   init(
     options: SSHOptions = SSHOptions(), configurations: OpenSSHConfigurationReader? = nil,
     connectors: ConnectorPool = ConnectorPool(),
-    threads: IOThreads = IOThreads(), sendBuffer: Int32? = nil
+    threads: IOThreads = IOThreads(), sendBuffer: Int32? = nil, defersToOpenSSH: Bool = false
   ) {
     self.options = options
     self.configurations = configurations ?? OpenSSHConfigurationReader(options: options)
     self.connectors = connectors
     self.threads = threads
     self.sendBuffer = sendBuffer
+    self.defersToOpenSSH = defersToOpenSSH
   }
 
   package func dial(
@@ -66,6 +69,11 @@ package final class SSHDialer: Dialer {
   ) throws(SSHFailure) -> IOChannel {
     let target = try target(for: host, by: Deadline(after: options.connectTimeout))
     let deadline = Deadline(after: target.options.connectTimeout)
+    var keys = LoginKeys(target: target, deadline: deadline)
+    if defersToOpenSSH, let gap = gap(for: target, &keys, by: deadline) {
+      throw SSHFailure(
+        .refused("libssh2 can't \(gap)", remedy: "use --transport openssh"), beyondLibSSH2: gap)
+    }
     target.log("connecting to \(target.place)")
     let socket: Int32
     do {
@@ -76,7 +84,7 @@ package final class SSHDialer: Dialer {
     }
     let connection = try SSHConnection(socket: socket, target: target, deadline: deadline)
     try connection.handshake(knownHosts)
-    try connection.logIn()
+    try connection.logIn(with: &keys)
     let channel = try connection.start(command)
     guard let thread = threads.assign() else {
       throw connection.unreachable("this process can't start another thread or was shut down")
@@ -84,6 +92,14 @@ package final class SSHDialer: Dialer {
     let handover = connection.handOver(channel)
     let member = thread.adopt { SSHSessionMember(handover, receive: receive) }
     return IOChannel(thread: thread, member: member, patience: target.options.connectTimeout)
+  }
+
+  private func gap(for target: SSHTarget, _ keys: inout LoginKeys, by deadline: Deadline) -> String?
+  {
+    if let gap = LibSSH2Support.gap(in: target.configuration) { return gap }
+    keys.orderLikeOpenSSH()
+    // The handshake reports a known_hosts file that can't be read.
+    return keys.gap ?? (try? knownHosts.keys(for: target, by: deadline)).flatMap(LibSSH2Support.gap)
   }
 
   private func target(for host: Host, by deadline: Deadline) throws(SSHFailure) -> SSHTarget {

@@ -1,7 +1,7 @@
 /// The SSH options from the command line, the same for all hosts.
 ///
 /// Everything else comes from the user's OpenSSH configuration, as `ssh -G` reports it.
-package struct SSHOptions: Hashable, Sendable {
+package struct SSHOptions: Sendable {
   /// Private keys to offer, in this order, before anything else. Named keys replace the default
   /// keys of `~/.ssh`; the agent is still asked.
   package var identities: [String]
@@ -21,6 +21,8 @@ package struct SSHOptions: Hashable, Sendable {
   package var agentSocket: String?
   /// Read instead of the user's and the system's configuration, as with `ssh -F`.
   package var configurationFile: String?
+  /// Asks for passwords and passphrases; nil if nobody is at a terminal.
+  package var prompter: LoginPrompter?
 
   package init(
     identities: [String] = [], knownHostsFile: String? = nil, acceptNewHostKeys: Bool = false,

@@ -18,7 +18,7 @@ struct SSHTarget: Sendable {
   init(host: Host, configuration: OpenSSHConfiguration, options: SSHOptions) {
     name = host.name
     // A cached configuration may have been read for another host; then its `hostname` does not apply.
-    let isAlias = configuration["host"] == host.address
+    let isAlias = configuration["host"] == host.address || configuration.destination != nil
     address = isAlias ? configuration["hostname"] ?? host.address : host.address
     port = host.port ?? configuration["port"].flatMap { Int($0) } ?? 22
     hasPortOfColumn = host.port != nil && host.columns["port"] == String(port)
@@ -71,14 +71,15 @@ struct SSHTarget: Sendable {
     userKnownHostsFiles + configuration.files("globalknownhostsfile")
   }
 
-  /// Key files to offer, in order. Keys named on the command line replace the others.
+  /// Key files to offer, in order. As with `ssh -i`, keys on the command line replace only the default ones.
   var identityFiles: [String] {
-    if !options.identities.isEmpty {
-      return options.identities.map(OpenSSHConfiguration.expandTilde)
-    }
-    return configuration.all("identityfile").compactMap {
-      IdentityFileName.expand($0, for: self)
-    }
+    options.identities.map(OpenSSHConfiguration.expandTilde)
+      + configuredIdentities.compactMap { IdentityFileName.expand($0, for: self) }
+  }
+
+  private var configuredIdentities: [String] {
+    options.identities.isEmpty || configuration.customized.contains("identityfile")
+      ? configuration.all("identityfile") : []
   }
 
   /// The agent's socket; nil where none is to be asked.
@@ -121,11 +122,9 @@ extension SSHTarget {
     if configuration["knownhostscommand"] != nil { return "ask a KnownHostsCommand" }
     if configuration["revokedhostkeys"] != nil { return "read RevokedHostKeys" }
     if !configuration.all("certificatefile").isEmpty { return "log in with a CertificateFile" }
-    if options.identities.isEmpty,
-      let name = configuration.all("identityfile").first(where: {
-        IdentityFileName.expand($0, for: self) == nil
-      })
-    {
+    if let name = configuredIdentities.first(where: {
+      IdentityFileName.expand($0, for: self) == nil
+    }) {
       return "expand the IdentityFile \(name)"
     }
     if let pkcs11 = configuration["pkcs11provider"] { return "use the PKCS#11 provider \(pkcs11)" }
