@@ -3,6 +3,7 @@ import Glibc
 import Runbook
 import RunbookApp
 import RunbookSystem
+import RunbookTransport
 
 /// The command line. Every subcommand has a file in `Commands`.
 struct Reprise: ParsableCommand {
@@ -50,6 +51,7 @@ enum Main {
   @MainActor static func main() async {
     Descriptors.openMissing()
     ProcessLimits.adjust()
+    Askpass.serveIfRequested()
     // A closed pipe must be an error from write(2), not a signal that would kill the engine.
     signal(SIGPIPE, SIG_IGN)
     let words = CommandLine.arguments.dropFirst()

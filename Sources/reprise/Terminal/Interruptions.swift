@@ -55,7 +55,7 @@ final class Interruptions: Sendable {
     let source = DispatchSource.makeReadSource(fileDescriptor: 0, queue: queue)
     source.setEventHandler { [self] in
       var buffer = [UInt8](repeating: 0, count: 1024)
-      let count = read(0, &buffer, buffer.count)
+      guard let count = HiddenInput.readOther(into: &buffer) else { return }
       if count > 0 {
         answer(String(decoding: buffer[..<count], as: UTF8.self))
       } else {

@@ -54,7 +54,7 @@ struct LiveRenderer: Renderer {
     // Redrawing erases a half-typed answer, so during a question redraw only if something changed.
     let pause = view.question == nil ? 1000 : 3_600_000
     guard isDirty || now.milliseconds - lastDrawn.milliseconds >= pause else { return }
-    draw(at: now)
+    HiddenInput.unlessPrompting { draw(at: now) }
   }
 
   mutating func close(at now: Timestamp) {
@@ -74,7 +74,9 @@ struct LiveRenderer: Renderer {
       view.state.runID.isEmpty
       ? [] : view.frame(width: room, height: max(3, height - 1), now: now)
     var text = "\r"
-    let rows = rowsDrawn(width) + typedLines
+    // Prompts that came before the first frame stay on the screen.
+    let prompts = HiddenInput.takeRows()
+    let rows = rowsDrawn(width) + typedLines + (drawn.isEmpty ? 0 : prompts)
     if rows > 0 { text += "\u{1B}[\(min(rows, height - 1))A" }
     // Notices are not truncated and may wrap over several rows.
     if !notices.isEmpty { text += "\u{1B}[J" }
