@@ -89,6 +89,13 @@ let package = Package(
     .executableTarget(
       name: "bench-language", dependencies: ["LanguageFuzzing"],
       path: "Benchmarks/bench-language"),
+    .executableTarget(
+      name: "bench-journal", dependencies: ["Runbook", "RunbookStore"],
+      path: "Benchmarks/bench-journal"),
+    .executableTarget(
+      name: "bench-libraries",
+      dependencies: ["RunbookSystem", .product(name: "Subprocess", package: "swift-subprocess")],
+      path: "Benchmarks/bench-libraries"),
     .testTarget(
       name: "RunbookCoreTests", dependencies: ["Runbook", "RunbookTestSupport"]),
     .testTarget(
