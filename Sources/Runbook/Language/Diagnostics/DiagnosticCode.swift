@@ -66,6 +66,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case shellSyntax = "R316"
   case shellcheck = "R317"
   case missingFile = "R318"
+  case batchSelection = "R330"
 
   case inventoryHeader = "R401"
   case inventoryRow = "R402"
@@ -373,6 +374,12 @@ extension DiagnosticCode {
     Where shellcheck is installed, `check` shows what it finds. These are warnings: nothing keeps \
     the runbook from running. Where something is meant, `# shellcheck disable=SC2086` on the line \
     before says so.
+    """,
+    .batchSelection:
+      """
+    Inside `rolling db`, `db` means the current batch. A `from output` group that selects from `db` \
+    and is first used there contains only hosts of that batch, so a step such as "drain via the \
+    leader" is skipped for all other batches. Select the leader from a second group with the same hosts.
     """,
     .missingFile:
       """
