@@ -39,6 +39,18 @@ struct RehearsalTests {
     #expect(long < 6 * short, "\(short) and \(long) events")
   }
 
+  @Test(arguments: ["db1", "db2"])
+  func anExpectedCheckFailureIsNoFinding(on host: String) async throws {
+    let runbook = try TestRunbook(
+      "step a on db { run `a` check `c` rollback { run `undo` check `undone` } }", hosts: 2)
+    let text = "test t { step a on \"\(host)\" { check fails } expect failed }"
+    let (tests, _) = TestCompiler.compile(
+      SourceFile(name: "test.test", text: text), for: runbook.plan, hosts: ["db1", "db2"])
+    let test = try #require(tests.first)
+    let examination = try await Examination(Rehearsal(test, runbook.plan, runbook.binding))
+    #expect(examination.findings == [])
+  }
+
   /// A power cut also hits the parallel step, and a failed attempt leaves nothing for a check to see.
   @Test func aCheckIsNotBlamedForAnActionThatNeverTookEffect() async throws {
     let runbook = try TestRunbook(

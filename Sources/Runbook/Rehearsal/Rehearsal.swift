@@ -208,7 +208,7 @@ package struct Rehearsal: Sendable {
         continue
       }
       let state = await simulation.state
-      let options = decisions(state, hosts.now.done, denied, &asked)
+      let options = decisions(state, hosts, denied, &asked)
       let isAnswered =
         !options.accepted.isEmpty || !options.rerun.isEmpty || !options.approved.isEmpty
       if case .stopped = end, isAnswered {
@@ -256,13 +256,15 @@ package struct Rehearsal: Sendable {
 
   /// The decisions of a simulated operator who has inspected the hosts.
   private func decisions(
-    _ state: RunState, _ done: [TestCase.Place: Timestamp], _ denied: Set<StepPath>,
+    _ state: RunState, _ hosts: RehearsedHosts, _ denied: Set<StepPath>,
     _ asked: inout [TaskID: Question]
   ) -> ResumeOptions {
     var options = ResumeOptions()
     for id in state.unsettled {
       let isUndone = state.tasks[id].map { $0.undo != .none } ?? false
-      let isDone = done[TestCase.Place(id.step, on: id.host)] != nil
+      let place = TestCase.Place(id.step, on: id.host)
+      // An operator does not accept an action whose result is wrong.
+      let isDone = hosts.now.done[place] != nil && (isUndone || !hosts.failsCheck(at: place))
       if let doubt = state.tasks[id]?.doubt { asked[id] = Question(doubt: doubt, isDone: isDone) }
       let task = TaskName(id.description)
       if isDone != isUndone { options.accepted.append(task) } else { options.rerun.append(task) }

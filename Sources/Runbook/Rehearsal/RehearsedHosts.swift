@@ -143,6 +143,11 @@ final class RehearsedHosts: Sendable {
     }
   }
 
+  /// Whether the test says that a `check` of this task fails, even after its action.
+  func failsCheck(at place: TestCase.Place) -> Bool {
+    given(place, \.checks).contains { if case .bad = $0 { true } else { false } }
+  }
+
   /// The test's answers for a task. Later entries override earlier ones.
   private func given<Answer>(
     _ place: TestCase.Place, _ answers: (TestCase.Answers) -> [Answer]

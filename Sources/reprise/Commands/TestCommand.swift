@@ -77,7 +77,8 @@ struct TestCommand: Command {
     var line = Line()
     line.append((failed.isEmpty ? ShownState.done : .failed).glyph)
     line.append(" \(tests) of \(runbooks)")
-    line.append(failed.isEmpty ? ": all pass" : ", not well: \(Words.list(failed, most: 20))")
+    line.append(failed.isEmpty ? ": all pass" : ", failed: \(Words.list(failed, most: 20))")
+    if on == nil { line.append(" (simulated, no code ran)") }
     return [line]
   }
 }

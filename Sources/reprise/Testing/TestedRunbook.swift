@@ -122,8 +122,9 @@ struct TestedRunbook {
     line.append((test.errors.isEmpty ? ShownState.done : .failed).glyph)
     line.append(" \(name)", .strong)
     line.append("  \(test.test.title ?? test.test.name)")
+    if !isOnHosts { line.append("  simulated, no code ran") }
     if let examination = test.examination, examination.interruptions > 0 {
-      var text = "  interrupted \(Words.count(examination.interruptions, "time"))"
+      var text = "; interrupted \(Words.count(examination.interruptions, "time"))"
       if examination.leftOut > 0 {
         text += ", not at \(examination.leftOut) of its \(examination.run.facts.count) events"
       }
