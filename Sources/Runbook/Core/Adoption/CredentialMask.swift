@@ -43,7 +43,7 @@ struct CredentialMask {
   private static func isUsedBySteps(_ name: String, _ plan: Plan, _ binding: Binding) -> Bool {
     let index = PlanIndex(plan)
     let facets = StepFacets(plan: plan, binding: binding, index: index)
-    return index.steps.contains { step in facets.of(step).contains { $0.name == "$" + name } }
+    return index.steps.contains { facets.of($0).worded.contains { $0.name == "$" + name } }
   }
 }
 

@@ -29,16 +29,21 @@ package struct PlanDifference: Hashable, Sendable {
   package init(
     from old: Plan, _ oldBinding: Binding, to new: Plan, _ newBinding: Binding
   ) {
+    if old == new, oldBinding == newBinding { return }
     let (before, after) = (PlanIndex(old), PlanIndex(new))
     let was = StepFacets(plan: old, binding: oldBinding, index: before)
     let becomes = StepFacets(plan: new, binding: newBinding, index: after)
     var fresh = after.steps.filter { before.step($0.path) == nil }
+      .map { (path: $0.path, facets: becomes.of($0)) }
     for step in before.steps {
       let facets = was.of(step)
       if let now = after.step(step.path) {
-        let parts = Self.parts(facets, becomes.of(now))
+        let edited = becomes.of(now)
+        let parts =
+          facets.worded == edited.worded
+          ? Self.parts(facets.raw, edited.raw) : Self.parts(facets.worded, edited.worded)
         if !parts.isEmpty { changed.append(Change(step: step.path, parts: parts)) }
-      } else if let twin = fresh.firstIndex(where: { becomes.of($0) == facets }) {
+      } else if let twin = fresh.firstIndex(where: { $0.facets == facets }) {
         renamed.append(Renaming(old: step.path, new: fresh.remove(at: twin).path))
       } else {
         removed.append(step.path)

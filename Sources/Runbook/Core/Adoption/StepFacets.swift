@@ -16,7 +16,19 @@ struct StepFacets {
   let binding: Binding
   let index: PlanIndex
 
-  func of(_ step: Step) -> [Facet] {
+  struct Behaviour: Equatable {
+    /// In the runbook's words, with the hosts and values that the step's names resolve to.
+    var worded: [Facet]
+    /// Complete, and shown for a difference that has no wording.
+    var raw: [Facet]
+  }
+
+  func of(_ step: Step) -> Behaviour {
+    let contents = StepContents(step)
+    return Behaviour(worded: wording(of: step) + names(in: step, contents), raw: contents.values)
+  }
+
+  private func wording(of step: Step) -> [Facet] {
     var facets: [Facet] = []
     func add(_ name: String, _ text: String?) {
       if let text { facets.append(Facet(name, text)) }
@@ -50,7 +62,7 @@ struct StepFacets {
     if step.keepsNothing ?? false { add("keep", "nothing") }
     if step.rerunIfInterrupted { add("if interrupted", "rerun") }
     if step.onFailure != .stop { add("on failure", step.onFailure.rawValue) }
-    return facets + names(in: step)
+    return facets
   }
 
   /// All that steps may depend on without naming it: inputs, sources of secrets, `shell`, arguments of parts.
@@ -113,26 +125,20 @@ struct StepFacets {
   // MARK: - Names
 
   /// The meanings of the names that the step mentions: a changed input default changes the step too.
-  private func names(in step: Step) -> [Facet] {
+  private func names(in step: Step, _ contents: StepContents) -> [Facet] {
     guard step.environment < plan.environments.count else { return [] }
     let table = plan.environments[step.environment]
-    var words: Set<Substring> = []
-    for code in step.codes { words.formUnion(Self.words(of: code.text)) }
-    for template in step.templates { words.formUnion(template.names.map { $0[...] }) }
-    for expression in step.expressions { words.formUnion(expression.names.map { $0[...] }) }
-    for amount in step.amounts {
-      if case .name(let name) = amount { words.insert(name[...]) }
-    }
+    let words = contents.names
     var facets: [Facet] = []
     for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {
       let forms = [name, name + "_addresses", name + "_by_host"]
-      guard forms.contains(where: { words.contains($0[...]) }) else { continue }
+      guard forms.contains(where: words.contains) else { continue }
       facets.append(Facet("$" + name, text(of: meaning)))
     }
     // If the code calls any `shell` function, all of `shell` counts, since functions can call each other.
-    if step.codes.contains(where: \.isShell), !table.shell.isEmpty,
+    if contents.hasShellCode, !table.shell.isEmpty,
       !words.isDisjoint(
-        with: Self.functions(of: table.shell).union((table.shellTexts ?? []).map { $0[...] }))
+        with: Self.functions(of: table.shell).union(table.shellTexts ?? []))
     {
       facets.append(Facet("shell", table.shell))
     }
@@ -149,50 +155,14 @@ struct StepFacets {
     }
   }
 
-  static func words(of text: String) -> [Substring] {
-    text.split { !($0.isLetter || $0.isNumber || $0 == "_") }
-  }
-
   /// The function names: every word before `()`.
-  private static func functions(of shell: String) -> Set<Substring> {
-    var result: Set<Substring> = []
-    var rest = shell[...]
-    while let mark = rest.firstIndex(of: "(") {
-      let name = words(of: String(rest[..<mark])).last
-      rest = rest[rest.index(after: mark)...]
-      if let name, rest.drop(while: \.isWhitespace).first == ")" { result.insert(name) }
-    }
-    return result
-  }
-}
-
-extension Step {
-  private var allChecks: [Check] { requires + unless + checks + rollbackChecks }
-
-  fileprivate var templates: [Template] {
-    var result = user.map { [$0] } ?? []
-    for check in allChecks {
-      switch check.subject {
-      case .code(_, let says): result += [says].compactMap { $0 }
-      case .tcp(let address): result.append(address)
-      case .http(let url, _, let says): result += [url] + [says].compactMap { $0 }
-      case .expression: break
-      }
-    }
-    return result + (action?.templates ?? [])
-  }
-
-  fileprivate var expressions: [Expression] {
-    [when, condition].compactMap { $0 }
-      + allChecks.compactMap { check in
-        if case .expression(let expression) = check.subject { return expression }
-        return nil
-      }
-  }
-
-  fileprivate var amounts: [Amount] {
-    [timeout, retry?.attempts, retry?.every, retry?.upTo].compactMap { $0 }
-      + allChecks.flatMap { [$0.length, $0.within, $0.every].compactMap { $0 } }
+  private static func functions(of shell: String) -> Set<String> {
+    let pieces = shell.utf8.split(separator: UInt8(ascii: "("), omittingEmptySubsequences: false)
+    return Set(
+      zip(pieces, pieces.dropFirst()).compactMap { before, after in
+        guard after.first(where: { $0 > 0x20 }) == UInt8(ascii: ")") else { return nil }
+        return before.split { !isWordByte($0) }.last.map { String(Substring($0)) }
+      })
   }
 }
 
