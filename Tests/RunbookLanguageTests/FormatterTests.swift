@@ -7,7 +7,12 @@ import Testing
   @Test(arguments: Fixture.all)
   func formattingAgainChangesNothing(_ name: String) throws {
     let source = try #require(Fixture(name: name).source)
-    guard let text = Formatter.format(source).text else { return }
+    guard Parser.parse(source, isSite: false).parser.diagnostics.isEmpty else {
+      #expect(!name.hasPrefix("good-"))
+      #expect(Formatter.format(source).text == nil)
+      return
+    }
+    let text = try #require(Formatter.format(source).text)
     #expect(Formatter.format(SourceFile(name: source.name, text: text)).text == text)
   }
 
@@ -15,9 +20,11 @@ import Testing
   func formattingKeepsThePlan(_ name: String) throws {
     let fixture = Fixture(name: name)
     let source = try #require(fixture.source)
-    guard let plan = fixture.compile()?.plan, let text = Formatter.format(source).text else {
+    guard let plan = fixture.compile()?.plan else {
+      #expect(!name.hasPrefix("good-"))
       return
     }
+    let text = try #require(Formatter.format(source).text)
     let other = fixture.compile(SourceFile(name: source.name, text: text))
     let formatted = try #require(other?.plan)
     #expect(LanguageProbe.withoutPlaces(plan) == LanguageProbe.withoutPlaces(formatted))

@@ -28,7 +28,9 @@ import Testing
   @Test(arguments: ["$(", "${a:-", "\"$(", "`", "$((", "case x in y) ", "<<E\n$("])
   func deepCodeIsNoStackOverflow(_ opening: String) {
     let code = String(repeating: opening, count: 20_000)
-    _ = codes("runbook r {\n  step s {\n    check ```\n      \(code)\n    ```\n  }\n}\n")
+    // The scan still reports what precedes the deep part, and the next step is checked too.
+    let steps = "step s { check ```\necho $before\n\(code)\n```\n} step t { run `true` }"
+    #expect(codes("runbook r { \(steps) }") == [.unknownVariable, .missingRollback])
   }
 
   @Test func partsThatMultiplyAreBounded() {
