@@ -41,9 +41,17 @@ struct MentionFinder {
   private let file: SourceFile
   let tree: FileSyntax?
   private(set) var mentions: [Mention] = []
+  /// The paths of the files with its code, and of those that `shell from file` names.
+  private(set) var scripts: [String] = []
+  private(set) var libraries: [String] = []
 
   init(_ file: SourceFile) {
     self.file = file
+    if file.isScript {
+      tree = nil
+      takeCommands(of: CodeText.code(ofScript: file))
+      return
+    }
     tree = Parser.parse(file, isSite: file.isSite).tree
     guard let tree else { return }
     if tree.kind == .part { declare(.part, .part(tree.name.text), tree.name, tree.documentation) }
@@ -104,7 +112,9 @@ struct MentionFinder {
       declare(.input, .value(input.name.text), input.name, input.documentation)
     case .secret(let secret): declare(.secret, .value(secret.name.text), secret.name)
     case .hosts(let hosts): take(hosts)
-    case .shell(let code, _): take(code)
+    case .shell(let code, _):
+      take(code)
+      if let path = code.path?.literal { libraries.append(path) }
     case .shellText(_, let path, _): takeFile(path)
     case .lock(let lock):
       take(lock.text)
@@ -247,9 +257,10 @@ struct MentionFinder {
   private mutating func take(_ string: StringSyntax?) {
     for piece in string?.pieces ?? [] {
       guard case .name(let name) = piece.content else { continue }
-      let start =
-        piece.range.start + (file.bytes[piece.range.start + 1] == UInt8(ascii: "{") ? 2 : 1)
-      read(Name(text: name, range: SourceRange(start, start + name.utf8.count)))
+      read(
+        Name(
+          text: name, range: VariableReference(file.bytes[piece.range.start..<piece.range.end]).name
+        ))
     }
   }
 
@@ -264,7 +275,10 @@ struct MentionFinder {
   /// Records every `$name` and `${name…`, even in single quotes: they may be meant for another shell.
   private mutating func take(_ code: CodeSyntax?) {
     guard let code else { return }
-    if let path = code.path { return takeFile(path) }
+    if let path = code.path {
+      if let path = path.literal { scripts.append(path) }
+      return takeFile(path)
+    }
     let isShell = ShellCode.interpreter(of: code.text).isShell
     let bytes = file.bytes
     var offset = code.range.start

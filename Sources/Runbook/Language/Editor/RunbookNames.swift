@@ -18,6 +18,8 @@ package struct RunbookNames {
     var declarations: [Mention.Subject: Mention] = [:]
     /// The parts that it uses.
     var parts: [String] = []
+    var scripts: [String] = []
+    var libraries: [String] = []
   }
 
   /// The text of `site.runbook` or `parts/NAME.runbook`.
@@ -31,7 +33,9 @@ package struct RunbookNames {
   private mutating func names(in file: SourceFile) -> Names {
     if let names = known[file.name] { return names }
     let finder = MentionFinder(file)
-    var names = Names(file: file, tree: finder.tree, mentions: finder.mentions)
+    var names = Names(
+      file: file, tree: finder.tree, mentions: finder.mentions, scripts: finder.scripts,
+      libraries: finder.libraries)
     for mention in names.mentions {
       if mention.kind != nil, names.declarations[mention.subject] == nil {
         names.declarations[mention.subject] = mention
@@ -48,6 +52,13 @@ package struct RunbookNames {
 
   private mutating func part(_ name: String) -> Names? { names(of: "parts/\(name).runbook") }
 
+  /// The files that `shell from file` loads into a file, the one that takes precedence first.
+  private mutating func libraries(of names: Names) -> [Names] {
+    names.libraries.reversed().compactMap(text).map {
+      self.names(in: SourceFile(name: $0.name, bytes: $0.bytes, isScript: true))
+    }
+  }
+
   private mutating func target(of mention: Mention, in names: Names) -> Target? {
     let subject = mention.subject
     switch subject {
@@ -59,11 +70,9 @@ package struct RunbookNames {
     case .parameter(let name, let part):
       return self.part(part).map { Target(file: $0.file, subject: .value(name)) }
     case .function:
-      if names.declarations[subject] != nil { return Target(file: names.file, subject: subject) }
-      guard let site = self.names(of: "site.runbook"), site.declarations[subject] != nil else {
-        return nil
-      }
-      return Target(file: site.file, subject: subject)
+      return [names, self.names(of: "site.runbook")].compactMap(\.self)
+        .flatMap { [$0] + libraries(of: $0) }.first { $0.declarations[subject] != nil }
+        .map { Target(file: $0.file, subject: subject) }
     }
   }
 
@@ -280,6 +289,10 @@ package struct RunbookNames {
       try refuseAssignments(of: old, in: file, around: places)
       if value(old, in: names(in: file)) == wanted {
         try refuseOtherWords(old, in: file, but: places)
+        for script in names(in: file).scripts.compactMap(text)
+        where SecretFlow.words(of: String(decoding: script.bytes, as: UTF8.self)).contains(old) {
+          throw Refusal(reason: "`\(old)` also appears in \(script.name): rename it by hand")
+        }
       }
       edits += own
     }
@@ -441,11 +454,13 @@ package struct RunbookNames {
         }
       }
     }
-    add(names) { _ in true }
+    for file in [names] + libraries(of: names) { add(file) { _ in true } }
     for part in names.parts {
       if let part = self.part(part) { add(part) { $0 == .output } }
     }
-    if !names.file.isSite, let site = self.names(of: "site.runbook") { add(site) { _ in true } }
+    if !names.file.isSite, let site = self.names(of: "site.runbook") {
+      for file in [site] + libraries(of: site) { add(file) { _ in true } }
+    }
     return found
   }
 }

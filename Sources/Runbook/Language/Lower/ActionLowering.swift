@@ -67,7 +67,7 @@ struct ActionLowering: FilePass {
         help: "a relative path begins in the directory of the runbook")
       return Template(text: "")
     }
-    guard let whole = String(validating: file.bytes, as: UTF8.self) else {
+    guard String(validating: file.bytes, as: UTF8.self) != nil else {
       report(
         .notUTF8, "`\(name)` is not UTF-8", path.range,
         help: "save it as UTF-8, or copy it as it is: `upload \"\(name)\" to \"…\"`")
@@ -85,28 +85,17 @@ struct ActionLowering: FilePass {
     var missing = Dictionary(names.map { ($0.text, $0.range) }) { first, _ in first }
     let known = missing
     var pieces: [StringSyntax.Piece] = []
-    var rest = whole[...]
-    var text = ""
-    while let dollar = rest.firstIndex(of: "$") {
-      text += rest[..<dollar]
-      rest = rest[dollar...]
-      let hasBrace = rest.dropFirst().first == "{"
-      let word = rest.dropFirst(hasBrace ? 2 : 1).prefix {
-        $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")
-      }
-      let isClosed = !hasBrace || rest[word.endIndex...].first == "}"
-      guard isClosed, let range = known[String(word)] else {
-        text += "$"
-        rest = rest.dropFirst()
-        continue
-      }
-      missing[String(word)] = nil
-      pieces.append(.init(content: .text(text), range: path.range))
-      pieces.append(.init(content: .name(String(word)), range: range))
-      text = ""
-      rest = rest[word.endIndex...].dropFirst(hasBrace ? 1 : 0)
+    var rest = 0
+    for (start, reference) in VariableReference.all(in: file.bytes[...]) {
+      let word = file.text(reference.name)
+      guard let end = reference.end, let range = known[word] else { continue }
+      missing[word] = nil
+      pieces.append(.init(content: .text(file.text(SourceRange(rest, start))), range: path.range))
+      pieces.append(.init(content: .name(word), range: range))
+      rest = end
     }
-    pieces.append(.init(content: .text(text + rest), range: path.range))
+    pieces.append(
+      .init(content: .text(file.text(SourceRange(rest, file.bytes.count))), range: path.range))
     for (word, range) in missing.sorted(by: { $0.value.start < $1.value.start }) {
       report(
         .unused, "`$\(word)` does not stand in `\(name)`", range,

@@ -142,34 +142,22 @@ struct StringParser: Grammar {
 
   /// `$name`, `${name}` or `$$`.
   private func dollar(at start: Int, _ end: Int) -> Dollar {
-    var offset = start + 1
-    if offset < end, cursor.bytes[offset] == UInt8(ascii: "$") { return .sign }
-    let isBraced = offset < end && cursor.bytes[offset] == UInt8(ascii: "{")
-    if isBraced { offset += 1 }
-    let nameStart = offset
-    while offset < end,
-      isLowerLetter(cursor.bytes[offset]) || offset > nameStart && isNamePart(cursor.bytes[offset])
-    {
-      offset += 1
+    let text = cursor.bytes[start..<end]
+    if text.starts(with: "$$".utf8) { return .sign }
+    let reference = VariableReference(text, isLowerCase: true)
+    if let after = reference.end {
+      return .name(file.text(reference.name), SourceRange(start, after))
     }
-    let isNamed = offset > nameStart
-    let isClosed = !isBraced || offset < end && cursor.bytes[offset] == UInt8(ascii: "}")
-    if isNamed, isClosed {
-      let name = file.text(SourceRange(nameStart, offset))
-      return .name(name, SourceRange(start, isBraced ? offset + 1 : offset))
-    }
+    let nameStart = reference.name.start
+    var offset = reference.name.end
     while offset < end, isWordPart(cursor.bytes[offset]) { offset += 1 }
     for word in CodeWords(cursor.bytes[nameStart..<offset]) { errors.lose(word: word) }
     let help =
-      isBraced && isNamed
+      reference.isBraced && !reference.name.isEmpty
       ? "close it: `${\(file.text(SourceRange(nameStart, offset)))}`"
       : "write `$$` for a dollar; only `$name` and `${name}` are replaced, by names of the runbook"
     errors.report(
       .badDollar, "this `$` is followed by no name", SourceRange(start, offset), help: help)
     return .damaged(offset)
-  }
-
-  private func isNamePart(_ byte: UInt8) -> Bool {
-    isLowerLetter(byte) || isDigit(byte) || byte == UInt8(ascii: "_")
   }
 }

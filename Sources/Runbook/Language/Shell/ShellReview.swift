@@ -234,10 +234,11 @@ package struct ShellReview {
   private func splitsList(_ text: String, line: Int, column: Int) -> Bool {
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     guard lines.indices.contains(line - 1) else { return false }
-    let variable = lines[line - 1].dropFirst(column - 1).drop { $0 == "$" || $0 == "{" }
-      .prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+    let rest = Array(lines[line - 1].dropFirst(column - 1).utf8)
+    let name = VariableReference(rest[...]).name
+    let variable = String(decoding: rest[name.start..<name.end], as: UTF8.self)
     return variable.hasSuffix("_addresses") || variable.hasSuffix("_by_host")
-      || lists.contains(String(variable))
+      || lists.contains(variable)
   }
 }
 
