@@ -14,7 +14,7 @@ struct ImportTests {
   }
 
   static let folders = [
-    Folder(name: "Core"),
+    Folder(name: "Core", imports: ["FoundationEssentials"]),
     Folder(name: "Language", uses: ["Core"]),
     Folder(name: "Engine", uses: ["Core"], imports: ["Synchronization"]),
     Folder(name: "Report", uses: ["Core"]),
@@ -29,7 +29,7 @@ struct ImportTests {
     #expect(!files.isEmpty)
     for (file, text) in files {
       let imports = Set(
-        text.matches(of: /(?m)^(?:@\w+ )*import (?:\w+ )?(\w+)/).map { String($0.1) })
+        text.matches(of: /(?m)^(?:@?\w+ )*import (?:\w+ )?(\w+)/).map { String($0.1) })
       #expect(imports.isSubset(of: folder.imports), "\(file)")
     }
   }

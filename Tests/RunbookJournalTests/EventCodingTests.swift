@@ -108,6 +108,14 @@ import Testing
     #expect(accepted > EventSamples.all.count)
   }
 
+  @Test func everyMillisecondIsWrittenExactly() {
+    for millisecond in 0..<1000 {
+      let time = Timestamp(milliseconds: 1_795_469_236_000 + millisecond)
+      #expect(time.rfc3339 == String(format: "2026-11-23T21:27:16.%03dZ", millisecond))
+      #expect(ClockText.utc.dateAndTime(time) == "2026-11-23 21:27:16")
+    }
+  }
+
   @Test func aLineHasTheRunTheNumberAndTheTime() {
     let fact = Fact(
       time: Timestamp(milliseconds: 1_795_469_236_042), event: .driftIgnored(by: "root"))

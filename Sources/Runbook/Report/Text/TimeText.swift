@@ -46,20 +46,17 @@ package struct ClockText: Sendable {
 
   /// `22:07:01`
   package func time(_ time: Timestamp) -> String {
-    let at = (time + offset(time)).parts
-    return "\(two(at.hour)):\(two(at.minute)):\(two(at.second))"
+    (time + offset(time)).timeOfDay
   }
 
   /// `2026-11-23 22:07`
   package func dateAndMinute(_ time: Timestamp) -> String {
-    let at = (time + offset(time)).parts
-    return "\(at.year)-\(two(at.month))-\(two(at.day)) \(two(at.hour)):\(two(at.minute))"
+    String(dateAndTime(time).dropLast(3))
   }
 
   /// `2026-11-23 22:07:01`
   package func dateAndTime(_ time: Timestamp) -> String {
-    let at = (time + offset(time)).parts
-    return "\(at.year)-\(two(at.month))-\(two(at.day)) " + self.time(time)
+    (time + offset(time)).day + " " + self.time(time)
   }
 }
 
