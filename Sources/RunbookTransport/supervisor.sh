@@ -816,17 +816,11 @@ _bury() {
   _forked=$_more
 }
 
-# _l KEY OFFSETS(output errors log) LIMIT ALIVE RUNNER: answers a status request. RUNNER is 1 if the runner
-# got the exchange and the engine has not seen its end. Liveness is checked before the status is read, so an
-# exchange that has just finished is never reported as "dead, and no status".
-_l() {
-  _guard
-  [ $? != 1 ] || return 0
-  _read_boot
-  _wrapper_lives=0 _group_lives=- _user=''
-  _key=$1 _output_from=$2 _error_from=$3 _log_from=$4 _limit=$5
-  _asks=$6 _has_given=$7
+# Sets _wrapper_lives and _group_lives for a status request, and _saw_claim if they come from the claim.
+_check_liveness() {
+  _wrapper_lives=0 _group_lives=- _user='' _saw_claim=''
   if _load "$_key.c"; then
+    _saw_claim=1
     set -- $_identity
     if [ "$3" = "$_boot" ]; then
       [ "$4" = - ] || _user=$4
@@ -848,9 +842,26 @@ _l() {
     done
   fi
   [ "$_asks$_group_lives" != 1- ] || _group_lives=0
+}
+
+# _l KEY OFFSETS(output errors log) LIMIT ALIVE RUNNER: answers a status request. RUNNER is 1 if the runner
+# got the exchange and the engine has not seen its end. Liveness is checked before the status is read, so an
+# exchange that has just finished is never reported as "dead, and no status".
+_l() {
+  _guard
+  [ $? != 1 ] || return 0
+  _read_boot
+  _key=$1 _output_from=$2 _error_from=$3 _log_from=$4 _limit=$5
+  _asks=$6 _has_given=$7
+  _check_liveness
   _claim=a
   [ ! -e "$_key.c" ] && [ ! -s "$_key.b" ] || _claim=t
   _find_output "$_key" && _claim=p
+  if [ "$_claim$_saw_claim" = p ]; then
+    # The action has started since liveness was checked, and must not be reported as "claimed, and dead".
+    _check_liveness
+    _find_output "$_key"
+  fi
   _record=$_status
   if [ ! "$_record" ]; then
     _load "$_key.w"
