@@ -288,8 +288,9 @@ _close_streams() {
     _read_clock
     [ "$_tries" != 20 ] || _patience=$((_now + 200))
     if [ "$_now" -ge "$_patience" ]; then
-      # Leave the copiers running for as long as there are writers.
-      _mark=+ _copier_o='' _copier_e=''
+      _mark=+
+      _drain "$_pipe.o"
+      _drain "$_pipe.e"
       _release_fifos
       return 0
     fi
@@ -299,6 +300,19 @@ _close_streams() {
   # A copier has died. Its replacement (_unblock) must not swallow the next script's output.
   _mark=-
   _release_fifos
+}
+
+# _drain FIFO: discards what a daemon writes there, for as long as it lives; without a reader it would die of
+# SIGPIPE. Descriptor 8 keeps the open from blocking if the last writer has just exited.
+_drain() {
+  [ -p "$1" ] || return 0
+  {
+    {
+      trap '' HUP INT TERM
+      trap - EXIT
+      exec cat <&3 3<&- 4<&- 5<&- 6<&- 7<&- 8<&-
+    } &
+  } >/dev/null 2>&1 8<>"$1" 3<"$1"
 }
 
 # _has_copied PID STREAM: the copier has moved on to this turn's FIFO, or has exited.
