@@ -160,7 +160,7 @@ struct Inquiry {
   mutating func take(_ report: HostReport, now: Timestamp) -> Step {
     switch report {
     case .notStarted(exchange.key, let reason):
-      return .ended(ExchangeEnd(verdict: .notStarted(reason)))
+      return conclude(ExchangeEnd(verdict: .notStarted(reason)))
     case .ended(exchange.key, let end, _, let hasLog):
       return step(follower.ended(end, isRead: !hasLog), now: now)
     case .status(let statusReport) where statusReport.key == exchange.key:
@@ -189,7 +189,22 @@ struct Inquiry {
     case .wait: .wait
     case .requestStatus: requestStatus(now: now)
     case .recover, .take(.doubt): .orphaned
-    case .take(.end(let end, _)): .ended(end)
+    case .take(.end(let end, _)): conclude(end)
     }
+  }
+
+  /// A check that the host could not run can't tell. Without an answer it would appear not to hold.
+  private mutating func conclude(_ end: ExchangeEnd) -> Step {
+    guard case .notStarted(let reason) = end.verdict else { return .ended(end) }
+    for case .probe(let probe) in exchange.items
+    where !answers.contains(where: { $0.stage == probe.stage && $0.index == probe.index }) {
+      guard probe.stage == .check else { break }
+      answers.append(
+        ProbeAnswer(
+          stage: .check, index: probe.index, answer: .cannotTell, status: 126,
+          errorText: Array(reason.utf8)))
+      return .ended(ExchangeEnd(verdict: .checkFailed(probe.index)))
+    }
+    return .ended(end)
   }
 }

@@ -8,14 +8,17 @@ enum ReachScript {
     target=$\(variable)
     \(split)
     if command -v bash >/dev/null 2>&1; then
-      said=$(bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$reach_host" "$reach_port" 2>&1) && exit 0
+      said=$(LC_ALL=C bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$reach_host" "$reach_port" 2>&1) && exit 0
     elif command -v python3 >/dev/null 2>&1; then
       said=$(python3 -c 'import socket, sys
     socket.create_connection((sys.argv[1], int(sys.argv[2])), 30)' \
         "$reach_host" "$reach_port" 2>&1) && exit 0
     elif command -v nc >/dev/null 2>&1; then
-      said=$(nc -w 30 -z "$reach_host" "$reach_port" 2>&1) && exit 0
-      said="$said refused"
+      said=$(nc -v -w 30 -z "$reach_host" "$reach_port" 2>&1) && exit 0
+      # Some builds of BusyBox have neither -v nor -z.
+      case $said in
+        *BusyBox*) said=$(nc -w 30 "$reach_host" "$reach_port" 2>&1 </dev/null) && exit 0 ;;
+      esac
     else
       echo "nothing here can open a connection: bash, python3 or nc is needed" >&2
       exit 3
@@ -49,9 +52,15 @@ enum ReachScript {
         answer = error
     except urllib.error.URLError as error:
         print(error.reason)
-        sys.exit(1 if isinstance(error.reason, ConnectionRefusedError) else 3)
+        sys.exit(7 if isinstance(error.reason, ConnectionRefusedError) else 3)
     print(answer.read(65536).decode("utf-8", "replace"))
-    print(answer.code, end="")' "$target" 2>&1) || { code=$?; printf '%s\\n' "$said"; exit "$code"; }
+    print(answer.code, end="")' "$target" 2>&1) || {
+        code=$?
+        printf '%s\\n' "$said" | tail -n 1
+        # Python exits with 1 on any exception.
+        test "$code" != 7 || exit 1
+        exit 3
+      }
       found=${said##*
     }
       said=${said%
