@@ -42,7 +42,10 @@ let package = Package(
         "Runbook", "RunbookSystem", "CLibSSH2", "CSpawn",
         .product(name: "Logging", package: "swift-log"),
       ],
-      resources: [.embedInCode("supervisor.sh"), .embedInCode("bring.sh")]),
+      resources: [
+        .embedInCode("supervisor.sh"), .embedInCode("places.sh"), .embedInCode("sudo.sh"),
+        .embedInCode("bring.sh"),
+      ]),
     .target(
       name: "RunbookApp",
       dependencies: [

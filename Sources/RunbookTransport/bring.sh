@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2046
+# shellcheck disable=SC2015,SC2046,SC2154
 # Receives an upload on a separate channel: copies standard input to KEY.tu in the state directory. The action
 # of that attempt gets the file as its standard input (supervisor.sh).
 #
@@ -12,7 +12,7 @@ _bring() {
   _N=$1 _f=$4.tu _size=$5
   umask 077
   printf '\n%s G\n' "$_N"
-  cd "${XDG_STATE_HOME:-$HOME/.local/state}/reprise/$2/$3" 2>/dev/null ||
+  _find_base "$2/$3/id" && cd "$_base/$2/$3" 2>/dev/null ||
     _say F 'its state directory is gone'
   _have=0
   [ ! -e "$_f" ] || _have=$(wc -c <"$_f") || _say F "$_f can't be read"

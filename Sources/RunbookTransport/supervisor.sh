@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2015,SC2016,SC2034,SC2046,SC2086,SC2094,SC2154,SC3013
 # The supervisor, which runs on each host. docs/supervisor.md describes its protocol and its terms.
+# places.sh and sudo.sh are sent with it.
 #
 # Rules for this file, which SupervisorProgram sends without indentation and whole-line comments:
 # - POSIX sh for dash, bash and BusyBox ash. The loop forks only where a comment says so.
@@ -81,9 +82,6 @@ _read_boot() {
   case $_boot in *[!0-9A-Za-z-]* | '') _boot=unknown ;; esac
 }
 
-# _as_user CODE: runs CODE through the same sudo as the action. It must not read our frames.
-_as_user() { sudo -n -u "$_user" sh -c "$1" </dev/null >/dev/null 2>&1; }
-
 # _signal NAME PGID. No `--`: BusyBox refuses it after -s, dash after -0; this form is the one that all take.
 _signal() {
   if [ "$_user" ]; then
@@ -111,6 +109,7 @@ _finish() {
   _load "$1" || return 1
   _read_boot
   set -- "$2" $_identity
+  [ "$5" = - ] || _user=$5
   [ "$4" = "$_boot" ] && _is_group_alive "$2" "$3" || return 0
   _signal TERM "$2"
   _settle "$2" "$3" "$1" || _signal KILL "$2"
@@ -364,6 +363,8 @@ _serve() {
 # runner if the engine says that it is FREE.
 _r() {
   if [ ! "$_wrapper" ]; then
+    _user=$3
+    _verify_password
     _give "$1" "$2"
     return 1
   fi
@@ -433,10 +434,11 @@ _belongs_to_another() {
   [ "$_made" = 1 ]
 }
 
-# Prints the system's reason why no file can be written. Also asks df: dash calls a full disk an I/O error.
+# _why [DEFAULT]: prints the system's reason why no file can be written. Also asks df, because
+# dash calls a full disk an I/O error.
 _why() {
   LC_ALL=C
-  _text=$({ printf '%240s' . >"$_key.tw"; } 2>&1) && _text='its files could not be written'
+  _text=$({ printf '%240s' . >"$_key.tw"; } 2>&1) && _text=${1:-its files could not be written}
   rm -f -- "$_key.tw"
   set -- $(LC_ALL=C df -Pk . 2>/dev/null)
   [ "${11:-64}" -ge 64 ] || _text="the disk is full, ${11} KiB are free in $PWD"
@@ -537,15 +539,10 @@ _has() { [ "$_user" ] || [ -s "t.$_link.$1" ]; }
 # `_input` its standard input. `_yo` is the line piped to a shell behind sudo, which can't read our files.
 _run() {
   _open_streams "$3"
+  _count=$((_count + 1)) _unread=$3.tn$_wrapper.$_count
   set -- "$1" "$2" "${_pipe:-$3}"
   if [ "$_user" ]; then
-    {
-      printf '%s\n' "$_yo"
-      [ "$_input" = /dev/null ] || cat "$_input"
-    } 5<&- 6>&- 7>&- | (
-      exec $_setsid $_shell -eu "./$_prologue" "$1" "$_wrapper$_streams" "$_boot" \
-        "$_umask" '' "$_user" '' "$_cd"
-    ) >>"$3.o" 2>>"$3.e" 5<&- 6>&- 7>&-
+    _with_password _run_as_user "$1" "$3"
   else
     (
       eval "$_sec"
@@ -564,7 +561,7 @@ _run() {
 # evidence of the claim in case that is lost (a home on a file server).
 # Exit statuses: 95 the start directory is gone; 96 no such interpreter; 97 already claimed; 98 no space to
 # write the claim; 99 the claim can't be created.
-_PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _start=
+_PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _ask=${9-} _start=
 if [ "$_cd" ] && [ ! -x "$_cd/." ]; then
   echo "the directory of the runbook is gone: $_cd" >&2
   exit 95
@@ -572,6 +569,7 @@ fi
 if [ "$_in" ]; then
   eval "set -- $_in"
   command -v "$1" >/dev/null || exit 96
+  case $1 in */*) [ -x "$1" ] || exit 96 ;; esac
 fi
 if IFS= read -r _start 2>/dev/null <"/proc/$$/stat"; then
   set -- ${_start##*")"}
@@ -595,11 +593,15 @@ umask "$_umask"
 if [ "$_cd" ]; then
   cd "$_cd" || exit 95
 else
-  cd "$HOME" 2>/dev/null || cd /
+  cd "${HOME:-/}" 2>/dev/null || cd /
 fi
 unset OLDPWD _claim _wrapper _boot _start _made _umask _cd
+if [ "$_user" ]; then
+  set -- -n
+  [ ! "$_ask" ] || { export SUDO_ASKPASS=/bin/cat; set -- -A -k -p "$_ask"; }
+  exec sudo "$@" -H -u "$_user" -- /bin/sh -c "IFS= read -r _l; eval \"\$_l\""
+fi
 set --
-[ ! "$_user" ] || exec sudo -n -H -u "$_user" -- /bin/sh -c "IFS= read -r _l; eval \"\$_l\""
 [ ! "$_in" ] || eval "exec $_in \"\$_code\""
 . "$_code"'
 
@@ -626,14 +628,24 @@ _a() {
   if [ "$_code" = 0 ] && [ -s "$_key.c" ]; then _identity=" $_wrapper "; else _load "$_key.c"; fi
   case $_identity in
     *" $_wrapper "*)
-      _claimed=1 _owns=1 _exit=$_code
-      printf '%-80s' "A $_exit" 2>/dev/null 1<>"$_key.c"
+      _claimed=1 _owns=1
+      if [ ! "$_user" ] || [ ! -e "$_unread" ]; then
+        _exit=$_code
+        printf '%-80s' "A $_exit" 2>/dev/null 1<>"$_key.c"
+      fi
       [ "$_input" = /dev/null ] || rm -f -- "$_input"
       _input=/dev/null
       _unlimit && _timed_out=1
       _close_streams
       _keep_output
-      [ "$_exit$_timed_out" = 00 ] || _end a
+      case $_exit$_timed_out in
+        00) true ;;
+        -*)
+          _explain_sudo
+          _end n 0 "$_reason"
+          ;;
+        *) _end a ;;
+      esac
       return
       ;;
   esac
@@ -645,19 +657,24 @@ _a() {
     if [ "$_exit$_timed_out" = 00 ]; then _end i; else _end a; fi
     return
   fi
+  if [ "$_code" = 97 ]; then
+    _owns=''
+    _end y
+    return
+  fi
+  [ "$_code" != 98 ] || rm -f -- "$_key.c"
+  _explain_prologue
+  _end n 0 "$_reason"
+}
+
+# Sets _reason to why the prologue made no claim.
+_explain_prologue() {
   case $_code in
-    95) _end n 0 "the directory of the runbook is gone: ${_cd%%"$_n"*}" ;;
-    96) _end n 0 'its interpreter is not there' ;;
-    97)
-      _owns=''
-      _end y
-      ;;
-    98)
-      rm -f -- "$_key.c"
-      _end n 0 "$(_why)"
-      ;;
-    [12] | 99) _end n 0 "$(_why)" ;;
-    *) _end n 0 "it ended with status $_code before it made its claim" ;;
+    95) _reason="the directory of the runbook is gone: ${_cd%%"$_n"*}" ;;
+    96) _reason='its interpreter is not there' ;;
+    9[89]) _reason=$(_why) ;;
+    [12]) _reason=$(_why "it ended with status $_code before it made its claim") ;;
+    *) _reason="it ended with status $_code before it made its claim" ;;
   esac
 }
 
@@ -676,17 +693,57 @@ _keep_output() {
   fi
 }
 
+# _judge SAYS: sets _answer for the probe that has just ended. Its status counts only if it provably is the
+# script's own; otherwise _reason says what failed.
+_judge() {
+  _answer=c
+  [ "$_late" = 0 ] || return 0
+  if [ ! -s "$_asked.q" ]; then
+    _explain_prologue
+  elif [ ! "$_user" ]; then
+    :
+  elif [ "$_code" = 1 ] || [ -e "$_unread" ]; then
+    _explain_sudo
+  elif [ "$_code" = 251 ]; then
+    # sudo fails with 1, so the shell behind it reports a probe's 1 as 251 (ItemCoder).
+    _code=1
+  fi
+  if [ "$_reason" ]; then
+    _code=126
+    return
+  fi
+  case $_code in 0) _answer=h ;; 1) _answer=d ;; esac
+  if [ "$1" ] && [ "$_answer" = h ]; then
+    { _text=$(head -c 1048576 "$_printed" && echo .); } 2>/dev/null
+    case ${_text%.} in *"$1"*) return ;; esac
+    _answer=d
+    [ "$_text" ] || _reason='its output could not be read'
+    [ "$_mark" != - ] || _reason="its output was lost: $(_why)"
+    _measure "$_printed"
+    [ "$_output_size" -le 1048576 ] || _reason='`says` searches only the first MiB of its output'
+  fi
+  [ "$_answer" = d ] || return 0
+  # Without FIFOs, a full disk fails the script's own writes.
+  [ "$_pipe" ] || echo 2>/dev/null >"$_asked.w" || _reason=$(_why)
+  # A script may catch the TERM of a cancel and exit with 1.
+  [ ! "$_reason" ] && [ ! -e "$_key.x" ] || _answer=c
+}
+
+# _end_unanswered STAGE INDEX REASON: ends the exchange at a probe that has no answer in the log.
+_end_unanswered() {
+  case $_claimed$1 in
+    *o) _end o "$2" "$3" ;;
+    1*) _end i ;;
+    *) _end n 0 "$3" ;;
+  esac
+}
+
 # _q STAGE INDEX MILLISECONDS NEGATED SAYS CODE: runs a probe. STAGE is r, u, c or o. The answer is h (holds),
 # d (does not hold) or c (can't tell).
 _q() {
   case $_satisfied$1 in 1[uc]) return 0 ;; esac
   if ! _has "$6"; then
-    _text=$(_why)
-    case $_claimed$1 in
-      *o) _end o "$2" "$_text" ;;
-      1*) _end i ;;
-      *) _end n 0 "$_text" ;;
-    esac
+    _end_unanswered "$1" "$2" "$(_why)"
     return
   fi
   # The probe may reuse files that the action left empty: record for status requests which are the action's.
@@ -700,11 +757,8 @@ _q() {
   _late=0 _cut=0 _reason=''
   _unlimit && _late=1
   _close_streams
-  case $_late$_code in 00) _answer=h ;; 01) _answer=d ;; *) _answer=c ;; esac
-  if [ "$5" ] && [ "$_answer" = h ]; then
-    { _text=$(head -c 1048576 "$_printed" && echo .); } 2>/dev/null
-    case $_text in *"$5"*) ;; *) _answer=d ;; esac
-  fi
+  _judge "$5"
+  [ ! "$_reason" ] || { true >"$_printed" && printf '%s\n' "$_reason" >"$_complained"; } 2>/dev/null
   case $4$_answer in 1h) _answer=d ;; 1d) _answer=h ;; esac
   _read_clock
   _measure "$_printed" "$_complained"
@@ -718,12 +772,16 @@ _q() {
       { [ "$_error_size" = 0 ] || head -c "$_error_size" "$_complained"; } &&
       printf '\n.\n'
   } 2>/dev/null >>"$_key.l" || _mark=-
-  [ "$1$_mark" != o- ] || _answer=c _reason=$(_why)
+  [ "$1$_mark" != o- ] || _answer=c
   if [ "$_mark" = + ]; then
     rm -f -- "$_printed" "$_complained"
   elif [ "$_output_size$_error_size" != 00 ]; then
     # Truncate the files for the next script. Copiers append, so they continue at offset 0.
     { true >"$_printed" && true >"$_complained"; } 2>/dev/null
+  fi
+  if [ "$_answer$_mark" = c- ]; then
+    _end_unanswered "$1" "$2" "${_reason:-$(_why)}"
+    return
   fi
   case $1$_answer in
     r[dc]) _end r "$2" ;;
@@ -768,7 +826,7 @@ _runner() {
   [ "$_parent" != "$_hatched_by" ] || kill -s KILL "$_hatched_by"
   while IFS= read -r _line <&5; do
     eval "$_line"
-    _line='' _sec='' _yo=''
+    _line='' _sec='' _yo='' _pw=''
   done
   exit 0
 }
@@ -838,6 +896,7 @@ _check_liveness() {
     set -- $_identity
     if [ "$3" = "$_boot" ]; then
       [ "$4" = - ] || _user=$4
+      [ "$_asks" = 0 ] || [ -r /proc/1/stat ] || _verify_password
       [ "$_asks" = 0 ] || ! _is_group_alive "$1" "$2" || _group_lives=1
       if _is_alive "${5%.*}" "${5#*.}"; then
         _wrapper_lives=1
@@ -907,13 +966,14 @@ _l() {
 # _c KEY SECONDS: cancels the running action or probe. KEY.x is created before TERM is sent.
 _c() {
   _guard || return 0
+  _user=''
+  if _load "$1.c" || _load "$1.w"; then
+    set -- "$1" "$2" $_identity
+    [ "$6" = - ] || _user=$6
+  fi
+  _verify_password
   {
     true 2>/dev/null >"$1.x"
-    _user=''
-    if _load "$1.c" || _load "$1.w"; then
-      set -- "$1" "$2" $_identity
-      [ "$6" = - ] || _user=$6
-    fi
     for _file in "$1".p*.q; do _finish "$_file" "$2"; done
     # Retry, since an action that is about to start has no claim yet. Leave a finished action alone: any
     # process still in its group is a daemon that it started.
@@ -1024,31 +1084,25 @@ _ends_with_session() {
 _hello() {
   _nonce=$1 _shell=$2 _epoch=$5 _wrapper='' _user='' _sec='' _yo=''
   _forking='' _forked='' _has_runner=1 _knows_env='' _setsid=setsid _unblocked=''
+  _pw='' _no='' _verified=''
   printf '\n%s G\n' "$_nonce"
   _boot_file=${REPRISE_BOOT_ID_FILE:-/proc/sys/kernel/random/boot_id}
   unset REPRISE_BOOT_ID_FILE
   _proc=1
   [ -r /proc/self/stat ] || _proc=''
   command -v setsid >/dev/null || _unfit setsid
-  [ "${HOME-}" ] || _unfit home
   ! _ends_with_session || _unfit logind
-  _base=${XDG_STATE_HOME:-$HOME/.local/state}/reprise
-  _dir=$_base/$3/$4 _owner=${7-}
-  _text=''
-  [ ! "${8-}" ] || read -r _text 2>/dev/null <"$_base/$3/ended"
+  _owner=${7-} _text='' _topmost=''
+  [ ! "${8-}" ] || ! _find_base "$3/ended" || read -r _text 2>/dev/null <"$_base/$3/ended"
   [ ! "$_text" ] || [ "$_text" != "$8" ] || _unfit ended
-  # The topmost directory that has to be made.
-  _topmost='' _text=$_base
-  until [ -d "$_text" ] || [ ! "$_text" ]; do
-    _topmost=$_text
-    _text=${_text%/*}
-  done
-  [ -d "$_dir/epochs" ] || _text=$(umask 077; LC_ALL=C mkdir -p -- "$_dir/epochs" 2>&1) ||
-    _unfit directory "${_text##*: }"
+  if _find_base "$3/$4/id"; then
+    _survey "$_base/$3/$4"
+    [ -d "$_base/$3/$4/epochs" ] || mkdir -m 700 -- "$_base/$3/$4/epochs" 2>/dev/null
+  else
+    _choose_base "$3/$4" || _unfit directory "$_problem"
+  fi
+  _dir=$_base/$3/$4
   cd "$_dir" 2>/dev/null || _unfit directory "$_dir"
-  # The umask and the free space with one fork.
-  set -- "$6" $(umask; LC_ALL=C df -Pk . 2>/dev/null)
-  _umask=$2
   umask 077
   [ ! "$_topmost" ] || printf '%s\n' "$_topmost" 2>/dev/null >>"$_base/.made"
   if [ "$_owner" ]; then
@@ -1068,7 +1122,7 @@ _hello() {
   case $_id in
     *.) ;;
     *)
-      _id=$1.
+      _id=$6.
       printf '%s\n' "$_id" 2>/dev/null >id || _unfit directory 'no space left'
       ;;
   esac
@@ -1076,7 +1130,11 @@ _hello() {
   _link=$_epoch.$$ _prologue=run.$_epoch.$$
   printf '%s\n' "$_PROLOGUE" 2>/dev/null >"$_prologue" || _prologue=''
   _read_boot
-  printf '%s H %s\n' "$_nonce" "$_boot ${_id%.} ${13:--}"
+  printf '%s H %s\n' "$_nonce" "$_boot ${_id%.} $_free"
+  if [ "$_base" != "$_home_base" ]; then
+    if _is_volatile; then _text=1; else _text=0; fi
+    printf '%s F %s\n' "$_nonce" "$_text $_base"
+  fi
   for _text in *.c; do
     [ "$_text" = '*.c' ] || printf '%s C %s\n' "$_nonce" "${_text%.c}"
   done

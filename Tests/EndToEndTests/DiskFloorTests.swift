@@ -22,14 +22,14 @@ struct DiskFloorTests {
     try await Site.run(hosts: 1, configuration: [environment]) { site in
       try site.writeRunbook(
         "work", "step mark on all { run `echo x >> \"$marks/$host\"` no rollback \"a test\" }")
-      try setFree((32 << 10) - 1)
+      try setFree((1 << 10) - 1)
       let refused = try await site.reprise("run", "work")
       #expect(refused.status == 1, "\(refused.text) \(refused.errorText)")
-      #expect(refused.text.contains("only 31 MiB are free where its state is kept"))
-      #expect(refused.text.contains("make room there, at least 32 MiB"))
+      #expect(refused.text.contains("only 1023 KiB are free where its state is kept"))
+      #expect(refused.text.contains("make room there, at least 1 MiB"))
       #expect(refused.text.contains("reprise resume"))
       #expect(site.mark("h1") == nil)
-      try setFree(32 << 10)
+      try setFree(1 << 10)
       #expect(try await site.reprise("resume").status == 0)
       #expect(site.mark("h1") == "x\n")
     }

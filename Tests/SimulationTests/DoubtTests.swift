@@ -236,11 +236,11 @@ struct DoubtTests {
       step b on db { run `b` no rollback "a test" }
       """
     let fleet = SimulatedFleet { _, _, before in SimulatedFleet.Result(looks: before == 0 ? 3 : 0) }
-    fleet.setFree((32 << 20) - 1, on: "db2")
+    fleet.setFree((1 << 20) - 1, on: "db2")
     let simulation = try Simulation(runbook, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(fleet.started == ["a@db1": 1, "a@db3": 1])
-    fleet.setFree(32 << 20, on: "db2")
+    fleet.setFree(1 << 20, on: "db2")
     // The engine dies while the action runs; when it comes back the disk is full.
     await simulation.journal.crash(at: await simulation.journal.facts.count + 7)
     #expect(try await simulation.drive() == .journalFailed(.other("crash")))

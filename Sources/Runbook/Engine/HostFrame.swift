@@ -57,7 +57,7 @@ package struct Exchange: Hashable, Sendable {
   package var key: String
   package var items: [Item]
   package var environment: [String: String]
-  /// `as "USER"`: everything runs through `sudo -n -u USER`.
+  /// `as "USER"`: everything runs through `sudo -u USER`.
   package var user: String?
   /// The working directory of the scripts; nil means the home directory.
   package var directory: String?

@@ -94,6 +94,19 @@ package struct HostFacts: Hashable, Sendable {
   package var freeBytes: Int
   /// Keys of the attempts that have a claim on the host. A key unknown to the journal means it is outdated.
   package var claims: [String]
+  /// Where the state is kept, if the home could not take it.
+  package var fallback: Fallback?
+
+  package struct Fallback: Hashable, Sendable {
+    package var path: String
+    /// A reboot empties it.
+    package var isVolatile: Bool
+
+    package init(path: String, isVolatile: Bool) {
+      self.path = path
+      self.isVolatile = isVolatile
+    }
+  }
 
   package init(bootID: String, directoryID: String, freeBytes: Int, claims: [String]) {
     self.bootID = bootID

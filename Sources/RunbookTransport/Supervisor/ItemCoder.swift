@@ -17,15 +17,15 @@ struct ItemCoder {
       return setUp(script) + "_a \(timeout ?? 0) \(codes[script.text] ?? 0)&&".utf8
     case .probe(let probe):
       let words = "\(probe.stage.letter) \(probe.index) \(probe.limit)"
-      return setUp(probe.script) + "_q \(words) \(probe.isNegated ? 1 : 0) ".utf8
+      return setUp(probe.script, isProbe: true) + "_q \(words) \(probe.isNegated ? 1 : 0) ".utf8
         + ShellWord.quote(probe.says ?? "") + " \(codes[probe.script.text] ?? 0)&&".utf8
     }
   }
 
-  private mutating func setUp(_ script: Exchange.Script) -> [UInt8] {
+  private mutating func setUp(_ script: Exchange.Script, isProbe: Bool = false) -> [UInt8] {
     let export = ShellWord.export(values.merging(script.secrets) { $1 })
     if user != nil {
-      return "_yo=".utf8 + ShellWord.quote(behindSudo(script, export)) + "&&".utf8
+      return "_yo=".utf8 + ShellWord.quote(behindSudo(script, export, isProbe: isProbe)) + "&&".utf8
     }
     var line: [UInt8] = []
     if export != secrets {
@@ -45,7 +45,7 @@ struct ItemCoder {
 
   /// The one line that the shell behind sudo reads from its standard input: neither values nor
   /// code may be in its arguments, and the other user can't read our files.
-  private func behindSudo(_ script: Exchange.Script, _ export: [UInt8]) -> [UInt8] {
+  private func behindSudo(_ script: Exchange.Script, _ export: [UInt8], isProbe: Bool) -> [UInt8] {
     var line = Array("_n=${IFS#??};".utf8)
     if !export.isEmpty {
       line += export
@@ -53,20 +53,30 @@ struct ItemCoder {
     }
     line += "_c=".utf8
     line += ShellWord.quote(script.text.utf8)
-    // The rest of standard input, after this line, is the action's input if it has any.
-    if !script.readsInput { line += ";exec </dev/null".utf8 }
     if !keepsDirectory { line += ";cd \"$HOME\" 2>/dev/null||cd /".utf8 }
-    line += ";unset OLDPWD _l _n;".utf8
+    // Reading the second line marks the start (sudo.sh). What follows it is the action's input, if any.
+    let start =
+      ";read -r _l||exit 126;unset OLDPWD _l _n;" + (script.readsInput ? "" : "exec </dev/null;")
     if let interpreter = script.interpreter {
-      line += "_u=$(umask);umask 077;_f=$(mktemp)||exit 126;".utf8
-      line += "printf '%s\\n' \"$_c\">\"$_f\";umask $_u;".utf8
-      line += words(interpreter)
-      line += " \"$_f\";_s=$?;rm -f -- \"$_f\";exit $_s".utf8
+      line += ";set -- ".utf8 + words(interpreter)
+      line += (Self.writeScript + start + #""$@" "$_f";_s=$?;rm -f -- "$_f";"#).utf8
+    } else if isProbe {
+      line += (start + #"(set -eu;eval "$_c");_s=$?;"#).utf8
     } else {
-      line += "set -eu;eval \"$_c\"".utf8
+      return line + (start + #"set -eu;eval "$_c""#).utf8
     }
-    return line
+    // sudo itself fails with 1, even after it has started the shell.
+    if isProbe { line += "case $_s in 1)_s=251;;251)_s=252;;esac;".utf8 }
+    return line + "exit $_s".utf8
   }
+
+  /// Writes the code `_c` to a private file `_f` for the interpreter `$1`, or exits with the reason.
+  private static let writeScript: String = #"""
+    ;command -v "$1" >/dev/null||{ echo 'its interpreter is not there' >&2;exit 127;};\#
+    for _d in "${TMPDIR:-/tmp}" /dev/shm;do \#
+    _f=$(TMPDIR=$_d mktemp)&&printf '%s\n' "$_c">"$_f"&&break;rm -f -- "$_f";_f=;done 2>/dev/null;\#
+    [ "$_f" ]||{ echo 'its script could not be written to a temporary file' >&2;exit 126;}
+    """#
 
   /// The words of a `#!` line, quoted.
   private func words(_ command: String) -> [UInt8] {

@@ -10,14 +10,17 @@ package final class SupervisedTransport: Transport {
   private let dialer: any Dialer
   private let shell: String
   private let timing: LinkTiming
+  private let sudo: SudoPasswords?
   private let pulses = IOThreads(limit: 1)
 
   /// - Parameters:
   ///   - shell: the words of the POSIX shell that hosts run the supervisor with.
   ///   - timing: other than the default only in tests.
   package init(
-    dialer: any Dialer, shell: String = "/bin/sh", timing: LinkTiming = LinkTiming()
+    dialer: any Dialer, shell: String = "/bin/sh", timing: LinkTiming = LinkTiming(),
+    sudo: SudoPasswords? = nil
   ) {
+    self.sudo = sudo
     self.dialer = dialer
     self.shell = shell
     self.timing = timing
@@ -38,7 +41,8 @@ package final class SupervisedTransport: Transport {
     }
     let nonce = Self.random()
     let log = HostLog(host)
-    let link = SupervisorLink(nonce: nonce, timing: timing, log: log, receive: receive)
+    let link = SupervisorLink(
+      nonce: nonce, timing: timing, log: log, sudo: sudo?.credential(for: host), receive: receive)
     let channel: any ByteChannel
     do throws(TransportError) {
       channel = try await dialer.dial(

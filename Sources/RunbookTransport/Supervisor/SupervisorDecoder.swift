@@ -65,6 +65,7 @@ package struct SupervisorDecoder {
   private var exchanges: [String: GivenExchange] = [:]
   /// How many questions were answered.
   private(set) var answered = 0
+  private(set) var hasRejectedPassword: Bool = false
   private var output = LineBuffer()
   private var errors = LineBuffer()
   private var facts = HostFacts(bootID: "", directoryID: "", freeBytes: 0, claims: [])
@@ -184,6 +185,11 @@ package struct SupervisorDecoder {
       // An unfamiliar `df` leaves the free space unknown; then assume that there is enough.
       facts.freeBytes = words[3].number().map { $0 << 10 } ?? Int.max
       return nil
+    case "F" where words.count >= 3:
+      guard let isVolatile = words[1].flag else { break }
+      let path = String(words.dropFirst(2).joined(separator: " ").prefix(200))
+      facts.fallback = HostFacts.Fallback(path: path, isVolatile: isVolatile)
+      return nil
     case "C" where words.count == 2:
       guard let key = Self.key(words[1]), facts.claims.count < Self.mostClaims else { break }
       facts.claims.append(key)
@@ -236,6 +242,10 @@ package struct SupervisorDecoder {
     let words = try words(of: line, most: 3)
     // A wrapper found out that a newer owner exists.
     if words[0] == "S", let message = stale(words) { return message }
+    if words == ["W"] {
+      hasRejectedPassword = true
+      return nil
+    }
     guard words.count == 3, words[0] == "E", let key = Self.key(words[1]),
       let exchange = exchanges[key], let record = EndRecord(words[2])
     else { throw unexpectedLine(line) }

@@ -45,15 +45,17 @@ package final class SupervisorLink: HostLink {
   let state: Mutex<State>
   let timing: LinkTiming
   let log: HostLog
+  let sudo: SudoCredential?
   let receive: @Sendable (HostReport) -> Void
 
   init(
-    nonce: String, timing: LinkTiming, log: HostLog,
+    nonce: String, timing: LinkTiming, log: HostLog, sudo: SudoCredential? = nil,
     receive: @escaping @Sendable (HostReport) -> Void
   ) {
     state = Mutex(State(decoder: SupervisorDecoder(nonce: nonce)))
     self.timing = timing
     self.log = log
+    self.sudo = sudo
     self.receive = receive
   }
 
@@ -101,7 +103,7 @@ package final class SupervisorLink: HostLink {
         // Write under the lock, so that frames are sent in the order in which they were encoded.
         let bytes = try state.encoder.encode(frame)
         log.sent(frame, bytes: bytes.count)
-        state.channel?.write(bytes)
+        state.channel?.write(sudo.map { $0.prefix(for: frame) + bytes } ?? bytes)
         state.expect(frame, timing)
         return nil
       } catch {
@@ -141,6 +143,7 @@ extension SupervisorLink {
       state.isAwaitingAnswer = false
       let answered = state.decoder.answered
       defer {
+        if state.decoder.hasRejectedPassword { sudo?.markRejected() }
         if state.decoder.answered != answered { state.patience = Deadline(after: timing.status) }
       }
       switch event {
@@ -349,12 +352,11 @@ extension TransportError {
         "its login sessions take along all that they started when they end"
           + " (KillUserProcesses of systemd-logind), so no action would outlive its connection",
         remedy: "set KillUserProcesses=no, or KillExcludeUsers=USER, in logind.conf there")
-    case "home":
-      .unsuitable("its user has no HOME", remedy: "give the user a home directory")
     case "directory":
       .unsuitable(
         "its state directory can't be made or written: \(detail)",
-        remedy: "make ~/.local/state (or XDG_STATE_HOME) writable, with space left")
+        remedy: "make ~/.local/state (or XDG_STATE_HOME) writable, with space left; "
+          + "a new run can also use /var/tmp, /tmp, /run or /dev/shm")
     default: .unsuitable("it says “\(what)”", remedy: "see docs/supervisor.md")
     }
   }

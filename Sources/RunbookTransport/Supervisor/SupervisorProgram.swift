@@ -32,8 +32,9 @@ package enum SupervisorProgram {
     sent(bringText + "_bring \(nonce) \(run) \(hostName) \(key) \(size)\n".utf8, nonce)
   }
 
-  static let text = stripped(PackageResources.supervisor_sh)
-  private static let bringText = stripped(PackageResources.bring_sh)
+  static let text = stripped(
+    PackageResources.places_sh + PackageResources.sudo_sh + PackageResources.supervisor_sh)
+  private static let bringText = stripped(PackageResources.places_sh + PackageResources.bring_sh)
 
   /// Removes whole-line comments and indentation and shortens long names, since every host has to receive and
   /// parse the program.

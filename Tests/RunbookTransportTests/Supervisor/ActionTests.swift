@@ -329,6 +329,7 @@ struct ActionTests {
           $0.split(separator: "=").first.map(String.init)
         })
       let known = ours.union(["HOME", "XDG_STATE_HOME", "name", "PWD", "OLDPWD", "SHLVL", "_"])
+        .union(["REPRISE_STATE_FALLBACKS"])
       #expect(names.subtracting(known).isEmpty, "\(names.subtracting(known))")
       #expect(!names.contains("TMOUT"))
       #expect(!parts[1].contains(stand.directory()))

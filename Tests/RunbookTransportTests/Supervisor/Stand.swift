@@ -54,7 +54,7 @@ final class Stand: Sendable {
     epoch: Int = 1, host: String = "h", environment: [String: String] = [:],
     login: [String]? = nil, timing: LinkTiming = LinkTiming()
   ) async throws -> Station {
-    var variables = ["HOME": home, "XDG_STATE_HOME": home + "/state"]
+    var variables = ["HOME": home, "XDG_STATE_HOME": home + "/state", "REPRISE_STATE_FALLBACKS": ""]
     variables.merge(environment) { $1 }
     let dialer = LocalDialer(
       shell: login ?? flavour.shell.split(separator: " ").map(String.init), environment: variables)

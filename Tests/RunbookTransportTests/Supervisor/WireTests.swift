@@ -281,7 +281,10 @@ struct WireTests {
   func shellcheck() async throws {
     let directory = try LoopbackSSHD.makeDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
-    for program in [PackageResources.supervisor_sh, PackageResources.bring_sh] {
+    for program in [
+      PackageResources.supervisor_sh, PackageResources.places_sh, PackageResources.sudo_sh,
+      PackageResources.bring_sh,
+    ] {
       let path = directory + "/program.sh"
       try Data(program).write(to: URL(fileURLWithPath: path))
       try await SpawnedProcess.run("/usr/bin/shellcheck", ["-s", "sh", path], log: "/dev/null")

@@ -197,14 +197,14 @@ package struct HostState: Hashable, Sendable {
   package var freeBytes: Int?
 
   /// With less free space only rollbacks start: a status or output that can't be written would be lost.
-  private static let leastFree = 32 << 20
+  private static let leastFree = 1 << 20
 
   package init() {}
 
   /// The error message, with remedy, if the host has too little free space.
   package var lackOfSpace: String? {
     guard let freeBytes, freeBytes < Self.leastFree else { return nil }
-    return "only \(freeBytes >> 20) MiB are free where its state is kept ($XDG_STATE_HOME or "
+    return "only \(freeBytes >> 10) KiB are free where its state is kept ($XDG_STATE_HOME or "
       + "~/.local/state): make room there, at least \(Self.leastFree >> 20) MiB"
   }
 }
