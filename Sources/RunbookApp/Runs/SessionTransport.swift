@@ -7,6 +7,7 @@ import RunbookTransport
 package struct SessionTransport: Transport {
   private let remote: SupervisedTransport
   private let local: SupervisedTransport
+  private let notice: @Sendable (String) -> Void
 
   /// - Parameters:
   ///   - secrets: variables of this process that local steps do not get.
@@ -17,14 +18,16 @@ package struct SessionTransport: Transport {
   ) {
     if hosts.verbose { VerboseLog.start() }
     remote = SupervisedTransport(
-      dialer: hosts.transport.dialer(options: hosts.ssh, notice: notice))
-    local = SupervisedTransport(dialer: LocalDialer(hiding: secrets.union(Self.ownSecrets)))
+      dialer: hosts.transport.dialer(options: hosts.ssh, notice: notice), sudo: SudoLogin.passwords)
+    local = SupervisedTransport(
+      dialer: LocalDialer(hiding: secrets.union(Self.ownSecrets)), sudo: SudoLogin.passwords)
+    self.notice = notice
   }
 
-  /// Our own variables to hide from local steps: the operator's token, and the state if it has a password.
+  /// Our own variables to hide from local steps: the operator's credentials, and a state with a password.
   private static var ownSecrets: [String] {
     let state = Terminal.environment(StateLocation.stateVariable) ?? ""
-    return [Person.variable]
+    return [Person.variable, SudoLogin.variable]
       + (StateLocation.shown(state) == state ? [] : [StateLocation.stateVariable])
   }
 
@@ -32,8 +35,16 @@ package struct SessionTransport: Transport {
     to host: Runbook.Host?, handshake: Handshake,
     receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
-    try await (host == nil ? local : remote)
+    let made = try await (host == nil ? local : remote)
       .connect(to: host, handshake: handshake, receive: receive)
+    // Only runs have an owner. The state of other commands is temporary anyway.
+    if let fallback = made.facts.fallback, !handshake.owner.isEmpty {
+      notice(
+        "\(Words.host(host?.name)): the home directory was full or not writable, so this run's "
+          + "state is in \(fallback.path)"
+          + (fallback.isVolatile ? ", where it will not survive a reboot" : ""))
+    }
+    return made
   }
 
   package func bring(_ uploadData: UploadData, to host: Runbook.Host?) async throws(UploadProblem) {

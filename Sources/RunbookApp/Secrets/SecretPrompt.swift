@@ -22,7 +22,7 @@ enum SecretPrompt {
     return values
   }
 
-  private static func line(after question: String) -> [UInt8]? {
+  static func line(after question: String) -> [UInt8]? {
     var before = termios()
     guard tcgetattr(0, &before) == 0 else { return nil }
     var quiet = before

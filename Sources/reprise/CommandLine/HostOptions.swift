@@ -20,6 +20,9 @@ struct HostOptions: ParsableArguments {
   @Flag(help: "Record the key of a host that is met for the first time; never of a changed one.")
   var acceptNewHostKeys = false
 
+  @Flag(help: "Ask once for the password that sudo needs for steps with `as`.")
+  var askSudoPassword: Bool = false
+
   @Flag(help: "Tell on standard error what goes to each host and comes from it, and when.")
   var verbose = false
 
@@ -35,6 +38,7 @@ struct HostOptions: ParsableArguments {
     var words = identity.flatMap { ["--identity", $0] }
     if let knownHosts { words += ["--known-hosts", knownHosts] }
     if transport != .auto { words += ["--transport", transport.rawValue] }
+    if askSudoPassword { words.append(SudoLogin.flag) }
     return words
   }
 
@@ -54,6 +58,7 @@ struct HostOptions: ParsableArguments {
     if options.identity.isEmpty { options.identity = kept.identity }
     options.knownHosts = options.knownHosts ?? kept.knownHosts
     if options.transport == .auto { options.transport = kept.transport }
+    if kept.askSudoPassword { options.askSudoPassword = true }
     return options
   }
 }

@@ -53,6 +53,7 @@ struct GcCommand: Command {
       bindings += try await store.bindings(of: run.id)
       let source = try await store.source(of: run.id)
       users.formUnion(RunState(plan: source.plan, binding: source.binding).keepingUsers)
+      await SudoLogin.prepareVisit(source, asks: hosts.askSudoPassword)
     }
     let visits = HostVisits(
       hosts: try await reaching(all, store), common: common, purpose: "gc", patience: patience)

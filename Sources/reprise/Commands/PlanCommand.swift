@@ -42,6 +42,9 @@ struct PlanCommand: Command {
       secrets: SecretReading(loaded.plan, binding, directory: directory), files: LocalFileReading())
     let forecast: Forecast
     do throws(SecretProblem) {
+      try await SudoLogin.prepare(
+        RunState(plan: loaded.plan, binding: binding), directory: directory,
+        asks: chosen.hosts.askSudoPassword)
       forecast = try await forecaster.forecast()
     } catch {
       await transport.shutDown()

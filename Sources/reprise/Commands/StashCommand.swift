@@ -45,6 +45,9 @@ struct StashCommand: Command {
       }
       if let stop = agree(to: chosen[0].id) { return stop }
     }
+    for run in chosen where !visits.isEmpty {
+      await SudoLogin.prepareVisit(try await store.source(of: run.id), asks: hosts.askSudoPassword)
+    }
     var status = ExitStatus.done
     var count = 0
     for (connection, places) in visits.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {

@@ -54,6 +54,7 @@ import Synchronization
     var session = session
     do throws(SecretProblem) {
       try await session.readSecrets()
+      try await session.readSudoPassword(asks: manner.hosts.askSudoPassword)
     } catch {
       if Person.isStandby { await session.leave(lacking: "\(error.name): \(error.reason)") }
       await session.journal.release()

@@ -270,6 +270,14 @@ import RunbookSystem
     let clock = SystemClock()
     let transport = SessionTransport(manner.hosts.access, hiding: plan.secretVariables)
     let directory = Path.absolute(Path.directory(of: file))
+    do throws(SecretProblem) {
+      try await SudoLogin.prepare(
+        RunState(plan: plan, binding: binding), directory: directory,
+        asks: manner.hosts.askSudoPassword)
+    } catch {
+      await transport.shutDown()
+      throw CommandError.secret(error)
+    }
     let person = Person.current
     func opener(_ epoch: Int) -> RunOpening.Opener {
       RunOpening.Opener(

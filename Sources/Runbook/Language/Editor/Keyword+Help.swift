@@ -108,7 +108,7 @@ extension Keyword {
     case .keep: ("keep nothing", "Nothing of what this step prints is kept.")
     case .retry: ("retry N [every D [up to D]]", "How often the action is tried in all.")
     case .timeout: ("timeout D", "Ends the action: TERM, and KILL 10 s later.")
-    case .as: ("as \"USER\"", "Goes through `sudo -n -u USER`.")
+    case .as: ("as \"USER\"", "Goes through `sudo -u USER`.")
     case .if:
       (
         "if interrupted rerun",

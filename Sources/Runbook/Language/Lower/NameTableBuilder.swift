@@ -55,6 +55,8 @@ struct NameTableBuilder: FilePass {
     let told = Set((builder.plan.receivers ?? []).flatMap(\.address.names))
     for (name, symbol) in symbols.values where symbol.mustBeUsed && !symbols.used.contains(name) {
       if symbols.lostWords.contains(name) || told.contains(name) { continue }
+      // The steps with `as` may be in another file.
+      if name == SecretDeclaration.sudoPassword, case .secret = symbol.kind { continue }
       loader.report(
         Diagnostic(
           .unused, "\(symbol.what) `\(name)` is never used", at: symbol.place,

@@ -31,6 +31,9 @@ struct StepLowering: FilePass {
       syntax.user.map { valueLowering.template($0, context) }
       ?? (group == nil ? nil : position.user)
     literalRules.checkUser(syntax.user)
+    if user != nil, case .secret? = symbols.values[SecretDeclaration.sudoPassword]?.kind {
+      _ = symbols.use(SecretDeclaration.sudoPassword)
+    }
     if !syntax.isDamaged { stepRules.checkForms(of: syntax) }
     position.leave()
     var step = Step(

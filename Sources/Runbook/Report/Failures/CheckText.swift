@@ -16,6 +16,11 @@ struct CheckText {
     if let answer, let line = Self.translation(check, answer) {
       lines.append(Self.line("write", line, remark: "where \(answer.status) means no"))
     }
+    if let answer, answer.answer == .cannotTell, step.user != nil {
+      // The runbook's own remedy is for a check that ran.
+      let advice = SudoAdvice.lines(for: String(decoding: answer.errorText, as: UTF8.self))
+      if !advice.isEmpty { return lines + advice }
+    }
     if let remedy = check.remedy {
       lines.append(
         Self.line("do", state.text(remedy, for: task.id, environment: step.environment)))

@@ -158,7 +158,8 @@ package struct FailureText {
     case .output(let name, _):
       let origin = step.outputs.first { $0.name == name }?.origin ?? step.origin
       lines.append(CheckText.line("at", origin.place))
-    case .notStarted, .group, .unreachable, .cancelled: break
+    case .notStarted(let reason): lines += SudoAdvice.lines(for: reason)
+    case .group, .unreachable, .cancelled: break
     }
     return lines
   }
@@ -183,11 +184,6 @@ package struct FailureText {
     let tail = (isRollback ? undoTails : tails)[task.id] ?? []
     for (position, said) in tail.enumerated() {
       lines.append(CheckText.line(position == 0 ? "said" : "", said))
-    }
-    // sudo says what it lacks, not what to do about it.
-    if step.user != nil, tail.contains("sudo: a password is required") {
-      lines.append(
-        CheckText.line("do", "allow it there without a password: `sudo visudo`, NOPASSWD"))
     }
     lines.append(
       CheckText.line("all", commands.logs(state.runID, state.commandName(of: task.id))))

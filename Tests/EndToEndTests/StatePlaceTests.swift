@@ -1,0 +1,73 @@
+import Foundation
+import RunbookTestSupport
+import Testing
+
+@Suite("Hosts whose home can't hold the state", .serialized, .enabled(if: Site.canIsolateSudo))
+struct StatePlaceTests {
+  private static func home(_ options: String) -> String {
+    "mount -t tmpfs -o \(options) none home; install -d -o 4711 home/ada; "
+  }
+
+  private static let full = home("size=4k") + "echo >home/fill; "
+  private static let memory = "mount -t tmpfs none shm; "
+  private static let setUps: [(String, String?)] = [
+    (full, "/var/tmp"),
+    (home("size=64m") + "mount -o remount,ro home", "/var/tmp"),
+    (home("size=64m,nr_inodes=2"), "/var/tmp"),
+    ("rmdir home/ada", "/var/tmp"),
+    (full + memory + "mount -t tmpfs -o size=4k none var-tmp", "/dev/shm"),
+    (full + memory + "mkdir -m 777 var-tmp/reprise-state-4711", "/dev/shm"),
+    (home("size=20m") + "chmod 755 var-tmp shm", nil),
+  ]
+
+  /// The home is repaired while no engine runs; the resume must still find the action's claim.
+  @Test(arguments: setUps) func anActionRunsOnce(_ setUp: String, place: String?) async throws {
+    try await Site.withSudo(setUp: setUp) { site, host in
+      try site.write("runbooks/payload", "new\n")
+      let upload = "step copy on all { upload \"payload\" to \"/home/ada/file\" }"
+      try site.writeRunbook(
+        "work",
+        """
+        step once on all {
+          run `cd \(host)/work; touch wait; echo ran >>ran; while [ -e wait ]; do sleep 0.05; done`
+          no rollback "a test"
+        }
+        \(place == nil ? "" : upload)
+        """)
+      let run = try site.start(["run", "work"])
+      try #require(
+        await waitUntil(.seconds(60)) { access(host + "/work/ran", F_OK) == 0 },
+        "\(run.outputSoFar)")
+      run.kill()
+      _ = try await run.wait()
+      if place != nil {
+        try site.shell("cd \(host); umount -l home || install -d -o 4711 home/ada")
+      }
+      try site.shell("rm \(host)/work/wait")
+
+      let resumed = try await site.reprise("resume")
+      #expect(resumed.status == 0, "\(resumed.bothStreams)")
+      #expect(try site.shell("cat \(host)/work/ran") == "ran\n")
+      #expect(resumed.bothStreams.contains("\(place ?? "")/reprise-state-4711") == (place != nil))
+      if place == "/dev/shm" { #expect(resumed.bothStreams.contains("not survive a reboot")) }
+      #expect(try await site.reprise("gc").status == 0)
+      #expect(try site.shell("find \(host) -name ended -o -name epochs") == "")
+    }
+  }
+
+  /// What the example `free-disk` does, where the home and /var/tmp are on the full disk too.
+  @Test func filesCanBeMovedOffAFullDisk() async throws {
+    let setUp =
+      Self.home("size=1m") + Self.memory + """
+        mkdir -m 1777 home/tmp; mount --bind home/tmp var-tmp; chown 4711 work; chmod 755 work
+        cat /dev/zero >home/ada/old.gz || chown 4711:4711 home/ada/old.gz
+        """
+    try await Site.withSudo(setUp: setUp) { site, host in
+      try site.writeRunbook(
+        "work", "step logs on all { stash \"/home/ada/*.gz\" to \"\(host)/work\" }")
+      let result = try await site.reprise("run", "work")
+      #expect(result.status == 0, "\(result.bothStreams)")
+      #expect(try site.shell("ls \(host)/home/ada") == "")
+    }
+  }
+}
