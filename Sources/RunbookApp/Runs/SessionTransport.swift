@@ -7,6 +7,7 @@ import RunbookTransport
 package struct SessionTransport: Transport {
   private let remote: SupervisedTransport
   private let local: SupervisedTransport
+  private let prompter: LoginPrompter?
   private let notice: @Sendable (String) -> Void
 
   /// - Parameters:
@@ -17,8 +18,15 @@ package struct SessionTransport: Transport {
     notice: @escaping @Sendable (String) -> Void = { Output.error.write(Printable.text($0) + "\n") }
   ) {
     if hosts.verbose { VerboseLog.start() }
+    var ssh = hosts.ssh
+    if HiddenInput.isAvailable {
+      ssh.prompter = LoginPrompter(askpass: Path.absolute("/proc/self/exe")) {
+        HiddenInput.line(after: $0, isCancelled: $1)
+      }
+    }
+    prompter = ssh.prompter
     remote = SupervisedTransport(
-      dialer: hosts.transport.dialer(options: hosts.ssh, notice: notice), sudo: SudoLogin.passwords)
+      dialer: hosts.transport.dialer(options: ssh, notice: notice), sudo: SudoLogin.passwords)
     local = SupervisedTransport(
       dialer: LocalDialer(hiding: secrets.union(Self.ownSecrets)), sudo: SudoLogin.passwords)
     self.notice = notice
@@ -52,6 +60,7 @@ package struct SessionTransport: Transport {
   }
 
   package func shutDown() async {
+    if let prompter { await blocking { prompter.close() } }
     await remote.shutDown()
     await local.shutDown()
   }

@@ -75,7 +75,7 @@ package enum SudoLogin {
     guard Terminal.isAttended else {
       throw problem("there is no terminal to ask at", "use a terminal, or set \(variable)")
     }
-    guard let line = SecretPrompt.line(after: "sudo password: ") else {
+    guard let line = HiddenInput.line(after: "sudo password: ") else {
       throw problem("nothing was typed", "type it, then press Enter")
     }
     typed = line
