@@ -1,3 +1,4 @@
+import Runbook
 import RunbookSystem
 
 /// The keys to offer to one host, in order, and what became of them.
@@ -166,7 +167,9 @@ struct LoginKeys {
       : "\(target.place) refused " + tried.joined(separator: ", ")
     if !notes.isEmpty { reason += "; " + notes.joined(separator: "; ") }
     var remedies: [String] = []
-    if !exposed.isEmpty { remedies.append("chmod 600 " + exposed.joined(separator: " ")) }
+    if !exposed.isEmpty {
+      remedies.append("chmod 600 " + exposed.map(Commands.quoted).joined(separator: " "))
+    }
     if hasEncrypted {
       remedies.append("unlock the encrypted key for this session: eval $(ssh-agent); ssh-add FILE")
     }

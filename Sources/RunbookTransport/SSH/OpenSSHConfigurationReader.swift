@@ -3,7 +3,7 @@ import RunbookSystem
 
 /// Gets a host's configuration from `ssh -G`, and caches it.
 ///
-/// An exact answer costs up to four processes per host. If no configuration file distinguishes hosts
+/// An exact answer costs a few processes per host. If no configuration file distinguishes hosts
 /// (`UniformConfiguration`), one answer serves all. A class because connector threads share the cache.
 final class OpenSSHConfigurationReader: Sendable {
   private let options: SSHOptions
@@ -19,57 +19,25 @@ final class OpenSSHConfigurationReader: Sendable {
   func configuration(
     for host: Host, by deadline: Deadline
   ) throws(TransportError) -> OpenSSHConfiguration {
-    let defaults = try read(["-F", "none", "--", Self.anyHost], for: host, by: deadline)
+    let defaults = try read(["-F", "none", "--", HostBlocks.anyHost], for: host, by: deadline)
     var configuration = try resolve(host, by: deadline)
     configuration.customized = configuration.differences(from: defaults)
     return configuration
   }
 
-  /// A name that no `Host` block is written for.
-  private static let anyHost: String = "_"
-
-  /// Applies the blocks for the host's name, and then those for its address.
   private func resolve(_ host: Host, by deadline: Deadline) throws(TransportError)
     -> OpenSSHConfiguration
   {
     var common = options.configurationFile.map { ["-F", $0] } ?? []
-    func ask(_ destination: [String]) throws(TransportError) -> OpenSSHConfiguration {
-      try read(common + destination, for: host, by: deadline)
-    }
-    if isUniform { return try ask(["--", Self.anyHost]) }
+    if isUniform { return try read(common + ["--", HostBlocks.anyHost], for: host, by: deadline) }
     // The inventory's user and port go on ssh's command line. There they override the configuration, and
     // `Match user` and the tokens in file names see them.
     if let user = host.user { common += ["-l", user] }
     if let port = host.port { common += ["-p", String(port)] }
-    let byAddress = try ask(["--", host.address])
-    guard host.name != host.address, Self.isHostName(host.name) else { return byAddress }
-
-    let address = (byAddress["hostname"] ?? host.address).replacing("%", with: "%%")
-    let pinned = ["-o", "HostName=\(address)"]
-    let byName = try ask(pinned + ["--", host.name])
-    if byName.differences(from: byAddress).isEmpty { return byAddress }
-    let general = try ask(pinned + ["--", Self.anyHost])
-    var ofName = byName.differences(from: general)
-    if ofName.isEmpty { return byAddress }
-
-    // These accumulate over blocks, and the two kinds of proxy exclude each other.
-    ofName.subtract(["identityfile", "certificatefile", "sendenv"])
-    let proxies: Set<String> = ["proxyjump", "proxycommand"]
-    if !ofName.isDisjoint(with: proxies) { ofName.formUnion(proxies) }
-    let ofAddress = byAddress.differences(from: general).subtracting(ofName)
-    let isExempt =
-      !ofAddress.isDisjoint(with: proxies) && proxies.allSatisfy { byAddress[$0] == nil }
-    var destination = pinned + ofAddress.sorted().flatMap(byAddress.arguments)
-    if isExempt { destination += ["-o", "ProxyCommand=none"] }
-    destination += ["--", host.name]
-    var merged = try ask(destination)
-    merged.destination = destination
-    return merged
-  }
-
-  /// `ssh` rejects other names, or finds a user in them, or passes them to a ProxyCommand's shell.
-  private static func isHostName(_ name: String) -> Bool {
-    !name.hasPrefix("-") && name.allSatisfy { $0.isLetter || $0.isNumber || "-._".contains($0) }
+    let blocks = HostBlocks(host: host, deadline: deadline) { destination throws(TransportError) in
+      try self.read(common + destination, for: host, by: deadline)
+    }
+    return try blocks.configuration()
   }
 
   private func read(
@@ -92,7 +60,7 @@ final class OpenSSHConfigurationReader: Sendable {
     guard answer.exitStatus == 0 else {
       throw .refused(
         "the OpenSSH configuration can't be used for \(host.address): \(answer.errors.lastLine)",
-        remedy: "fix the configuration until `ssh -G \(host.address)` prints it")
+        remedy: "fix the configuration until `ssh -G \(Commands.quoted(host.address))` prints it")
     }
     return OpenSSHConfiguration(lines: answer.lines)
   }

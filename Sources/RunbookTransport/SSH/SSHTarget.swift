@@ -108,8 +108,9 @@ extension SSHTarget {
     }
     let hops = jumps.split(separator: ",")
     let last = hops.last.map { $0.contains(":") && !$0.contains("/") ? "ssh://\($0)" : "\($0)" }
-    let before = hops.count > 1 ? "-J \(hops.dropLast().joined(separator: ",")) " : ""
-    return (jumps, "`ssh \(before)\(last ?? jumps)`")
+    let before =
+      hops.count > 1 ? "-J \(Commands.quoted(hops.dropLast().joined(separator: ","))) " : ""
+    return (jumps, "`ssh \(before)\(Commands.quoted(last ?? jumps))`")
   }
 
   /// What the configuration asks for and libssh2 lacks, as the end of "libssh2 can't …".

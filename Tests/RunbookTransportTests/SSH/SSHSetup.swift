@@ -29,6 +29,16 @@ struct SSHSetup: CustomTestStringConvertible {
   static let withKeys: [SSHSetup] = [
     .init(name: "one key"),
     .init(
+      name: "a master opened by DNS name",
+      client: "ControlPath DIR/master-%h; Host db; HostName localhost",
+      prepare: "ssh -F config -o StrictHostKeyChecking=accept-new -4fNM db; : >authorized_keys",
+      destination: "db", fallback: "ControlMaster"),
+    .init(
+      name: "the master of a namesake elsewhere",
+      client: "Host db; HostName 127.0.0.2; ControlPath DIR/master",
+      server: "ListenAddress 127.0.0.2",
+      prepare: "ssh -F config -o StrictHostKeyChecking=accept-new -fNM db"),
+    .init(
       name: "Debian's stock configuration",
       client: "SendEnv LANG LC_*; HashKnownHosts yes; GSSAPIAuthentication yes",
       server: "AcceptEnv LANG LC_*", shows: "LC_PARITY=sent"),
@@ -45,7 +55,7 @@ struct SSHSetup: CustomTestStringConvertible {
       name: "ForwardAgent", client: agent + "; ForwardAgent yes", prepare: "ssh-add identity",
       fallback: "forwardagent", shows: "(ED25519)"),
     .init(
-      name: "an open ControlMaster is the only way in", client: "ControlPath DIR/master-%p",
+      name: "an open ControlMaster is the only way in", client: "ControlPath DIR/master-%h",
       prepare: "ssh -F config -fNM 127.0.0.1; : >authorized_keys", fallback: "ControlMaster"),
     .init(
       name: "a ControlPath without a master",
