@@ -340,13 +340,42 @@ reprise_is_own() {
 # Sets _kept to this step's backup directory for the path or pattern $1. Creates it if $2 is not empty.
 reprise_find_kept() {
   _key=$(printf '%s\n' "$reprise_mark" "$1" | reprise_digest)
-  reprise_find_store "${2-}"
+  reprise_each_store reprise_look_for_kept
+  if [ -n "$_is_found" ]; then return 0; fi
+  reprise_find_store "${2-}" 2> /dev/null || _store=/nonexistent
   _kept=$_store/$reprise_run/$_key
-  if [ -n "${2-}" ]; then
-    (umask 077 && mkdir -p -- "$_kept")
-    printf '%s\n' "$reprise_mark" > "$_kept/mark"
-  fi
+  if [ -z "${2-}" ] || reprise_make_kept; then return 0; fi
+  # That disk is full. A stash keeps only notes here, no files, so it may use memory.
+  for _store in /var/tmp ${is_stashing:+/dev/shm}; do
+    _store=$_store/reprise-kept-$reprise_uid
+    mkdir -m 0700 -- "$_store" 2> /dev/null || :
+    if reprise_is_own "$_store" && reprise_make_kept; then return 0; fi
+  done
+  reprise_refuse "no space for rollback data in the home directory or in /var/tmp"
 }
+
+# Runs the command for each possible backup directory, named in _store, until it sets _is_found.
+reprise_each_store() {
+  _is_found=
+  for _store in "${XDG_STATE_HOME:-${HOME-}/.local/state}/reprise/kept-files" \
+    "/var/tmp/reprise-kept-$reprise_uid" "/var/tmp/reprise-kept-$reprise_uid".* "/dev/shm/reprise-kept-$reprise_uid"; do
+    "$@"
+    if [ -n "$_is_found" ]; then return 0; fi
+  done
+}
+
+reprise_look_for_kept() {
+  _kept=$_store/$reprise_run/$_key
+  if [ -s "$_kept/mark" ] && reprise_is_own "$_store"; then _is_found=yes; fi
+}
+
+reprise_make_kept() {
+  [ "$_store" != /nonexistent ] || return 1
+  _kept=$_store/$reprise_run/$_key
+  (umask 077 && mkdir -p -- "$_kept") && printf '%s\n' "$reprise_mark" > "$_kept/mark" && return
+  reprise_tidy_kept
+  return 1
+} 2> /dev/null
 
 # Records that there is nothing to undo for $1. Otherwise a rollback would conclude that the backup is lost.
 reprise_note_nothing() {
@@ -438,5 +467,5 @@ reprise_tidy_kept() {
     if [ -e "$_place" ]; then return 0; fi
   done
   rm -rf -- "$_kept"
-  rmdir -- "${_kept%/*}" "$_store/owed" "$_store" "${_store%/*}" 2> /dev/null || :
+  rmdir -- "${_kept%/*}" "$_store/owed" "$_store" "${_store%/kept-files}" 2> /dev/null || :
 }

@@ -4,17 +4,28 @@
 # In:  reprise_names   the entries to remove, one per line
 #      reprise_days    the age in days from which a backup counts as old
 
-reprise_base=${XDG_STATE_HOME:-$HOME/.local/state}/reprise
+# Runs the command for each directory that holds state (places.sh), named in reprise_base.
+reprise_each_base() {
+  reprise_base=${XDG_STATE_HOME:-${HOME-}/.local/state}/reprise
+  if [ -d "$reprise_base" ]; then "$@"; fi
+  for _fallback in ${REPRISE_STATE_FALLBACKS-/var/tmp /tmp /run /dev/shm}; do
+    reprise_base=$_fallback/reprise-state-$reprise_uid
+    if reprise_is_own "$reprise_base"; then "$@"; fi
+  done
+}
 
 # NAME<tab>KIB of each state directory.
-reprise_list_left() {
-  [ -d "$reprise_base" ] || return 0
+reprise_list_left() { reprise_each_base reprise_list_base; }
+
+reprise_list_base() {
   # One process for all of them: there may be thousands.
   find "$reprise_base/" -mindepth 1 -maxdepth 1 -type d ! -name kept-files -exec du -sk {} + 2> /dev/null |
     awk '{ size = $1; sub(/.*\//, ""); print $0 "\t" size }'
 }
 
-reprise_remove_left() {
+reprise_remove_left() { reprise_each_base reprise_remove_from_base; }
+
+reprise_remove_from_base() {
   printf '%s\n' "$reprise_names" | while IFS= read -r name; do
     case $name in
       '' | kept-files | *[!0-9A-Za-z_=-]*) continue ;;
@@ -25,8 +36,10 @@ reprise_remove_left() {
 
 # Prints a tab-separated line for each backup of this user: RUN/KEY, MARK, KIB, `old` or nothing, and PLACE.
 # PLACE is empty for a step that created a new file and so has no backup.
-reprise_list_kept() {
-  reprise_find_store
+reprise_list_kept() { reprise_each_store reprise_list_store; }
+
+reprise_list_store() {
+  reprise_is_own "$_store" || return 0
   for _kept in "$_store"/*/*/; do
     _kept=${_kept%/}
     if [ ! -f "$_kept/mark" ]; then continue; fi
@@ -49,8 +62,10 @@ reprise_tell_kept() {
 }
 
 # reprise_each_kept DO: for each RUN/KEY in reprise_names, with its directory in _kept.
-reprise_each_kept() {
-  reprise_find_store
+reprise_each_kept() { reprise_each_store reprise_each_in_store "$1"; }
+
+reprise_each_in_store() {
+  reprise_is_own "$_store" || return 0
   for _name in $reprise_names; do
     case $_name in
       *[!0-9A-Za-z_=/-]* | /* | */ | */*/*) continue ;;
