@@ -69,10 +69,17 @@ const range = ({ start, end }) =>
 const location = ({ uri, range: found }) => new vscode.Location(vscode.Uri.parse(uri), range(found));
 const edit = ({ range: changed, newText }) => new vscode.TextEdit(range(changed), newText);
 
+function showMessage({ type, message }) {
+  if (type === 1) vscode.window.showErrorMessage(message);
+  else if (type === 2) vscode.window.showWarningMessage(message);
+  else vscode.window.showInformationMessage(message);
+}
+
 async function activate(context) {
   const found = vscode.languages.createDiagnosticCollection(language);
   const program = vscode.workspace.getConfiguration("runbook").get("program");
   const server = new Server(program, (method, params) => {
+    if (method === "window/showMessage") showMessage(params);
     if (method !== "textDocument/publishDiagnostics") return;
     found.set(vscode.Uri.parse(params.uri), params.diagnostics.map((mistake) => {
       const shown = new vscode.Diagnostic(
