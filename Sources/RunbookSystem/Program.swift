@@ -24,14 +24,19 @@ package struct Program {
   /// - Parameters:
   ///   - input: the program's standard input.
   ///   - seconds: the timeout, after which its process group is killed.
+  ///   - isCancelled: polled while the program runs; true kills it like the timeout.
   package static func run(
-    _ program: String, _ arguments: [String], input: [UInt8] = [], seconds: Int = 10
+    _ program: String, _ arguments: [String], input: [UInt8] = [], seconds: Int = 10,
+    isCancelled: () -> Bool = { false }
   ) throws(Failure) -> Program {
-    try run(program, arguments, input: input, by: Deadline(after: .seconds(seconds)))
+    try run(
+      program, arguments, input: input, by: Deadline(after: .seconds(seconds)),
+      isCancelled: isCancelled)
   }
 
   package static func run(
-    _ program: String, _ arguments: [String], input: [UInt8] = [], by deadline: Deadline
+    _ program: String, _ arguments: [String], input: [UInt8] = [], by deadline: Deadline,
+    isCancelled: () -> Bool = { false }
   ) throws(Failure) -> Program {
     let file = input.isEmpty ? nil : unnamedFile(input)
     if file == nil, !input.isEmpty { throw .reason(systemMessage()) }
@@ -60,8 +65,12 @@ package struct Program {
     var open = [output.first, errors.first]
     while open.contains(where: { $0 >= 0 }) {
       var entries = open.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-      let count = poll(&entries, 2, deadline.milliseconds)
-      if count < 0 && errno == EINTR { continue }
+      if isCancelled() {
+        child.killAndReap()
+        throw .reason("\(program) was cancelled")
+      }
+      let count = poll(&entries, 2, min(deadline.milliseconds, 100))
+      if count < 0 && errno == EINTR || count == 0 && !deadline.hasPassed { continue }
       if count <= 0 || text[0].count + text[1].count > outputLimit {
         child.killAndReap()
         if count <= 0 { throw .late }

@@ -96,6 +96,25 @@ struct AssistantTests {
     #expect(!FileManager.default.fileExists(atPath: ran))
   }
 
+  @Test func respondsDuringAPlanAndCancelsIt() async throws {
+    let place = try Workplace()
+    try place.writeRunbook(
+      "work", "step s { check `touch started; while test -e started; do sleep 0.1; done` }")
+    #expect(try await place.reprise("allow", "work").status == 0)
+    let started = place.directory + "/runbooks/started"
+    defer { unlink(started) }
+    let server = try Conversation(["mcp"], at: place, isFramed: false)
+    let plan = #"{"name":"plan_runbook","arguments":{"runbook":"work"}}"#
+    try await server.write(#"{"id":"slow-plan","method":"tools/call","params":\#(plan)}"# + "\n")
+    try #require(await waitUntil(.seconds(60)) { FileManager.default.fileExists(atPath: started) })
+    #expect(try await server.answer("ping")["result"] != nil)
+    #expect(try await call(server, "list_runbooks").text.contains("work"))
+    try await server.tell("notifications/cancelled", ["requestId": "slow-plan"])
+    // The server waits for running calls before it exits, and this plan would never finish.
+    let end = try await server.end()
+    #expect(end.status == 0 && !end.text.contains("slow-plan"), "\(end.text)")
+  }
+
   @Test func checksATextAndProposesACommand() async throws {
     let place = try Workplace()
     try place.writeRunbook(

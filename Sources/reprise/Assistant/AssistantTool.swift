@@ -29,6 +29,8 @@ struct AssistantTool {
   var reachesHosts = false
   /// Whether output that is too long keeps its end instead of its beginning.
   var keepsEnd = false
+  /// Whether the command waits for hosts.
+  var isSlow: Bool = false
 
   private static let run = Parameter(
     name: "run", description: "A run's id, or a runbook's name for its latest run.")
@@ -37,15 +39,15 @@ struct AssistantTool {
   private static let inputs = Parameter(
     name: "inputs", kind: .inputs, description: "Values for the runbook's inputs, by name.")
   private static let limit = Parameter(
-    name: "limit", kind: .option, description: "Only these hosts or groups, with commas.")
+    name: "limit", kind: .option, description: "Only these hosts or groups, comma-separated.")
 
   static let all = [
     AssistantTool(
-      name: "list_runbooks", description: "The runbooks there are, with their inputs.",
+      name: "list_runbooks", description: "The available runbooks, with their inputs.",
       command: ["list", "--json"], isAboutRunbooks: true),
     AssistantTool(
       name: "check_runbook",
-      description: "Every mistake in a runbook, with its line and remedy; nothing of it is run. "
+      description: "Every error in a runbook, with its line and a fix; nothing is run. "
         + "Give its name, or the text of one that is not in a file yet.",
       command: ["check", "--json"],
       parameters: [
@@ -54,14 +56,15 @@ struct AssistantTool {
       ], isAboutRunbooks: true),
     AssistantTool(
       name: "plan_runbook",
-      description: "What a run would do now, host by host. It asks the hosts and changes nothing. "
+      description:
+        "What a run would do now, host by host. It queries the hosts and changes nothing. "
         + "Only for runbooks that a person has allowed with `reprise allow NAME`.",
       command: ["plan", "--json", "--only-allowed"], parameters: [runbook, inputs, limit],
-      isAboutRunbooks: true, reachesHosts: true),
+      isAboutRunbooks: true, reachesHosts: true, isSlow: true),
     AssistantTool(
       name: "list_runs",
-      description: "Runs, newest first: their state, who began them, whether "
-        + "they wait for somebody.", command: ["runs", "--json"]),
+      description: "Runs, newest first: their state, who started them, whether "
+        + "they are waiting for someone.", command: ["runs", "--json"]),
     AssistantTool(
       name: "show_run", description: "The steps of a run with every host's state and failure.",
       command: ["show", "--json"], parameters: [run], reachesHosts: true),
@@ -91,37 +94,29 @@ struct AssistantTool {
 
   /// Converts the arguments of a call to command-line words and text for standard input.
   func words(
-    _ given: JSON
-  ) throws(MessageWire.Refusal) -> (words: [String], text: String?) {
-    guard case .object(let members) = given else {
-      throw .parameters("the arguments of \(name) are an object")
-    }
+    _ given: [String: MCP.Argument?]
+  ) throws(RPC.Failure) -> (words: [String], text: String?) {
     let names = parameters.map(\.name)
-    if let other = members.first(where: { !names.contains($0.key) }) {
+    if let other = given.first(where: { !names.contains($0.key) }) {
       throw .parameters("\(name) takes no `\(other.key)`: it takes \(Words.list(names, most: 9))")
     }
     var options: [String] = []
     var words: [String] = []
     var text: String?
     for parameter in parameters {
-      guard let value = given[parameter.name], value != .null else {
+      guard case let value?? = given[parameter.name] else {
         if parameter.isRequired { throw .parameters("\(name) needs `\(parameter.name)`") }
         continue
       }
       if parameter.kind == .inputs {
         guard case .object(let inputs) = value else {
-          throw .parameters("`\(parameter.name)` is an object: a value for each name")
+          throw .parameters("`\(parameter.name)` must be an object of names and values")
         }
-        for input in inputs {
-          guard let value = input.value.text else {
-            throw .parameters("the input `\(input.key)` is a text, a number, true or false")
-          }
-          options.append("--input=\(input.key)=\(value)")
-        }
+        options += inputs.map { "--input=\($0.key)=\($0.value.text)" }.sorted()
         continue
       }
-      guard case .string(let word) = value, !word.isEmpty, !word.utf8.contains(0) else {
-        throw .parameters("`\(parameter.name)` is a text")
+      guard case .scalar(.string(let word)) = value, !word.isEmpty, !word.utf8.contains(0) else {
+        throw .parameters("`\(parameter.name)` must be a non-empty string")
       }
       switch parameter.kind {
       case .option: options.append("--\(parameter.name)=\(word)")
@@ -136,23 +131,14 @@ struct AssistantTool {
   }
 
   /// The tool's entry in `tools/list`.
-  var json: JSON {
-    let properties = parameters.map { parameter in
-      let isObject = parameter.kind == .inputs
-      return JSON.Member(
-        key: parameter.name,
-        value: [
-          "type": isObject ? "object" : "string", "description": .string(parameter.description),
-        ])
+  var listing: MCP.Tool {
+    var schema = MCP.Schema(properties: [:], required: parameters.filter(\.isRequired).map(\.name))
+    for parameter in parameters {
+      schema.properties[parameter.name] = MCP.Property(
+        type: parameter.kind == .inputs ? "object" : "string", description: parameter.description)
     }
-    return [
-      "name": .string(name), "description": .string(description),
-      "inputSchema": [
-        "type": "object", "properties": .object(properties),
-        "required": .array(parameters.filter(\.isRequired).map { .string($0.name) }),
-        "additionalProperties": false,
-      ],
-      "annotations": ["readOnlyHint": true, "openWorldHint": .bool(reachesHosts)],
-    ]
+    return MCP.Tool(
+      name: name, description: description, inputSchema: schema,
+      annotations: .init(openWorldHint: reachesHosts))
   }
 }

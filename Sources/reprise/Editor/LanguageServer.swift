@@ -34,8 +34,8 @@ import Synchronization
       case .quiet: tell()
       case .message(let message):
         if message.method == "exit" { return isShutDown ? .done : .failed }
-        do throws(MessageWire.Refusal) {
-          wire.answer(message.id, try answer(message.method, message.parameters))
+        do throws(RPC.Failure) {
+          wire.answer(message.id, try answer(message))
         } catch {
           if message.id != nil { wire.refuse(message.id, error) }
         }
@@ -43,52 +43,39 @@ import Synchronization
     }
   }
 
-  private func answer(
-    _ method: String, _ parameters: JSON
-  ) throws(MessageWire.Refusal) -> JSON {
-    switch method {
-    case "initialize": return initialize(parameters)
+  private func answer(_ request: RPC.Request) throws(RPC.Failure) -> (any Encodable)? {
+    switch request.method {
+    case "initialize": return initialize(try request.parameters())
     case "shutdown":
       isShutDown = true
-      return .null
+      return nil
     case "textDocument/didOpen", "textDocument/didChange", "textDocument/didSave",
       "textDocument/didClose":
-      take(method, parameters)
-      return .null
-    case "textDocument/completion": return try completion(parameters)
-    case "textDocument/hover": return try hover(parameters)
-    case "textDocument/definition": return try definition(parameters)
-    case "textDocument/references": return try references(parameters)
-    case "textDocument/prepareRename": return try prepareRename(parameters)
-    case "textDocument/rename": return try rename(parameters)
-    case "textDocument/formatting": return try formatting(parameters)
-    default: throw .method(method)
+      take(request.method, try request.parameters())
+      return nil
+    case "textDocument/completion": return try completion(request.parameters())
+    case "textDocument/hover": return try hover(request.parameters())
+    case "textDocument/definition": return try definition(request.parameters())
+    case "textDocument/references": return try references(request.parameters())
+    case "textDocument/prepareRename": return try prepareRename(request.parameters())
+    case "textDocument/formatting": return try formatting(request.parameters())
+    case "textDocument/rename":
+      return try rename(request.parameters(), to: request.parameters(LSP.RenameParams.self).newName)
+    default: throw .method(request.method)
     }
   }
 
-  private func initialize(_ parameters: JSON) -> JSON {
-    let offered = parameters["capabilities"]?["general"]?["positionEncodings"]?.elements ?? []
-    isUTF16 = !offered.contains("utf-8")
-    return [
-      "capabilities": [
-        "positionEncoding": isUTF16 ? "utf-16" : "utf-8",
-        "textDocumentSync": ["openClose": true, "change": 1, "save": true],
-        "completionProvider": ["triggerCharacters": ["$", "{"]],
-        "hoverProvider": true, "definitionProvider": true, "referencesProvider": true,
-        "renameProvider": ["prepareProvider": true], "documentFormattingProvider": true,
-      ],
-      "serverInfo": ["name": "reprise", "version": .string(BuiltInRunbooks.version)],
-    ]
+  private func initialize(_ parameters: LSP.InitializeParams) -> LSP.InitializeResult {
+    isUTF16 = !(parameters.capabilities?.general?.positionEncodings ?? []).contains("utf-8")
+    return LSP.InitializeResult(capabilities: .init(positionEncoding: isUTF16 ? "utf-16" : "utf-8"))
   }
 
   // MARK: - Documents
 
-  private func take(_ method: String, _ parameters: JSON) {
-    guard let document = parameters["textDocument"], let address = document["uri"]?.text,
-      let path = FileAddress.path(address)
-    else { return }
-    let text = document["text"] ?? parameters["contentChanges"]?.elements?.last?["text"]
-    if case .string(let text)? = text {
+  private func take(_ method: String, _ parameters: LSP.SyncParams) {
+    let address = parameters.textDocument.uri
+    guard let path = FileAddress.path(address) else { return }
+    if let text = parameters.textDocument.text ?? parameters.contentChanges?.last?.text {
       documents[path] = SourceFile(name: path, text: text)
       addresses[path] = address
     }
@@ -96,7 +83,9 @@ import Synchronization
       documents[path] = nil
       addresses[path] = nil
       reviews.withLock { $0[path] = nil }
-      wire.notify("textDocument/publishDiagnostics", ["uri": .string(address), "diagnostics": []])
+      wire.notify(
+        "textDocument/publishDiagnostics",
+        LSP.PublishDiagnosticsParams(uri: address, diagnostics: []))
     }
     isBehind = true
     if method == "textDocument/didOpen" || method == "textDocument/didSave" { review(path) }
@@ -137,10 +126,9 @@ import Synchronization
       if let review = done[path], review.text === text { found += review.found ?? [] }
       wire.notify(
         "textDocument/publishDiagnostics",
-        [
-          "uri": .string(addresses[path] ?? FileAddress.text(path)),
-          "diagnostics": .array(found.map { diagnostic($0, in: text) }),
-        ])
+        LSP.PublishDiagnosticsParams(
+          uri: addresses[path] ?? FileAddress.text(path),
+          diagnostics: found.map { diagnostic($0, in: text) }))
     }
   }
 
@@ -150,50 +138,46 @@ import Synchronization
     return result.diagnostics + ((try? RunbookDirectory.examine(result)) ?? [])
   }
 
-  /// A mistake in another file is shown at the start of this one, with a link to its real location.
-  private func diagnostic(_ found: Diagnostic, in text: SourceFile) -> JSON {
+  /// A mistake in another file is shown where this one refers to it, or else at the start, with a link.
+  private func diagnostic(_ found: Diagnostic, in text: SourceFile) -> LSP.Diagnostic {
     let isHere = found.place?.file.name == text.name
     var related = found.notes.map { (place: $0.place, text: $0.text) }
-    if let place = found.place, !isHere { related.insert((place, "it is here"), at: 0) }
+    if let place = found.place, !isHere { related.insert((place, "reported here"), at: 0) }
     let origin = isHere ? nil : found.origin.map { "\($0.place): " }
-    return [
-      "range": range(isHere ? found.place?.range ?? SourceRange(0, 0) : SourceRange(0, 0), text),
-      "severity": found.isError ? 1 : 2, "code": .string(found.code.rawValue), "source": "reprise",
-      "message": .string((origin ?? "") + found.summary + (found.help.map { "\n" + $0 } ?? "")),
-      "relatedInformation": .array(
-        related.map { ["location": location($0.place), "message": .string($0.text)] }),
-    ]
+    let here = isHere ? found.place : related.map(\.place).first { $0.file.name == text.name }
+    return LSP.Diagnostic(
+      range: range(here?.range ?? SourceRange(0, 0), text),
+      severity: found.isError ? .error : .warning, code: found.code.rawValue,
+      message: (origin ?? "") + found.summary + (found.help.map { "\n" + $0 } ?? ""),
+      relatedInformation: related.map { .init(location: location($0.place), message: $0.text) })
   }
 
   // MARK: - Places
 
-  private func range(_ range: SourceRange, _ file: SourceFile) -> JSON {
-    func place(_ offset: Int) -> JSON {
+  private func range(_ range: SourceRange, _ file: SourceFile) -> LSP.Range {
+    func place(_ offset: Int) -> LSP.Position {
       let position = file.position(of: offset, isUTF16: isUTF16)
-      return ["line": .int(position.line), "character": .int(position.column)]
+      return LSP.Position(line: position.line, character: position.column)
     }
-    return ["start": place(range.start), "end": place(max(range.start, range.end))]
+    return LSP.Range(start: place(range.start), end: place(max(range.start, range.end)))
   }
 
-  private func location(_ place: Place) -> JSON {
+  private func location(_ place: Place) -> LSP.Location {
     let path = place.file.name
-    return [
-      "uri": .string(addresses[path] ?? FileAddress.text(Path.whole(path))),
-      "range": range(place.range, place.file),
-    ]
+    return LSP.Location(
+      uri: addresses[path] ?? FileAddress.text(Path.whole(path)),
+      range: range(place.range, place.file))
   }
 
   /// The document and the offset that a request refers to.
   private func place(
-    _ parameters: JSON
-  ) throws(MessageWire.Refusal) -> (file: SourceFile, offset: Int) {
-    guard let path = parameters["textDocument"]?["uri"]?.text.flatMap(FileAddress.path),
-      let file = documents[path]
+    _ parameters: LSP.DocumentParams
+  ) throws(RPC.Failure) -> (file: SourceFile, offset: Int) {
+    guard let path = FileAddress.path(parameters.textDocument.uri), let file = documents[path]
     else { throw .parameters("this document is not open") }
-    let position = parameters["position"]
-    guard case .int(let line)? = position?["line"], case .int(let column)? = position?["character"]
-    else { return (file, 0) }
-    return (file, file.offset(of: TextPosition(line: line, column: column), isUTF16: isUTF16))
+    guard let given = parameters.position else { return (file, 0) }
+    let position = TextPosition(line: given.line, column: given.character)
+    return (file, file.offset(of: position, isUTF16: isUTF16))
   }
 
   // MARK: - Names
@@ -211,7 +195,9 @@ import Synchronization
     return Inventory.parse(text, declaration: declaration).inventory
   }
 
-  private func completion(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
+  private func completion(
+    _ parameters: LSP.DocumentParams
+  ) throws(RPC.Failure) -> [LSP.CompletionItem] {
     let (file, offset) = try place(parameters)
     var names = names(around: file)
     let columns = inventory(of: file, &names)?.columns ?? []
@@ -219,42 +205,39 @@ import Synchronization
       at: offset, in: file, columns: columns,
       parts: TextFile.runbooks(in: Path.join(directory(of: file.name).path, "parts")))
     let range = range(SourceRange(word.start, offset), file)
-    return .array(
-      items.map { item in
-        let kind =
-          switch item.kind {
-          case .function: 3
-          case .column: 5
-          case .value: 6
-          case .group: 7
-          case .part: 9
-          case .form, .option: 14
-          case .statement: 18
-          }
-        return [
-          "label": .string(item.name), "kind": .int(kind), "detail": .string(item.detail),
-          "documentation": .string(item.documentation),
-          "textEdit": ["range": range, "newText": .string(item.name)],
-        ]
-      })
+    return items.map { item in
+      let kind =
+        switch item.kind {
+        case .function: 3
+        case .column: 5
+        case .value: 6
+        case .group: 7
+        case .part: 9
+        case .form, .option: 14
+        case .statement: 18
+        }
+      return LSP.CompletionItem(
+        label: item.name, kind: kind, detail: item.detail, documentation: item.documentation,
+        textEdit: .init(range: range, newText: item.name))
+    }
   }
 
-  private func hover(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
+  private func hover(
+    _ parameters: LSP.DocumentParams
+  ) throws(RPC.Failure) -> LSP.Hover? {
     let (file, offset) = try place(parameters)
     var names = names(around: file)
-    guard let found = names.description(at: offset, in: file) else { return .null }
+    guard let found = names.description(at: offset, in: file) else { return nil }
     var text = "```runbook\n\(found.form)\n```"
     if !found.text.isEmpty { text += "\n" + found.text }
     if let column = found.column, let inventory = inventory(of: file, &names) {
       let values = Set(inventory.rows.compactMap { $0.host.columns[column] }).sorted()
-      text += "\n\n" + (values.isEmpty ? "No host has it." : Words.list(values, most: 12))
+      text += "\n\n" + (values.isEmpty ? "No host has a value." : Words.list(values, most: 12))
     }
     if let group = found.group, let hosts = hosts(of: group, in: file) {
-      text += "\n\n" + (hosts.isEmpty ? "No host is in it." : Words.list(hosts, most: 12))
+      text += "\n\n" + (hosts.isEmpty ? "The group is empty." : Words.list(hosts, most: 12))
     }
-    return [
-      "contents": ["kind": "markdown", "value": .string(text)], "range": range(found.range, file),
-    ]
+    return LSP.Hover(contents: .init(value: text), range: range(found.range, file))
   }
 
   /// The hosts of a group; nil if they depend on something that is not known yet.
@@ -266,21 +249,23 @@ import Synchronization
       .binding?.groups[group]
   }
 
-  private func definition(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
+  private func definition(
+    _ parameters: LSP.DocumentParams
+  ) throws(RPC.Failure) -> (any Encodable)? {
     let (file, offset) = try place(parameters)
     var names = names(around: file)
     switch names.origin(at: offset, in: file) {
-    case .places(let places)?: return .array(places.map { location($0) })
+    case .places(let places)?: return places.map(location)
     case .file(let path)?:
       let whole = Path.join(RunbookDirectory(of: file.name).path, path)
-      guard TextFile.isFile(whole) else { return .null }
+      guard TextFile.isFile(whole) else { return nil }
       return location(Place(SourceFile(name: whole, bytes: []), SourceRange(0, 0)))
     case .column?:
       // Columns are named on the first line of the inventory.
-      guard let declaration = names.inventory(of: file) else { return .null }
+      guard let declaration = names.inventory(of: file) else { return nil }
       let path = Path.join(Path.directory(of: declaration.origin.file), declaration.path)
       return location(Place(SourceFile(name: path, bytes: []), SourceRange(0, 0)))
-    case nil: return .null
+    case nil: return nil
     }
   }
 
@@ -294,16 +279,20 @@ import Synchronization
     return paths.filter { $0 != file.name }.compactMap { try? directory.read($0) } + [file]
   }
 
-  private func references(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
+  private func references(
+    _ parameters: LSP.DocumentParams
+  ) throws(RPC.Failure) -> [LSP.Location] {
     let (file, offset) = try place(parameters)
     var names = names(around: file)
     let places = names.mentions(at: offset, in: file, among: files(around: file))
-    return .array(places.map { location($0) })
+    return places.map(location)
   }
 
   // MARK: - Changing
 
-  private func prepareRename(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
+  private func prepareRename(
+    _ parameters: LSP.DocumentParams
+  ) throws(RPC.Failure) -> LSP.Range {
     let (file, offset) = try place(parameters)
     var names = names(around: file)
     do throws(RunbookNames.Refusal) {
@@ -313,9 +302,10 @@ import Synchronization
     }
   }
 
-  private func rename(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
+  private func rename(
+    _ parameters: LSP.DocumentParams, to name: String
+  ) throws(RPC.Failure) -> LSP.WorkspaceEdit {
     let (file, offset) = try place(parameters)
-    guard let name = parameters["newName"]?.text else { throw .parameters("a name is missing") }
     var names = names(around: file)
     let edits: [RunbookNames.Edit]
     do throws(RunbookNames.Refusal) {
@@ -329,17 +319,13 @@ import Synchronization
       let old = place.file.bytes[place.range.start..<place.range.end]
       warnAboutTests(of: String(decoding: old, as: UTF8.self), around: file)
     }
-    return [
-      "changes": .object(
-        changes.map { path, edits in
-          .init(
-            key: addresses[path] ?? FileAddress.text(path),
-            value: .array(
-              edits.map {
-                ["range": range($0.place.range, $0.place.file), "newText": .string($0.text)]
-              }))
-        })
-    ]
+    var result = LSP.WorkspaceEdit(changes: [:])
+    for (path, edits) in changes {
+      result.changes[addresses[path] ?? FileAddress.text(path)] = edits.map {
+        LSP.TextEdit(range: range($0.place.range, $0.place.file), newText: $0.text)
+      }
+    }
+    return result
   }
 
   /// Warns if test files still contain the old name. They name inputs and steps too, but are not edited.
@@ -354,14 +340,15 @@ import Synchronization
     if tests.isEmpty { return }
     wire.notify(
       "window/showMessage",
-      ["type": .int(2), "message": .string("`\(name)` still stands in \(Words.list(tests))")])
+      LSP.ShowMessageParams(
+        type: .warning, message: "`\(name)` still appears in \(Words.list(tests))"))
   }
 
   /// Compiles the edited files and refuses the rename if it adds an error, such as an invalid or
   /// duplicate name.
   private func refuseMistakes(
     after changes: [[RunbookNames.Edit]]
-  ) throws(MessageWire.Refusal) {
+  ) throws(RPC.Failure) {
     var after = documents
     for edits in changes {
       guard let file = edits.first?.place.file else { continue }
@@ -389,7 +376,9 @@ import Synchronization
   }
 
   /// Returns one edit from the first to the last changed line, so that the cursor stays in place.
-  private func formatting(_ parameters: JSON) throws(MessageWire.Refusal) -> JSON {
+  private func formatting(
+    _ parameters: LSP.DocumentParams
+  ) throws(RPC.Failure) -> [LSP.TextEdit] {
     let (file, _) = try place(parameters)
     guard let formatted = Formatter.format(file).text else { return [] }
     func lines(_ bytes: some Collection<UInt8>) -> [[UInt8]] {
@@ -412,10 +401,8 @@ import Synchronization
     }
     let start = file.offset(of: TextPosition(line: first, column: 0), isUTF16: false)
     return [
-      [
-        "range": range(SourceRange(start, end), file),
-        "newText": .string(String(decoding: text, as: UTF8.self)),
-      ]
+      LSP.TextEdit(
+        range: range(SourceRange(start, end), file), newText: String(decoding: text, as: UTF8.self))
     ]
   }
 }

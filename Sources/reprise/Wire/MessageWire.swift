@@ -1,6 +1,8 @@
+import FoundationEssentials
 import Glibc
 import Runbook
 import RunbookSystem
+import Synchronization
 
 /// JSON-RPC 2.0 over standard input and output, for editors and assistants.
 ///
@@ -13,29 +15,11 @@ struct MessageWire {
     /// Assistants write each message on a line of its own.
     case line
   }
-  struct Message {
-    var method: String
-    /// nil for a notification, which gets no response.
-    var id: JSON?
-    var parameters: JSON
-  }
   enum Input {
-    case message(Message)
+    case message(RPC.Request)
     /// The timeout passed without input.
     case quiet
     case end
-  }
-  /// Why a request has no result.
-  struct Refusal: Error {
-    var code: Int
-    var message: String
-    var data: JSON?
-
-    static func parameters(_ message: String) -> Refusal { Refusal(code: -32602, message: message) }
-    static func method(_ name: String) -> Refusal {
-      Refusal(code: -32601, message: "there is no method `\(name)`")
-    }
-    static func failed(_ message: String) -> Refusal { Refusal(code: -32803, message: message) }
   }
 
   /// The size limit of a message. The largest carry one hand-written file, which is never longer.
@@ -62,7 +46,7 @@ struct MessageWire {
       isTooLong = false
       guard let bytes = framing == .line ? line() : framed() else { return .end }
       if isTooLong {
-        refuse(nil, Refusal(code: -32600, message: "the message is longer than 64 MiB"))
+        refuse(nil, .request("the message is longer than 64 MiB"))
       } else if !bytes.allSatisfy({ $0 == 0x20 || $0 == 0x09 || $0 == 0x0D }) {
         if let message = message(bytes) { return .message(message) }
       }
@@ -71,23 +55,21 @@ struct MessageWire {
 
   /// Parses a message. Returns nil for invalid input, after sending an error, and for a response, since we
   /// send no requests.
-  private func message(_ bytes: [UInt8]) -> Message? {
-    let value: JSON
+  private func message(_ bytes: [UInt8]) -> RPC.Request? {
+    // Invalid UTF-8 is replaced, so that one bad byte does not cost a whole document.
+    let data = Data(String(decoding: bytes, as: UTF8.self).utf8)
     do {
-      value = try JSONReader.parse(bytes)
-    } catch {
-      let reason = (error as? JSONSyntaxError)?.reason ?? "it is no JSON"
-      refuse(nil, Refusal(code: -32700, message: "this is no message: \(reason)"))
-      return nil
-    }
-    let id = value["id"]
-    guard case .string(let method)? = value["method"] else {
-      if value["result"] == nil, value["error"] == nil {
-        refuse(id, Refusal(code: -32600, message: "this is no request: it has no method"))
+      let header = try JSONDecoder().decode(RPC.Header.self, from: data)
+      if let method = header.method {
+        return RPC.Request(method: method, id: header.id, data: data)
       }
-      return nil
+      if !header.isResponse { refuse(header.id, .request("the request has no method")) }
+    } catch DecodingError.dataCorrupted {
+      refuse(nil, RPC.Failure(code: -32700, message: "the message is not valid JSON"))
+    } catch {
+      refuse(nil, .request("the message is not a request"))
     }
-    return Message(method: method, id: id, parameters: value["params"] ?? .object([]))
+    return nil
   }
 
   /// Reads the headers and returns the body; nil at the end of input.
@@ -148,30 +130,27 @@ struct MessageWire {
 
   // MARK: - Writing
 
-  func answer(_ id: JSON?, _ result: JSON) {
-    guard let id else { return }
-    write(["jsonrpc": "2.0", "id": id, "result": result])
+  func answer(_ id: RPC.Scalar?, _ result: (any Encodable)?) {
+    if let id { write(.result(id, result)) }
   }
 
-  func refuse(_ id: JSON?, _ refusal: Refusal) {
-    var error: JSON = ["code": .int(refusal.code), "message": .string(refusal.message)]
-    if let data = refusal.data, case .object(let members) = error {
-      error = .object(members + [.init(key: "data", value: data)])
+  func refuse(_ id: RPC.Scalar?, _ failure: RPC.Failure) { write(.failure(id, failure)) }
+
+  func notify(_ method: String, _ parameters: some Encodable) {
+    write(.notification(method, parameters))
+  }
+
+  /// Keeps messages from different threads apart.
+  private static let writing: Mutex<Void> = Mutex(())
+
+  private func write(_ message: RPC.Outgoing) {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+    guard let body = try? [UInt8](encoder.encode(message)) else {
+      preconditionFailure("only non-finite numbers fail to encode, and no message has any")
     }
-    write(["jsonrpc": "2.0", "id": id ?? .null, "error": error])
-  }
-
-  func notify(_ method: String, _ parameters: JSON) {
-    write(["jsonrpc": "2.0", "method": .string(method), "params": parameters])
-  }
-
-  private func write(_ message: JSON) {
-    var json = JSONWriter()
-    message.write(to: &json)
-    switch framing {
-    case .header:
-      Output.standard.write(Array("Content-Length: \(json.bytes.count)\r\n\r\n".utf8) + json.bytes)
-    case .line: Output.standard.write(json.bytes + [0x0A])
-    }
+    let bytes =
+      framing == .line ? body + [0x0A] : Array("Content-Length: \(body.count)\r\n\r\n".utf8) + body
+    Self.writing.withLock { _ in Output.standard.write(bytes) }
   }
 }

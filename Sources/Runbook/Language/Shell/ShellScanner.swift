@@ -531,7 +531,7 @@ extension ShellScanner {
 
   private mutating func name() -> String {
     let start = index
-    skip { isNameStart($0) || isDigit($0) }
+    skip { isWordByte($0) }
     return String(decoding: bytes[start..<index], as: UTF8.self)
   }
 
