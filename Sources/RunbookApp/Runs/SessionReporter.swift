@@ -9,9 +9,8 @@ package struct SessionReporter: Reporter {
   {
     do throws(JournalError) {
       let facts = try await store.facts(of: state.runID, after: 0, limit: .max).map(\.fact)
-      let language = ReportWords.Language(rawValue: report.language) ?? .en
       return MarkdownReport.render(
-        RunDocument(state, facts: facts + [last].compactMap(\.self)), ReportWords(language),
+        report, of: state, facts: facts + [last].compactMap(\.self),
         time: SessionReporter.local)
     } catch {
       return nil

@@ -10,7 +10,7 @@ syntax keyword runbookAction run write stash upload confirm apply rollback
 syntax keyword runbookCheck require unless check tcp http says
 syntax keyword runbookOption on where after when by of as if interrupted rerun retry timeout every up to
 syntax keyword runbookOption within for lasting else failure stop continue no keep nothing at end from is
-syntax keyword runbookOption content mode owner with section language env file key command prompt
+syntax keyword runbookOption content mode owner with section summary language env file key command prompt
 syntax keyword runbookOperator and or not in
 syntax keyword runbookConstant true false
 syntax keyword runbookType string int bool duration

@@ -127,10 +127,11 @@ package struct PlanDifference: Hashable, Sendable {
       facets.append(Facet("lock", lock.name.source + " " + (lock.group ?? "")))
     }
     for report in plan.reports {
+      let summary = report.summary?.joined(separator: ", ")
       facets.append(
         Facet(
           "report",
-          [report.path.source, report.section, report.language, report.group]
+          [report.path.source, report.section, report.language, report.group, summary]
             .compactMap { $0 }.joined(separator: " ")))
     }
     return facets + (plan.receivers ?? []).map { Facet("notify", $0.address.source) }

@@ -72,12 +72,14 @@ package struct LockDeclaration: Codable, Hashable, Sendable {
   package var origin: Origin
 }
 
-/// `report "PATH" [section "S"] [language en|fr] [on GROUP]`.
+/// `report "PATH" [section "S"] [language en|fr] [on GROUP] [summary "NAME", …]`.
 package struct ReportDeclaration: Codable, Hashable, Sendable {
   package var path: Template
   package var section: String?
   package var language: String
   package var group: GroupID?
+  /// The outputs, steps and phases that a one-screen report shows; nil for a full report.
+  package var summary: [String]?
   /// Index of the name table for `path`.
   package var environment = 0
   package var origin: Origin

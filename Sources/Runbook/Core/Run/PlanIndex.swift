@@ -90,6 +90,11 @@ package struct PlanIndex: Sendable {
   package func node(of step: StepPath) -> Int? { stepNodes[step] }
   package func node(named name: String) -> Int? { nodesByName[name] }
 
+  /// The steps and phases whose path ends in these whole components, in the order of the plan.
+  func nodes(endingIn suffix: String) -> [Node] {
+    nodes.dropFirst().filter { ("/" + $0.name).hasSuffix("/" + suffix) }
+  }
+
   package func step(_ path: StepPath) -> Step? {
     guard let id = stepNodes[path], case .step(let step) = nodes[id].kind else { return nil }
     return step

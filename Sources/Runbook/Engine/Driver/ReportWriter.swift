@@ -94,14 +94,18 @@ final class ReportWriter {
       .notice(
         verdict == .complete
           ? "the report is \(whole.hasPrefix("/") ? whole : path) on \(place)"
-          : "the report \(path) was not written on \(place): " + reason(verdict)))
+          : "the report \(path) was not written on \(place): "
+            + reason(verdict, reply?.answers.last)))
   }
 
-  private func reason(_ verdict: ExchangeEnd.Verdict?) -> String {
+  private func reason(_ verdict: ExchangeEnd.Verdict?, _ answer: ProbeAnswer?) -> String {
     switch verdict {
     case nil: "no answer"
     case .notStarted(let reason)?: reason
-    case _?: "nothing can be written there"
+    case _?:
+      answer?.errorText.split(separator: UInt8(ascii: "\n")).first
+        .map { secrets.vault.redactor.redact(String(decoding: $0, as: UTF8.self)) }
+        ?? "nothing can be written there"
     }
   }
 
@@ -123,6 +127,9 @@ final class ReportWriter {
       }
     }
     if let open { lines.append(open) }
+    if lines.last(where: { $0.hasPrefix("<") })?.hasPrefix("<details>") ?? false {
+      lines += ["", "</details>"]
+    }
     return lines.joined(separator: "\n")
       + "\n\n[…] `reprise report \(run.state.description?.id ?? "")`\n"
   }

@@ -37,6 +37,7 @@ final class Compilation {
     plan.leavesFailedHostsOut = true
     plan.body = body
     secretOutputs.check(plan)
+    SummaryRules.check(plan, in: scope)
     FoundGroupRules(plan, loader).check()
     return main.tree.kind == .runbook ? plan : nil
   }

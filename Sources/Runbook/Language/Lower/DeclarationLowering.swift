@@ -115,6 +115,8 @@ struct DeclarationLowering: FilePass {
       ReportDeclaration(
         path: path, section: syntax.section.flatMap { valueLowering.plainText($0) },
         language: syntax.language?.text ?? "en", group: group?.id,
+        summary: syntax.summary.isEmpty
+          ? nil : syntax.summary.compactMap { valueLowering.plainText($0) },
         environment: scope.environment, origin: origin(syntax.keyword)))
   }
 

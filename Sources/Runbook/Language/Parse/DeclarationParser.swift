@@ -205,7 +205,7 @@ struct DeclarationParser: Grammar {
     advance()
     guard let path = stringParser.requiredString("the path of the report") else { return nil }
     var report = ReportSyntax(keyword: keyword, path: path)
-    var options = FormOptions("section", "language", "on")
+    var options = FormOptions("section", "language", "on", "summary")
     while !beginsOnFailure, !(cursor.isWord("on") && options.has("on")),
       let option = optionParser.option(&options)
     {
@@ -213,13 +213,25 @@ struct DeclarationParser: Grammar {
       case "section": report.section = stringParser.requiredString("the name of the section")
       case "language":
         let range = current.range
-        report.language = optionParser.oneOf(["en", "fr"], before: ["on"]).map {
+        report.language = optionParser.oneOf(["en", "fr"], before: ["on", "summary"]).map {
           Name(text: $0, range: range)
         }
+      case "summary": report.summary = summaryNames()
       case _: report.group = nameParser.reference("the name of a group")
       }
     }
     return report
+  }
+
+  private func summaryNames() -> [StringSyntax] {
+    var names: [StringSyntax] = []
+    while let name = stringParser.requiredString("the name of an output, step or phase") {
+      names.append(name)
+      guard current.kind == .comma else { break }
+      advance()
+      cursor.mark(.softBreak)
+    }
+    return names
   }
 
   private var beginsOnFailure: Bool { cursor.isWord("on") && cursor.isWord("failure", next) }

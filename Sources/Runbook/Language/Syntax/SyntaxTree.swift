@@ -229,6 +229,7 @@ struct ReportSyntax: Sendable {
   var path: StringSyntax
   var section: StringSyntax?
   var language: Name?
+  var summary: [StringSyntax] = []
   var group: Name?
 }
 

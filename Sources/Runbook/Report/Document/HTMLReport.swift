@@ -37,7 +37,6 @@ package enum HTMLReport {
   private static func markup(_ block: ReportBlock) -> String {
     switch block {
     case .heading(let title): return "<h2>\(text(title))</h2>"
-    case .subheading(let title): return "<h3>\(text(title))</h3>"
     case .paragraph(let words): return "<p>\(text(words))</p>"
     case .items(let items): return markup(items)
     case .table(let head, let rows):
@@ -49,7 +48,8 @@ package enum HTMLReport {
         \(lines.joined(separator: "\n"))
         </tbody></table></div>
         """
-    case .printed(let bytes): return "<pre>\(text(bytes))</pre>"
+    case .folded(let title, let printed):
+      return "<details><summary>\(text(title))</summary><pre>\(text(printed))</pre></details>"
     }
   }
 
@@ -80,7 +80,7 @@ package enum HTMLReport {
     main { max-width: 72rem; margin: 0 auto; padding: 1.5rem; }
     h1 { font-size: 1.6rem; line-height: 1.2; margin: 0 0 .25rem; }
     h2 { font-size: 1.1rem; margin: 2rem 0 .5rem; }
-    h3 { font-size: 1rem; margin: 1rem 0 .25rem; }
+    summary { cursor: pointer; margin: .25rem 0; }
     .status { font-size: 1.2rem; font-weight: 600; margin: 0 0 1rem; }
     .doc { white-space: pre-line; max-width: 48rem; }
     dl { display: grid; grid-template-columns: max-content 1fr; gap: .15rem 1rem; margin: 0; }
@@ -99,6 +99,6 @@ package enum HTMLReport {
     .doubt { color: var(--doubt); font-weight: 600; } .active { color: var(--active); }
     .attention { color: var(--attention); } .quiet { color: var(--quiet); }
     @media print { main { max-width: none; padding: 0; } .table { overflow: visible; }
-      tr, pre { break-inside: avoid; } }
+      ::details-content { content-visibility: visible; } tr, pre { break-inside: avoid; } }
     """
 }

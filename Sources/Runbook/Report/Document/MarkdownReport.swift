@@ -11,13 +11,48 @@ package struct MarkdownReport {
     let status = words("Final status", "Statut final")
     var report = MarkdownReport(colon: words.colon)
     report.lines = ["## " + report.text(page.title), ""]
-    if !page.documentation.isEmpty { report.lines += [page.documentation, ""] }
-    report.lines.append("- **\(status)**\(words.colon) \(page.status)")
+    if !page.documentation.isEmpty {
+      report.lines += [MarkdownText.paragraphs(page.documentation), ""]
+    }
+    report.lines.append("- **\(status)**\(words.colon) \(MarkdownText.inline(page.status))")
     for block in page.blocks { report.write(block) }
     let head = page.chainHead.map { ", \($0.name) `\($0.hash)`" } ?? ""
     report.lines += [
-      "", "---", "**\(status)**\(words.colon) \(page.status) · \(page.events)\(head)",
+      "", "---",
+      "**\(status)**\(words.colon) \(MarkdownText.inline(page.status)) · \(page.events)\(head)",
     ]
+    return report.lines.joined(separator: "\n") + "\n"
+  }
+
+  /// The text of a `report` declaration: the whole document or, with `summary`, one screen that links to it.
+  package static func render(
+    _ declaration: ReportDeclaration, of state: RunState, facts: [Fact],
+    time: @escaping (Timestamp) -> String
+  ) -> String {
+    let document = RunDocument(state, facts: facts)
+    let words = ReportWords(ReportWords.Language(rawValue: declaration.language) ?? .en)
+    guard declaration.summary != nil else { return render(document, words, time: time) }
+    let summary = ReportSummary(report: declaration, state: state, document: document, words: words)
+    let description = document.description
+    let run = [
+      "\(description.id) (\(description.runbook))", document.started.map(time), document.by,
+    ]
+    var report = MarkdownReport(colon: words.colon)
+    report.lines = ["## " + report.text(description.title ?? description.runbook), ""]
+    report.write(
+      .items([
+        .init(name: words("Final status", "Statut final"), value: words.status(document)),
+        .init(
+          name: words("Run", "Exécution"), value: run.compactMap(\.self).joined(separator: ", ")),
+      ]))
+    for block in summary.blocks { report.write(block) }
+    var sources = [MarkdownText.code("reprise report " + description.id)]
+    if let (path, url) = summary.fullReport {
+      let name = MarkdownText.code(path)
+      sources.insert(url.map { "[\(name)](\($0))" } ?? name, at: 0)
+    }
+    let label = words("Details and evidence", "Détails et pièces") + words.colon
+    report.lines += ["", label + " " + sources.joined(separator: " · ")]
     return report.lines.joined(separator: "\n") + "\n"
   }
 
@@ -26,8 +61,7 @@ package struct MarkdownReport {
   private mutating func write(_ block: ReportBlock) {
     switch block {
     case .heading(let title): lines += ["", "### " + text(title), ""]
-    case .subheading(let title): lines += ["#### " + text(title), ""]
-    case .paragraph(let words): lines += ["", text(words)]
+    case .paragraph(let words): lines += (lines.last == "" ? [] : [""]) + [text(words)]
     case .items(let items): for item in items { write(item, indent: "") }
     case .table(let head, let rows):
       lines.append("| " + head.joined(separator: " | ") + " |")
@@ -35,62 +69,19 @@ package struct MarkdownReport {
       for row in rows {
         lines.append("| " + row.map { text($0.text) }.joined(separator: " | ") + " |")
       }
-    case .printed(let bytes): writeFenced(bytes)
+    case .folded(let title, let printed):
+      let label = Markup.escaped(title.replacing("\n", with: " "))
+      lines += ["<details><summary>\(label)</summary>", ""]
+      lines += MarkdownText.fenced(printed) + ["", "</details>", ""]
     }
   }
 
   private mutating func write(_ item: ReportBlock.Item, indent: String) {
     let name = indent.isEmpty ? "**\(text(item.name))**" : text(item.name)
-    lines.append("\(indent)- \(name)\(colon) \(item.isCode ? code(item.value) : text(item.value))")
+    let value = item.isCode ? MarkdownText.code(item.value) : text(item.value)
+    lines.append("\(indent)- \(name)\(colon) \(value)")
     for detail in item.details { write(detail, indent: indent + "  ") }
   }
 
-  /// Writes a host's output verbatim, in a fence longer than any in the text. Each line is indented by one
-  /// blank, which Markdown renderers remove. So no line can be mistaken for the marker that ends the report's
-  /// section in a user's file.
-  private mutating func writeFenced(_ printed: String) {
-    var longest = 2
-    var count = 0
-    for byte in printed.utf8 {
-      count = byte == UInt8(ascii: "`") ? count + 1 : 0
-      longest = max(longest, count)
-    }
-    let fence = " " + String(repeating: "`", count: longest + 1)
-    lines.append(fence)
-    for line in safe(printed).split(separator: "\n", omittingEmptySubsequences: false) {
-      lines.append(" " + line)
-    }
-    lines += [fence, ""]
-  }
-
-  /// Escapes untrusted text and puts it on one line, so that it also fits a table cell.
-  private func text(_ raw: String) -> String {
-    var result = ""
-    for character in safe(raw) {
-      switch character {
-      case "\n": result += " "
-      case "\\", "|", "<", ">", "`", "*", "[": result += "\\" + String(character)
-      default: result.append(character)
-      }
-    }
-    return result
-  }
-
-  private func code(_ raw: String) -> String {
-    let inner = safe(raw).filter { $0 != "`" }.map {
-      $0 == "\n" ? " " : $0 == "|" ? "\\|" : String($0)
-    }
-    return "`" + inner.joined() + "`"
-  }
-
-  /// Replaces control characters with visible symbols.
-  private func safe(_ text: String) -> String {
-    String(
-      String.UnicodeScalarView(
-        text.unicodeScalars.map { scalar in
-          if scalar == "\n" || scalar == "\t" { return scalar }
-          if scalar.value < 0x20 { return Unicode.Scalar(0x2400 + scalar.value) ?? " " }
-          return scalar.value == 0x7f || (0x80...0x9f).contains(scalar.value) ? "\u{fffd}" : scalar
-        }))
-  }
+  private func text(_ raw: String) -> String { MarkdownText.inline(raw) }
 }

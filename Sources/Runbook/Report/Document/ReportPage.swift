@@ -19,12 +19,11 @@ enum ReportBlock {
   }
 
   case heading(String)
-  case subheading(String)
   case paragraph(String)
   case items([Item])
   case table([String], [[Cell]])
-  /// What a host printed, line by line.
-  case printed(String)
+  /// What a host printed, hidden until the reader opens it.
+  case folded(title: String, printed: String)
 }
 
 /// The content of a report, in one language and in order: the outcome and the failures, the tests, all steps,
@@ -85,11 +84,11 @@ struct ReportPage {
       .items(document.inputs.map { ReportBlock.Item(name: $0.name, value: $0.value, isCode: true) })
     )
     add(words("Decisions of people", "Décisions"), .items(decisions))
-    let evidence = outputs.filter { $0.value.contains("\n") }
+    let evidence = outputs.filter(Self.isEvidence)
     if !evidence.isEmpty { blocks.append(.heading(words("Evidence", "Pièces"))) }
     for output in evidence {
-      blocks.append(.subheading("\(words.name(of: output)), \(output.step)"))
-      blocks.append(.printed(output.value))
+      blocks.append(
+        .folded(title: "\(words.name(of: output)), \(output.step)", printed: output.value))
     }
   }
 
@@ -147,7 +146,7 @@ struct ReportPage {
         ReportBlock.Item(name: words("asked", "demandé"), value: row.asked, isCode: true))
     }
     if let found = words.found(row) {
-      item.details.append(self.item(words("found", "constaté"), String(found.prefix(200))))
+      item.details.append(self.item(words("found", "constaté"), found))
     }
     for remedy in row.remedies {
       item.details.append(self.item(words("to do", "à faire"), remedy))
@@ -157,15 +156,20 @@ struct ReportPage {
 
   /// Hosts that gave an output the same value share one entry.
   private var outputs: [RunDocument.OutputRow] {
-    grouped(document.outputs) { "\($0.step) \($0.name) \($0.value)" }.map { same in
+    Self.grouped(document.outputs) { "\($0.step) \($0.name) \($0.value)" }.map { same in
       var output = same[0]
       if same.count > 1 { output.host = hosts(same.map { TaskID($0.step, host: $0.host) }).text }
       return output
     }
   }
 
+  /// Whether a value is too long to read in a list.
+  private static func isEvidence(_ output: RunDocument.OutputRow) -> Bool {
+    output.value.utf8.contains(UInt8(ascii: "\n")) || output.value.count > 300
+  }
+
   private var results: [ReportBlock.Item] {
-    outputs.filter { !$0.value.contains("\n") && !$0.value.isEmpty }
+    outputs.filter { !Self.isEvidence($0) && !$0.value.isEmpty }
       .map { item(words.name(of: $0), $0.value) }
   }
 
@@ -202,7 +206,7 @@ struct ReportPage {
   /// A line for each step, with the time of its slowest host; several where hosts ended differently.
   private var steps: [[ReportBlock.Cell]] {
     steps(where: { _ in true }).flatMap { tasks in
-      grouped(tasks, by: words.whole).map { tasks in
+      Self.grouped(tasks, by: words.whole).map { tasks in
         let row = tasks[0]
         let start = tasks.compactMap(\.started).min()
         let attempts = tasks.map(\.attempts).max() ?? 0
@@ -220,7 +224,7 @@ struct ReportPage {
   /// The results of `require` and `unless`.
   private var conditions: [[ReportBlock.Cell]] {
     let asked = document.checks.filter { $0.stage != .check }
-    let same = grouped(asked) { "\($0.task.step) \($0.stage) \($0.text) \($0.answer)" }
+    let same = Self.grouped(asked) { "\($0.task.step) \($0.stage) \($0.text) \($0.answer)" }
     return same.map { answers in
       let first = answers[0]
       let name = "\(first.stage == .unless ? "unless" : "require") \(first.text)"
@@ -235,7 +239,7 @@ struct ReportPage {
     guard document.outcome == .rolledBack || document.rows.contains(where: { $0.undo != nil })
     else { return [] }
     let rows = document.rows.filter { $0.noRollback != nil && $0.attempts > 0 }
-    return grouped(rows) { $0.task.step }.map { item($0[0].task.step, $0[0].noRollback ?? "") }
+    return Self.grouped(rows) { $0.task.step }.map { item($0[0].task.step, $0[0].noRollback ?? "") }
   }
 
   private var decisions: [ReportBlock.Item] {
@@ -249,11 +253,11 @@ struct ReportPage {
 
   /// The tasks of each step that was not left out.
   private func steps(where isWanted: (RunDocument.TaskRow) -> Bool) -> [[RunDocument.TaskRow]] {
-    grouped(document.rows.filter { $0.state != .leftOut && isWanted($0) }) { $0.task.step }
+    Self.grouped(document.rows.filter { $0.state != .leftOut && isWanted($0) }) { $0.task.step }
   }
 
   /// Groups are ordered by their first element.
-  private func grouped<Element>(_ all: [Element], by key: (Element) -> String) -> [[Element]] {
+  static func grouped<Element>(_ all: [Element], by key: (Element) -> String) -> [[Element]] {
     var positions: [String: Int] = [:]
     var groups: [[Element]] = []
     for element in all {
@@ -269,7 +273,7 @@ struct ReportPage {
 
   /// The hosts of the tasks; for a local step that ran in several batches, the number of times.
   private func hosts(_ tasks: [TaskID]) -> ReportBlock.Cell {
-    let names = grouped(tasks.compactMap(\.host)) { $0 }.map { $0[0] }
+    let names = Self.grouped(tasks.compactMap(\.host)) { $0 }.map { $0[0] }
     if names.isEmpty { return .init(tasks.count > 1 ? "× \(tasks.count)" : "") }
     let most = 30
     let rest = names.count - most
@@ -280,8 +284,8 @@ struct ReportPage {
 
   /// The first line of each answer, without duplicates.
   private func found(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {
-    let lines = answers.map { String(words.found($0).prefix(120)) }.filter { !$0.isEmpty }
-    return .init(grouped(lines) { $0 }.map { $0[0] }.joined(separator: "; "))
+    let lines = answers.map { words.found($0) }.filter { !$0.isEmpty }
+    return .init(Self.grouped(lines) { $0 }.map { $0[0] }.joined(separator: "; "))
   }
 
   private func sign(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {

@@ -240,10 +240,12 @@ package struct RunDocument: Sendable {
     task.lastAnswers.compactMap { answer in
       guard let check = step.check(answer.stage, answer.index) else { return nil }
       let bytes = answer.text.isEmpty ? answer.errorText : answer.text
+      // Cut at the end of a line: half a log line misleads.
+      let rest = bytes.dropFirst(600).prefix(4000).prefix { $0 != UInt8(ascii: "\n") }
       return CheckRow(
         task: task.id, name: step.title ?? step.path, stage: answer.stage,
         text: check.text, answer: answer.answer, status: answer.status,
-        found: String(decoding: bytes.prefix(600), as: UTF8.self))
+        found: String(decoding: bytes.prefix(600 + rest.count), as: UTF8.self))
     }
   }
 }
