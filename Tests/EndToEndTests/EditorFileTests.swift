@@ -39,7 +39,7 @@ struct EditorFileTests {
       """)
     let said = try await place.shell(
       Self.home + "nvim --headless runbooks/a.runbook -c 'luafile look.lua' -c 'qa!'")
-    #expect(said.text.contains("14: no group is called `wbe`"), "\(said.text)")
+    #expect(said.text.contains("14: unknown group `wbe`"), "\(said.text)")
   }
 
   @Test(.timeLimit(.minutes(1)), .enabled(if: has("vim"), "no Vim is here"))
@@ -59,7 +59,7 @@ struct EditorFileTests {
       qall!
       """)
     let said = try await place.shell(Self.home + "vim -e -s -N -u look.vim </dev/null; cat found")
-    #expect(said.text.contains("runbooks/a.runbook:14: no group is called `wbe`"), "\(said.text)")
+    #expect(said.text.contains("runbooks/a.runbook:14: unknown group `wbe`"), "\(said.text)")
     #expect(said.text.contains("as it was"), "\(said.text)")
   }
 

@@ -81,7 +81,7 @@ struct EditorTests {
     let runbook = "runbook a {\n  use look(path: \"/tmp\")\n}\n"
     try await editor.open("a.runbook", runbook)
     let missing = try #require(try await editor.mistakes("a.runbook").first)
-    #expect((missing["message"] as? String)?.contains("no part called `look`") ?? false)
+    #expect((missing["message"] as? String)?.contains("unknown part `look`") ?? false)
     // The part exists in the editor alone.
     try await editor.open(
       "parts/look.runbook", "part look(path) {\n  step s { check `test -d \"$path\"` }\n}\n")

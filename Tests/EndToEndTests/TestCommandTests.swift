@@ -15,7 +15,7 @@ struct TestCommandTests {
       """)
     let bare = try await place.reprise("test")
     #expect(bare.status == 1)
-    #expect(bare.text.contains("tell: nobody says what its output `size` is"), "\(bare.text)")
+    #expect(bare.text.contains("tell: the test gives no value for output `size`"), "\(bare.text)")
 
     try FileManager.default.createDirectory(
       atPath: place.directory + "/runbooks/tests", withIntermediateDirectories: true)
@@ -29,7 +29,7 @@ struct TestCommandTests {
       all + "test fails { step make { run fails with 3 } step tell { output size = 3 } }\n")
     let failed = try await place.reprise("test", "--junit", "out.xml")
     #expect(failed.status == 1)
-    let why = "it ends failed instead of done: make, the action ended with exit status 3"
+    let why = "the run ends failed instead of done: make, the action ended with exit status 3"
     #expect(failed.text.contains(why), "\(failed.text)")
     let document = try String(contentsOfFile: place.directory + "/out.xml", encoding: .utf8)
     #expect(document.contains("tests=\"2\" failures=\"1\" errors=\"0\""), "\(document)")
@@ -70,9 +70,9 @@ struct TestCommandTests {
     Fault(forms: #"rollback `rm -f "$marks/b"`"#, found: "after its rollback", status: 1),
     Fault(
       forms: #"check `test -d "$marks"` rollback `rm -f "$marks/a"`"#,
-      found: "holds before it has done anything"),
+      found: "already holds before the action"),
     Fault(
-      forms: #"rollback `rm -f "$marks/a"` if interrupted rerun"#, found: "when it runs twice",
+      forms: #"rollback `rm -f "$marks/a"` if interrupted rerun"#, found: "a second run changes",
       status: 1),
     Fault(forms: #"check `test -e "$marks/a"` rollback `rm -f "$marks/a"`"#),
   ]

@@ -67,11 +67,14 @@ import Testing
   /// What somebody writes who begins, and what to write instead.
   @Test(arguments: [
     ("step s on web-1 { check `true` }", "`hosts web_1 is \"web-1\"`, and write `web_1` here"),
-    ("step s on \"web-1\" { check `true` }", "without quotes; for a host declare `hosts web_1"),
+    (
+      "step s on \"web-1\" { check `true` }",
+      "without quotes; for a single host, declare `hosts web_1"
+    ),
     ("step s on all { check `true` }", "`hosts all where name != \"\"`"),
-    ("step s Look at it { check `true` }", "a title stands in double quotes"),
-    ("phase p look at it { step s { check `true` } }", "a title stands in double quotes"),
-    ("step s { check `test \"`hostname`\" = a` }", "write `$(…)`"),
+    ("step s Look at it { check `true` }", "put the title in double quotes"),
+    ("phase p look at it { step s { check `true` } }", "put the title in double quotes"),
+    ("step s { check `test \"`hostname`\" = a` }", "use `$(…)`"),
     ("hosts web is \"a\"\n  step s on web { check `test \"$port\" = 1` }", "`$host_port`"),
   ])
   func saysWhatToWrite(_ body: String, _ help: String) {

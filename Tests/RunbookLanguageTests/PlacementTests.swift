@@ -14,7 +14,7 @@ import Testing
   @Test func aPartOutsideOfPartsIsReported() {
     #expect(
       DiagnosticRenderer.render(check("runbooks/z.runbook", part)) == """
-        error[R022]: part `z` stands outside of `parts`, where nothing finds it
+        error[R022]: part `z` is outside `parts`, so `use` can't find it
          --> runbooks/z.runbook:1:6
           |
         1 | part z { step a { check `true` } }
@@ -27,7 +27,7 @@ import Testing
   @Test func aRunbookInPartsIsReported() {
     #expect(
       DiagnosticRenderer.render(check("/srv/parts/z.runbook", runbook)) == """
-        error[R022]: `z` is a runbook, and stands in `parts`
+        error[R022]: `z` is a runbook, but its file is in `parts`
          --> /srv/parts/z.runbook:1:9
           |
         1 | runbook z { step a { check `true` } }

@@ -83,7 +83,7 @@ struct RehearsalTests {
         guard case .code = step.rollback else { return false }
         return step.changesHost && !(step.isApply ?? false)
       }, make: { $0.rollback = .code(Code(text: "true", origin: $0.origin), checks: []) },
-      found: "what it did is still there")
+      found: "its changes remain")
     _ = try await plant(fault, in: runbook)
   }
 
@@ -99,7 +99,7 @@ struct RehearsalTests {
       make: { step in
         let code = Code(text: "true", origin: step.origin)
         step.checks = [Check(subject: .code(code, says: nil), text: "`true`", origin: step.origin)]
-      }, found: "it counts as done")
+      }, found: "wrongly counts as done")
     _ = try await plant(fault, in: runbook)
   }
 
@@ -128,7 +128,7 @@ struct RehearsalTests {
           } else {
             step.rerunIfInterrupted = true
           }
-        }, found: "must not run twice, and `\(cause)`")
+        }, found: "must not run twice, but `\(cause)`")
       planted += try await plant(fault, in: runbook)
     }
     #expect(planted >= 2)

@@ -48,8 +48,8 @@ package struct TestCompiler {
     var seen: Set<String> = []
     for test in tests where !seen.insert(test.name.text).inserted {
       report(
-        .duplicateStep, "two tests are called `\(test.name.text)`", test.name.range,
-        help: "give each a name of its own")
+        .duplicateStep, "duplicate test name `\(test.name.text)`", test.name.range,
+        help: "rename one of them")
     }
   }
 
@@ -112,7 +112,7 @@ package struct TestCompiler {
   ) -> Bool {
     if value.isDamaged || value.value.type == type { return !value.isDamaged }
     report(
-      .typeMismatch, "\(what) is a \(type.rawValue), not a \(value.value.type.rawValue)",
+      .typeMismatch, "\(what) has type \(type.rawValue), not \(value.value.type.rawValue)",
       value.range, help: type == .string ? "put it in double quotes" : nil)
     return false
   }
@@ -120,7 +120,7 @@ package struct TestCompiler {
   private mutating func host(_ name: Name) -> String? {
     if hosts.contains(name.text) { return name.text }
     report(
-      .unknownHost, "no host of the inventory is called `\(name.text)`", name.range,
+      .unknownHost, "the inventory has no host `\(name.text)`", name.range,
       help: Suggestion.help(for: name.text, among: hosts)
         ?? "it has \(hosts.prefix(8).joined(separator: ", "))\(hosts.count > 8 ? ", …" : "")")
     return nil
@@ -181,11 +181,11 @@ package struct TestCompiler {
       let asked = checks.count { $0.isAskedOnHost }
       if given.count < asked { return nil }
       if let own = checks.first(where: { !$0.isAskedOnHost }) {
-        return "no host is asked `\(own.text)`: give the outputs that it reads"
+        return "`\(own.text)` is an expression: set the outputs that it reads instead"
       }
       return asked == 0
         ? "`\(step.name)` has no `\(subject.text)`"
-        : "`\(step.name)` has \(asked) `\(subject.text)`, and this is one more"
+        : "`\(step.name)` has only \(asked) `\(subject.text)`"
     }
     var mistake: String?
     switch subject.text {
@@ -203,7 +203,7 @@ package struct TestCompiler {
       if case .notNeeded = step.rollback { mistake = "`\(step.name)` has no rollback" }
       answers.rollbacks.append(outcome)
     case "confirm":
-      if step.question == nil { mistake = "`\(step.name)` asks nobody" }
+      if step.question == nil { mistake = "`\(step.name)` has no `confirm`" }
       answers.isConfirmed = outcome == .good(after: 0)
     default:
       if step.action?.name != subject.text {

@@ -134,7 +134,7 @@ package struct Examination: Sendable {
     let expected: String
     switch interruption.kind {
     case _ where end.isEndless:
-      return add(.differs(interruption, "it never comes to an end"))
+      return add(.differs(interruption, "the run never finishes"))
     case .rollback, .rollbackPowerCut:
       guard end.ending != .rolledBack, !hasPlannedFailure else { return }
       expected = TestCase.Ending.rolledBack.rawValue
@@ -147,8 +147,8 @@ package struct Examination: Sendable {
           })
         else { return }
         let what =
-          end.done.contains(place) ? "what \(place) does is there" : "\(place) was not done"
-        return add(.differs(interruption, "it ends done, and \(what)"))
+          end.done.contains(place) ? "\(place) unexpectedly took effect" : "\(place) was not done"
+        return add(.differs(interruption, "the run succeeds, but \(what)"))
       }
       expected = run.end.text
     }

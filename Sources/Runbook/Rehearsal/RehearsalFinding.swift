@@ -21,52 +21,52 @@ package struct RehearsalFinding: Hashable, Sendable {
 
   static func startsAgain(_ step: StepPath, _ cause: String) -> RehearsalFinding {
     RehearsalFinding(
-      step: step, text: "it must not run twice, and `\(cause)` starts it again",
-      remedy: "take `\(cause)` away, and give it a `check` that tells whether it was done")
+      step: step, text: "it must not run twice, but `\(cause)` starts it again",
+      remedy: "remove `\(cause)`, and add a `check` that tells whether it was done")
   }
 
   static func falselyDone(_ step: StepPath) -> RehearsalFinding {
     RehearsalFinding(
       step: step,
       text:
-        "its host failed before it did anything, and it counts as done: its `check` holds all the same",
-      remedy: "have the `check` look at what the step changes")
+        "its `check` holds even if the host fails before the action, so it wrongly counts as done",
+      remedy: "make the `check` test what the step changes")
   }
 
   static func neverRuns(_ step: StepPath) -> RehearsalFinding {
     RehearsalFinding(
-      step: step, text: "it never does anything: its `unless` holds whatever the host is like",
-      remedy: "have the `unless` look at what the step changes")
+      step: step, text: "it never runs: its `unless` always holds",
+      remedy: "make the `unless` test what the step changes")
   }
 
   static func notUndone(_ step: StepPath) -> RehearsalFinding {
     RehearsalFinding(
-      step: step, text: "it was rolled back, and what it did is still there",
-      remedy: "have its `rollback` undo that, or say `no rollback \"why\"`")
+      step: step, text: "its changes remain after the rollback",
+      remedy: "make its `rollback` undo them, or write `no rollback \"why\"`")
   }
 
   static func rollbackFails(_ step: StepPath, _ reason: String) -> RehearsalFinding {
     RehearsalFinding(
       step: step, text: "its rollback fails: \(reason)",
-      remedy: "mend the `rollback`, or the `check` in it")
+      remedy: "fix the `rollback` or its `check`")
   }
 
   static func inDoubt(_ step: StepPath, hasCheck: Bool) -> RehearsalFinding {
     RehearsalFinding(
       isError: false, step: step,
       text: hasCheck
-        ? "when its host fails while it runs, its `check` does not see that it was done: a person is asked"
-        : "when its host fails while it runs, nobody can know whether it was done: a person is asked",
+        ? "if its host fails during the action, its `check` can't confirm success: an operator must decide"
+        : "if its host fails during the action, the outcome is unknown: an operator must decide",
       remedy: hasCheck
-        ? "see that the `check` holds when it is done"
-        : "give it a `check` that tells, or say `if interrupted rerun` where it may run twice")
+        ? "make sure that the `check` holds after the action"
+        : "add a `check`, or `if interrupted rerun` if it is safe to run twice")
   }
 
   static func rollbackInDoubt(_ step: StepPath) -> RehearsalFinding {
     RehearsalFinding(
       isError: false, step: step,
       text:
-        "when its host fails while it is undone, nobody can know whether it was: a person is asked",
+        "if its host fails during the rollback, the outcome is unknown: an operator must decide",
       remedy: "give its rollback a `check`: rollback { run … check … }")
   }
 
@@ -74,8 +74,8 @@ package struct RehearsalFinding: Hashable, Sendable {
     RehearsalFinding(
       isError: false, step: step,
       text:
-        "when its host fails while it runs, what it printed is lost, and `\(output)` with it: a person is asked",
-      remedy: "ask for it by `output \(output) from CODE`, or give it a default")
+        "if its host fails during the action, output `\(output)` is lost: an operator must decide",
+      remedy: "read it with `output \(output) from CODE`, or give it a default")
   }
 
   static func differs(
@@ -83,11 +83,11 @@ package struct RehearsalFinding: Hashable, Sendable {
   ) -> RehearsalFinding {
     let when =
       switch interruption.kind {
-      case .kill: "when reprise is killed while it runs and the run is resumed"
-      case .powerCut: "when its host fails while it runs"
-      case .cancel: "when the run is cancelled while it runs and then resumed"
-      case .rollback: "when the run is rolled back after it"
-      case .rollbackPowerCut: "when its host fails while it is undone"
+      case .kill: "if reprise is killed during this step and resumed"
+      case .powerCut: "if its host fails during the action"
+      case .cancel: "if the run is cancelled during this step and resumed"
+      case .rollback: "if the run is rolled back after this step"
+      case .rollbackPowerCut: "if its host fails during the rollback"
       case .failure: "when it fails once"
       }
     return RehearsalFinding(step: interruption.place?.step, text: "\(when), \(what)")
@@ -102,7 +102,7 @@ extension Rehearsal.End {
   }
 
   func text(insteadOf expected: String) -> String {
-    "it ends \(text) instead of \(expected)\(reason)"
+    "the run ends \(text) instead of \(expected)\(reason)"
   }
 
   /// What failed first.
@@ -129,7 +129,7 @@ struct Expected {
   func findings(_ test: TestCase) -> [RehearsalFinding] {
     var findings: [RehearsalFinding] = run.missing.map { missing in
       RehearsalFinding(
-        step: missing.step, text: "nobody says what its output `\(missing.name)` is",
+        step: missing.step, text: "the test gives no value for output `\(missing.name)`",
         remedy: "step \(missing.step.split(separator: "/").last ?? "") { \(missing.line) }")
     }
     guard findings.isEmpty else { return findings }

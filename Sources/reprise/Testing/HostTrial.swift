@@ -25,8 +25,8 @@ import RunbookSystem
     if steps.isEmpty || manner.confirmsAll { return }
     let what =
       "\(plan.name) changes this machine too, several times: \(Words.list(steps, most: 12))"
-    guard Terminal.isAttended, Terminal.isYes(to: what + ". Go on?") else {
-      throw .usage(what, help: "nothing was run; --yes says that it may")
+    guard Terminal.isAttended, Terminal.isYes(to: what + ". Continue?") else {
+      throw .usage(what, help: "nothing was run; pass --yes to allow it")
     }
   }
 
@@ -79,7 +79,7 @@ import RunbookSystem
     guard let clocks = await look(Look.before) else { return [Self.unreachable] }
     var findings = await checksThatHold()
     Output.error.write(
-      "Should this end early, undo what it has changed:  reprise rollback \(plan.name) --state "
+      "If this is interrupted, undo its changes with:  reprise rollback \(plan.name) --state "
         + Commands.quoted(state) + "\n")
     let (run, problem) = try await self.run(crashAfter: nil)
     if let problem { return findings + [problem] }
@@ -105,7 +105,7 @@ import RunbookSystem
   }
 
   private static let unreachable = RehearsalFinding(
-    text: "the test hosts can't be looked at", remedy: "what is said above has to be mended first")
+    text: "the test hosts can't be inspected", remedy: "fix the errors above first")
 
   // MARK: - Runs
 
@@ -135,8 +135,8 @@ import RunbookSystem
     let text = String(decoding: ended.output, as: UTF8.self) + ended.errors
     Output.error.write(text)
     return RehearsalFinding(
-      text: "\(what) ends with \(ended.exitStatus) on the test hosts",
-      remedy: "`reprise history --state \(state)` tells more")
+      text: "\(what) exits with \(ended.exitStatus) on the test hosts",
+      remedy: "`reprise history --state \(state)` has the details")
   }
 
   private func reprise(
@@ -150,8 +150,8 @@ import RunbookSystem
         "env", variables + [program] + words + ["--state", state], seconds: Self.patience)
     } catch {
       throw .usage(
-        "reprise \(words[0]) did not end within \(Self.patience / 60) minutes",
-        help: "`reprise history --state \(state)` tells where it stands")
+        "reprise \(words[0]) did not finish within \(Self.patience / 60) minutes",
+        help: "`reprise history --state \(state)` shows how far it got")
     }
   }
 
@@ -191,7 +191,7 @@ import RunbookSystem
       return RehearsalFinding(
         step: step.path,
         text: "after its rollback \(change.path) on \(host) is \(Self.word(change.what))",
-        remedy: "have its `rollback` put back what was there before")
+        remedy: "make its `rollback` restore the previous state")
     }
   }
 
@@ -322,8 +322,8 @@ import RunbookSystem
       RehearsalFinding(
         isError: false, step: step,
         text:
-          "its `check` holds before it has done anything: after an interruption it tells nothing",
-        remedy: "have the `check` look at what the step changes")
+          "its `check` already holds before the action, so it proves nothing after an interruption",
+        remedy: "make the `check` test what the step changes")
     }
   }
 
@@ -342,8 +342,8 @@ import RunbookSystem
       return RehearsalFinding(
         step: step.path,
         text:
-          "it says `if interrupted rerun`, and when it runs twice \(change.path) on \(host) is another one",
-        remedy: "take that away, or make it do nothing where it is done")
+          "it has `if interrupted rerun`, but a second run changes \(change.path) on \(host)",
+        remedy: "remove that, or make the action idempotent")
     }
   }
 }

@@ -13,13 +13,14 @@ struct GuardRules: FilePass {
 
   private func reportNegation(_ range: SourceRange) {
     report(
-      .guardNegation, "`!` turns a missing tool into a check that holds", range,
-      help: "write `not` before the code, or ask in two steps: \(Self.example)")
+      .guardNegation, "with `!`, this check would pass if the tool is missing", range,
+      help: "put `not` before the code, or use two commands: \(Self.example)")
   }
 
   private func reportPipeline(_ range: SourceRange) {
     report(
-      .guardPipeline, "a pipeline hides the failure of its first commands, and this guard opens",
+      .guardPipeline,
+      "a pipeline hides failures of its earlier commands, so this guard could fail open",
       range, help: "write \(Self.example)")
   }
 
@@ -37,27 +38,28 @@ struct GuardRules: FilePass {
       if context.group != nil, function.host != nil { askColumns(of: command) }
       if context.group == nil, let host = function.host, told.insert(host.start).inserted {
         report(
-          .noHost, "there is no host here, and \(host.shown(from: command)) reads one", code.range,
-          help: "`host` and `host_…` have a value in steps on a group: `step … on GROUP`",
+          .noHost, "there is no host here, but \(host.shown(from: command)) reads a host variable",
+          code.range,
+          help: "`host` and `host_…` are set only in steps on a group: `step … on GROUP`",
           notes: [.init(text: "read here", place: host.place)])
       }
       guard context.role == .check || context.role == .openGuard else { continue }
       if let negation = function.negation, told.insert(negation.start).inserted {
         report(
           .guardNegation,
-          "`!` in \(negation.shown(from: command)) turns a missing tool into a check that holds",
-          code.range, help: "let the function ask in two steps: \(Self.functionExample)",
-          notes: [.init(text: "it stands here", place: negation.place)])
+          "`!` in \(negation.shown(from: command)) would make this check pass if the tool is missing",
+          code.range, help: "use two commands in the function: \(Self.functionExample)",
+          notes: [.init(text: "written here", place: negation.place)])
       }
       guard context.role == .openGuard, let pipeline = function.pipeline,
         told.insert(pipeline.start).inserted
       else { continue }
       report(
         .guardPipeline,
-        "a pipeline in \(pipeline.shown(from: command)) hides the failure of its first commands, "
-          + "and this guard opens",
-        code.range, help: "let the function ask in two steps: \(Self.functionExample)",
-        notes: [.init(text: "it stands here", place: pipeline.place)])
+        "a pipeline in \(pipeline.shown(from: command)) hides failures of its earlier commands, "
+          + "so this guard could fail open",
+        code.range, help: "use two commands in the function: \(Self.functionExample)",
+        notes: [.init(text: "written here", place: pipeline.place)])
     }
   }
 

@@ -14,8 +14,8 @@ struct LiteralRules: FilePass {
     let mode = write.mode.flatMap { valueLowering.plainText($0) }
     if let mode, let range = write.mode?.range, mode != "?", !isMode(mode) {
       report(
-        .outOfRange, "`\(mode)` is no file mode", range,
-        help: "write three or four octal digits, as \"0644\"")
+        .outOfRange, "`\(mode)` is not a valid file mode", range,
+        help: "write three or four octal digits, such as \"0644\"")
     }
     return mode
   }
@@ -24,7 +24,7 @@ struct LiteralRules: FilePass {
     let owner = write.owner.flatMap { valueLowering.plainText($0) }
     if let owner, let range = write.owner?.range, owner != "?", !isOwner(owner) {
       report(
-        .outOfRange, "`\(owner)` is no owner", range,
+        .outOfRange, "`\(owner)` is not a valid owner", range,
         help: "write \"user\", \"user:group\" or \":group\"")
     }
     return owner
@@ -36,7 +36,8 @@ struct LiteralRules: FilePass {
       !text.isEmpty && !text.hasPrefix("-") && !text.utf8.contains { $0 <= 0x20 || $0 == 0x2F }
     if isName { return }
     report(
-      .outOfRange, "`\(text)` is no user", user.range, help: "write the name of a user of the host")
+      .outOfRange, "`\(text)` is not a valid user name", user.range,
+      help: "name a user that exists on the host")
   }
 
   private func isMode(_ text: String) -> Bool {
@@ -54,7 +55,7 @@ struct LiteralRules: FilePass {
     guard let literal, case .int(let status) = literal.value else { return 200 }
     if !(100...599).contains(status) {
       report(
-        .badAddress, "`\(status)` is no status of HTTP", literal.range,
+        .badAddress, "`\(status)` is not an HTTP status code", literal.range,
         help: "write a number from 100 to 599")
     }
     return status
@@ -69,8 +70,8 @@ struct LiteralRules: FilePass {
     guard parts.count < 2 || parts[0].isEmpty || hasOtherSigns || !(1...65_535).contains(port)
     else { return }
     report(
-      .badAddress, "this is no address for `tcp`", address.range,
-      help: "write \"host:port\", as \"10.0.0.5:5432\"")
+      .badAddress, "invalid address for `tcp`", address.range,
+      help: "write \"host:port\", such as \"10.0.0.5:5432\"")
   }
 
   func checkURL(_ url: StringSyntax) {
@@ -79,12 +80,12 @@ struct LiteralRules: FilePass {
     let isAlone = url.pieces.count < 2
     guard let host else {
       return report(
-        .badAddress, "this is no address for `http`", url.range,
-        help: "it begins with `http://` or `https://`")
+        .badAddress, "invalid URL for `http`", url.range,
+        help: "it must start with `http://` or `https://`")
     }
     guard isAlone, host.isEmpty || host.hasPrefix("/") || host.hasPrefix(":") else { return }
     report(
-      .badAddress, "this address names no host", url.range,
+      .badAddress, "this URL has no host", url.range,
       help: "write \"http://host:port/path\"")
   }
 
@@ -95,7 +96,7 @@ struct LiteralRules: FilePass {
       first.map(isNameStart) ?? false && text.utf8.allSatisfy { isNameStart($0) || isDigit($0) }
     if isName { return }
     report(
-      .outOfRange, "`\(text)` is no variable of an environment", variable.range,
-      help: "write its name, as \"APP_TOKEN\"")
+      .outOfRange, "`\(text)` is not a valid environment variable name", variable.range,
+      help: "write only the name, such as \"APP_TOKEN\"")
   }
 }

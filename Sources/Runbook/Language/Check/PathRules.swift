@@ -20,17 +20,17 @@ struct PathRules: FilePass {
     }
     if case .text(let text) = first.content, text != "?", !text.hasPrefix("/") {
       return report(
-        .dangerousPath, "a path on a host begins with `/`", path.range,
+        .dangerousPath, "a path on a host must start with `/`", path.range,
         help: text.hasPrefix("~")
-          ? "`~` is not expanded here; write the directory out"
+          ? "`~` is not expanded here; write the full path"
           : "write an absolute path")
     }
     if isMoved { checkMoved(path) }
     guard let text = path.literal else { return }
     if climbs(text) {
       report(
-        .dangerousPath, "a path must not climb up with `..`", path.range,
-        help: "write the path that is meant")
+        .dangerousPath, "a path must not contain `..`", path.range,
+        help: "write the resolved path")
     }
   }
 
@@ -70,7 +70,7 @@ struct PathRules: FilePass {
     if parts.contains(where: { $0.utf8.contains { "*?[".utf8.contains($0) } }) {
       return report(
         .dangerousPath, "only the last part of this path can be a pattern", path.range,
-        help: "write the directory out")
+        help: "name the directory without wildcards")
     }
     let isEverything = pattern.hasPrefix("[") || pattern.utf8.allSatisfy { "*?.".utf8.contains($0) }
     let isSystem =
@@ -78,14 +78,14 @@ struct PathRules: FilePass {
       || parts.first.map { Self.systemDirectories.contains(String($0)) } ?? false
     if isSystem || isEverything && Self.sharedDirectories.contains(directory) {
       return report(
-        .dangerousPath, "moving this aside would take the system apart", path.range,
-        help: "name the files or the directory of the one service")
+        .dangerousPath, "stashing this path could break the system", path.range,
+        help: "name only the service's own files or directory")
     }
     // A trailing `/` is ambiguous: the shell would look inside the directory, or follow a link.
     guard case .text(let end)? = path.pieces.last?.content, end.hasSuffix("/") else { return }
     report(
-      .dangerousPath, "a path to move aside does not end with `/`", path.range,
-      help: "write `\(scope.file.text(path.range).dropFirst().dropLast())*` for what is in it, or "
-        + "leave the last `/` out")
+      .dangerousPath, "a path to stash must not end with `/`", path.range,
+      help: "write `\(scope.file.text(path.range).dropFirst().dropLast())*` for its contents, or "
+        + "remove the trailing `/`")
   }
 }

@@ -34,19 +34,19 @@ final class SecretOutputRules {
     for writing in writings {
       if !writing.hasSource, flow.takingActions.contains(writing.step) {
         report(
-          "`\(writing.name)` would hold what was printed beside a secret", writing.place,
-          help: "ask for it again: `output \(writing.name) from` and its code")
+          "`\(writing.name)` would capture the output of code that uses a secret", writing.place,
+          help: "read it separately: `output \(writing.name) from CODE`")
       } else if writing.hasSource, flow.contains(writing.step, writing.name),
         writing.type != .string
       {
         report(
-          "`\(writing.name)` took from a secret, so it is a string", writing.place,
-          help: "leave its type out; what it may be is not to be seen")
+          "`\(writing.name)` is derived from a secret, so it must be a string", writing.place,
+          help: "remove the type; a secret value is never parsed")
       }
     }
     for reading in readings where flow.contains(reading.reference) {
       report(
-        "`\(reading.name)` took from a secret and can be read only in code", reading.place,
+        "`\(reading.name)` is derived from a secret and can be read only in code", reading.place,
         help: "strings and conditions are journaled and shown; use `$\(reading.name)` in code")
     }
   }

@@ -9,12 +9,12 @@ struct StepRules: FilePass {
     if isEmpty {
       return report(
         .emptyBlock, "step `\(step.name.text)` does nothing", step.name.range,
-        help: "write `run` with its code, or a `check`")
+        help: "add a `run` or a `check`")
     }
     // Unterminated code may have swallowed the `rollback`.
     if case .run(let code, let keyword)? = step.action, step.rollback == nil, !code.isDamaged {
       report(
-        .missingRollback, "step `\(step.name.text)` does not say how it is undone", keyword,
+        .missingRollback, "step `\(step.name.text)` has no rollback", keyword,
         help: "add `rollback` with the code that undoes it, or `no rollback \"why\"`")
     }
     checkRollback(of: step)
@@ -29,7 +29,7 @@ struct StepRules: FilePass {
       if let rerun = step.rerunIfInterrupted {
         report(
           .needsAction, "`if interrupted rerun` needs `run`", rerun,
-          help: "other actions can be started again anyway; remove it")
+          help: "remove it; other actions are always safe to restart")
       }
       if case .confirm = action { checkConfirm(step) }
       return
@@ -43,8 +43,8 @@ struct StepRules: FilePass {
     if let first = step.unless.first { forms.append(("unless", first.range)) }
     for (form, range) in forms {
       report(
-        .needsAction, "`\(form)` needs an action, and this step has none", range,
-        help: form == "retry" ? "to ask until it holds, write `check … within 30s`" : "remove it")
+        .needsAction, "`\(form)` needs an action, but this step has none", range,
+        help: form == "retry" ? "to poll until it holds, write `check … within 30s`" : "remove it")
     }
   }
 
@@ -60,8 +60,8 @@ struct StepRules: FilePass {
     if isAlone, let user = step.user { forms.append(("as", user.range)) }
     for (form, range) in forms {
       report(
-        .needsAction, "`\(form)` needs something that runs, and `confirm` asks a person", range,
-        help: "remove it, or put it into the step whose action it is about")
+        .needsAction, "`\(form)` does not apply to `confirm`", range,
+        help: "remove it, or move it to the step that it is meant for")
     }
   }
 
@@ -74,8 +74,8 @@ struct StepRules: FilePass {
       case .write?, .stash?, .upload?: return
       case .run?, .confirm?, nil:
         return report(
-          .missingRollback, "this `rollback at end` does not say what undoes the step", keyword,
-          help: "write the code behind it: `rollback at end` and the code")
+          .missingRollback, "this `rollback at end` has no code", keyword,
+          help: "write `rollback at end CODE`")
       }
     }
     switch step.action {
@@ -83,7 +83,7 @@ struct StepRules: FilePass {
     case nil:
       guard isRefused else { return }
       report(
-        .needlessRollback, "there is nothing to undo in a step that only looks", keyword,
+        .needlessRollback, "there is nothing to undo in a read-only step", keyword,
         help: "remove it")
     case .confirm?:
       report(
@@ -91,24 +91,25 @@ struct StepRules: FilePass {
     case .write?, .stash?, .upload?:
       guard !isRefused else { return }
       report(
-        .needlessRollback, "`\(scope.file.text(step.action?.keyword ?? keyword))` undoes itself",
+        .needlessRollback,
+        "`\(scope.file.text(step.action?.keyword ?? keyword))` has a built-in rollback",
         keyword,
-        help: "put what else is to be undone into a step of its own that only has a `rollback`")
+        help: "put any other cleanup in a separate step that has only a `rollback`")
     }
   }
 
   func checkSource(of output: OutputSyntax, _ step: StepSyntax) {
     if case .run? = step.action, let keyword = step.keepsNothing {
       return report(
-        .outputSource, "`\(output.name.text)` would be what was printed, which is not kept",
+        .outputSource, "`\(output.name.text)` would capture output that this step discards",
         output.name.range,
-        help: "ask for it with code of its own: `output \(output.name.text) from` and the code",
+        help: "read it separately: `output \(output.name.text) from CODE`",
         notes: [.init(text: "this step keeps nothing", place: Place(scope.file, keyword))])
     }
     guard case .run? = step.action else {
       return report(
-        .outputSource, "`\(output.name.text)` has nothing to come from", output.name.range,
-        help: "a step without `run` says it: `output \(output.name.text) from` and its code")
+        .outputSource, "output `\(output.name.text)` has no source", output.name.range,
+        help: "in a step without `run`, write `output \(output.name.text) from CODE`")
     }
   }
 

@@ -15,7 +15,7 @@ struct TypeChecker: FilePass {
     var name = "…"
     if case .name(let written) = syntax { name = written.text }
     report(
-      .notACondition, "a condition is true or false, and this is \(type.noun)", syntax.range,
+      .notACondition, "a condition must be a boolean, but this is \(type.noun)", syntax.range,
       help: "compare it: `\(name) == \(example(type))`")
     return false
   }
@@ -65,8 +65,8 @@ struct TypeChecker: FilePass {
     let cleaned = Inventory.cleaned(name.text)
     if cleaned != name.text {
       report(
-        .unknownColumn, "no column is called `\(name.text)`", name.range,
-        help: "names of columns are lower-cased and cleaned: `\(cleaned)`")
+        .unknownColumn, "unknown column `\(name.text)`", name.range,
+        help: "column names are normalized to lower case and `_`: `\(cleaned)`")
       return nil
     }
     if isColumn { builder.ask(.column(name.text, origin(name.range))) }
@@ -86,7 +86,7 @@ struct TypeChecker: FilePass {
       guard first == .string, second == .string else {
         let (side, type) = first == .string ? (right, second) : (left, first)
         report(
-          .typeMismatch, "`in` looks for a word in a string, and this is \(type.noun)",
+          .typeMismatch, "`in` looks for a word in a string, but this is \(type.noun)",
           side.range, help: "compare with `==`, or write a string")
         return false
       }
@@ -96,14 +96,14 @@ struct TypeChecker: FilePass {
         let (side, type) = isOrdered(first) ? (right, second) : (left, first)
         report(
           .typeMismatch,
-          "`\(operation.rawValue)` compares numbers or durations, and this is " + type.noun,
+          "`\(operation.rawValue)` compares numbers or durations, but this is " + type.noun,
           side.range, help: "declare it as `int` or `duration`, or compare with `==`")
         return false
       }
     }
     if first == second { return true }
     report(
-      .typeMismatch, "\(first.noun) is compared with \(second.noun)", right.range,
+      .typeMismatch, "\(first.noun) can't be compared with \(second.noun)", right.range,
       help: mismatchHelp(first))
     return false
   }
@@ -127,7 +127,7 @@ struct TypeChecker: FilePass {
   }
 
   private func mismatchHelp(_ type: ValueType) -> String {
-    "both sides have one type; \(type.literalHelp)"
+    "both sides must have the same type; \(type.literalHelp)"
   }
 }
 
@@ -136,15 +136,15 @@ extension ValueType {
     switch self {
     case .string: "a string"
     case .int: "a number"
-    case .bool: "true or false"
+    case .bool: "a boolean"
     case .duration: "a duration"
     }
   }
 
   var literalHelp: String {
     switch self {
-    case .string: "text stands in double quotes"
-    case .int: "write a whole number without a unit"
+    case .string: "put text in double quotes"
+    case .int: "write an integer without a unit"
     case .bool: "write `true` or `false`"
     case .duration: "write a number with a unit: `500ms`, `30s`, `5m`, `2h`"
     }

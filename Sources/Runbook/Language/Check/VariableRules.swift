@@ -56,10 +56,10 @@ struct VariableRules: FilePass {
   ) {
     let known = symbols.candidates() + shell.assigned + ["host", "host_address", "reprise_run"]
     report(
-      .unknownVariable, "nothing declares or sets `$\(name)`", range,
+      .unknownVariable, "undefined variable `$\(name)`", range,
       help: symbols.suggestion(for: name, among: known).map { "did you mean `$\($0)`?" }
-        ?? "declare it, set it in the code, or write `${\(name):-}` where it may be unset"
-        + (onHost ? "; a column of the inventory is `$host_\(name)`" : ""))
+        ?? "declare it, set it in the code, or write `${\(name):-}` if it may be unset"
+        + (onHost ? "; for an inventory column, write `$host_\(name)`" : ""))
   }
 
   private func readInCode(
@@ -99,11 +99,11 @@ struct VariableRules: FilePass {
 
   /// The command of a secret runs in isolation. Reports `#!` lines, names and functions that it can't use.
   func checkAlone(_ code: Code, _ syntax: CodeSyntax) {
-    let help = "the command of a secret runs in `/bin/sh` and can read only inputs"
+    let help = "a secret's command runs in `/bin/sh` and can read only inputs"
     if let interpreter = code.interpreter, !scope.file.isScript || interpreter != "/bin/sh" {
       return report(
-        .wrongKind, "the command of a secret has no `#!` line", syntax.range,
-        help: "\(help); call the program that is meant")
+        .wrongKind, "a secret's command can't have a `#!` line", syntax.range,
+        help: "\(help); call the interpreter explicitly")
     }
     let shell = ShellCode(code.text, wantsCommands: true)
     var seen: Set<String> = []
@@ -119,13 +119,13 @@ struct VariableRules: FilePass {
       // Mark the name as used, so that it is not also reported as unused.
       _ = symbols.use(read.name)
       report(
-        .wrongKind, "`\(read.name)` \(what), and the command of a secret can't read it",
+        .wrongKind, "`\(read.name)` \(what), so a secret's command can't read it",
         range(of: read, in: syntax),
-        help: "\(help); write what it needs out, or `${\(read.name):-}` for a variable of its own")
+        help: "\(help); use a literal, or `${\(read.name):-}` for an environment variable")
     }
     for function in Set(shell.commands.map(\.name)).intersection(library.functions.keys).sorted() {
       report(
-        .wrongKind, "`\(function)` is a function of `shell`, which no secret's command can call",
+        .wrongKind, "`\(function)` is a `shell` function, which a secret's command can't call",
         syntax.range, help: help)
     }
   }

@@ -5,10 +5,10 @@ extension Keyword {
     case .inventory:
       (
         "inventory \"F\" { name COL  address COL  user COL  port COL }",
-        "The file of the hosts: TSV, CSV, or the JSON of `ansible-inventory --list`."
+        "The file that lists the hosts."
       )
     case .input:
-      ("input NAME [: TYPE] [= DEFAULT]", "A value that `--input NAME=VALUE` gives.")
+      ("input NAME [: TYPE] [= DEFAULT]", "A value that you set with `--input NAME=VALUE`.")
     case .secret:
       (
         "secret NAME from env \"VAR\" | file \"F\" [key \"K\"] | command CODE | prompt",
@@ -17,12 +17,12 @@ extension Keyword {
     case .hosts:
       (
         "hosts NAME where EXPR | is \"h1\", \"h2\" | in GROUP from output NAME",
-        "A group of hosts: by their columns, by name, or found while the run goes on."
+        "A group of hosts, selected by column, by name, or from an output during the run."
       )
     case .shell:
       ("shell CODE", "Functions that stand before every piece of shell code in the file.")
     case .lock:
-      ("lock \"TEXT\" [on GROUP]", "Held from the beginning of a run to its end.")
+      ("lock \"TEXT\" [on GROUP]", "Held for the whole run.")
     case .report:
       (
         "report \"PATH\" [section \"S\"] [language en | fr] [on GROUP]",
@@ -31,100 +31,104 @@ extension Keyword {
     case .notify:
       (
         "notify \"URL\"",
-        "Gets a message when a run begins, asks, fails, stops or ends. A secret may stand in the address."
+        "Receives a message when a run starts, needs approval, fails, stops or ends. The URL may contain a secret."
       )
     case .step:
       (
         "step NAME [\"TITLE\"] [on GROUP [where EXPR]] [after A, B] [when EXPR] { … }",
-        "Asks `require`, asks `unless`, does its one action, asks `check`, reads its outputs. "
+        "Evaluates `require` and `unless`, runs its action, evaluates `check`, then reads its outputs. "
           + "Without `on` it runs on this machine."
       )
-    case .phase: ("phase NAME [\"TITLE\"] [when EXPR] { … }", "Steps in order, with a name.")
+    case .phase: ("phase NAME [\"TITLE\"] [when EXPR] { … }", "A named sequence of steps.")
     case .use:
       (
         "use PART(a: VALUE, g: GROUP) [as NAME] [when EXPR]",
-        "Puts the steps of `parts/PART.runbook` in this place."
+        "Inserts the steps of `parts/PART.runbook` here."
       )
     case .parallel:
-      ("parallel { … }", "Starts its statements together; `after A, B` lets a step wait.")
-    case .rolling: ("rolling GROUP by N { … }", "Does the block for N hosts at a time.")
+      ("parallel { … }", "Starts its statements together; `after A, B` makes a step wait.")
+    case .rolling: ("rolling GROUP by N { … }", "Runs the block for N hosts at a time.")
     case .first:
       (
         "first of { … }",
-        "Tries phases or uses in order until one succeeds; what a failed one changed is undone."
+        "Tries phases or uses in order until one succeeds; a failed one is rolled back."
       )
     case .on:
       (
         "on failure stop | rollback | continue [up to N]",
-        "What happens when something in this block fails. Without it: stop."
+        "What happens when something in this block fails. The default is `stop`."
       )
     case .require:
       (
         "require CHECK [for D] [within D] [every D] [else \"WHAT TO DO\"]",
-        "Asked before anything else of the step; where it does not hold, the step fails."
+        "A precondition: if it does not hold, the step fails before its action runs."
       )
     case .unless:
-      ("unless CHECK", "Where it holds, the action is already done and does not run.")
+      ("unless CHECK", "If it holds, the action is skipped as already done.")
     case .run:
-      ("run CODE", "The action: 0 is success. Say how it is undone: `rollback` or `no rollback`.")
+      (
+        "run CODE",
+        "The step's action; exit status 0 is success. Needs `rollback` or `no rollback`."
+      )
     case .write:
       (
         "write \"PATH\" { content … [mode \"0640\"] [owner \"USER:GROUP\"] }",
-        "Puts a file in place, whole or not at all. It undoes itself."
+        "Writes a file atomically. Has a built-in rollback."
       )
     case .stash:
       (
         "stash \"GLOB\" … [to \"DIR\"]",
-        "Moves files out of the way. It undoes itself."
+        "Moves files aside. Has a built-in rollback."
       )
     case .upload:
       (
         "upload \"LOCAL\" to \"PATH\" [{ [mode \"0640\"] [owner \"USER:GROUP\"] }]",
-        "Copies a file of this machine to each host. It undoes itself."
+        "Copies a local file to each host. Has a built-in rollback."
       )
     case .confirm:
       (
         "confirm \"QUESTION\" [by \"PERSON\", … | by another [of \"PERSON\", …]]",
-        "Asks a person; with `by` only these may answer, or somebody else than who started the run."
+        "Asks for approval. `by` lists the approvers; `by another` excludes whoever started the run."
       )
     case .check:
       (
         "check [not] CODE | tcp \"HOST:PORT\" | http \"URL\" [is 200] [says \"TEXT\"] | EXPR "
           + "[for D] [within D] [every D] [lasting] [else \"WHAT TO DO\"]",
-        "Status 0 holds, 1 does not, anything else can't tell. `within` asks again until it holds, "
-          + "`for` wants it to hold that long."
+        "Exit status 0 holds, 1 does not, anything else is inconclusive. `within` polls until it holds; "
+          + "`for` requires it to keep holding that long."
       )
     case .rollback:
       (
         "rollback [at end] CODE | { run CODE check CHECK }",
-        "What undoes the step. `at end` does it when the block around it ends."
+        "Undoes the step. With `at end`, it runs when the enclosing block ends."
       )
-    case .no: ("no rollback \"WHY\"", "The step stays as it is when others are undone.")
+    case .no: ("no rollback \"WHY\"", "A rollback leaves this step's changes in place.")
     case .output:
       (
         "output NAME [: TYPE] [= DEFAULT] [from CODE]",
-        "What later steps see: what `run` printed, or what CODE prints."
+        "A value for later steps: what `run` or CODE prints."
       )
-    case .keep: ("keep nothing", "Nothing of what this step prints is kept.")
-    case .retry: ("retry N [every D [up to D]]", "How often the action is tried in all.")
-    case .timeout: ("timeout D", "Ends the action: TERM, and KILL 10 s later.")
+    case .keep: ("keep nothing", "Discards everything that this step prints.")
+    case .retry:
+      ("retry N [every D [up to D]]", "The maximum number of attempts, including the first.")
+    case .timeout: ("timeout D", "Stops the action after D: TERM, then KILL 10 s later.")
     case .as: ("as \"USER\"", "Goes through `sudo -u USER`.")
     case .if:
       (
         "if interrupted rerun",
-        "Starts the action again where nobody can know how it ended."
+        "Restarts the action if its outcome is unknown."
       )
     case .content:
       (
         "content \"TEXT\" | CODE | from file \"F\" with a, b",
-        "What is in the file: a text, what CODE prints, or a file beside the runbook."
+        "The file's content: a string, the output of CODE, or a file beside the runbook."
       )
     case .mode: ("mode \"0640\"", "The file's mode.")
     case .owner: ("owner \"USER:GROUP\"", "The file's owner.")
     case .apply:
       (
         "apply CODE",
-        "Runs where a file has changed, so that the change takes effect; after a rollback again."
+        "Runs on hosts where a file changed, to make the change take effect, and again after a rollback."
       )
     }
   }

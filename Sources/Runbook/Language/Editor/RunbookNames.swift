@@ -134,7 +134,7 @@ package struct RunbookNames {
     guard let target = target(of: mention, in: names) else { return nil }
     if case .column(let column) = target.subject {
       return Description(
-        range: mention.range, form: "$host_\(column)", text: "A column of the inventory.",
+        range: mention.range, form: "$host_\(column)", text: "An inventory column.",
         column: column)
     }
     let home = self.names(in: target.file)
@@ -150,10 +150,10 @@ package struct RunbookNames {
   }
 
   private static let engineNames = [
-    "host": "The name of the host at hand.", "host_address": "How the host at hand is reached.",
-    "host_user": "The user who logs in there.", "host_port": "Its port for SSH.",
+    "host": "The current host's name.", "host_address": "The current host's address.",
+    "host_user": "The current host's login user.", "host_port": "The current host's SSH port.",
     "reprise_run": "The id of the run.", "reprise_step": "The path of the step.",
-    "reprise_attempt": "The attempt at this step, from 1.",
+    "reprise_attempt": "The attempt number, starting at 1.",
   ]
 
   private static func givenByTheEngine(_ name: String) -> String? { engineNames[name] }
@@ -234,7 +234,7 @@ package struct RunbookNames {
   ) throws(Refusal) -> SourceRange {
     let names = names(in: file)
     guard let mention = mention(at: offset, in: names), let target = target(of: mention, in: names)
-    else { throw Refusal(reason: "no name of a runbook stands here") }
+    else { throw Refusal(reason: "there is nothing to rename here") }
     let home = self.names(in: target.file)
     switch target.subject {
     case .value(let name):
@@ -242,14 +242,16 @@ package struct RunbookNames {
     case .statement:
       guard let declaration = home.declarations[target.subject],
         !home.mentions.contains(where: { $0.range == declaration.range && $0.kind == nil })
-      else { throw Refusal(reason: "it is called like its part: write `use PART as NAME` first") }
+      else {
+        throw Refusal(reason: "this use is named after its part: write `use PART as NAME` first")
+      }
       return mention.range
-    case .part: throw Refusal(reason: "a part is called like its file: rename both")
+    case .part: throw Refusal(reason: "a part is named after its file: rename both by hand")
     case .function:
       throw Refusal(
-        reason: "a function may be called where no editor sees it, in `trap` or a string")
+        reason: "functions can't be renamed safely: they may be called from `trap` or a string")
     case .column, .valueOrColumn: throw Refusal(reason: "columns are named by the inventory")
-    case .file, .parameter: throw Refusal(reason: "no name of a runbook stands here")
+    case .file, .parameter: throw Refusal(reason: "there is nothing to rename here")
     }
   }
 
@@ -271,7 +273,7 @@ package struct RunbookNames {
         })
       {
         throw Refusal(
-          reason: "`\(name)` stands in \(file.origin(at: other.range.start).place) already")
+          reason: "`\(name)` is already used at \(file.origin(at: other.range.start).place)")
       }
       let own = mentions.map { mention in
         var text = name
@@ -312,7 +314,7 @@ package struct RunbookNames {
       else { continue }
       throw Refusal(
         reason: "the code at \(file.origin(at: token.start).place) sets `\(name)` itself: "
-          + "call that variable something else first")
+          + "rename that variable first")
     }
   }
 
@@ -335,8 +337,8 @@ package struct RunbookNames {
       {
         throw Refusal(
           reason:
-            "whether `\(name)` at \(file.origin(at: range.lowerBound).place) is the same can't be "
-            + "told: change it by hand")
+            "`\(name)` at \(file.origin(at: range.lowerBound).place) may or may not be the same "
+            + "name: rename it by hand")
       }
     }
   }
@@ -370,10 +372,10 @@ package struct RunbookNames {
     at place: TypingPlace, _ names: Names, _ columns: [String], _ parts: [String]
   ) -> [Completion] {
     let hostColumns = columns.map {
-      Completion(name: "host_" + $0, kind: .column, detail: "column of the inventory")
+      Completion(name: "host_" + $0, kind: .column, detail: "inventory column")
     }
     let given = Self.engineNames.sorted { $0.key < $1.key }.map {
-      Completion(name: $0.key, kind: .value, detail: "given by the engine", documentation: $0.value)
+      Completion(name: $0.key, kind: .value, detail: "built-in variable", documentation: $0.value)
     }
     switch place.inside {
     case .comment: return []
@@ -394,7 +396,7 @@ package struct RunbookNames {
       case "after": return place.siblings.map { .init(name: $0, kind: .statement) }
       case "output" where place.form == .hosts: return values(names) { $0 == .output }
       case "where", "and", "or", "not":
-        return columns.map { .init(name: $0, kind: .column, detail: "column of the inventory") }
+        return columns.map { .init(name: $0, kind: .column, detail: "inventory column") }
           + values(names) { $0 != .function && $0 != .secret }
       case "when", "within", "every", "for", "by", "timeout", "retry", "with":
         return values(names) { $0 != .function && $0 != .secret }

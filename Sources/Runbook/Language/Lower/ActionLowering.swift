@@ -22,7 +22,7 @@ struct ActionLowering: FilePass {
         path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
         owner: literalRules.owner(of: write))
     case .confirm(let text, let by, _):
-      literalRules.checkText(text, "what to confirm")
+      literalRules.checkText(text, "the question")
       for name in by?.names ?? [] { literalRules.checkText(name, "the name of a person") }
       return .confirm(
         valueLowering.template(text, context),
@@ -64,22 +64,22 @@ struct ActionLowering: FilePass {
     guard let file = loader.text(name) else {
       report(
         .missingFile, "`\(name)` can't be read", path.range,
-        help: "a relative path begins in the directory of the runbook")
+        help: "a relative path starts from the runbook's directory")
       return Template(text: "")
     }
     guard String(validating: file.bytes, as: UTF8.self) != nil else {
       report(
         .notUTF8, "`\(name)` is not UTF-8", path.range,
-        help: "save it as UTF-8, or copy it as it is: `upload \"\(name)\" to \"…\"`")
+        help: "save it as UTF-8, or copy it unchanged: `upload \"\(name)\" to \"…\"`")
       return Template(text: "")
     }
     // The content reaches the host in a variable, which limits its size and can't hold NUL.
     if file.bytes.count > 96 << 10 || file.bytes.contains(0) {
       report(
         .tooLarge,
-        file.bytes.contains(0) ? "`\(name)` is no text" : "`\(name)` has more than 96 KiB",
+        file.bytes.contains(0) ? "`\(name)` is not a text file" : "`\(name)` is larger than 96 KiB",
         path.range,
-        help: "copy it as it is: `upload \"\(name)\" to \"…\"`")
+        help: "copy it unchanged: `upload \"\(name)\" to \"…\"`")
       return Template(text: "")
     }
     var missing = Dictionary(names.map { ($0.text, $0.range) }) { first, _ in first }
@@ -98,7 +98,7 @@ struct ActionLowering: FilePass {
       .init(content: .text(file.text(SourceRange(rest, file.bytes.count))), range: path.range))
     for (word, range) in missing.sorted(by: { $0.value.start < $1.value.start }) {
       report(
-        .unused, "`$\(word)` does not stand in `\(name)`", range,
+        .unused, "`$\(word)` does not appear in `\(name)`", range,
         help: "write `$\(word)` or `${\(word)}` there, or remove the name here")
     }
     return valueLowering.template(StringSyntax(pieces: pieces, range: path.range), context)

@@ -23,14 +23,14 @@ struct CheckLowering: FilePass {
     case .code(let code, let says):
       let role = syntax.isNegated ? CodeContext.Role.openGuard : role
       let lowered = codeLowering.lower(code, CodeContext(role: role, group: context.group))
-      literalRules.checkText(says, "what it says")
+      literalRules.checkText(says, "the text to match")
       subject = .code(lowered, says: says.map { valueLowering.template($0, context) })
     case .tcp(let address):
       literalRules.checkAddress(address)
       subject = .tcp(valueLowering.template(address, context))
     case .http(let url, let status, let says):
       literalRules.checkURL(url)
-      literalRules.checkText(says, "what it says")
+      literalRules.checkText(says, "the text to match")
       subject = .http(
         valueLowering.template(url, context), status: literalRules.checkedStatus(status),
         says: says.map { valueLowering.template($0, context) })
@@ -39,7 +39,7 @@ struct CheckLowering: FilePass {
       subject = .expression(condition)
     case .damaged: return nil
     }
-    literalRules.checkText(syntax.remedy, "what to do")
+    literalRules.checkText(syntax.remedy, "the advice for the operator")
     checkLength(syntax)
     return Check(
       subject: subject, isNegated: syntax.isNegated,
@@ -56,15 +56,15 @@ struct CheckLowering: FilePass {
     guard case .literal(let length)? = check.length else { return }
     if case .expression = check.subject {
       return report(
-        .outOfRange, "this never changes while it is asked", length.range,
-        help: "`for` stands after code, `tcp` and `http`")
+        .outOfRange, "an expression does not change over time", length.range,
+        help: "`for` applies only to code, `tcp` and `http`")
     }
     guard case .literal(let within)? = check.within, case .duration(let most) = within.value,
       case .duration(let least) = length.value, least > most
     else { return }
     report(
-      .outOfRange, "it can't hold that long within that time", length.range,
-      help: "`within` counts all of it: write the longer duration there")
+      .outOfRange, "`for` is longer than `within`", length.range,
+      help: "`within` limits the total time, so it must be at least as long")
   }
 
   /// The source text of the check on one line. Multi-line code is cut to its first line.

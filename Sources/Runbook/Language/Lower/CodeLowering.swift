@@ -21,8 +21,8 @@ struct CodeLowering: FilePass {
     if let late = ShellCode.lateInterpreter(of: syntax.text) {
       let start = guardRules.mark(late, in: syntax).start
       report(
-        .fenceLine, "this `#!` is not on the first line, so that `sh` would run the code",
-        SourceRange(start, start + 2), help: "remove what stands before it")
+        .fenceLine, "this `#!` is not on the first line, so `sh` would run the code",
+        SourceRange(start, start + 2), help: "remove the whitespace before it")
     }
     if context.role == .secret {
       variableRules.checkAlone(code, syntax)

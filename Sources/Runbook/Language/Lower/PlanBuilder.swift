@@ -62,7 +62,7 @@ final class PlanBuilder {
     if statementCount == Self.statementLimit + 1 {
       reporter.report(
         .tooLarge, "this runbook has more than \(Self.statementLimit) statements", range,
-        help: "a part that uses parts which use parts multiplies; use fewer")
+        help: "nested parts multiply the number of statements; use fewer")
     }
     return statementCount <= Self.statementLimit
   }

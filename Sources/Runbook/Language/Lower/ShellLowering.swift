@@ -77,7 +77,7 @@ struct ShellLowering: FilePass {
       report(
         .shellCommand, "`\(command.name)` would run before every piece of code",
         SourceRange(start, start + command.name.utf8.count),
-        help: "`shell` holds functions and assignments; call it where it is needed")
+        help: "`shell` is for functions and assignments; run the command in the step that needs it")
       if loader.diagnostics.all.count >= DiagnosticList.limit { return }
     }
   }

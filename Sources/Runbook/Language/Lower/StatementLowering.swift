@@ -66,9 +66,9 @@ struct StatementLowering: FilePass {
     }
     if let later = phase.statements.first(where: { $0.keyword.start > apply.keyword.start }) {
       report(
-        .formOrder, "this stands behind `apply`, which runs after all steps of its phase",
+        .formOrder, "this follows `apply`, which runs after all steps of its phase",
         later.keyword,
-        help: "put `apply` at the end of the phase, and what checks the result behind the phase")
+        help: "put `apply` at the end of the phase, and check the result after the phase")
     }
     if isTaken {
       report(
@@ -94,7 +94,7 @@ struct StatementLowering: FilePass {
         .needsAction,
         "`\(first.name)` and `\(other.name)` change files on different hosts or as "
           + "different users", apply.keyword,
-        help: "put `apply` into each step, or these steps into phases of their own")
+        help: "put `apply` in each step, or move these steps to separate phases")
     }
     var step = Step(
       path: path, name: "apply", group: group, action: .run(code),
@@ -182,9 +182,9 @@ struct StatementLowering: FilePass {
           if case .output = $0.kind { true } else { false }
         }
         report(
-          .unknownName, "no output is called `\(outputName.text)`", outputName.range,
+          .unknownName, "unknown output `\(outputName.text)`", outputName.range,
           help: symbols.suggestionHelp(for: outputName.text, among: outputs)
-            ?? "an earlier step writes it: `output \(outputName.text) from …`")
+            ?? "declare it in an earlier step: `output \(outputName.text) from …`")
       }
       symbols.silence([hosts.name.text])
       return nil
@@ -193,7 +193,7 @@ struct StatementLowering: FilePass {
       symbols.silence([hosts.name.text])
       report(
         .wrongKind, "`\(outputName.text)` is \(symbol.noun), not an output",
-        outputName.range, help: "hosts are found in what a step puts out")
+        outputName.range, help: "name an output of an earlier step")
       return nil
     }
     nameResolver.noteShown(outputName.text, output, outputName.range)
@@ -203,7 +203,7 @@ struct StatementLowering: FilePass {
     if output.reference.type != .string, !symbol.isUntyped {
       report(
         .typeMismatch, "`\(outputName.text)` is \(output.reference.type.noun), not a string",
-        outputName.range, help: "it must hold names of hosts, separated by blanks or lines")
+        outputName.range, help: "it must contain host names, separated by spaces or newlines")
     }
     guard let within else {
       symbols.silence([hosts.name.text])

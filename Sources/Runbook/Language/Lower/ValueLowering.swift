@@ -7,8 +7,8 @@ struct ValueLowering: FilePass {
     if let literal = string.literal { return literal }
     for case .name(let name) in string.pieces.map(\.content) { _ = symbols.use(name) }
     report(
-      .literalNeeded, "no names can stand in this string", string.nameRange ?? string.range,
-      help: "write it without `$`; `$$` is a dollar")
+      .literalNeeded, "variables are not allowed in this string", string.nameRange ?? string.range,
+      help: "remove the variable, or write `$$` for a dollar sign")
     return nil
   }
 
@@ -33,7 +33,7 @@ struct ValueLowering: FilePass {
 
   /// A duration greater than zero.
   func time(_ amount: AmountSyntax) -> Amount {
-    checked(amount, .duration, help: "write a duration longer than nothing, as `30s`")
+    checked(amount, .duration, help: "write a positive duration, such as `30s`")
   }
 
   private func checked(
@@ -43,7 +43,9 @@ struct ValueLowering: FilePass {
     case .literal(let literal):
       switch literal.value {
       case .int(let number), .duration(let number):
-        if number < 1 { report(.outOfRange, "this is too little", literal.range, help: help) }
+        if number < 1 {
+          report(.outOfRange, "this value must be greater than zero", literal.range, help: help)
+        }
         return .literal(number)
       case .string, .bool: return .literal(1)
       }
@@ -52,7 +54,7 @@ struct ValueLowering: FilePass {
         if !symbols.isDoubtful(name.text) {
           let inputs = symbols.candidates { $0.type == type }
           report(
-            .unknownName, "nothing is called `\(name.text)`", name.range,
+            .unknownName, "unknown name `\(name.text)`", name.range,
             help: symbols.suggestionHelp(for: name.text, among: inputs)
               ?? "write \(type.noun), or declare `input \(name.text): \(type.rawValue)`")
         }
@@ -89,7 +91,9 @@ struct ValueLowering: FilePass {
     switch value {
     case .int(let number)?, .duration(let number)?:
       guard number < 1 else { return }
-      report(.outOfRange, "the value of `\(name.text)` is too little", name.range, help: help)
+      report(
+        .outOfRange, "the value of `\(name.text)` must be greater than zero", name.range, help: help
+      )
     case .string?, .bool?, nil: return
     }
   }

@@ -12,8 +12,8 @@ struct ActionParser: Grammar {
     if let first = step.action {
       if first.keyword != keyword, cursor.formWord(first.keyword) != cursor.formWord(keyword) {
         errors.report(
-          .severalActions, "a step has one action, and this one is its second", keyword,
-          help: "put it in a step of its own, so that each is checkpointed by itself",
+          .severalActions, "a step can have only one action", keyword,
+          help: "move it to its own step, so that each action is checkpointed",
           notes: [.init(text: "the first one", place: Place(file, first.keyword))])
       }
     } else {
@@ -29,7 +29,7 @@ struct ActionParser: Grammar {
 
   /// `confirm "QUESTION" [by …]`
   func confirm(_ keyword: SourceRange) -> ActionSyntax? {
-    guard let text = stringParser.requiredString("what to confirm") else { return nil }
+    guard let text = stringParser.requiredString("the question") else { return nil }
     var by: AnswererSyntax?
     var options = FormOptions("by")
     while optionParser.option(&options) != nil {
@@ -42,7 +42,7 @@ struct ActionParser: Grammar {
   /// `upload "LOCAL" to "PATH" [{ [mode "0644"] [owner "u:g"] }]`
   func upload(_ keyword: SourceRange) -> ActionSyntax? {
     guard let local = stringParser.requiredString("the file to copy"), optionParser.require("to"),
-      let path = stringParser.requiredString("where to put it")
+      let path = stringParser.requiredString("the destination path")
     else { return nil }
     var manner = WriteSyntax(keyword: keyword, path: path)
     if current.kind == .leftBrace {
@@ -76,12 +76,12 @@ struct ActionParser: Grammar {
 
   /// `stash "GLOB" … [to "DIR"]`
   func stash(_ keyword: SourceRange) -> ActionSyntax? {
-    guard let first = stringParser.requiredString("what to move aside") else { return nil }
+    guard let first = stringParser.requiredString("a path to stash") else { return nil }
     var globs = [first]
     while current.kind == .string || current.kind == .comma {
       if current.kind == .comma {
         errors.report(
-          .unexpectedToken, "paths are separated by blanks", current.range, help: "remove the `,`")
+          .unexpectedToken, "paths are separated by spaces", current.range, help: "remove the `,`")
         advance()
         continue
       }
@@ -122,9 +122,9 @@ struct ActionParser: Grammar {
       }
       advance()
       if form == .mode {
-        write.mode = stringParser.requiredString("a file mode, as \"0644\"")
+        write.mode = stringParser.requiredString("a file mode such as \"0644\"")
       } else if form == .owner {
-        write.owner = stringParser.requiredString("an owner, as \"user:group\"")
+        write.owner = stringParser.requiredString("an owner such as \"user:group\"")
       } else if cursor.beginsCode() {
         write.content = .code(codeParser.code())
       } else if cursor.isWord("from"), !current.isFirstOnLine {
@@ -151,7 +151,7 @@ struct ActionParser: Grammar {
     repeat {
       advance()
       guard cursor.isName() else {
-        errors.expected("a name that stands in the file", help: "write it without `$`")
+        errors.expected("a name to substitute in the file", help: "write it without `$`")
         break
       }
       names.append(Name(text: cursor.text(current), range: current.range))

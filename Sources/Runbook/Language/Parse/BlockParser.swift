@@ -57,7 +57,7 @@ struct BlockParser: Grammar {
     case .notify:
       let keyword = current.range
       advance()
-      let address = stringParser.requiredString("an address, as \"https://…\"")
+      let address = stringParser.requiredString("a URL such as \"https://…\"")
       declare(address.map { .notify($0, keyword: keyword) }, in: &block)
     case .hosts: declareHosts(in: &block, of: kind)
     case .step: state(stepParser.step().map { .step($0) }, in: &block)
@@ -140,7 +140,7 @@ struct BlockParser: Grammar {
     case .found:
       if kind == .site {
         errors.report(
-          .misplacedForm, "hosts can't be found from an output here", keyword,
+          .misplacedForm, "`from output` is not allowed here", keyword,
           help: "the site file has no outputs; declare the group in the runbook")
         errors.lose(word: hosts.name.text)
       } else {
@@ -149,8 +149,8 @@ struct BlockParser: Grammar {
     case .condition, .names:
       if kind == .phase || kind == .rolling {
         errors.report(
-          .misplacedForm, "groups are declared directly in the file's block", keyword,
-          help: "move it there; only `hosts NAME in GROUP from output NAME` stands here")
+          .misplacedForm, "groups must be declared at the top level of the file", keyword,
+          help: "move it there; only `hosts NAME in GROUP from output NAME` is allowed here")
         errors.lose(word: hosts.name.text)
       } else {
         block.declarations.append(.hosts(hosts))
@@ -195,7 +195,7 @@ struct BlockParser: Grammar {
     advance()
     guard let group = nameParser.reference("the name of a group", before: "by"),
       optionParser.require("by"),
-      let size = literalParser.count("how many hosts at a time")
+      let size = literalParser.count("the batch size")
     else { return nameless(block: .rolling, "`rolling`") }
     var rolling = RollingSyntax(keyword: keyword, group: group, size: size)
     rolling.body = block(.rolling, title: "`rolling \(group.text)`")
@@ -207,7 +207,7 @@ struct BlockParser: Grammar {
     guard cursor.isWord("on"), !cursor.isWord("failure", next), !current.isFirstOnLine else {
       return false
     }
-    errors.report(.misplacedForm, "\(what) has no `on`", current.range, help: help)
+    errors.report(.misplacedForm, "\(what) does not accept `on`", current.range, help: help)
     advance()
     if current.kind == .word, !current.isFirstOnLine, !cursor.isWord("when"),
       !cursor.isWord("after")
@@ -221,8 +221,8 @@ struct BlockParser: Grammar {
   func lateTitle() -> StringSyntax? {
     guard current.kind == .string, !current.isFirstOnLine else { return nil }
     errors.report(
-      .formOrder, "the title stands too late", current.range,
-      help: "write it right behind the name")
+      .formOrder, "the title is out of order", current.range,
+      help: "put it right after the name")
     return stringParser.string()
   }
 
@@ -230,8 +230,10 @@ struct BlockParser: Grammar {
   func skipAfter(_ what: String) {
     guard cursor.isWord("after"), !current.isFirstOnLine else { return }
     errors.report(
-      .misplacedForm, "\(what) has no `after`", current.range,
-      help: "only steps of a `parallel` block wait by name; elsewhere the order of reading counts")
+      .misplacedForm, "\(what) does not accept `after`", current.range,
+      help:
+        "only steps in a `parallel` block use `after`; elsewhere statements run in the order written"
+    )
     advance()
     for name in stepParser.afterNames() { errors.lose(word: name.text) }
   }

@@ -24,7 +24,7 @@ struct BraceParser: Grammar {
     guard blocks.open.count <= Parser.depthLimit else {
       errors.report(
         .tooDeep, "blocks are nested more than \(Parser.depthLimit) deep", open.range,
-        help: "move what is inside into a part")
+        help: "move the inner blocks into a part")
       skipBlock()
       return nil
     }
@@ -45,12 +45,12 @@ struct BraceParser: Grammar {
       }
       if current.kind == .leftBrace { return true }
     } else {
-      errors.expected("`{`", help: "the block of \(title.shown) stands between `{` and `}`")
+      errors.expected("`{`", help: "enclose the body of \(title.shown) in `{` and `}`")
     }
     return cursor.currentForm != nil
   }
 
-  static let titleHelp = "a title stands in double quotes"
+  static let titleHelp = "put the title in double quotes"
 
   private func closeBrace(open: Token) -> SourceRange? {
     guard current.kind == .rightBrace else {

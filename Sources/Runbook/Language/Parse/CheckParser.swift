@@ -26,7 +26,7 @@ struct CheckParser: Grammar {
       let isTold = option.name == "every" && (length ?? within) != nil
       if options.refuses(option.name), !isTold {
         errors.report(
-          .misplacedForm, "\(form.shown) takes no `\(option.name)`", option.range,
+          .misplacedForm, "\(form.shown) does not accept `\(option.name)`", option.range,
           help: optionHelp(option.name, form))
       }
       switch option.name {
@@ -40,7 +40,7 @@ struct CheckParser: Grammar {
             help: "write `within 30s every 2s`")
         }
       case "lasting": isLasting = true
-      case _: remedy = stringParser.requiredString("what to do")
+      case _: remedy = stringParser.requiredString("the advice for the operator")
       }
     }
     return CheckSyntax(
@@ -71,9 +71,9 @@ struct CheckParser: Grammar {
   }
 
   private func optionHelp(_ option: String, _ form: Keyword) -> String {
-    if option == "else" { return "it stands after `require` and `check`" }
-    if option == "lasting" { return "only the `check` of a step is asked again by resume" }
-    return "to wait for something, put it in a step of its own before: `check … \(option) …`"
+    if option == "else" { return "it applies only to `require` and `check`" }
+    if option == "lasting" { return "`resume` repeats only a step's `check`" }
+    return "to wait for something, add an earlier step with `check … \(option) …`"
   }
 
   /// Whether the current token is a `not` that negates the check, and is not part of an expression.
@@ -103,7 +103,7 @@ struct CheckParser: Grammar {
     where cursor.isWord("tcp") && next.kind == .word && !next.isFirstOnLine
       && cursor.tokens[min(cursor.index + 2, cursor.tokens.count - 1)].kind == .colon:
       advance()
-      errors.expected("an address, as \"db-1:5432\"", help: "text stands in double quotes")
+      errors.expected("an address such as \"db-1:5432\"", help: "put text in double quotes")
       while !current.isFirstOnLine, current.form == nil,
         [.word, .colon, .integer].contains(current.kind)
       {
@@ -114,7 +114,7 @@ struct CheckParser: Grammar {
     case .word
     where cursor.isWord("http") && (cursor.isWord("is", next) || cursor.isWord("says", next)):
       advance()
-      errors.expected("an address, as \"http://db-1:8008/\"")
+      errors.expected("a URL such as \"http://db-1:8008/\"")
       _ = http(StringSyntax(pieces: [], range: current.range))
       return .damaged
     case .string where expressionParser.comparisonOperator(next) != nil:
@@ -127,7 +127,7 @@ struct CheckParser: Grammar {
       errors.report(
         .unexpectedToken, "expected a check, found a string", token.range,
         help: text.contains("://")
-          ? "write `http \(text)`" : "code stands between backticks: `` `command` ``")
+          ? "write `http \(text)`" : "put code in backticks: `` `command` ``")
       _ = http(address)
       return .damaged
     case .word, .code, .fence, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis,
@@ -197,9 +197,9 @@ struct CheckParser: Grammar {
     var options = FormOptions.ofHTTP
     while let option = optionParser.option(&options) {
       if option.name == "says" {
-        words = stringParser.requiredString("what it says")
+        words = stringParser.requiredString("the text to match")
       } else {
-        status = literalParser.requiredInteger("a status, as 200")
+        status = literalParser.requiredInteger("a status code such as 200")
       }
     }
     return .http(url, status: status, says: words)
@@ -210,7 +210,7 @@ struct CheckParser: Grammar {
     var words: StringSyntax?
     var options = FormOptions.ofSays
     while !isAnyOption, optionParser.option(&options) != nil {
-      words = stringParser.requiredString("what it says")
+      words = stringParser.requiredString("the text to match")
     }
     return words
   }

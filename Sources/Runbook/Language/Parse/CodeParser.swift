@@ -9,7 +9,7 @@ struct CodeParser: Grammar {
         advance()
         return code()
       }
-      errors.expected(what, help: "code stands between backticks")
+      errors.expected(what, help: "put code in backticks")
       guard stringParser.stepsOverLiteral() else { return nil }
       return CodeSyntax(text: "", range: cursor.tokens[cursor.index - 1].range, isDamaged: true)
     }

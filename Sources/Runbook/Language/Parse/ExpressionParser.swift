@@ -13,7 +13,7 @@ struct ExpressionParser: Grammar {
     guard size <= Self.sizeLimit else {
       errors.report(
         .tooDeep, "this expression has more than \(Self.sizeLimit) operators", start,
-        help: "split it: declare groups, or ask in a step's code")
+        help: "split it into several groups, or move the logic into a step's code")
       return .damaged(start)
     }
     return expression
@@ -136,7 +136,7 @@ struct ExpressionParser: Grammar {
     var isChained = false
     if cursor.isWord("not"), cursor.isWord("in", next) {
       errors.report(
-        .unexpectedToken, "`not in` is no comparison", current.range.through(next.range),
+        .unexpectedToken, "`not in` is not an operator", current.range.through(next.range),
         help: "write `not` before it: `not a in \"…\"`")
       advance()
     } else if lacksComparison {
@@ -156,12 +156,12 @@ struct ExpressionParser: Grammar {
       let range = current.range
       if isChained {
         errors.report(
-          .chainedComparison, "comparisons are not chained", range,
+          .chainedComparison, "comparisons can't be chained", range,
           help: "write `a < b and b < c`")
       }
       if current.kind == .assign {
         errors.report(
-          .unexpectedToken, "`=` compares nothing", range, help: "a comparison is written `==`")
+          .unexpectedToken, "`=` is not a comparison", range, help: "write `==` to compare")
       }
       size += 1
       advance()

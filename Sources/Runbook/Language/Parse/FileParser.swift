@@ -50,11 +50,11 @@ struct FileParser: Grammar {
     let nearest = Suggestion.nearest(to: word, among: ["runbook", "part"])
     let isSiteForm = found.form.map(BlockKind.site.allows) ?? false
     errors.report(
-      .unexpectedToken, "a file begins with `runbook` or `part`, not with \(cursor.shown(found))",
+      .unexpectedToken, "a file must start with `runbook` or `part`, not \(cursor.shown(found))",
       found.range,
       help: nearest.map { "did you mean `\($0)`?" }
         ?? (isSiteForm
-          ? "put declarations inside of the runbook's braces, or in site.runbook"
+          ? "put declarations inside the runbook's braces, or in site.runbook"
           : "write `runbook NAME \"title\" { … }`"))
     if let nearest { return nearest == "part" ? .part : .runbook }
     errors.lose(from: cursor.index)
@@ -83,8 +83,8 @@ struct FileParser: Grammar {
       if current.kind == .assign {
         parameter.isDamaged = true
         errors.report(
-          .unexpectedToken, "a parameter has no default", current.range,
-          help: "each `use` gives its value; a value for all is an `input` of the runbook")
+          .unexpectedToken, "a parameter can't have a default", current.range,
+          help: "pass the value in each `use`, or declare an `input` in the runbook")
         advance()
         _ = literalParser.literal()
       }
@@ -117,11 +117,11 @@ struct FileParser: Grammar {
       let isBrace = current.kind == .rightBrace
       errors.report(
         .trailingContent,
-        isBrace ? "this `}` closes nothing" : "nothing may follow \(shown) in its file",
+        isBrace ? "unmatched `}`" : "unexpected text after the end of \(shown)",
         current.range,
         help: isBrace
-          ? "remove it, or look for a `}` too many above"
-          : "one file holds one runbook or part; is there a `}` too many above?")
+          ? "remove it, or look for an extra `}` above"
+          : "a file contains one runbook or part; is there an extra `}` above?")
     }
     errors.lose(from: cursor.index)
   }

@@ -38,7 +38,7 @@ struct FormParser: Grammar {
         let meant =
           near == .no ? "no rollback" : near == .keep ? "keep nothing" : near?.word.description
         errors.report(
-          .unknownForm, "`\(word)` is no form of \(kind.shown)", current.range,
+          .unknownForm, "`\(word)` is not a keyword in \(kind.shown)", current.range,
           help: help ?? meant.map { "did you mean `\($0)`?" } ?? listing(kind))
         if let near { return near }
         errors.lose(current)
@@ -54,9 +54,9 @@ struct FormParser: Grammar {
         isDamaged = true
         let isBare = (current.kind == .code || current.kind == .fence) && kind == .step
         errors.report(
-          .unexpectedToken, "expected a form of \(kind.shown), found \(cursor.shown(current))",
+          .unexpectedToken, "expected a keyword in \(kind.shown), found \(cursor.shown(current))",
           current.range,
-          help: isBare ? "write `run`, `check` or another form before it" : listing(kind))
+          help: isBare ? "put `run`, `check` or another keyword before it" : listing(kind))
         if current.kind == .leftBrace {
           advance()
           braceParser.skipBlock()
@@ -73,7 +73,7 @@ struct FormParser: Grammar {
   private func helpForForgotten(in kind: BlockKind) -> String? {
     let before = cursor.tokens[max(0, cursor.index - 1)]
     if before.kind == .code, before.end == current.start, !kind.allows(.step) {
-      return "code ends at the next backtick: inside it write `$(…)`"
+      return "code ends at the next backtick; use `$(…)` for command substitution"
     }
     if cursor.isWord("of"), next.kind == .leftBrace { return "write `first of`" }
     if kind == .step, cursor.isWord("not") || checkParser.checkWord(current) != nil {
@@ -111,12 +111,12 @@ struct FormParser: Grammar {
   }
 
   private func listing(_ kind: BlockKind) -> String {
-    "\(kind.shown) holds \(kind.forms.map(\.shown).joined(separator: ", "))"
+    "\(kind.shown) can contain \(kind.forms.map(\.shown).joined(separator: ", "))"
   }
 
   func reportMisplaced(_ form: Keyword, in kind: BlockKind) {
     errors.report(
-      .misplacedForm, "\(form.shown) can't stand in \(kind.shown)", current.range,
+      .misplacedForm, "\(form.shown) is not allowed in \(kind.shown)", current.range,
       help: placeHelp(form, in: kind))
   }
 
@@ -124,35 +124,35 @@ struct FormParser: Grammar {
     switch kind {
     case .part where form == .input: return "make it a parameter of the part: `part NAME(…)`"
     case .part where form == .inventory: return "declare it in the runbook or in site.runbook"
-    case .parallel where form == .hosts: return "find the hosts before the `parallel` block"
+    case .parallel where form == .hosts: return "select the hosts before the `parallel` block"
     case .alternatives where form == .step: return "put the step in a phase of its own"
-    case .step where form.isStatement: return "a step holds no statements; close it before"
+    case .step where form.isStatement: return "a step can't contain statements; close it first"
     case .runbook, .part, .site, .phase, .rolling, .parallel, .alternatives, .step, .rollback,
       .write, .upload:
       break
     }
     switch form {
     // Outside a step, `if` is probably meant as a condition.
-    case .if: return "a condition is `when EXPRESSION`, in the header of a step or a phase"
-    case .inventory, .input, .report: return "it stands directly in the runbook's block"
-    case .secret, .hosts, .shell, .lock: return "it stands directly in the file's block"
-    case .notify: return "it stands in site.runbook, or directly in the runbook's block"
+    case .if: return "for a condition, write `when EXPRESSION` in the header of a step or phase"
+    case .inventory, .input, .report: return "it belongs at the top level of the runbook"
+    case .secret, .hosts, .shell, .lock: return "it belongs at the top level of the file"
+    case .notify: return "it belongs in site.runbook, or at the top level of the runbook"
     case .step, .phase, .use, .parallel, .rolling, .first:
-      return "statements stand in a runbook, a part, a phase or a block"
-    case .on: return "it stands in a runbook, a phase, a `rolling` block or a step"
+      return "statements belong in a runbook, a part, a phase or a block"
+    case .on: return "it belongs in a runbook, a phase, a `rolling` block or a step"
     case .require, .unless, .run, .write, .stash, .upload, .confirm, .check, .rollback, .no,
       .output, .keep, .retry, .timeout:
-      return "it stands in a step"
-    case .as: return "it stands in a step, or in a block for all its steps"
-    case .apply: return "it stands in a phase, or in a step that changes files"
-    case .content: return "it stands in the block of `write`"
-    case .mode, .owner: return "it stands in the block of `write` or `upload`"
+      return "it belongs in a step"
+    case .as: return "it belongs in a step, or in a block to cover all its steps"
+    case .apply: return "it belongs in a phase, or in a step that changes files"
+    case .content: return "it belongs in a `write` block"
+    case .mode, .owner: return "it belongs in a `write` or `upload` block"
     }
   }
 
   func reportRepeated(_ form: Keyword, _ range: SourceRange, in place: String) {
     errors.report(
-      .repeatedForm, "\(form.shown) stands twice in \(place)", range, help: "keep one of them")
+      .repeatedForm, "\(form.shown) appears twice in \(place)", range, help: "keep one of them")
   }
 }
 

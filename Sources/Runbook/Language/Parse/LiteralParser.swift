@@ -11,8 +11,9 @@ struct LiteralParser: Grammar {
       guard let text = string.literal else {
         errors.lose(token)
         errors.report(
-          .literalNeeded, "no names can stand in this string", string.nameRange ?? string.range,
-          help: "write it without `$`; `$$` is a dollar")
+          .literalNeeded, "variables are not allowed in this string",
+          string.nameRange ?? string.range,
+          help: "remove the variable, or write `$$` for a dollar sign")
         return LiteralSyntax(value: .string("?"), range: string.range, isDamaged: true)
       }
       return LiteralSyntax(
@@ -54,11 +55,11 @@ struct LiteralParser: Grammar {
     case .milliseconds(let count):
       if count >= 0 { return count }
       errors.report(
-        .badNumber, "a duration can't be less than nothing", token.range,
-        help: "write it without `-`; code can subtract")
+        .badNumber, "a duration can't be negative", token.range,
+        help: "remove the `-`")
     case .badUnit(let unit):
       errors.report(
-        .durationUnit, "`\(unit)` is no unit of time", token.range,
+        .durationUnit, "unknown time unit `\(unit)`", token.range,
         help: "units are `ms`, `s`, `m` and `h`: `500ms`, `30s`, `5m`, `2h`")
     case .tooLarge:
       errors.report(
@@ -97,7 +98,7 @@ struct LiteralParser: Grammar {
       if !token.isDamaged {
         errors.report(
           .durationUnit, "a duration needs a unit", token.range,
-          help: "write `\(cursor.text(token))s`, or one of the units `ms`, `m`, `h`")
+          help: "write `\(cursor.text(token))s`, or use `ms`, `m` or `h`")
       }
       return .literal(LiteralSyntax(value: .duration(1000), range: token.range))
     }
@@ -129,7 +130,7 @@ struct LiteralParser: Grammar {
     let names = ["string", "int", "bool", "duration"] + alsoAllowed
     let nearest = Suggestion.nearest(to: word, among: names)
     errors.report(
-      .unexpectedToken, "`\(word)` is no type", range,
+      .unexpectedToken, "unknown type `\(word)`", range,
       help: nearest.map { "did you mean `\($0)`?" }
         ?? "types are \(names.map { "`\($0)`" }.joined(separator: ", "))")
     return nearest.flatMap(ValueType.init(rawValue:))
@@ -155,7 +156,7 @@ struct LiteralParser: Grammar {
     if isBare {
       let isEqual = current.kind == .equal
       errors.report(
-        .unexpectedToken, "a default stands after `=`", current.range,
+        .unexpectedToken, "expected `=` before the default", current.range,
         help: isEqual ? "write `=`" : "write `= \(cursor.text(current))`")
       if isEqual { advance() }
     } else {
@@ -171,7 +172,8 @@ struct LiteralParser: Grammar {
       help: (same ?? near).map { "did you mean `\($0)`?" }
         ?? (isName
           ? type == .bool
-            ? "a bool is `true` or `false`" : "a default is a literal; text stands in double quotes"
+            ? "a bool is `true` or `false`"
+            : "a default must be a literal; put text in double quotes"
           : nil))
     if isName || current.kind == .code || current.kind == .fence {
       errors.lose(current)

@@ -40,7 +40,7 @@ struct NameParser: Grammar {
     guard current.kind == .word, !isForgotten else {
       errors.noteMissingName()
       let isQuoted = current.kind == .string
-      errors.expected(what, help: isQuoted ? "names stand without quotes" : nil)
+      errors.expected(what, help: isQuoted ? "write the name without quotes" : nil)
       return nil
     }
     let token = current
@@ -49,7 +49,7 @@ struct NameParser: Grammar {
     if Self.reserved.contains(where: { cursor.isWord($0, token) }) {
       errors.lose(word: name.text)
       errors.report(
-        .reservedName, "`\(name.text)` is a word of the language, not a name", name.range,
+        .reservedName, "`\(name.text)` is a reserved word", name.range,
         help: "choose another name")
     } else if !isWellFormed(token, separator: separator) {
       let better = Self.wellFormed(name.text, separator: separator)
@@ -58,8 +58,8 @@ struct NameParser: Grammar {
       errors.report(
         .badName, "`\(name.text)` can't be \(what)", name.range,
         help: (separator == UInt8(ascii: "_")
-          ? "names of values and groups are lower-case letters, digits and `_`"
-          : "names of steps, phases, parts and runbooks are lower-case letters, digits and `-`")
+          ? "names of values and groups use lower-case letters, digits and `_`"
+          : "names of steps, phases, parts and runbooks use lower-case letters, digits and `-`")
           + (better.isEmpty || !name.text.utf8.allSatisfy { $0 < 0x80 } ? "" : ": `\(better)`"))
     }
     return name
@@ -86,6 +86,6 @@ struct NameParser: Grammar {
   static func help(forHost name: String) -> String? {
     let group = wellFormed(name, separator: UInt8(ascii: "_"))
     guard !group.isEmpty, !name.contains(where: { " \"\\$".contains($0) }) else { return nil }
-    return "for a host declare `hosts \(group) is \"\(name)\"`, and write `\(group)` here"
+    return "for a single host, declare `hosts \(group) is \"\(name)\"` and write `\(group)` here"
   }
 }

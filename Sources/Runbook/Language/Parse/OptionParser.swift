@@ -22,7 +22,7 @@ struct OptionParser: Grammar {
         let near = Suggestion.nearest(to: cursor.text(token), among: options.unseen)
       else { return nil }
       errors.report(
-        .unknownForm, "`\(cursor.text(token))` is not known here", token.range,
+        .unknownForm, "unknown option `\(cursor.text(token))`", token.range,
         help: "did you mean `\(near)`?")
       written = options.names.firstIndex(of: near)
     }
@@ -34,10 +34,10 @@ struct OptionParser: Grammar {
       return (word, token.range)
     }
     if options.seen & (1 << position) != 0 {
-      errors.report(.repeatedForm, "`\(word)` stands twice", token.range, help: "keep one of them")
+      errors.report(.repeatedForm, "`\(word)` appears twice", token.range, help: "keep one of them")
     } else if position < options.last {
       errors.report(
-        .formOrder, "`\(word)` stands too late", token.range,
+        .formOrder, "`\(word)` is out of order", token.range,
         help: "the order is \(options.names.map { "`\($0)`" }.joined(separator: ", "))")
     }
     options.seen |= 1 << position

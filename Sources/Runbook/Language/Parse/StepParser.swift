@@ -39,9 +39,9 @@ struct StepParser: Grammar {
           step.condition = expressionParser.expression()
           if step.group == nil {
             errors.report(
-              .formOrder, "`where` chooses hosts of a group, and this step names none",
+              .formOrder, "`where` filters a group, but this step has none",
               option.range,
-              help: "write `on GROUP where …`; whether a step runs at all is said by `when`")
+              help: "write `on GROUP where …`, or use `when` to skip the whole step")
           }
         case "after": step.after += afterNames()
         case _: step.when = expressionParser.expression()
@@ -75,7 +75,9 @@ struct StepParser: Grammar {
     let quoted = current.kind == .string ? String(cursor.text(current).dropFirst().dropLast()) : nil
     if let group = nameParser.reference(
       "the name of a group", before: "where", "after", "when", beforeBlock: true,
-      help: quoted.flatMap(NameParser.help(forHost:)).map { "a group stands without quotes; " + $0 }
+      help: quoted.flatMap(NameParser.help(forHost:)).map {
+        "write the group without quotes; " + $0
+      }
     ) {
       return group
     }
@@ -214,7 +216,7 @@ struct StepParser: Grammar {
     if form == .no {
       // `norollback` is already reported, and counts as both words.
       guard cursor.formWord(keyword) != "no" || optionParser.require("rollback"),
-        let reason = stringParser.requiredString("why there is none")
+        let reason = stringParser.requiredString("a reason")
       else {
         step.rollback = step.rollback ?? .damaged
         return false
@@ -231,7 +233,7 @@ struct StepParser: Grammar {
       rollback = rollbackBlock(keyword)
     } else {
       if cursor.isWord("run"), !current.isFirstOnLine {
-        errors.expected("code or `{`", help: "write `rollback` and its code, without `run`")
+        errors.expected("code or `{`", help: "write `rollback CODE`, without `run`")
         advance()
         guard cursor.beginsCode() else { return false }
       }
@@ -245,7 +247,7 @@ struct StepParser: Grammar {
       cursor.formWord(first).first != cursor.formWord(keyword).first
     {
       errors.report(
-        .repeatedForm, "a step has one way back, and this is its second", keyword,
+        .repeatedForm, "a step can't have both `rollback` and `no rollback`", keyword,
         help: "keep `rollback` or `no rollback`",
         notes: [.init(text: "the first one", place: Place(file, first))])
     }
@@ -293,7 +295,7 @@ struct StepParser: Grammar {
     if let code { return .code(code, checks: checks, keyword: keyword) }
     if !isDamaged, range != nil {
       errors.report(
-        .emptyBlock, "this `rollback` runs nothing", keyword, help: "write `run` with its code")
+        .emptyBlock, "this `rollback` runs nothing", keyword, help: "add `run CODE`")
     }
     return .damaged
   }
@@ -320,7 +322,7 @@ struct StepParser: Grammar {
   private func retry(into step: StepSyntax) -> Bool {
     let keyword = current.range
     advance()
-    guard let attempts = literalParser.count("how many attempts") else { return false }
+    guard let attempts = literalParser.count("the number of attempts") else { return false }
     var retry = RetrySyntax(keyword: keyword, attempts: attempts)
     var options = FormOptions.ofRetry
     while let option = optionParser.option(&options) {

@@ -16,12 +16,12 @@ struct StringParser: Grammar {
 
   private func help(forTextIn token: Token) -> String? {
     if token.kind == .code || token.kind == .fence || token.kind == .rightBrace {
-      return "text stands in double quotes"
+      return "put text in double quotes"
     }
     guard token.kind == .word, !token.isFirstOnLine, token.form == nil else {
       return nil
     }
-    return "text stands in double quotes: `\"\(cursor.text(token))\"`"
+    return "put text in double quotes: `\"\(cursor.text(token))\"`"
   }
 
   /// Skips a literal of the wrong kind as if it were the expected one, to avoid follow-up errors.
@@ -124,10 +124,10 @@ struct StringParser: Grammar {
     default:
       while offset < end, cursor.bytes[offset] & 0xC0 == 0x80 { offset += 1 }
       errors.report(
-        .badEscape, "`\(file.text(SourceRange(start, offset)))` is no escape",
+        .badEscape, "invalid escape sequence `\(file.text(SourceRange(start, offset)))`",
         SourceRange(start, offset),
         help: cursor.bytes[start + 1] == UInt8(ascii: "$")
-          ? "a dollar is written `$$`"
+          ? "write `$$` for a dollar sign"
           : "escapes are `\\\"`, `\\\\`, `\\n` and `\\t`; a backslash itself is `\\\\`")
       return UInt8(ascii: "?")
     }
@@ -155,9 +155,9 @@ struct StringParser: Grammar {
     let help =
       reference.isBraced && !reference.name.isEmpty
       ? "close it: `${\(file.text(SourceRange(nameStart, offset)))}`"
-      : "write `$$` for a dollar; only `$name` and `${name}` are replaced, by names of the runbook"
+      : "write `$$` for a dollar sign; `$name` and `${name}` refer only to the runbook's names"
     errors.report(
-      .badDollar, "this `$` is followed by no name", SourceRange(start, offset), help: help)
+      .badDollar, "expected a name after `$`", SourceRange(start, offset), help: help)
     return .damaged(offset)
   }
 }

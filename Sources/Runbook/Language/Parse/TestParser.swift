@@ -14,7 +14,7 @@ struct TestParser: Grammar {
       } else if cursor.isWord("test") {
         if let test = test() { tree.tests.append(test) }
       } else {
-        reportUnknown(among: words, in: "a file of tests", help: "write `test NAME { … }`")
+        reportUnknown(among: words, in: "a test file", help: "write `test NAME { … }`")
         skipTestForm(among: words)
       }
     }
@@ -54,7 +54,7 @@ struct TestParser: Grammar {
         let word = current.kind == .word ? cursor.text(current) : ""
         guard words.contains(word) else {
           let list = words.map { "`\($0)`" }.joined(separator: ", ")
-          reportUnknown(among: words, in: place, help: "\(place) holds \(list)")
+          reportUnknown(among: words, in: place, help: "\(place) can contain \(list)")
           skipTestForm(among: words)
           continue
         }
@@ -72,7 +72,7 @@ struct TestParser: Grammar {
     let near =
       current.kind == .word ? Suggestion.nearest(to: cursor.text(current), among: words) : nil
     errors.report(
-      .unknownForm, "\(cursor.shown(current)) is no form of \(place)", current.range,
+      .unknownForm, "\(cursor.shown(current)) is not a keyword in \(place)", current.range,
       help: near.map { "did you mean `\($0)`?" } ?? help)
   }
 
@@ -112,7 +112,7 @@ struct TestParser: Grammar {
     }
     advance()
     if let value = literalParser.literal() { return value }
-    errors.expected("a value", help: "text stands in double quotes")
+    errors.expected("a value", help: "put text in double quotes")
     return nil
   }
 
@@ -139,7 +139,7 @@ struct TestParser: Grammar {
 
   private func quoted(_ what: String) -> Name? {
     guard current.kind == .string else {
-      errors.expected(what, help: "it stands in double quotes")
+      errors.expected(what, help: "put it in double quotes")
       return nil
     }
     let string = stringParser.string()
@@ -173,7 +173,7 @@ struct TestParser: Grammar {
     advance()
     guard let place = testPlace(hasManyHosts: true) else { return nil }
     var answers: [TestSyntax.Answer] = []
-    testBlock(BlockTitle("step", place.step.text), of: "a step of a test", Self.answerWords) {
+    testBlock(BlockTitle("step", place.step.text), of: "a test's step", Self.answerWords) {
       word in
       testAnswer(word)
     } keep: {
@@ -219,7 +219,7 @@ struct TestParser: Grammar {
         else { return nil }
         if !(1...255).contains(number) {
           errors.report(
-            .outOfRange, "no program that fails ends with \(number)", status.range,
+            .outOfRange, "exit status \(number) is not a valid failure", status.range,
             help: "write a number from 1 to 255")
         }
         answer = .bad(status: number)

@@ -86,8 +86,8 @@ final class FileLoader {
       Diagnostic(
         .fileName,
         tree.kind == .part
-          ? "part `\(name)` stands outside of `parts`, where nothing finds it"
-          : "`\(name)` is a runbook, and stands in `parts`",
+          ? "part `\(name)` is outside `parts`, so `use` can't find it"
+          : "`\(name)` is a runbook, but its file is in `parts`",
         at: Place(file, tree.name.range),
         help: tree.kind == .part
           ? "move the file to `parts/\(name).runbook`, beside the runbooks that use it"
@@ -103,8 +103,8 @@ final class FileLoader {
     else { return }
     diagnostics.report(
       Diagnostic(
-        .fileName, "`\(tree.name.text)` stands in a file of another name",
+        .fileName, "`\(tree.name.text)` does not match the file name",
         at: Place(file, tree.name.range),
-        help: "call it `\(file.stem)`, or the file `\(tree.name.text).runbook`"))
+        help: "rename it to `\(file.stem)`, or rename the file to `\(tree.name.text).runbook`"))
   }
 }

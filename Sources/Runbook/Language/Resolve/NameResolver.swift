@@ -10,10 +10,10 @@ struct NameResolver: FilePass {
     guard let symbol = symbols.use(text) else {
       if !symbols.isDoubtful(text) {
         report(
-          .unknownName, "nothing is called `\(text)`", name.range,
+          .unknownName, "unknown name `\(text)`", name.range,
           help: symbols.suggestionHelp(for: text, among: readable(context))
             ?? "declare it: `input \(text)`, or `output \(text)` in an earlier step"
-            + (context.group == nil ? "" : "; a column of the inventory is `host_\(text)`"))
+            + (context.group == nil ? "" : "; for an inventory column, write `host_\(text)`"))
       }
       return nil
     }
@@ -106,12 +106,12 @@ struct NameResolver: FilePass {
   ) {
     if place == .statement {
       return report(
-        .noHost, "`when` is asked once, before its statement, and sees no host", range,
-        help: "declare a group of the hosts it is about, or ask each host: `unless` in the step")
+        .noHost, "`when` is evaluated once for all hosts, so it can't read host variables", range,
+        help: "filter the hosts with `on GROUP where …`, or use `unless` in the step")
     }
     report(
       .noHost, "there is no host here, so `\(name)` has no value", range,
-      help: "`host` and `host_…` stand in steps on a group: `step … on GROUP`")
+      help: "`host` and `host_…` are set only in steps on a group: `step … on GROUP`")
   }
 
   /// Has the binder check that the inventory has the column for `host_COLUMN`. Every host has a name and an
@@ -129,7 +129,7 @@ struct NameResolver: FilePass {
           if case .group = $0.kind { true } else { false }
         }
         report(
-          .unknownGroup, "no group is called `\(name.text)`", name.range,
+          .unknownGroup, "unknown group `\(name.text)`", name.range,
           help: symbols.suggestionHelp(for: name.text, among: groups)
             ?? declaration(ofGroup: name.text))
       }
@@ -145,8 +145,8 @@ struct NameResolver: FilePass {
     if let output = group.foundIn {
       guard hasFound else {
         report(
-          .wrongKind, "`\(name.text)` is found only while running", name.range,
-          help: "name a group that is known before")
+          .wrongKind, "the hosts of `\(name.text)` are known only during the run", name.range,
+          help: "use a group that is selected from the inventory")
         return nil
       }
       readFound(output, of: name)
@@ -156,7 +156,7 @@ struct NameResolver: FilePass {
 
   /// Help text that shows how to declare an unknown group.
   private func declaration(ofGroup name: String) -> String {
-    if name == "all" { return "declare it: `hosts all where name != \"\"` has every host" }
+    if name == "all" { return "declare it: `hosts all where name != \"\"` selects every host" }
     // A name like `web-1` is not valid for a group, so it is probably a host.
     if name.contains("-"), let help = NameParser.help(forHost: name) { return help }
     return "declare it: `hosts \(name) where …` or `hosts \(name) is \"…\"`"
@@ -181,12 +181,12 @@ struct NameResolver: FilePass {
     if !output.rivals.isEmpty {
       let uses = output.rivals.map { "`\($0)`" }.joined(separator: " and ")
       return report(
-        .outputWrittenTwice, "`\(name)` is given by \(uses)", range,
-        help: "name the outputs of the parts differently")
+        .outputWrittenTwice, "`\(name)` is provided by both \(uses)", range,
+        help: "give the parts' outputs different names")
     }
     if output.reference.isByHost, !isList, group == nil {
       return report(
-        .outputByHost, "each host has its own `\(name)`, and there is no host here", range,
+        .outputByHost, "`\(name)` has one value per host, but there is no host here", range,
         help: "read `\(name)_by_host`: a line `HOST<tab>VALUE` for each host")
     }
     guard output.reference.defaultValue == nil else { return }
@@ -209,14 +209,14 @@ struct NameResolver: FilePass {
     let why =
       switch reason {
       case .writtenLater: "`\(writer)`, which writes it, comes later"
-      case .ownStep: "a step can't read what it writes itself"
+      case .ownStep: "a step can't read its own output"
       case .condition:
-        "`\(writer)` or a block around it may be left out by its `when`, `where` or `unless`"
+        "`\(writer)` or an enclosing block may be skipped by `when`, `where` or `unless`"
       case .otherAlternative: "`\(writer)` is in another alternative of `first of`"
       case .notEveryAlternative: "not every alternative of `first of` writes it"
       case .parallel: "`\(writer)` runs in parallel; wait for it with `after`"
-      case .continues: "`\(writer)` may have failed before, under `on failure continue`"
-      case .foreignShell: "`shell` stands before code that runs earlier than `\(writer)`"
+      case .continues: "`\(writer)` may have failed under `on failure continue`"
+      case .foreignShell: "`shell` is also prepended to code that runs before `\(writer)`"
       }
     let place = symbols.values[name].map {
       [Diagnostic.Note(text: "written here", place: $0.place)]

@@ -129,7 +129,7 @@ struct OutlineBuilder {
     guard block.statements.isEmpty, !block.isDamaged, !tree.lacksBrace else { return }
     diagnostics.append(
       Diagnostic(
-        .emptyBlock, "\(shown) holds no steps", at: Place(file, range),
+        .emptyBlock, "\(shown) has no steps", at: Place(file, range),
         help: "add a step, or remove it"))
   }
 
@@ -149,7 +149,7 @@ struct OutlineBuilder {
       Diagnostic(
         .misplacedForm, "`after` orders only the statements of a `parallel` block",
         at: Place(file, first.range),
-        help: "elsewhere the order of reading is the order of execution; remove `after`"))
+        help: "elsewhere statements run in the order written; remove `after`"))
   }
 
   /// The branches that each branch waits for. A cycle is reported at its first statement.
@@ -175,7 +175,7 @@ struct OutlineBuilder {
     if !tree.lacksName, !tree.lostWords.contains(name.text) {
       diagnostics.append(
         Diagnostic(
-          .unknownStep, "no statement of this `parallel` block is called `\(name.text)`",
+          .unknownStep, "this `parallel` block has no statement named `\(name.text)`",
           at: Place(file, name.range),
           help: Suggestion.help(for: name.text, among: branches.keys.sorted())
             ?? "`after` names statements of the same block"))
@@ -190,6 +190,6 @@ struct OutlineBuilder {
     diagnostics.append(
       Diagnostic(
         .orderCycle, "`\(first.text)` waits for itself", at: Place(file, first.range),
-        help: names.count == 1 ? "remove `after \(first.text)`" : "break the circle: \(way)"))
+        help: names.count == 1 ? "remove `after \(first.text)`" : "break the cycle: \(way)"))
   }
 }

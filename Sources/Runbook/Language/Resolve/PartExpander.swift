@@ -35,21 +35,21 @@ struct PartExpander: FilePass {
           .partCycle, "part `\(name)` would use itself",
           at: first ?? Place(scope.file, use.part.range),
           help: way.count > 2
-            ? "break the circle: \(way.joined(separator: " uses "))" : "remove this `use`"))
+            ? "break the cycle: \(way.joined(separator: " uses "))" : "remove this `use`"))
       return nil
     }
     guard activeParts.count < Parser.depthLimit else {
       report(
-        .tooDeep, "parts use parts more than \(Parser.depthLimit) deep", use.part.range,
+        .tooDeep, "parts are nested more than \(Parser.depthLimit) deep", use.part.range,
         help: "use fewer levels")
       return nil
     }
     let (loaded, isMissing) = loader.part(name)
     if isMissing, loader.noteMissing(part: name) {
       report(
-        .unknownPart, "there is no part called `\(name)`", use.part.range,
+        .unknownPart, "unknown part `\(name)`", use.part.range,
         help: Suggestion.help(for: name, among: loader.partNames)
-          ?? "it would stand in `parts/\(name).runbook`")
+          ?? "create `parts/\(name).runbook`")
     }
     return loaded
   }
@@ -119,7 +119,7 @@ struct PartExpander: FilePass {
       guard let given = symbols.use(name.text) else {
         if !symbols.isDoubtful(name.text) {
           report(
-            .unknownName, "nothing is called `\(name.text)`", name.range,
+            .unknownName, "unknown name `\(name.text)`", name.range,
             help: symbols.suggestionHelp(for: name.text, among: symbols.candidates())
               ?? "declare it, or write a literal")
         }
@@ -170,8 +170,9 @@ struct PartExpander: FilePass {
       case .secret: "a secret"
       }
     report(
-      .typeMismatch, "parameter `\(parameter.name.text)` is \(wanted), and this is \(found)", range,
-      help: "give \(wanted), or declare the parameter with another type",
+      .typeMismatch, "parameter `\(parameter.name.text)` expects \(wanted), but this is \(found)",
+      range,
+      help: "pass \(wanted), or change the parameter's type",
       notes: [.init(text: "declared here", place: place)])
     return nil
   }

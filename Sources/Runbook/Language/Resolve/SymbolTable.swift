@@ -32,7 +32,7 @@ final class SymbolTable {
     if text == "host" || text.hasPrefix("host_") || text.hasPrefix("reprise_") {
       lostWords.insert(text)
       return reporter.report(
-        .reservedName, "`\(text)` is given by the engine", name.range,
+        .reservedName, "`\(text)` is a built-in variable", name.range,
         help: "`host`, `host_…` and `reprise_…` are set for every step; choose another name")
     }
     guard claim(text, symbol, at: name.range) else { return }
@@ -61,9 +61,9 @@ final class SymbolTable {
     if known.place.file === reporter.file, range.start < known.place.range.start {
       (first, second) = (second, first)
     }
-    let note = Diagnostic.Note(text: "it is \(first.noun) here", place: first.place)
+    let note = Diagnostic.Note(text: "first declared as \(first.noun) here", place: first.place)
     reporter.report(
-      .twoMeanings, "`\(name)` would mean two things", second.place.range,
+      .twoMeanings, "`\(name)` is already declared", second.place.range,
       help: "choose another name", notes: [note])
     return false
   }

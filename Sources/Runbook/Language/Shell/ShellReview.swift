@@ -108,7 +108,7 @@ package struct ShellReview {
           Diagnostic(
             .shellSyntax, "`\(shell)` can't parse this code: \(message)",
             at: Self.place(place, piece.text, line: line, column: nil),
-            help: "`\(shell) -n` of this machine says so; correct it, or name another shell by `#!`"
+            help: "reported by the local `\(shell) -n`; fix it, or select another shell with `#!`"
           ))
       }
     }
@@ -120,7 +120,7 @@ package struct ShellReview {
 
   /// Splits `sh: 2: Syntax error: "fi" unexpected` (or `line 2`) into line number and message.
   private static func complaint(_ text: String, _ shell: String) -> (line: Int, message: String) {
-    let first = text.split(separator: "\n").first.map(String.init) ?? "it does not say why"
+    let first = text.split(separator: "\n").first.map(String.init) ?? "no reason given"
     var parts = first.split(separator: ":").map { $0.drop { $0 == " " } }
     guard
       let index = parts.firstIndex(where: {
@@ -202,7 +202,7 @@ package struct ShellReview {
           Diagnostic(
             .shellcheck, finding.message,
             at: Self.place(place, piece.text, line: own, column: finding.column),
-            help: "shellcheck calls it \(finding.code); where it is meant, write "
+            help: "shellcheck \(finding.code); if this is intended, write "
               + "`# shellcheck disable=\(finding.code)` on the line before",
             severity: .warning))
       }
