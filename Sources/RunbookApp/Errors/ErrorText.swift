@@ -79,7 +79,8 @@ package struct ErrorText {
     case .inDoubt(let id):
       return text(
         "\(id.name) is in doubt, and the edited runbook changes it",
-        "decide about it too: `--rerun \(id.name)` or `--accept \(id.name)`")
+        "decide about it too: `--rerun \(Commands.quoted(id.name))` or "
+          + "`--accept \(Commands.quoted(id.name))`")
     case .locks:
       return text(
         "the edited runbook has other locks than run \(run) holds",

@@ -24,7 +24,8 @@ struct HostKeyErrors {
     .hostKeyChanged(
       fingerprint: described,
       remedy: "somebody may be listening in. Only if the host was installed anew: compare the "
-        + "fingerprint on its console, then `ssh-keygen -R '\(target.knownHostsName)' -f \(file)` "
+        + "fingerprint on its console, then `ssh-keygen -R \(Commands.quoted(target.knownHostsName)) "
+        + "-f \(Commands.quoted(file))` "
         + "and give --accept-new-host-keys once")
   }
 

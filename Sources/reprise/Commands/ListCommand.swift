@@ -79,7 +79,8 @@ private enum RunbookList {
     head.pad(to: column + 2, gap: 2)
     guard let plan = result.plan else {
       let count = result.diagnostics.count(where: \.isError)
-      head.append("has \(Words.count(count, "mistake")): reprise check \(file)", .bad)
+      head.append(
+        "has \(Words.count(count, "mistake")): reprise check \(Commands.quoted(file))", .bad)
       return [head]
     }
     head.append(plan.title ?? firstLine(plan.documentation))

@@ -74,7 +74,7 @@ package struct DoubtText {
   private func choices(
     _ id: TaskID, _ doubt: Doubt, isRollback: Bool
   ) -> [(flags: String, meaning: String)] {
-    let name = state.commandName(of: id)
+    let name = Commands.quoted(state.commandName(of: id))
     var rerun = "start it again"
     var accept = "take it as done"
     if isRollback {

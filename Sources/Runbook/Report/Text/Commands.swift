@@ -75,11 +75,11 @@ package struct Commands: Hashable, Sendable {
   package func cancel(_ run: String) -> String { "reprise cancel \(run)" + stateFlags }
 
   package func approve(_ run: String, _ step: String) -> String {
-    "reprise approve \(run) \(step)" + stateFlags
+    "reprise approve \(run) \(Self.quoted(step))" + stateFlags
   }
 
   package func deny(_ run: String, _ step: String) -> String {
-    "reprise approve \(run) \(step) --deny" + stateFlags
+    "reprise approve \(run) \(Self.quoted(step)) --deny" + stateFlags
   }
 
   package func purge(_ run: String) -> String {
@@ -87,7 +87,7 @@ package struct Commands: Hashable, Sendable {
   }
 
   package func logs(_ run: String, _ task: String) -> String {
-    "reprise logs \(run) \(task)" + stateFlags
+    "reprise logs \(run) \(Self.quoted(task))" + stateFlags
   }
 
   package func show(_ run: String) -> String { "reprise show \(run)" + stateFlags }
@@ -95,20 +95,7 @@ package struct Commands: Hashable, Sendable {
   package func runs() -> String { "reprise runs" + stateFlags }
 
   /// Quotes a word for the shell, if needed.
-  package static func quoted(_ word: String) -> String {
-    let isPlain = word.utf8.allSatisfy { byte in
-      switch byte {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-        UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"),
-        UInt8(ascii: "."), UInt8(ascii: "/"), UInt8(ascii: ":"), UInt8(ascii: "@"),
-        UInt8(ascii: "="), UInt8(ascii: ","), UInt8(ascii: "+"):
-        true
-      default: false
-      }
-    }
-    if isPlain, !word.isEmpty { return word }
-    return "'" + word.replacing("'", with: #"'\''"#) + "'"
-  }
+  package static func quoted(_ word: String) -> String { ShellQuoting.word(word) }
 }
 
 extension Value {
