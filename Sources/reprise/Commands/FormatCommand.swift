@@ -28,7 +28,7 @@ struct FormatCommand: Command {
     var status = ExitStatus.done
     for path in files.isEmpty ? all : files {
       let source = try TextFile.read(path == "-" ? "/dev/stdin" : path)
-      let (text, mistakes) = Formatter.format(source, hasName: path != "-")
+      let (text, mistakes) = Formatter.format(source.normalized, hasName: path != "-")
       guard let text else {
         Output.error.write(
           DiagnosticRenderer.render(mistakes, color: common.errorStyle.isColored) + "\n")

@@ -63,6 +63,7 @@ struct Lexer {
       var end = offset + 1
       while end < bytes.count, bytes[end] == 0x20 { end += 1 }
       offset = end
+    case 0xC2 where isNoBreakSpace(at: offset): offset += 2
     case UInt8(ascii: "/") where peek(1) == UInt8(ascii: "/"): comment()
     case UInt8(ascii: "\""): string()
     case UInt8(ascii: "`"): code()
@@ -107,9 +108,14 @@ struct Lexer {
   private mutating func word() {
     let start = offset
     var end = start + 1
-    while end < bytes.count, isWordPart(bytes[end]) { end += 1 }
+    while end < bytes.count, isWordPart(bytes[end]), !isNoBreakSpace(at: end) { end += 1 }
     offset = end
     append(.word, SourceRange(start, end), form: Keyword.named(bytes, from: start, to: end))
+  }
+
+  /// Text copied from a wiki or a chat often has these in place of spaces.
+  private func isNoBreakSpace(at index: Int) -> Bool {
+    bytes[index] == 0xC2 && index + 1 < bytes.count && bytes[index + 1] == 0xA0
   }
 
   /// Reads digits, and a unit if it is a duration. The parser interprets the unit.
@@ -118,8 +124,11 @@ struct Lexer {
     offset += 1
     while isDigit(peek(0)) { offset += 1 }
     if peek(0) == UInt8(ascii: "."), isDigit(peek(1)) { return fraction(from: start) }
-    let isDuration = offset < bytes.count && isWordPart(bytes[offset])
-    while offset < bytes.count, isWordPart(bytes[offset]) { offset += 1 }
+    let unit = offset
+    while offset < bytes.count, isWordPart(bytes[offset]), !isNoBreakSpace(at: offset) {
+      offset += 1
+    }
+    let isDuration = offset > unit
     append(isDuration ? .duration : .integer, SourceRange(start, offset))
   }
 
