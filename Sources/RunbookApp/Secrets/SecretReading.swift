@@ -1,6 +1,7 @@
 import Glibc
 import Runbook
 import RunbookSystem
+import Synchronization
 
 /// Reads secrets on the machine that runs the engine.
 package struct SecretReading: SecretReader {
@@ -79,13 +80,26 @@ package struct SecretReading: SecretReader {
           : "secrets are read on this machine: make the file"
             + (key.map { ", with a line \($0)=…" } ?? "") + ", or run reprise where it lies")
     }
-    guard let key else { return trimmed(bytes) }
-    guard let value = EnvironmentFile.value(of: key, in: bytes) else {
+    guard let key else { return trimmed(SavedText.fromUnicode(bytes) ?? bytes) }
+    let remedy = "write it as \(key)='…', or keep the value in a file of its own"
+    switch EnvironmentFile.lookUp(key, in: bytes, environment: Terminal.environment) {
+    case .missing:
       throw SecretProblem(
         name: name, reason: "\(path) has no line \(key)=…", remedy: "add it, or correct the key")
+    case .refused(let reason):
+      throw SecretProblem(name: name, reason: "\(path): \(reason)", remedy: remedy)
+    case .value(let value, let warning):
+      if let warning, Self.warnings.withLock({ $0.insert(path + warning).inserted }) {
+        Output.error.write(
+          "warning: \(Printable.text(path + ": " + warning))\n  = help: \(Printable.text(remedy))\n"
+        )
+      }
+      return Array(value.utf8)
     }
-    return value
   }
+
+  /// The warnings already shown. A secret is read again whenever a step needs it.
+  private static let warnings: Mutex<Set<String>> = Mutex([])
 
   /// Runs the command on a separate thread. After `patience` seconds it is killed, with all its children.
   private func command(
@@ -130,47 +144,5 @@ package struct SecretReading: SecretReader {
     var bytes = bytes
     while let last = bytes.last, last == 10 || last == 13 { bytes.removeLast() }
     return bytes
-  }
-}
-
-/// `KEY=value` lines as shells source them: `export`, quotes and comments are understood, nothing
-/// is expanded.
-enum EnvironmentFile {
-  static func value(of key: String, in bytes: [UInt8]) -> [UInt8]? {
-    var found: [UInt8]?
-    for line in bytes.split(separator: 10) {
-      var text = trim(Array(line))
-      if text.starts(with: Array("export ".utf8)) { text = trim(Array(text.dropFirst(7))) }
-      let start = Array("\(key)=".utf8)
-      if text.starts(with: start) { found = unquoted(Array(text.dropFirst(start.count))) }
-    }
-    return found
-  }
-
-  private static func trim(_ bytes: [UInt8]) -> [UInt8] {
-    let isBlank = { (byte: UInt8) in byte == 32 || byte == 9 || byte == 13 }
-    var rest = bytes[...].drop(while: isBlank)
-    while let last = rest.last, isBlank(last) { rest.removeLast() }
-    return Array(rest)
-  }
-
-  private static func unquoted(_ text: [UInt8]) -> [UInt8] {
-    guard let quote = text.first, quote == 34 || quote == 39 else {
-      // A comment begins at a blank and a #.
-      for index in text.indices.dropFirst() where text[index] == 35 && text[index - 1] == 32 {
-        return trim(Array(text[..<index]))
-      }
-      return text
-    }
-    var value: [UInt8] = []
-    var index = 1
-    while index < text.count, text[index] != quote {
-      if quote == 34, text[index] == 92, index + 1 < text.count {
-        index += 1
-      }
-      value.append(text[index])
-      index += 1
-    }
-    return value
   }
 }
