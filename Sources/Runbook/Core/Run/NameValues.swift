@@ -105,12 +105,14 @@ extension RunState {
   private func text(
     of group: GroupID, at place: Instance?, _ word: KeyPath<Host, String>
   ) -> String {
-    let words =
-      everyone(in: group, at: place)?.map { $0[keyPath: word] }
-      ?? names(in: group, at: place).map { name in
-        word == \.name ? name : binding.host(name)?.address ?? ""
-      }
-    return words.joined(separator: " ")
+    if let hosts = everyone(in: group, at: place) {
+      return hosts.map { $0[keyPath: word] }.joined(separator: " ")
+    }
+    let names = names(in: group, at: place)
+    if word == \.name || names.isEmpty { return names.joined(separator: " ") }
+    let addresses = Dictionary(binding.hosts.lazy.map { ($0.name, $0.address) }) { first, _ in first
+    }
+    return names.map { addresses[$0] ?? "" }.joined(separator: " ")
   }
 
   /// Like `members`, but for a `from output` group that is not resolved yet, the hosts that the output names.
