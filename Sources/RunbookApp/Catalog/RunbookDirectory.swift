@@ -46,7 +46,7 @@ package struct RunbookDirectory {
 
   /// Compiles standard input as if it were a file in this directory.
   package func compileInput() throws(CommandError) -> Compiler.Result {
-    let bytes = try TextFile.read("/dev/stdin").bytes
+    let bytes = try TextFile.read("/dev/stdin").normalized.bytes
     return try compile(SourceFile(name: Path.join(path, "-"), bytes: bytes))
   }
 
@@ -60,7 +60,7 @@ package struct RunbookDirectory {
   ///
   /// - Throws: `unreadable`; mistakes are part of the result.
   package func compile(_ file: String) throws(CommandError) -> Compiler.Result {
-    try compile(try TextFile.read(file))
+    try compile(try TextFile.read(file).normalized)
   }
 
   /// The same with a text that need not be in a file yet.
@@ -92,7 +92,7 @@ package struct RunbookDirectory {
 
   /// A file of the directory as it is now, saved or not.
   package func read(_ path: String) throws(CommandError) -> SourceFile {
-    if let text = unsaved[path] { text } else { try TextFile.read(path, isTyped: false) }
+    if let text = unsaved[path] { text } else { try TextFile.read(path, isTyped: false).normalized }
   }
 
   private func exists(_ path: String) -> Bool { unsaved[path] != nil || TextFile.exists(path) }
@@ -103,6 +103,10 @@ package struct RunbookDirectory {
   ) throws(CommandError) -> [Diagnostic] {
     guard let plan = result.draft else { return [] }
     let (found, mistakes) = try inventory(of: plan, sources: result.sources, override: override)
+    if var unread = mistakes.first, unread.code == .ansibleSource {
+      unread.severity = .warning
+      return [unread]
+    }
     if found == nil, !mistakes.isEmpty { return mistakes }
     return mistakes + Binder.examine(result, inventory: found)
   }
@@ -117,7 +121,7 @@ package struct RunbookDirectory {
   /// Reads the inventory of a plan. The declared path is relative to the declaring file, `override` to the
   /// current directory. A plan without groups needs no inventory.
   package static func inventory(
-    of plan: Plan, sources: [SourceFile], override: String?
+    of plan: Plan, sources: [SourceFile], override: String?, runsAnsible: Bool = false
   ) throws(CommandError) -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
     guard !plan.groups.isEmpty else { return (nil, []) }
     let declared =
@@ -126,12 +130,9 @@ package struct RunbookDirectory {
     guard let declared else { return (nil, []) }
     let path =
       override ?? Path.join(Path.directory(of: declared.origin.file), declared.path)
-    let file = try TextFile.read(
-      path, isTyped: override != nil,
-      help: override == nil
-        ? "\(declared.origin.place) names it; --inventory FILE gives another one"
-        : "give the path of an inventory, as seen from here")
-    return Inventory.parse(file, declaration: declared, sources: sources)
+    let file = InventoryFile(
+      path: path, isOverride: override != nil, declaration: declared, sources: sources)
+    return try file.read(runsAnsible: runsAnsible)
   }
 
   /// Binds a plan to its hosts and inputs, and returns any warnings.
@@ -142,7 +143,7 @@ package struct RunbookDirectory {
     onlyAllowed: Bool = false
   ) throws(CommandError) -> (binding: Binding, warnings: [Diagnostic]) {
     let (inventory, mistakes) = try inventory(
-      of: loaded.plan, sources: loaded.sources, override: override)
+      of: loaded.plan, sources: loaded.sources, override: override, runsAnsible: !onlyAllowed)
     // Check the bytes already loaded: the files may change before a second read.
     if onlyAllowed, !AllowedRunbooks.contains(loaded.sources, inventory) {
       throw .usage(

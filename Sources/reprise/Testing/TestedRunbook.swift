@@ -38,7 +38,7 @@ struct TestedRunbook {
     do throws(CommandError) {
       loaded = try directory.load(file)
       let path = Path.join(Path.join(directory.path, "tests"), name + ".test")
-      let tests = TextFile.exists(path) ? try TextFile.read(path) : nil
+      let tests = TextFile.exists(path) ? try TextFile.read(path).normalized : nil
       let own = tests.flatMap { TestCompiler.inventory(of: $0) }
       inventory = override ?? own.map { Path.join(Path.directory(of: path), $0) }
       cases = try Self.compile(tests, for: loaded, inventory: inventory)
@@ -82,7 +82,7 @@ struct TestedRunbook {
   ) throws(CommandError) -> [TestCase] {
     guard let file else { return [TestCase(name: "as-it-stands", origin: loaded.plan.origin)] }
     let (hosts, found) = try RunbookDirectory.inventory(
-      of: loaded.plan, sources: loaded.sources, override: inventory)
+      of: loaded.plan, sources: loaded.sources, override: inventory, runsAnsible: true)
     if found.contains(where: \.isError) { throw .mistakes(found) }
     let (tests, mistakes) = TestCompiler.compile(
       file, for: loaded.plan, hosts: hosts?.rows.map(\.host.name) ?? [])

@@ -80,6 +80,9 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case skippedRows = "R410"
   case noInventory = "R411"
   case badHostName = "R412"
+  case ansibleSource = "R413"
+  case unusableVariable = "R414"
+  case nearMiss = "R415"
 
   case unknownInput = "R501"
   case missingInput = "R502"
@@ -105,9 +108,9 @@ extension DiagnosticCode {
   static let inventory: [DiagnosticCode: String] = [
     .inventoryHeader:
       """
-    The first line of an inventory names its columns. Names are lower-cased and cleaned, and \
-    must then differ. `inventory "F" { name COLUMN address COLUMN }` says which column is \
-    what.
+    The header row of a table names its columns. Names are lower-cased and cleaned, and those \
+    that the runbook uses must then differ. `inventory "F" { name COLUMN address COLUMN }` says \
+    which column is what.
     """,
     .inventoryRow:
       """
@@ -159,6 +162,23 @@ extension DiagnosticCode {
       """
     Names of hosts are one word: they stand in lists separated by blanks, in paths and in \
     commands.
+    """,
+    .ansibleSource:
+      """
+    INI, YAML and script inventories are read through `ansible-inventory`, which may execute \
+    code. `run`, `plan`, `hosts` and `test` call it; `check`, editors and assistants do not. \
+    The JSON that it exports works everywhere, even without Ansible.
+    """,
+    .unusableVariable:
+      """
+    Comparing a template, a mapping or an encrypted value as text would select the wrong hosts, \
+    so it is an error to use one. Passwords belong in a `secret`, and connection options in \
+    your SSH configuration.
+    """,
+    .nearMiss:
+      """
+    Comparisons are exact, and `in` splits at spaces. A value that nearly matches usually means \
+    that a host is selected, or left out, by mistake. `reprise hosts NAME` shows the result.
     """,
     .unknownInput:
       """

@@ -33,13 +33,26 @@ package struct Binder {
     binder.readInputs(inputs)
     binder.checkAmounts()
     binder.resolveGroups()
-    let found = binder.diagnostics.inReadingOrder()
-    guard !binder.diagnostics.hasErrors else { return (nil, found) }
-    let hosts = (inventory?.rows ?? []).enumerated().filter { binder.selected.contains($0.offset) }
-    var binding = Binding(
-      hosts: hosts.map(\.element.host), groups: binder.members, inputs: binder.inputs)
-    binding.givenInputs = inputs.isEmpty ? nil : inputs.keys.sorted()
-    return (binding, found)
+    let binding = Binding(
+      hosts: binder.storedHosts(), groups: binder.members, inputs: binder.inputs)
+    if !binder.diagnostics.hasErrors { binder.checkLengths(in: binding) }
+    binder.warnAboutSelection()
+    return (binder.diagnostics.hasErrors ? nil : binding, binder.diagnostics.inReadingOrder())
+  }
+
+  /// Selects the hosts of each group, for `hosts`. Needs only the inputs that the groups depend on.
+  package static func select(
+    _ plan: Plan, inventory: Inventory?, inputs: [String: String], sources: [SourceFile]
+  ) -> (binding: Binding?, diagnostics: [Diagnostic]) {
+    var needed = Set(inputs.keys)
+    for group in plan.groups {
+      guard case .condition(let condition) = group.selection else { continue }
+      let meanings = plan.environments[group.environment].meanings
+      for case .input(let input)? in condition.names.map({ meanings[$0] }) { needed.insert(input) }
+    }
+    var selection = plan
+    selection.inputs.removeAll { $0.defaultValue == nil && !needed.contains($0.name) }
+    return bind(selection, inventory: inventory, inputs: inputs, sources: sources)
   }
 
   /// Checks a runbook against its inventory, for `check`. Needs no inputs, and works on a runbook
@@ -53,6 +66,7 @@ package struct Binder {
     binder.isWhole = !result.hasErrors
     for input in plan.inputs { binder.inputs[input.name] = input.defaultValue }
     binder.resolveGroups()
+    binder.warnAboutSelection()
     return binder.diagnostics.inReadingOrder()
   }
 
@@ -210,12 +224,13 @@ extension Binder {
       switch group.selection {
       case .condition(let condition):
         guard let rows = rows(of: group, where: condition, inventory) else { continue }
-        settle(group, rows, inventory)
+        settle(group, ordered(rows, by: condition, of: group, inventory), inventory)
       case .names(let names):
         if let rows = rows(of: group, named: names, inventory) { settle(group, rows, inventory) }
       case .found: break
       }
     }
+    checkGroupChains()
     answerQuestions(inventory)
     if isWhole { warnAboutRest(inventory) }
   }
@@ -248,11 +263,15 @@ extension Binder {
     guard inventory.knowsHosts else { return nil }
     var rows: [Int] = []
     for (index, row) in inventory.rows.enumerated() {
+      func cell(_ column: String) -> Value? {
+        isReadable(column, of: row, at: group.origin)
+          ? .string(row.host.columns[column] ?? "") : nil
+      }
       let answer = condition.evaluate { reference in
         switch reference {
-        case .column(let column): return .string(row.host.columns[column] ?? "")
+        case .column(let column): return cell(column)
         case .name(let name):
-          if columns.contains(name) { return .string(row.host.columns[name] ?? "") }
+          if columns.contains(name) { return cell(name) }
           switch names[name] {
           case .literal(let value)?: return value
           case .input(let input)?: return inputs[input]
@@ -279,14 +298,15 @@ extension Binder {
   ) -> [Int]? {
     guard inventory.knowsHosts else { return nil }
     let known = inventory.rows.map(\.host.name)
+    let positions = Dictionary(grouping: known.indices) { known[$0] }
     var rows: [Int] = []
     for name in names {
-      let found = known.indices.filter { known[$0] == name }
+      let found = positions[name] ?? []
       if found.isEmpty {
         report(
           .unknownHost, "no host of `\(inventory.file.name)` is called `\(name)`",
           at: group.origin, mentioning: "\"\(name)\"",
-          help: Suggestion.help(for: name, among: known)
+          help: Suggestion.help(for: name, among: inventory.isQuotable ? known : [])
             ?? "names of hosts are those of the column that the inventory declares as `name`")
       }
       rows += found
@@ -307,7 +327,7 @@ extension Binder {
     _ group: GroupDeclaration, _ condition: Expression, _ inventory: Inventory
   ) {
     // A comparison that no row satisfies is the likeliest cause.
-    for (column, text) in condition.comparedColumns {
+    for (column, text) in condition.comparedColumns where inventory.isQuotable {
       let values = Set(inventory.rows.compactMap { $0.host.columns[column] })
       guard !values.contains(text) else { continue }
       return report(
@@ -345,9 +365,11 @@ extension Binder {
   // MARK: - Questions
 
   private mutating func answerQuestions(_ inventory: Inventory) {
+    let doubtful = Set(inventory.rows.flatMap(\.obstacles.keys) + inventory.ambiguousColumns.keys)
     for question in plan.questions {
       switch question {
       case .column(let column, let origin):
+        if doubtful.contains(column) { checkReaders(of: column, at: origin, inventory) }
         guard !inventory.columns.contains(column), !isLogin(column, inventory) else { continue }
         report(
           .unknownColumn, "no column of `\(inventory.file.name)` is called `\(column)`",
@@ -372,9 +394,12 @@ extension Binder {
 
   /// `$host_user` and `$host_port` also come from a column of another name.
   private func isLogin(_ column: String, _ inventory: Inventory) -> Bool {
-    switch column {
-    case "user": plan.inventory?.userColumn != nil || inventory.columns.contains("ansible_user")
-    case "port": plan.inventory?.portColumn != nil || inventory.columns.contains("ansible_port")
+    let isVariable = ["ansible_", "ansible_ssh_"].contains {
+      inventory.columns.contains($0 + column)
+    }
+    return switch column {
+    case "user": plan.inventory?.userColumn != nil || isVariable
+    case "port": plan.inventory?.portColumn != nil || isVariable
     default: false
     }
   }

@@ -7,6 +7,12 @@ package struct Inventory: Sendable {
     /// Where its line begins.
     var range: SourceRange
     package var problem: Diagnostic?
+    /// The name by which Ansible's groups list the host.
+    var ansibleName: String = ""
+    /// Variables that exist but have no usable value.
+    var obstacles: [String: AnsibleVariables.Obstacle] = [:]
+    /// Columns that were lists.
+    var lists: Set<String> = []
   }
 
   package let file: SourceFile
@@ -15,9 +21,15 @@ package struct Inventory: Sendable {
   package var rows: [Row] = []
   /// False where the header has mistakes, so that no row can be read.
   var knowsHosts = true
+  var ansibleGroups: AnsibleGroups?
+  /// Names that several columns share. An error only if the runbook uses them.
+  var ambiguousColumns: [String: Diagnostic] = [:]
+  /// Columns that are stored with a run only if the runbook reads them.
+  package var privateColumns: Set<String> = []
+  /// Whether diagnostics may list values. A host list looks just like a file with a token in it.
+  var isQuotable: Bool = true
 
-  /// Parses an inventory: as the JSON of `ansible-inventory --list` if it begins with `{`, as CSV if its name
-  /// ends in `.csv`, otherwise as TSV.
+  /// Parses a table, a host list or the JSON of `ansible-inventory --list`, whichever the file holds.
   ///
   /// Returns the diagnostics about the whole file. Those about a single row are stored in the row.
   ///
@@ -26,24 +38,40 @@ package struct Inventory: Sendable {
   package static func parse(
     _ file: SourceFile, declaration: InventoryDeclaration, sources: [SourceFile] = []
   ) -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
-    if let invalid = firstInvalidByte(file.bytes) {
+    let file = file.normalized
+    if let invalid = firstInvalidByte(file.bytes) ?? file.bytes.firstIndex(of: 0) {
       let range = SourceRange(invalid, invalid + 1)
       return (
         nil,
         [
           Diagnostic(
             .notUTF8, "this is not UTF-8", at: Place(file, range, isQuoted: false),
-            help: "save the file as UTF-8")
+            help: "save the file as text in UTF-8; export a spreadsheet as CSV")
         ]
       )
     }
-    let start = file.startsWithByteOrderMark ? 3 : 0
-    let first = file.bytes[start...].first { ![0x20, 0x09, 0x0D, 0x0A].contains($0) }
+    let first = file.bytes.first { ![0x20, 0x09, 0x0D, 0x0A].contains($0) }
     if first == UInt8(ascii: "{") {
       return AnsibleInventory.parse(file, declaration: declaration)
     }
-    var table = InventoryTable(file, declaration, sources)
-    return table.parse()
+    let nameColumn = declaration.nameColumn ?? "name"
+    let header = TableHeader.find(in: file, column: nameColumn)
+    if header == nil, AnsibleSource.matches(file) { return (nil, [AnsibleSource.unread(file)]) }
+    if let header = header ?? TableHeader.guess(in: file) {
+      var table = InventoryTable(header, declaration, sources)
+      return table.parse()
+    }
+    // A runbook that names columns expects a header, which must not be taken for a host.
+    let expectsHeader = declaration.nameColumn != nil && file.name.hasSuffix(declaration.path)
+    if !expectsHeader, let list = HostList.parse(file) { return (list, []) }
+    let problem = Diagnostic(
+      .inventoryHeader,
+      first == nil
+        ? "this inventory is empty" : "expected a header row with a column `\(nameColumn)`",
+      at: Place(file, SourceRange(0, 0), isQuoted: false),
+      help: "separate columns with tabs, commas or semicolons, not spaces"
+        + (expectsHeader ? "" : "; or list one `[user@]host[:port]` per line"))
+    return (nil, [problem])
   }
 
   /// The name of a column as runbooks write it: lower-case, with `_` for all but letters and digits.

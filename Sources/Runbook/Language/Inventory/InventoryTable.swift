@@ -1,115 +1,127 @@
-/// An inventory as lines of fields under a header: TSV or CSV.
+/// An inventory as rows of fields under a header: TSV or CSV.
 struct InventoryTable {
-  private struct Field {
-    var text: String
-    var range: SourceRange
-  }
+  private typealias Field = TableScanner.Field
+  private typealias Record = TableScanner.Record
 
+  private let header: TableHeader
   private let file: SourceFile
   private let declaration: InventoryDeclaration
   /// The files of the runbook.
   private let sources: [SourceFile]
-  private let separator: UInt8
-  private var offset: Int
   private var diagnostics: [Diagnostic] = []
-  /// A quoting error in the current row.
-  private var quoteProblem: Diagnostic?
 
-  init(
-    _ file: SourceFile, _ declaration: InventoryDeclaration, _ sources: [SourceFile] = []
-  ) {
-    self.file = file
+  init(_ header: TableHeader, _ declaration: InventoryDeclaration, _ sources: [SourceFile]) {
+    self.header = header
     self.declaration = declaration
     self.sources = sources
-    separator = file.name.lowercased().hasSuffix(".csv") ? UInt8(ascii: ",") : 0x09
-    offset = file.startsWithByteOrderMark ? 3 : 0
+    file = header.rows.file
   }
 
   mutating func parse() -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
-    guard let header = record() else {
-      report(
-        .inventoryHeader, "this inventory is empty", SourceRange(0, 0),
-        help: "its first line names the columns")
-      return (nil, diagnostics)
+    if let problem = header.record.quoteProblem { diagnostics.append(problem) }
+    let (columns, headings) = (header.columns, header.record.fields)
+    let name = column(declaration.nameColumn, or: "name", columns, headings)
+    let address = optional(declaration.addressColumn, or: "address", columns, headings)
+    let user = optional(declaration.userColumn, or: "user", columns, headings)
+    let port = optional(declaration.portColumn, or: "port", columns, headings)
+    var inventory = Inventory(file: file, columns: columns, ambiguousColumns: ambiguousColumns)
+    for case let index? in [name, address, user, port] {
+      if let problem = inventory.ambiguousColumns[columns[index]] { diagnostics.append(problem) }
     }
-    guard isTable(header) else {
-      let kind = separator == 0x09 ? "tabs" : "commas"
-      let place = Place(file, SourceRange(0, 0), isQuoted: false)
-      let help = "its first line names the columns, with \(kind) between them"
-      return (nil, [Diagnostic(.inventoryHeader, "this file is no table", at: place, help: help)])
-    }
-    if let quoteProblem { diagnostics.append(quoteProblem) }
-    let columns = header.map { Inventory.cleaned($0.text) }
-    checkColumns(header, columns)
-    let name = column(declaration.nameColumn, or: "name", columns, header)
-    // Where no column has addresses, hosts are reached by their names, as `ssh NAME` does.
-    let address = optional(declaration.addressColumn, or: "address", columns, header) ?? name
-    let user = optional(declaration.userColumn, or: "user", columns, header)
-    let port = optional(declaration.portColumn, or: "port", columns, header)
-    var inventory = Inventory(file: file, columns: columns)
-    guard let name, let address, diagnostics.isEmpty else {
+    guard let name, diagnostics.isEmpty,
+      let records = records(name: name, startsWithHost: name == 0 || address == 0)
+    else {
       inventory.knowsHosts = false
       return (inventory, diagnostics)
     }
 
     var rules = HostRules(file)
-    while let fields = record() {
+    let isPadded = Set(records.map(\.fields.count)).count == 1
+    for record in records {
+      let fields = record.fields
       var values: [String: String] = [:]
       for (column, field) in zip(columns, fields) { values[column] = field.text }
       func value(_ index: Int?) -> String {
         index.map { $0 < fields.count ? fields[$0].text : "" } ?? ""
       }
-      let range = fields[0].range.through(fields[fields.count - 1].range)
-      var host = Host(name: value(name), address: value(address), columns: values)
+      // Where no column has addresses, hosts are reached by their names, as `ssh NAME` does.
+      let target = HostAddress.withoutPrefixLength(value(address ?? name))
+      var host = Host(name: value(name), address: target, columns: values)
       host.user = value(user).isEmpty ? nil : value(user)
       host.port = HostRules.port(value(port))
       let problem =
-        quoteProblem ?? countProblem(fields.count, columns.count, host.name, range)
-        ?? rules.problem(host, port: value(port), at: range)
-      inventory.rows.append(.init(host: host, range: range, problem: problem))
+        record.quoteProblem ?? countProblem(record, isPadded: isPadded)
+        ?? rules.problem(host, port: value(port), at: record.range)
+      inventory.rows.append(.init(host: host, range: record.range, problem: problem))
     }
-    // An unclosed quote has swallowed rows, so the set of hosts is unknown.
-    if !diagnostics.isEmpty { (inventory.rows, inventory.knowsHosts) = ([], false) }
     return (inventory, diagnostics)
   }
 
-  /// Whether the first line looks like a header. Only then may a diagnostic quote the file: a runbook can
-  /// name any file as its inventory, even one that holds secrets.
-  private func isTable(_ header: [Field]) -> Bool {
-    (header.count > 1
-      || header.first.map { Inventory.cleaned($0.text) } == declaration.nameColumn ?? "name")
-      && header.allSatisfy { field in
-        field.text.count <= 64
-          && field.text.unicodeScalars.allSatisfy {
-            $0.properties.isAlphabetic || $0.properties.numericType != nil
-              || " _-.()/".unicodeScalars.contains($0)
-          }
+  /// The rows without comments, empty rows and repeated headers. Nil if an unclosed quote has
+  /// swallowed some.
+  private mutating func records(name: Int, startsWithHost: Bool) -> [Record]? {
+    var scanner = header.rows
+    var rows: [Record] = []
+    var disabled: [Record] = []
+    while let record = scanner.next() {
+      if record.isUnterminated, let problem = record.quoteProblem {
+        diagnostics.append(problem)
+        return nil
       }
+      let fields = record.fields
+      if record.isComment || startsWithHost && fields[0].text.hasPrefix("#") {
+        if !startsWithHost, record.width > name, countProblem(record) == nil {
+          disabled.append(record)
+        }
+      } else if record.width > 0, name >= fields.count || !fields[name].text.hasPrefix("#"),
+        !fields.elementsEqual(header.record.fields, by: { $0.text == $1.text })
+      {
+        rows.append(record)
+      }
+    }
+    if !disabled.isEmpty { warnAboutData(in: disabled, beside: rows) }
+    return rows
   }
 
-  private func countProblem(
-    _ found: Int, _ wanted: Int, _ name: String, _ range: SourceRange
-  ) -> Diagnostic? {
-    guard found != wanted else { return nil }
-    let kind = separator == 0x09 ? "tabs" : "commas"
+  /// `#prod` beside `prod` is clearly commented out, but `#12` may be the number of a rack.
+  private mutating func warnAboutData(in disabled: [Record], beside rows: [Record]) {
+    let known = Set(rows.map { $0.fields[0].text })
+    let doubtful = disabled.map { $0.fields[0] }.first {
+      !$0.text.hasPrefix("# ") && !known.contains(String($0.text.dropFirst()))
+    }
+    guard let doubtful else { return }
+    diagnostics.append(
+      Diagnostic(
+        .skippedRows, "this row starts with `#` and is skipped", at: Place(file, doubtful.range),
+        help: "put a space after `#` for a comment, or double quotes around a value",
+        severity: .warning))
+  }
+
+  private func countProblem(_ record: Record, isPadded: Bool = false) -> Diagnostic? {
+    let (found, wanted) = (record.fields.count, header.record.fields.count)
+    // Surplus empty fields are padding only if all rows have them. Otherwise cells may have shifted.
+    let isTooWide = record.width > wanted || found > wanted && !isPadded
+    guard found < header.record.width || isTooWide else { return nil }
     return Diagnostic(
       .inventoryRow,
       "this row has \(found) field\(found == 1 ? "" : "s"), and the header has \(wanted)",
-      at: Place(file, range), help: "fields are separated by \(kind); fill the row in")
+      at: Place(file, record.range),
+      help: "fields are separated by \(header.rows.separator); fill the row in")
   }
 
   // MARK: - Columns
 
-  private mutating func checkColumns(_ header: [Field], _ columns: [String]) {
+  private var ambiguousColumns: [String: Diagnostic] {
     var seen: [String: Field] = [:]
-    for (field, column) in zip(header, columns) where !column.isEmpty {
-      if let first = seen.updateValue(field, forKey: column) {
-        report(
-          .inventoryHeader, "two columns are called `\(column)`", field.range,
-          help: "rename one; upper case and special characters make no difference",
-          notes: [.init(text: "the first one", place: Place(file, first.range))])
-      }
+    var problems: [String: Diagnostic] = [:]
+    for (field, column) in zip(header.record.fields, header.columns) {
+      guard let first = seen.updateValue(field, forKey: column) else { continue }
+      problems[column] = Diagnostic(
+        .inventoryHeader, "two columns are called `\(column)`", at: Place(file, field.range),
+        help: "rename one; upper case and special characters make no difference",
+        notes: [.init(text: "the first one", place: Place(file, first.range))])
     }
+    return problems
   }
 
   private mutating func column(
@@ -157,108 +169,5 @@ struct InventoryTable {
   ) -> Int? {
     if declared == nil { return columns.firstIndex(of: usual) }
     return column(declared, or: usual, columns, header)
-  }
-
-  // MARK: - Fields
-
-  /// The next line that is not empty.
-  private mutating func record() -> [Field]? {
-    while offset < file.bytes.count {
-      quoteProblem = nil
-      let fields = separator == UInt8(ascii: ",") ? quotedFields() : plainFields()
-      if fields.count > 1 || !(fields.first?.text.isEmpty ?? true) { return fields }
-    }
-    return nil
-  }
-
-  private mutating func plainFields() -> [Field] {
-    var fields: [Field] = []
-    var start = offset
-    while offset < file.bytes.count, file.bytes[offset] != 0x0A {
-      if file.bytes[offset] == separator {
-        fields.append(field(start, offset))
-        start = offset + 1
-      }
-      offset += 1
-    }
-    fields.append(field(start, offset))
-    offset += 1
-    let isBlank = fields.allSatisfy(\.text.isEmpty)
-    return isBlank ? [] : fields
-  }
-
-  /// RFC 4180: a field in double quotes may hold commas, line breaks and doubled quotes.
-  private mutating func quotedFields() -> [Field] {
-    var fields: [Field] = []
-    while true {
-      let start = offset
-      while let byte = peek(), byte == 0x20 || byte == 0x09 { offset += 1 }
-      if peek() == UInt8(ascii: "\"") {
-        fields.append(quotedField())
-      } else {
-        offset = start
-        while let byte = peek(), byte != separator, byte != 0x0A { offset += 1 }
-        fields.append(field(start, offset))
-      }
-      let end = peek()
-      offset += 1
-      if end != separator { break }
-    }
-    return fields.allSatisfy(\.text.isEmpty) ? [] : fields
-  }
-
-  private mutating func quotedField() -> Field {
-    let start = offset
-    var text: [UInt8] = []
-    var isClosed = false
-    offset += 1
-    while let byte = peek() {
-      offset += 1
-      if byte == UInt8(ascii: "\"") {
-        guard peek() == byte else {
-          isClosed = true
-          break
-        }
-        offset += 1
-      }
-      text.append(byte)
-    }
-    let end = offset
-    while let byte = peek(), byte != separator, byte != 0x0A { offset += 1 }
-    if !isClosed {
-      report(
-        .inventoryRow, "this quote is not closed, so that all rows behind it belong to one field",
-        SourceRange(start, start + 1), help: "close it; a quote within quotes is written twice")
-    } else if file.bytes[end..<offset].contains(where: { $0 > 0x20 }) {
-      quoteProblem =
-        quoteProblem
-        ?? Diagnostic(
-          .inventoryRow, "something stands behind the closing quote",
-          at: Place(file, SourceRange(start, offset)),
-          help: "put all of the field between the quotes; a quote within quotes is written twice")
-    }
-    return Field(text: String(decoding: text, as: UTF8.self), range: SourceRange(start, end))
-  }
-
-  private func peek() -> UInt8? { offset < file.bytes.count ? file.bytes[offset] : nil }
-
-  /// A field without the blanks around it.
-  private func field(_ start: Int, _ end: Int) -> Field {
-    var range = SourceRange(start, end)
-    while range.start < range.end, [0x20, 0x09, 0x0D].contains(file.bytes[range.start]) {
-      range.start += 1
-    }
-    while range.end > range.start, [0x20, 0x09, 0x0D].contains(file.bytes[range.end - 1]) {
-      range.end -= 1
-    }
-    return Field(text: file.text(range), range: range)
-  }
-
-  private mutating func report(
-    _ code: DiagnosticCode, _ summary: String, _ range: SourceRange, help: String,
-    notes: [Diagnostic.Note] = []
-  ) {
-    diagnostics.append(
-      Diagnostic(code, summary, at: Place(file, range), help: help, notes: notes))
   }
 }

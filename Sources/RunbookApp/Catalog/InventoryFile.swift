@@ -1,0 +1,70 @@
+import Runbook
+import RunbookSystem
+
+/// Reads an inventory from disk, through `ansible-inventory` if only Ansible understands it.
+struct InventoryFile {
+  typealias Reading = (inventory: Inventory?, diagnostics: [Diagnostic])
+
+  let path: String
+  /// Whether the path comes from `--inventory`.
+  let isOverride: Bool
+  let declaration: InventoryDeclaration
+  let sources: [SourceFile]
+
+  private static let timeoutSeconds: Int = 120
+
+  /// - Parameter runsAnsible: false for commands that execute nothing. Ansible runs inventory
+  ///   scripts and plugins.
+  func read(runsAnsible: Bool) throws(CommandError) -> Reading {
+    let reading = try parse()
+    let needsAnsible = reading.diagnostics.contains { $0.code == .ansibleSource }
+    return needsAnsible && runsAnsible ? export() : reading
+  }
+
+  private func parse() throws(CommandError) -> Reading {
+    // Ansible runs every executable in a directory, so a mistyped path must not reach it.
+    let markers = ["group_vars", "host_vars", "hosts", "hosts.ini", "hosts.yml", "hosts.yaml"]
+    if !path.isEmpty, TextFile.names(in: path).contains(where: markers.contains) {
+      return (nil, [AnsibleSource.unread(SourceFile(name: path, bytes: []))])
+    }
+    let file = try TextFile.read(
+      path, isTyped: isOverride,
+      help: isOverride
+        ? "give the path of an inventory, as seen from here"
+        : "\(declaration.origin.place) names it; --inventory FILE gives another one")
+    return Inventory.parse(file, declaration: declaration, sources: sources)
+  }
+
+  private func export() -> Reading {
+    // By default Ansible skips a source that it can't parse, and succeeds with the other hosts.
+    let command = [
+      "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true",
+      "ANSIBLE_INVENTORY_EXPORT=false", "ANSIBLE_VERBOSITY=0", "LC_ALL=C.UTF-8",
+      "ansible-inventory", "-i", Path.whole(path), "--list",
+    ]
+    let program: Program
+    do throws(Program.Failure) {
+      program = try Program.run("env", command, seconds: Self.timeoutSeconds)
+    } catch {
+      switch error {
+      case .notInstalled: return failure("can't be started")
+      case .late: return failure("timed out after \(Self.timeoutSeconds) s")
+      case .reason(let reason): return failure("failed: " + reason)
+      }
+    }
+    if program.exitStatus == 127 { return failure("is not installed") }
+    // Ansible's errors quote the inventory's lines, passwords included, so they are not repeated.
+    guard program.exitStatus == 0 else { return failure("failed; run it to see why") }
+    var reading = Inventory.parse(
+      SourceFile(name: path, bytes: program.output), declaration: declaration, sources: sources)
+    // Ansible has decrypted any vault files, and does not say which variables came from them.
+    let variables = Set(reading.inventory?.columns ?? [])
+    reading.inventory?.privateColumns = variables.subtracting(["name", "groups"])
+    return reading
+  }
+
+  private func failure(_ reason: String) -> Reading {
+    let file = SourceFile(name: path, bytes: [])
+    return (nil, [AnsibleSource.unread(file, because: "`ansible-inventory` " + reason)])
+  }
+}
