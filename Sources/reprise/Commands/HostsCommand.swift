@@ -1,0 +1,54 @@
+import ArgumentParser
+import Runbook
+import RunbookApp
+import RunbookSystem
+
+/// `reprise hosts NAME`
+struct HostsCommand: Command {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "hosts", abstract: "Show the hosts of each group, in order.",
+    discussion: """
+      reprise hosts rolling-restart
+      reprise hosts rolling-restart --inventory production.ini --json
+
+      No host is contacted. A user or port shown as - is left to your SSH configuration.
+      """)
+
+  @Argument(help: "A runbook of the runbooks directory, or a path that ends in .runbook.")
+  var name: String
+  @Flag(help: "One JSON object per group (\(Documents.json)).") var json: Bool = false
+  @OptionGroup var given: InputOptions
+  @OptionGroup var limit: LimitOption
+  @OptionGroup var place: RunbookOptions
+  @OptionGroup var common: CommonOptions
+
+  @MainActor func execute() async throws(CommandError) -> ExitStatus {
+    let (directory, path) = try RunbookDirectory.find(name, in: place.directory)
+    let loaded = try directory.load(path)
+    let binding = try select(loaded).limited(to: limit.words, loaded.plan)
+    let table = HostsTable(loaded.plan, binding)
+    if json {
+      for line in table.json { Output.standard.write(line + "\n") }
+    } else if loaded.plan.groups.isEmpty {
+      Output.standard.write("\(loaded.plan.name) has no groups: it runs on this machine.\n")
+    } else {
+      Output.standard.write(table.lines.rendered(common.style))
+    }
+    return .done
+  }
+
+  private func select(_ loaded: RunbookDirectory.Loaded) throws(CommandError) -> Binding {
+    let (inventory, problems) = try RunbookDirectory.inventory(
+      of: loaded.plan, sources: loaded.sources, override: given.inventory, runsAnsible: true)
+    if problems.contains(where: \.isError) { throw .mistakes(problems) }
+    let (binding, found) = Binder.select(
+      loaded.plan, inventory: inventory, inputs: try given.values(), sources: loaded.sources)
+    let diagnostics = problems + found
+    guard let binding else { throw .mistakes(diagnostics) }
+    if !diagnostics.isEmpty {
+      Output.error.write(
+        DiagnosticRenderer.render(diagnostics, color: common.errorStyle.isColored) + "\n")
+    }
+    return binding
+  }
+}
