@@ -23,8 +23,6 @@ struct NewCommand: Command {
       """)
 
   static let isOutputOnly = false
-  /// The most commands accepted. Nobody would read a longer runbook.
-  private static let most = 200
 
   @Argument(help: "Lower-case letters, digits and `-`; or a path that ends in .runbook.")
   var name: String
@@ -39,7 +37,8 @@ struct NewCommand: Command {
 
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let (directory, file) = try target()
-    var typed = try from.map { (source) throws(CommandError) in try commands(of: source) }
+    let list = try from.map { (source) throws(CommandError) in try commands(of: source) }
+    var typed = list?.commands
     var person = asksNothing ? nil : Questions(isInputTaken: from == "-")
     let known = KnownHosts(directory)
 
@@ -53,16 +52,11 @@ struct NewCommand: Command {
     // Commands like `ssh web-1 reboot` already name their hosts, so don't ask.
     let isSaid = typed.map { all in wanted.allSatisfy { all[$0].hasPrefix("ssh ") } } ?? false
     let selection = isSaid && on == nil ? nil : try hosts(known, &person)
-    let shell = TypedShell(
-      // Commands on standard input are the calling shell's history, which led to the current directory.
-      before: from == "-" ? typed ?? [] : [],
-      directory: selection == nil ? Path.absolute(".") : nil,
-      last: Terminal.environment("OLDPWD"))
     var draft = DraftedRunbook(
       Path.name(of: String(file.dropLast(".runbook".count))), hosts: selection, known: known,
-      shell: shell)
+      shell: shell(for: list, isLocal: selection == nil))
     for (index, command) in (typed ?? ["uname -a"]).enumerated() {
-      draft.add(command, isWanted: wanted.contains(index))
+      draft.add(command, isWanted: wanted.contains(index), doubt: list?.doubts[command])
     }
     if draft.steps.isEmpty { throw Self.nothing }
     for index in draft.steps.indices where draft.steps[index].kind == .changes {
@@ -105,16 +99,22 @@ struct NewCommand: Command {
     "there are no commands to make steps of",
     help: "the last 20 of this shell: `fc -ln -20 | reprise new NAME --from -`")
 
-  private func commands(of source: String) throws(CommandError) -> [String] {
-    let bytes = try TextFile.read(source == "-" ? "/dev/stdin" : source).bytes
-    let commands = bytes.count > 1 << 20 ? nil : CommandList.read(bytes)
-    if commands?.isEmpty ?? false { throw Self.nothing }
-    guard let commands, commands.count <= Self.most else {
-      throw .usage(
-        "these are too many commands for a runbook: it takes up to \(Self.most)",
-        help: "take fewer, such as the last 20: `fc -ln -20 | reprise new \(name) --from -`")
-    }
-    return commands
+  private func commands(of source: String) throws(CommandError) -> CommandList {
+    let list = try CommandList(
+      TextFile.read(source == "-" ? "/dev/stdin" : source),
+      shell: source == "-" ? Terminal.environment("SHELL").map(Path.name) : nil)
+    if list.commands.isEmpty { throw Self.nothing }
+    return list
+  }
+
+  /// The state of the shell before the first command.
+  private func shell(for list: CommandList?, isLocal: Bool) -> TypedShell {
+    if list?.format.isFile ?? false { return .startingAtInput }
+    // A listing is the calling shell's history, which led to the current directory.
+    let isListing = from == "-" || list?.format == .tabbed || list?.format == .numbered
+    return TypedShell(
+      before: isListing ? list?.commands ?? [] : [], directory: isLocal ? Path.absolute(".") : nil,
+      last: Terminal.environment("OLDPWD"))
   }
 
   // MARK: - Questions
@@ -123,7 +123,7 @@ struct NewCommand: Command {
   private func asked(_ person: inout Questions?) -> [String]? {
     var commands: [String] = []
     var question = "What is to be done? A command, as you would type it."
-    while commands.count < Self.most, let command = person?.ask(question) {
+    while commands.count < CommandList.limit, let command = person?.ask(question) {
       commands.append(command)
       question = "The next one? Enter: that is all."
     }
@@ -199,7 +199,9 @@ struct NewCommand: Command {
     _ draft: DraftedRunbook, _ file: String, _ known: KnownHosts, isExample: Bool
   ) {
     let isFound = !name.hasSuffix(".runbook") && place.directoryOption == nil
-    let run = "reprise run " + (isFound ? name : Commands.quoted(file))
+    let run =
+      "reprise run " + (isFound ? name : Commands.quoted(file))
+      + (draft.needsStart ? " --input \(TypedShell.startInput)=DIR" : "")
     Output.standard.write(
       "\(file) has \(Words.count(draft.steps.count, "step")). Read it, then:  \(run)\n")
     var open: [String] = []
@@ -223,7 +225,10 @@ struct NewCommand: Command {
       let words = step.command.split(separator: " ")
       guard words.count == 2, words[0] == "ssh" else { continue }
       let isKnown = known.selection(ofLogin: String(words[1])) != nil
-      let host = isKnown ? words[1].split(separator: "@").last.map { " --on \($0)" } ?? "" : ""
+      let host =
+        isKnown
+        ? words[1].split(separator: "@").last.map { " --on " + Commands.quoted(String($0)) } ?? ""
+        : ""
       open.append(
         "what was typed there:  ssh \(Commands.quoted(String(words[1]))) 'tail -n 20 ~/.bash_history' | "
           + "reprise new NAME --from -" + host)

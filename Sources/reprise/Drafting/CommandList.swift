@@ -1,91 +1,70 @@
 import Runbook
-import RunbookSystem
+import RunbookApp
 
 /// Commands that somebody typed, as `fc`, `history` or a file lists them.
-enum CommandList {
+struct CommandList {
+  /// The most commands accepted. Nobody would read a longer runbook.
+  static let limit: Int = 200
+  static let tooMany: CommandError = .usage(
+    "these are too many commands for a runbook: it takes up to \(limit)",
+    help: "take fewer, such as the last 20: `fc -ln -20 | reprise new NAME --from -`")
+
+  let format: HistoryFormat
+  private(set) var commands: [String] = []
+  /// For each command that is not safe to run as it was read, the reason.
+  private(set) var doubts: [String: String] = [:]
+
   /// Splits the list into commands. Drops noise, such as `clear` and the listing command itself.
-  static func read(_ bytes: [UInt8]) -> [String] {
-    let lines = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).map { line in
-      String(decoding: line.last == 0x0D ? line.dropLast() : line, as: UTF8.self)
-    }.drop(while: \.isEmpty)
-    // Detect the format from the first line only: lines of a here-document may look like another format.
-    let mark = [withoutTab, withoutNumber].first { lines.first.flatMap($0) != nil }
-    var kept: [String] = []
-    for command in mark.map({ marked(lines, $0) }) ?? unmarked(lines) {
-      let command = trimmed(command)
-      // Drop repeated commands, except directory changes: `cd ..` twice differs from once.
-      let isNew = command != kept.last || TypedShell.moves(in: command) > 0
-      if isNew, !isNoise(command) { kept.append(command) }
+  ///
+  /// - Parameter shell: the name of the shell that printed the list, if known.
+  init(_ file: SourceFile, shell: String?) throws(CommandError) {
+    guard file.bytes.count <= 1 << 20 else { throw Self.tooMany }
+    let lines = SavedText.normalized(HistoryFormat.unmetafied(file.bytes) ?? file.bytes)
+      .split(separator: 0x0A, omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
+    format = HistoryFormat(of: Array(lines.drop { Self.trimmed($0).isEmpty }), fileName: file.name)
+    for entry in try format.commands(in: lines) {
+      add(Self.withPlainSpaces(Self.trimmed(entry)), shell: shell)
+      if commands.count > Self.limit { throw Self.tooMany }
     }
-    return kept
   }
 
-  private static func marked(
-    _ lines: ArraySlice<String>, _ withoutMark: (String) -> String?
-  ) -> [String] {
-    var commands: [String] = []
-    for line in lines {
-      if let command = withoutMark(line) {
-        commands.append(command)
-      } else {
-        commands[commands.count - 1] += "\n" + line
+  private mutating func add(_ entry: String, shell: String?) {
+    let endsSession = format.isFile && ["exit", "logout"].contains(entry)
+    guard endsSession || !Self.isNoise(entry) else { return }
+    let mayBeZsh = format == .plain || format == .numbered
+    let restored = mayBeZsh ? ZshListing.restored(entry, isZsh: shell == "zsh") : entry
+    let command = restored ?? entry
+    // Drop repeated commands, except directory changes: `cd ..` twice differs from once.
+    guard command != commands.last || TypedShell.moves(in: command) > 0 else { return }
+    commands.append(command)
+    if restored == nil {
+      doubts[command] = "zsh lists line breaks as \\n, so this is ambiguous; use its history file"
+    } else if format == .fishFile || format == .plain && shell == "fish", Self.isOfFish(command) {
+      doubts[command] = "it uses syntax of fish"
+    } else if command.contains("<<") || command.hasSuffix("\\"), ShellLines.isOpen(command) {
+      doubts[command] = "the command is incomplete"
+    }
+  }
+
+  /// Whether the command may mean something else in fish than in sh.
+  private static func isOfFish(_ command: String) -> Bool {
+    let keywords: Set<Substring?> = ["and", "or", "not", "set", "begin", "end", "string", "math"]
+    let outer = TypedShell.outer(command.replacing("(", with: "\\ **"))
+    return outer.contains("**") || command.contains("\\") || command.contains("`")
+      || outer.split(whereSeparator: ";|&\n".contains).contains {
+        keywords.contains($0.split(separator: " ").first)
       }
+  }
+
+  /// Replaces the no-break spaces of copied text, except in quotes and here-documents.
+  private static func withPlainSpaces(_ command: String) -> String {
+    let end = command.firstRange(of: "<<")?.lowerBound ?? command.endIndex
+    let head = String(command[..<end].drop { $0.unicodeScalars.allSatisfy(SavedText.isInvisible) })
+    let plain = zip(head, TypedShell.outer(head)).map { typed, outer -> Character in
+      outer.unicodeScalars.allSatisfy(SavedText.isNoBreakSpace) ? " " : typed
     }
-    return commands
-  }
-
-  /// Splits lines that have no history markers, by asking bash where each command ends.
-  private static func unmarked(_ lines: ArraySlice<String>) -> [String] {
-    var commands: [String] = []
-    var lines = lines
-    // Each `isOpen` may start a process, so limit them. A hand-typed list needs few.
-    var questions = 1000
-    while let line = lines.popFirst() {
-      var command = line
-      var rest = lines
-      while questions > 0, isOpen(command) {
-        questions -= 1
-        guard let more = rest.popFirst(), lines.count - rest.count < longest else {
-          (command, rest) = (line, lines)
-          break
-        }
-        command += "\n" + more
-      }
-      questions -= 1
-      lines = rest
-      commands.append(command)
-    }
-    return commands
-  }
-
-  /// The most lines in one command.
-  private static let longest = 100
-
-  /// Whether the command is incomplete: it lacks a closing quote, a `done`, the end of a here-document.
-  private static func isOpen(_ command: String) -> Bool {
-    if command.hasSuffix("\\") { return true }
-    guard
-      command.contains(where: { "'\"`<({".contains($0) }) || command.contains("\n")
-        || ["if ", "for ", "while ", "until ", "case "].contains(where: command.hasPrefix),
-      let parsed = try? Program.run("env", ["LC_ALL=C", "bash", "-n"], input: Array(command.utf8))
-    else { return false }
-    return ["end of file", "end-of-file", "EOF"].contains(where: parsed.errors.contains)
-  }
-
-  /// Strips the tab prefix that bash's `fc -ln` puts before a command; nil if there is none.
-  private static func withoutTab(_ line: String) -> String? {
-    line.hasPrefix("\t ") || line.hasPrefix("\t*") ? String(line.dropFirst(2)) : nil
-  }
-
-  /// Strips the entry number of `history` and `fc -l`; nil if there is none. They never separate it from the
-  /// command with just one space.
-  private static func withoutNumber(_ line: String) -> String? {
-    let number = line.drop { $0 == " " }
-    let rest = number.drop { $0.isNumber }
-    guard number.first?.isNumber ?? false, ["  ", "\t", "*"].contains(where: rest.hasPrefix) else {
-      return nil
-    }
-    return String(rest.drop { " \t*".contains($0) })
+    return String(plain) + command[end...]
   }
 
   static func trimmed(_ text: String) -> String {

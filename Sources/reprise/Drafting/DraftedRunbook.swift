@@ -49,9 +49,20 @@ struct DraftedRunbook {
 
   // MARK: - From commands
 
-  /// - Parameter isWanted: false for a command that does not become a step but may change the shell's state.
-  mutating func add(_ typed: String, isWanted: Bool = true) {
+  /// - Parameters:
+  ///   - isWanted: false for a command that does not become a step but may change the shell's state.
+  ///   - doubt: why the command may have been misread. It then becomes a manual step.
+  mutating func add(_ typed: String, isWanted: Bool = true, doubt: String? = nil) {
     var command = secrets.hide(in: typed)
+    // A here-document has its own quoting, in which the variable would not give the password.
+    let hasPasswordInBody =
+      typed.contains("<<") && typed.drop { $0 != "\n" } != command.drop { $0 != "\n" }
+    if let reason = doubt ?? (hasPasswordInBody ? "its here-document contains a password" : nil) {
+      if TypedShell.moves(in: command.replacing("\\n", with: "\n")) > 0 { shell.losePlace() }
+      let name = unused(TypedCommand(command).name)
+      if isWanted { steps.append(Step(name: name, kind: .byHand(reason), command: command)) }
+      return
+    }
     while let rest = shell.take(command) { command = rest }
     let last = TypedShell.lastMove(command)
     command = last?.first ?? command
@@ -117,6 +128,11 @@ struct DraftedRunbook {
     return found
   }
 
+  /// Whether a step runs in a directory that the history does not record.
+  var needsStart: Bool {
+    steps.contains { !$0.isByHand && $0.before.joined().contains("${\(TypedShell.startInput):") }
+  }
+
   private func unused(_ name: String) -> String {
     var result = name
     var number = 1
@@ -135,7 +151,7 @@ struct DraftedRunbook {
     let code = steps.filter { !$0.isByHand }.map(text).joined()
     let secrets = secrets.all.filter { code.contains("${\($0)}") }
       .map { "  secret \($0) from prompt\n" }
-    var declarations: [String] = []
+    var declarations = needsStart ? ["input \(TypedShell.startInput): string"] : []
     for line in ([hosts] + steps.map(\.hosts)).compactMap({ $0?.declarations }).joined()
     where !declarations.contains(line) {
       declarations.append(line)
@@ -250,9 +266,6 @@ struct DraftedRunbook {
     guard diagnostic.isError else { return false }
     if diagnostic.code == .shellSyntax, !step.needsBash {
       steps[index].needsBash = true
-    } else if diagnostic.code == .shellSyntax, step.command.contains("\\n") {
-      // zsh's history shows the line breaks in a command as `\n`.
-      steps[index].command = step.command.replacing("\\n", with: "\n")
     } else {
       steps[index].kind = .byHand(Printable.text(diagnostic.summary))
     }

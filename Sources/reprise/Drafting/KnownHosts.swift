@@ -15,15 +15,11 @@ struct KnownHosts {
   private var users: [String: String] = [:]
 
   init(_ directory: RunbookDirectory) {
-    let site = (try? TextFile.read(Path.join(directory.path, "site.runbook")).bytes) ?? []
-    groups = site.split(separator: 0x0A).compactMap { line in
-      let words = line.split(separator: 0x20)
-      return line.starts(with: "hosts ".utf8) && words.count > 1
-        ? String(decoding: words[1], as: UTF8.self) : nil
-    }
+    let site = try? directory.read(Path.join(directory.path, "site.runbook"))
+    groups = site.map(SiteGroups.names) ?? []
     let files = TextFile.names(in: directory.path).sorted()
       .filter { [".tsv", ".csv", ".json"].contains(where: $0.hasSuffix) }
-    for declaration in [nil] + files.map({ "inventory \"\($0)\"" }) where hosts.isEmpty {
+    for declaration in [nil] + files.map({ "inventory " + Self.literal($0) }) where hosts.isEmpty {
       let found = Self.hosts(directory, declaration ?? "")
       hosts = found.map(\.name)
       for host in found { users[host.name] = host.user }
@@ -58,6 +54,12 @@ struct KnownHosts {
     return ((declaration.map { [$0] } ?? []) + ["hosts \(group) is \"\(host)\""], group)
   }
 
+  /// The text as a string of the runbook language.
+  private static func literal(_ text: String) -> String {
+    let escaped = text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+    return "\"" + escaped.replacing("$", with: "$$") + "\""
+  }
+
   /// The possible answers, as a list for a prompt.
   var list: String { Words.list(groups + ["all"] + hosts, most: 12) }
 
@@ -75,7 +77,7 @@ struct KnownHosts {
         "no group or host is called `\(unknown)`",
         help: Suggestion.help(for: unknown, among: groups + hosts) ?? known)
     }
-    let quoted = names.map { "\"\($0)\"" }.joined(separator: ", ")
+    let quoted = names.map(Self.literal).joined(separator: ", ")
     return (inventory + ["hosts chosen is \(quoted)"], "chosen")
   }
 }

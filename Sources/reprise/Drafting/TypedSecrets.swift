@@ -4,6 +4,7 @@ import Runbook
 /// file. It recognizes the common forms, not all.
 struct TypedSecrets {
   private var names: [String: String] = [:]
+  private let patterns: [Regex<AnyRegexOutput>] = SecretPatterns.compiled()
 
   /// The variable names assigned so far.
   var all: [String] { names.values.sorted() }
@@ -14,9 +15,11 @@ struct TypedSecrets {
     var result: [UInt8] = []
     var quote: UInt8?
     var index = 0
+    let matches = SecretPatterns.find(patterns, in: command)
     while index < text.count {
       let byte = text[index]
-      if let (label, length) = Self.secret(text, at: index, in: quote) {
+      let matched = matches[index].map { (label: "password", length: $0) }
+      if let (label, length) = Self.secret(text, at: index, in: quote) ?? matched {
         let value = String(decoding: text[index..<index + length], as: UTF8.self)
         let variable = "${" + name(of: value, label) + "}"
         index += length
@@ -64,7 +67,7 @@ struct TypedSecrets {
   private static let quotes = Array("\"'".utf8)
   private static let words = [
     "password", "passwd", "passphrase", "pass", "pwd", "secret", "token", "apikey", "api_key",
-    "api-key", "access_key", "access-key", "private_key", "credential",
+    "api-key", "access_key", "access-key", "private_key", "credential", "secret_key", "secret-key",
   ]
 
   /// If a secret begins at `index`, returns a label for it and its length.

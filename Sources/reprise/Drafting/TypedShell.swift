@@ -25,6 +25,16 @@ struct TypedShell {
     if let first { settings = ["cd " + Commands.quoted(first)] }
   }
 
+  /// The input that says where the commands of a history file start.
+  static let startInput: String = "start_directory"
+
+  /// A shell that starts wherever the operator says when running the draft.
+  static var startingAtInput: TypedShell {
+    var shell = TypedShell(before: [], directory: nil, last: nil)
+    shell.settings = ["cd \"${\(startInput):?}\""]
+    return shell
+  }
+
   /// The directory in which the first command was typed; nil if it can't be inferred from the current one.
   private static func start(
     of commands: [String], _ directory: String, _ last: String?
@@ -53,7 +63,11 @@ struct TypedShell {
     switch word {
     // Not tracked: a substitution may give a different directory each time.
     case "cd" where first.contains("$(") || first.contains("`"), "pushd", "popd": losePlace()
-    case "cd": move(to: words.count > 1 ? String(first.dropFirst(3)) : "~")
+    case "cd": if let target = Self.target(of: first) { move(to: target) } else { losePlace() }
+    case "exit", "logout":
+      (settings, variables) = ([], [])
+      losePlace()
+    case _ where Self.isJump(first): losePlace()
     case "export", "unset", "umask", "source", ".", "ulimit", "shopt", "set":
       settings.append(first)
     default:
@@ -67,6 +81,24 @@ struct TypedShell {
   mutating func set(_ name: String, _ line: String) {
     variables.removeAll { $0.name == name }
     variables.append((name, line))
+  }
+
+  /// The one operand of a `cd`; nil if it has options, redirections or several operands.
+  private static func target(of command: String) -> String? {
+    let words = zip(command, outer(command)).split { $0.1.isWhitespace }
+      .map { String($0.map(\.0)) }.dropFirst().prefix { !$0.hasPrefix("#") }.drop { $0 == "--" }
+    guard let target = words.first else { return "~" }
+    let isOption = target != "-" && (target.hasPrefix("-") || target.hasPrefix("+"))
+    return words.count > 1 || isOption || outer(target).contains(">") ? nil : target
+  }
+
+  /// Whether the command changes directory without `cd`: a bare directory, zoxide, autojump.
+  private static func isJump(_ command: String) -> Bool {
+    let words = command.split(separator: " ")
+    guard let first = words.first else { return false }
+    return ["z", "zi", "j", "cdh", "chdir", "prevd", "nextd", "\\cd"].contains(first)
+      || words.count == 1 && !first.contains("=")
+        && (first.hasSuffix("/") || first.allSatisfy("./~-".contains))
   }
 
   /// Records a `cd`. Consecutive ones are merged.
@@ -121,13 +153,14 @@ struct TypedShell {
 
   /// Counts the `cd`, `pushd` and `popd` in a command that may affect the shell itself.
   static func moves(in command: String) -> Int {
-    outer(command).split { " \t\n&;|{}".contains($0) }.count {
+    if isJump(command) { return 1 }
+    return outer(command).split { " \t\n&;|{}".contains($0) }.count {
       ["cd", "pushd", "popd"].contains($0)
     }
   }
 
   /// Masks everything in quotes or parentheses with `_`, leaving only the top-level syntax.
-  private static func outer(_ command: String) -> String {
+  static func outer(_ command: String) -> String {
     var quote: Character?
     var depth = 0
     var isEscaped = false
