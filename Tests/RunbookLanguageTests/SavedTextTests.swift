@@ -1,0 +1,26 @@
+import Foundation
+import Testing
+
+@testable import Runbook
+
+@Suite struct SavedTextTests {
+  @Test(
+    arguments: [String.Encoding.utf8, .utf16, .utf16BigEndian, .utf16LittleEndian, .windowsCP1252],
+    ["\n", "\r\n", "\r"])
+  func decodesWhatFoundationEncodes(_ encoding: String.Encoding, _ ending: String) throws {
+    let text = "name\nNœud “été” 5 € Ÿ\n"
+    let saved = try #require(text.replacing("\n", with: ending).data(using: encoding))
+    #expect(SavedText.normalized(Array(saved)) == Array(text.utf8))
+  }
+
+  @Test func mixedEncodingsAreRefused() throws {
+    #expect(try HostSelection(Array("name,note\na,é\nb,".utf8) + [0xE9]).codes == [.notUTF8])
+  }
+
+  @Test func noBreakSpacesSeparateTheWordsOfARunbook() {
+    let text = "runbook r {\n  step s { check `true` within 5s }\n}\n"
+    let copied = SourceFile(name: "r.runbook", text: text.replacing(" ", with: "\u{A0}"))
+    #expect(Compiler.compile(file: copied).diagnostics.isEmpty)
+    #expect(Runbook.Formatter.format(copied).text == text)
+  }
+}
