@@ -10,6 +10,8 @@ package struct HostInquiry: Sendable {
   /// Waits for the host's reports since the last call. `wake` makes it return even if there are none.
   let reports: @Sendable () async -> [HostReport]
   let wake: @Sendable () -> Void
+  /// What the host reported when `open` connected to it.
+  var facts: HostFacts?
   /// Milliseconds that the host may take beyond the probes' time limits.
   private static let grace = 30_000
 
@@ -27,7 +29,7 @@ package struct HostInquiry: Sendable {
     let made = try await transport.connect(to: host, handshake: handshake) { mailbox.put($0) }
     return HostInquiry(
       link: made.link, clock: clock, reports: { await mailbox.takeAll().compactMap(\.self) },
-      wake: { mailbox.put(nil) })
+      wake: { mailbox.put(nil) }, facts: made.facts)
   }
 
   /// - Parameter limit: the timeout in milliseconds; nil means the sum of the probes' limits plus `grace`.

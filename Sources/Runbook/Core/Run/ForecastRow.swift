@@ -33,6 +33,10 @@ package struct ForecastRow: Hashable, Sendable {
   package enum Reason: Hashable, Sendable {
     /// The given step runs first and may change what the task's guards test.
     case after(StepPath)
+    /// The given step runs at the same time and may change what the task's guards test.
+    case concurrent(StepPath)
+    /// The result depends on which parallel branch finishes first.
+    case timing
     /// The task reads an output that has no value until the given step has run.
     case output(String, StepPath)
     /// The run would stop earlier, at the given step.

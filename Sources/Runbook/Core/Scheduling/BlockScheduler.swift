@@ -199,13 +199,8 @@ struct BlockScheduler {
         pass.record(.stepFailed(instance, reason.failure))
         return .failed
       }
-      let count = max(1, pass.state.amount(size, environment: environment) ?? 1)
-      pass.record(
-        .batchesFixed(
-          instance,
-          batches: stride(from: 0, to: members.count, by: count).map {
-            Array(members[$0..<min($0 + count, members.count)])
-          }))
+      let batches = pass.state.batches(of: members, size: size, environment: environment)
+      pass.record(.batchesFixed(instance, batches: batches))
     }
     let count = pass.state.batches[instance]?.count ?? 0
     let mayFail = pass.state.amount(node.mayFail, environment: environment) ?? 0
@@ -247,5 +242,13 @@ struct BlockScheduler {
       pass.record(.stepFailed(block, .notStarted("the `when` of none of its alternatives holds")))
     }
     return .failed
+  }
+}
+
+extension RunState {
+  /// Splits the hosts of a `rolling` into its batches.
+  func batches(of members: [String], size: Amount, environment: Int) -> [[String]] {
+    let count = max(1, amount(size, environment: environment) ?? 1)
+    return stride(from: 0, to: members.count, by: count).map { Array(members[$0...].prefix(count)) }
   }
 }

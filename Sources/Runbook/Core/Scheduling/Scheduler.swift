@@ -4,12 +4,17 @@
 /// Pure: the same state and time give the same decisions.
 package enum Scheduler {
   /// Advances `state` by everything that follows from it at `now`.
-  package static func advance(_ state: inout RunState, at now: Timestamp) -> Decisions {
+  ///
+  /// - Parameter waits: false for a forecast, which takes the first answer of every check.
+  package static func advance(
+    _ state: inout RunState, at now: Timestamp, waits: Bool = true
+  ) -> Decisions {
     guard state.outcome == nil, state.description != nil else {
       return .nothing
     }
     // Moved, not copied: with a second reference the first event of a turn would copy every task.
     var pass = SchedulingPass(state: consume state, now: now)
+    pass.waits = waits
     // Each pass either records something or is the last; every event closes something that was
     // open, so the passes are bounded by what the plan holds.
     repeat {

@@ -17,6 +17,8 @@ enum Advancement: Hashable {
 struct SchedulingPass {
   var state: RunState
   let now: Timestamp
+  /// Whether `within`, `for` and `retry` apply.
+  var waits: Bool = true
   var gate: StartGate = .init()
   /// The events of this pass and of the earlier passes of the turn.
   private(set) var facts: [Fact] = []

@@ -24,6 +24,7 @@ struct TaskScheduler {
     case .inFlight:
       return follow(id, task, &pass)
     case .polling(let since, let polling):
+      guard pass.waits else { return follow(id, task, &pass) }
       return poll(id, task, since: since, polling, &pass)
     case .pausing(let until, let failure):
       guard pass.state.cancelledBy == nil else { return pass.end(id, .failed(.cancelled)) }
@@ -219,7 +220,7 @@ struct TaskScheduler {
   /// Schedules another attempt if `retry` allows one; otherwise fails the task.
   private func fail(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass) -> Advancement {
     let policy = pass.state.retryPolicy(step)
-    if pass.state.cancelledBy == nil, !isUndoing,
+    if pass.waits, pass.state.cancelledBy == nil, !isUndoing,
       let pause = policy.pause(after: pass.state.tasks[id]?.attemptsInSeries ?? 1)
     {
       pass.record(.retryScheduled(id, at: pass.now + pause, after: failure))

@@ -315,6 +315,8 @@ extension ForecastRow.Reason {
   fileprivate var text: String {
     switch self {
     case .after(let step): "before \(step) has run"
+    case .concurrent(let step): "because \(step) runs at the same time"
+    case .timing: "because it depends on which parallel branch finishes first"
     case .output(let name, let step): "before \(step) has run, which gives \(name)"
     case .blocked(let step): "as the run would stop at \(step) first"
     case .alternative: "unless the alternatives before it fail"

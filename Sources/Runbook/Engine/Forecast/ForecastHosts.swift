@@ -52,6 +52,8 @@ actor ForecastHosts {
     return made
   }
 
+  func freeBytes(on host: String?) -> Int? { inquiries[host]?.facts?.freeBytes }
+
   func close() async {
     let open = inquiries.values
     inquiries = [:]
