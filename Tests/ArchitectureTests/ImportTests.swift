@@ -48,7 +48,8 @@ struct ImportTests {
   }
 
   @Test func oneFileAboveTheStoreKnowsWhichStoreThereIs() throws {
-    let above = try Self.files(of: "reprise") + Self.files(of: "RunbookApp")
+    let above =
+      try Self.files(of: "reprise") + Self.files(of: "RunbookApp") + Self.files(of: "RunbookWeb")
     let store = Self.types(in: try Self.files(of: "RunbookStore"))
       .subtracting(Self.types(in: try Self.files(of: "RunbookStore/Coding")))
       .subtracting(Self.types(in: above, nested: true))
