@@ -67,6 +67,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case shellcheck = "R317"
   case missingFile = "R318"
   case batchSelection = "R330"
+  case contentPipeline = "R325"
 
   case inventoryHeader = "R401"
   case inventoryRow = "R402"
@@ -331,6 +332,13 @@ extension DiagnosticCode {
     `missing-tool | grep -q x` ends with 1, as if x were not there, and the guard would let \
     the action run. Ask in two steps: `x=$(docker ps) || exit 2`, then test `$x`. `pipefail` \
     does not help.
+    """,
+    .contentPipeline:
+      """
+    `grep x missing | sed …` prints nothing and exits with 0, so `write` would install an empty \
+    file. Reprise sets `pipefail` for content, but some shells (dash on Debian 12) lack it, and \
+    it stays off if a reader such as `head` or `grep -q` may exit early. Capture the first \
+    command's output in a variable, or use `#!/bin/bash` with `set -eo pipefail`.
     """,
     .outputSource:
       """
