@@ -3,19 +3,32 @@ extension ExchangeBuilder {
   func actionScript(
     _ id: TaskID, _ step: Step, _ purpose: Attempt.Purpose
   ) -> Exchange.Script? {
-    var own: Exchange.Script
-    switch step.action {
-    case .run(let code)?: return script(code, id, step)
-    case .write(_, .code(let code), _, _)?:
-      own = ActionScript.write(content: script(code, id, step), purpose)
-      // Restoring the old file does not need the secrets of the new content.
-      if purpose == .rollback { own.missing = nil }
-    case .write(_, .text, _, _)?: own = ActionScript.write(content: nil, purpose)
-    case .stash?: own = ActionScript.stash(purpose)
-    case .upload?: own = ActionScript.upload(purpose)
-    case .confirm?, nil: return nil
-    }
+    guard let action = step.action?.kind,
+      let program = purpose == .forward ? action.script : action.rollback?.undo
+    else { return nil }
+    var own = script(for: program, id, step)
+    own.readsInput = purpose == .forward && action.transfer != nil
     return step.apply.map { own.applied(by: script($0, id, step)) } ?? own
+  }
+
+  func script(for program: ActionProgram, _ id: TaskID, _ step: Step) -> Exchange.Script {
+    switch program {
+    case .runbook(let code): return script(code, id, step)
+    case .builtIn(let function, let library, let content):
+      var own = Exchange.Script(text: library.map(ActionScript.text).joined())
+      switch content {
+      case .code(let code)?:
+        let body = script(code, id, step)
+        let pipefail = code.isShell && Pipefail.suits(body.text)
+        own.text += ActionScript.function(
+          "content", body, code: "reprise_content", pipefail: pipefail)
+        (own.secrets, own.missing) = (body.secrets, body.missing)
+      case .text?: own.text += #"content() { printf '%s' "$reprise_content"; }"#
+      case nil: break
+      }
+      own.text += "\n" + function
+      return own
+    }
   }
 
   /// The environment for an `apply`, and for the file actions that mark it as pending.
@@ -33,58 +46,28 @@ extension ExchangeBuilder {
 
   /// The script that reports whether and how the action would change its file.
   func difference(_ id: TaskID, _ step: Step, isLocal: Bool) -> Exchange.Script? {
-    switch step.action {
-    case .write(_, .code(let code), _, _)?:
-      ActionScript.difference(content: script(code, id, step))
-    case .write(_, .text, _, _)?: ActionScript.difference(content: nil)
-    case .upload?:
-      isLocal ? ActionScript.difference(content: nil) : ActionScript.uploadDifference
-    case .run?, .stash?, .confirm?, nil: nil
-    }
+    step.action?.kind.preview(hasLocalText: isLocal).map { script(for: $0, id, step) }
   }
 
-  /// The parameters of `write`, `stash` and `upload`, passed as environment variables like all values.
+  /// The parameters of a built-in action, passed as environment variables like all values.
   func actionValues(_ id: TaskID, _ step: Step) -> [String: String] {
-    func text(_ template: Template) -> String {
-      state.text(template, for: id, environment: step.environment)
+    guard let action = step.action?.kind else { return [:] }
+    var values = action.values(
+      ActionContext(
+        text: { state.text($0, for: id, environment: step.environment) },
+        mentionsSecret: { !script($0, id, step).secrets.isEmpty },
+        transferred: localPath(of: id).flatMap { state.files[FileSlot(step: id.step, path: $0)] }))
+    if action.rollback != nil {
+      values["reprise_mark"] = state.mark(of: id)
+      values["reprise_done"] = hasLeftSomething(id) ? "yes" : ""
+      values["reprise_idle"] = ""
     }
-    let mark = state.mark(of: id)
-    let done = hasLeftSomething(id) ? "yes" : ""
-    switch step.action {
-    case .write(let path, let content, let mode, let owner)?:
-      var values = [
-        "reprise_path": text(path), "reprise_mode": mode ?? "", "reprise_owner": owner ?? "",
-        "reprise_mark": mark, "reprise_closed": "", "reprise_idle": "", "reprise_done": done,
-      ]
-      switch content {
-      case .text(let template): values["reprise_content"] = text(template)
-      case .code(let code):
-        values["reprise_content"] = code.interpreter == nil ? nil : code.text
-        if writesSecret(id, step) { values["reprise_closed"] = "o-rwx" }
-      }
-      return values
-    case .stash(let globs, let to)?:
-      return [
-        "reprise_globs": globs.map(text).joined(separator: "\n"),
-        "reprise_to": to.map(text) ?? "", "reprise_mark": mark, "reprise_idle": "",
-        "reprise_done": done,
-      ]
-    case .upload(let local, let path, let mode, let owner)?:
-      let digest = localPath(of: id).flatMap { state.files[FileSlot(step: id.step, path: $0)] }
-      return [
-        "reprise_path": text(path), "reprise_mode": mode ?? "", "reprise_owner": owner ?? "",
-        "reprise_mark": mark, "reprise_idle": "", "reprise_done": done,
-        "reprise_local": text(local),
-        "reprise_closed": digest?.mode.map(Self.closed) ?? "",
-        "reprise_size": String(digest?.size ?? 0), "reprise_sha256": digest?.sha256 ?? "",
-      ]
-    case .run?, .confirm?, nil: return [:]
-    }
+    return values
   }
 
-  /// Whether the step is a `write` whose content code mentions a secret.
+  /// Whether the step installs a file whose content code mentions a secret.
   func writesSecret(_ id: TaskID, _ step: Step) -> Bool {
-    guard case .write(_, .code(let code), _, _)? = step.action else { return false }
+    guard step.action?.file != nil, let code = step.action?.code else { return false }
     return !script(code, id, step).secrets.isEmpty
   }
 
@@ -98,20 +81,14 @@ extension ExchangeBuilder {
       && !earlier.contains { $0.attempt.purpose == .rollback && $0.end?.status == nil }
   }
 
-  /// The `chmod` argument that denies access to group and others if they can't read the source file.
-  private static func closed(by mode: Int) -> String {
-    [mode & 0o040 == 0 ? "g-rwx" : nil, mode & 0o004 == 0 ? "o-rwx" : nil].compactMap { $0 }
-      .joined(separator: ",")
-  }
-
   /// The exchange that lists or permanently deletes the files that a task's `stash` moved aside.
   package func kept(of id: TaskID, key: String, isPurge: Bool, limit: Int) -> Exchange? {
-    keptExchange(of: id, key: key, isPurge ? .purge : .list, limit: limit)
+    keptExchange(of: id, key: key, limit: limit) { isPurge ? $0.purge : $0.list }
   }
 
   /// The exchange that checks whether a task's files are still as its action left them.
   func comparison(of id: TaskID, key: String, now: Timestamp) -> Exchange? {
-    var exchange = keptExchange(of: id, key: key, .compare, limit: Self.checksumLimit)
+    var exchange = keptExchange(of: id, key: key, limit: Self.checksumLimit) { $0.compare }
     exchange?.environment["reprise_idle"] = periods(after: id, until: now).map { period in
       [period.lowerBound, period.upperBound]
         .map { String(now.milliseconds - $0.milliseconds) }.joined(separator: ":")
@@ -120,18 +97,17 @@ extension ExchangeBuilder {
   }
 
   private func keptExchange(
-    of id: TaskID, key: String, _ question: ActionScript.KeptQuestion, limit: Int
+    of id: TaskID, key: String, limit: Int, _ select: (BuiltInRollback) -> ActionProgram?
   ) -> Exchange? {
     guard let step = state.index.step(id.step),
-      let script = ActionScript.kept(by: step.action, question)
+      let program = step.action?.kind.rollback.flatMap(select)
     else { return nil }
-    let probe = Exchange.Probe(stage: .require, index: 0, script: script, limit: limit)
+    let probe = Exchange.Probe(
+      stage: .require, index: 0, script: script(for: program, id, step), limit: limit)
     return exchange(key, [.probe(probe)], id, step, attempt: 1)
   }
 
-  /// The periods in which the run itself may have changed a task's files. For `write` and `upload`: while
-  /// later tasks ran on that host or locally. For `stash`: whenever the run was active afterwards, because a
-  /// service that the run started, from any host, keeps writing to the emptied directory.
+  /// The periods in which the run itself may have changed a task's files.
   private func periods(after id: TaskID, until now: Timestamp) -> [ClosedRange<Timestamp>] {
     func last(_ task: TaskState) -> ClosedRange<Timestamp>? {
       let key = task.attempts.last { state.attempts[$0]?.attempt.purpose == .forward }
@@ -141,7 +117,7 @@ extension ExchangeBuilder {
       return attempt.startedAt...max(attempt.startedAt, end)
     }
     guard let own = state.tasks[id].flatMap(last) else { return [] }
-    if case .stash? = state.index.step(id.step)?.action {
+    if state.index.step(id.step)?.action?.rollback?.ownChanges == .whileRunIsActive {
       let ends = state.tasks.values.filter { $0.id.step == id.step }.compactMap(\.endedAt)
       var periods = state.workPeriods
         .filter { $0.upperBound > ends.max() ?? own.upperBound }.suffix(100)
@@ -161,47 +137,27 @@ extension ExchangeBuilder {
   }
 }
 
-/// The scripts of the built-in actions. They are real shell files, so that shellcheck and the tests read the
-/// same code that hosts run.
+/// The engine's own scripts. They are real shell files, so that shellcheck and the tests read the same code that
+/// hosts run.
 enum ActionScript {
-  /// - Parameter content: prints the content; nil: `$reprise_content` is the content.
-  static func write(content: Exchange.Script?, _ purpose: Attempt.Purpose) -> Exchange.Script {
-    write(content, writeText, purpose == .forward ? "reprise_write" : "reprise_undo_write")
-  }
-
-  /// Reports whether and how a `write` would change the file. Exit status 0 means no change.
-  static func difference(content: Exchange.Script?) -> Exchange.Script {
-    write(content, writeText + text(PackageResources.difference_sh), "reprise_foresee")
-  }
-
-  /// Like `difference`, for an `upload` that is compared by checksum only.
-  static var uploadDifference: Exchange.Script {
-    Exchange.Script(
-      text: uploadText + text(PackageResources.difference_sh) + "reprise_foresee_bytes")
-  }
-
-  private static func write(
-    _ content: Exchange.Script?, _ text: String, _ call: String
-  ) -> Exchange.Script {
-    let own =
-      content.map { function("content", $0, code: "reprise_content") }
-      ?? #"content() { printf '%s' "$reprise_content"; }"#
-    return Exchange.Script(
-      text: text + own + "\n" + call, secrets: content?.secrets ?? [:], missing: content?.missing)
-  }
-
   /// Wraps runbook code in a shell function. Code with its own interpreter is read from `variable`.
+  ///
+  /// - Parameter pipefail: sets that option if the host's shell has it.
   fileprivate static func function(
-    _ name: String, _ script: Exchange.Script, code variable: String
+    _ name: String, _ script: Exchange.Script, code variable: String, pipefail: Bool = false
   ) -> String {
-    guard let interpreter = script.interpreter else { return "\(name)() (\n\(script.text)\n)" }
+    guard let interpreter = script.interpreter else {
+      let option = pipefail ? " if (set -o pipefail) 2> /dev/null; then set -o pipefail; fi" : ""
+      return "\(name)() (\(option)\n\(script.text)\n)"
+    }
+    let option = pipefail ? "$(\(interpreter) -o pipefail -c 'echo -o pipefail' 2> /dev/null) " : ""
     return """
       \(name)() (
         _code=$(mktemp)
         trap 'rm -f -- "$_code"' EXIT
         trap 'exit 143' HUP TERM
         printf '%s\\n' "$\(variable)" > "$_code"
-        \(interpreter) "$_code"
+        \(interpreter) \(option)"$_code"
       )
       """
   }
@@ -211,57 +167,10 @@ enum ActionScript {
     Exchange.Script(text: text(PackageResources.files_sh) + ":").applied(by: script)
   }
 
-  static func stash(_ purpose: Attempt.Purpose) -> Exchange.Script {
-    let call = purpose == .forward ? "reprise_stash" : "reprise_unstash"
-    return Exchange.Script(text: stashText + call)
-  }
-
-  /// Like `write`, with the bytes that were transferred for the attempt as content.
-  static func upload(_ purpose: Attempt.Purpose) -> Exchange.Script {
-    let call = purpose == .forward ? "reprise_upload" : "reprise_undo_write"
-    var script = Exchange.Script(text: uploadText + call)
-    script.readsInput = purpose == .forward
-    return script
-  }
-
-  /// Exits with 0 if the file must be transferred, 1 if the host already has it.
-  static var uploadWanted: Exchange.Script {
-    Exchange.Script(text: uploadText + "reprise_upload_wanted")
-  }
-
-  private static var writeText: String {
-    text(PackageResources.files_sh) + text(PackageResources.inode_sh)
-      + text(PackageResources.write_sh)
-  }
-  private static var uploadText: String { writeText + text(PackageResources.upload_sh) }
-  private static var stashText: String {
-    text(PackageResources.files_sh) + text(PackageResources.stash_sh)
-  }
-
   static func lock(isRelease: Bool) -> Exchange.Script {
     Exchange.Script(
       text: text(PackageResources.files_sh) + text(PackageResources.lock_sh)
         + (isRelease ? "reprise_unlock" : "reprise_lock"))
-  }
-
-  /// An operation on the files that an action replaced or moved aside.
-  enum KeptQuestion: String {
-    /// Exits with 1 and names the files that are no longer as the action left them.
-    case compare
-    /// Lists what `stash` moved aside. `left.sh` lists the backups of `write` and `upload`.
-    case list
-    /// Permanently deletes what `stash` moved aside.
-    case purge
-  }
-
-  /// Nil if the action does not support the operation.
-  static func kept(by action: Action?, _ question: KeptQuestion) -> Exchange.Script? {
-    switch action {
-    case .write?, .upload?:
-      question == .compare ? Exchange.Script(text: writeText + "reprise_compare_write") : nil
-    case .stash?: Exchange.Script(text: stashText + "reprise_\(question)_stash")
-    case .run?, .confirm?, nil: nil
-    }
   }
 
   /// - Parameter call: a function of `left.sh`.
@@ -283,7 +192,9 @@ enum ActionScript {
     return "reprise-\(run)-" + String(name.map { $0 == "/" ? "." : $0 })
   }
 
-  private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+  fileprivate static func text(_ bytes: [UInt8]) -> String {
+    String(decoding: bytes, as: UTF8.self)
+  }
 }
 
 extension Exchange.Script {

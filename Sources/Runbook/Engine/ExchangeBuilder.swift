@@ -80,7 +80,7 @@ package struct ExchangeBuilder {
       .probe(
         Exchange.Probe(
           stage: .unless, index: step.unless.count, script: difference,
-          limit: step.isUpload ? Self.checksumLimit : Self.defaultLimit)))
+          limit: step.action?.transfer != nil ? Self.checksumLimit : Self.defaultLimit)))
     var exchange = exchange(key, items, id, step, attempt: 1)
     exchange.environment["reprise_context"] = String(FileDifference.context(vault.redactor))
     if let localText { exchange.environment["reprise_content"] = localText }
@@ -89,7 +89,7 @@ package struct ExchangeBuilder {
 
   /// The local file that a task uploads, as an absolute path; nil for any other task.
   package func localPath(of id: TaskID) -> String? {
-    guard let step = state.index.step(id.step), case .upload(let local, _, _, _)? = step.action
+    guard let step = state.index.step(id.step), let local = step.action?.transfer?.localPath
     else {
       return nil
     }
@@ -99,10 +99,12 @@ package struct ExchangeBuilder {
 
   /// The probes that precede an upload's transfer. The verdict is `complete` if the host needs the file.
   package func uploadQuestions(for id: TaskID, key: String) -> Exchange? {
-    guard let step = state.index.step(id.step) else { return nil }
+    guard let step = state.index.step(id.step), let transfer = step.action?.transfer else {
+      return nil
+    }
     let items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
     let isWanted = Exchange.Probe(
-      stage: .require, index: step.requires.count, script: ActionScript.uploadWanted,
+      stage: .require, index: step.requires.count, script: script(for: transfer.isNeeded, id, step),
       limit: Self.checksumLimit)
     return exchange(
       key, items + [.probe(isWanted)], id, step, attempt: 1)

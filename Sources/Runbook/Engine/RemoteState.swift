@@ -128,7 +128,7 @@ extension RunState {
   /// that were in its way.
   package var keeping: [TaskID] {
     tasks.values.filter { task in
-      task.isTouched && ActionScript.kept(by: index.step(task.id.step)?.action, .compare) != nil
+      task.isTouched && index.step(task.id.step)?.action?.rollback != nil
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
@@ -143,7 +143,7 @@ extension RunState {
   package var keepingUsers: Set<String?> {
     let hosts: [String?] = [nil] + binding.hosts.map(\.name)
     return Set(
-      index.steps.filter { ActionScript.kept(by: $0.action, .compare) != nil }
+      index.steps.filter { $0.action?.rollback != nil }
         .flatMap { step in hosts.map { user(of: TaskID(step.path, host: $0)) } })
   }
 

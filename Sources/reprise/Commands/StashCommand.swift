@@ -109,7 +109,7 @@ struct StashCommand: Command {
     var owners: [String: (id: TaskID, run: String)] = [:]
     var users: Set<String?> = []
     for (run, id) in tasks {
-      if case .stash? = run.index.step(id.step)?.action {
+      if run.index.step(id.step)?.action?.rollback?.list != nil {
         let entries = try await RemoteState.stash(of: id, run, host)
         if purge, !entries.isEmpty {
           _ = try await RemoteState.stash(of: id, run, host, purges: true)

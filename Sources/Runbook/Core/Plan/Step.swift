@@ -99,7 +99,8 @@ extension Step {
   /// The step can be rolled back while in doubt: its rollback finds out on the host how far the action got,
   /// or does not need to know.
   var canBeUndoneAsItIs: Bool {
-    rerunIfInterrupted || rollback == .byAction || isApply ?? false
+    if rollback == .byAction, action?.recovery == .undoableAtAnyPoint { return true }
+    return rerunIfInterrupted || isApply ?? false
   }
 
   /// The text of the step's `confirm`.

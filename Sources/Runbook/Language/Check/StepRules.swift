@@ -2,7 +2,7 @@
 struct StepRules: FilePass {
   let scope: FileScope
 
-  func checkForms(of step: StepSyntax) {
+  func checkForms(of step: StepSyntax, _ lowered: Action?) {
     let isEmpty =
       step.action == nil && step.requires.isEmpty && step.checks.isEmpty && step.rollback == nil
       && step.outputs.isEmpty && step.unless.isEmpty
@@ -17,12 +17,9 @@ struct StepRules: FilePass {
         .missingRollback, "step `\(step.name.text)` has no rollback", keyword,
         help: "add `rollback` with the code that undoes it, or `no rollback \"why\"`")
     }
-    checkRollback(of: step)
-    if let apply = step.apply {
-      switch step.action {
-      case .write?, .upload?, .stash?: break
-      case .run?, .confirm?, nil: reportNothingToApply(apply, "this step changes no files")
-      }
+    checkRollback(of: step, undoesItself: lowered?.rollback != nil)
+    if let apply = step.apply, lowered?.changesFiles != true {
+      reportNothingToApply(apply, "this step changes no files")
     }
     if let action = step.action {
       if case .run = action { return }
@@ -65,21 +62,17 @@ struct StepRules: FilePass {
     }
   }
 
-  private func checkRollback(of step: StepSyntax) {
+  private func checkRollback(of step: StepSyntax, undoesItself: Bool) {
     guard let rollback = step.rollback, let keyword = rollback.keyword else { return }
     var isRefused = false
     if case .refused = rollback { isRefused = true }
     if case .byAction = rollback {
-      switch step.action {
-      case .write?, .stash?, .upload?: return
-      case .run?, .confirm?, nil:
-        return report(
-          .missingRollback, "this `rollback at end` has no code", keyword,
-          help: "write `rollback at end CODE`")
-      }
+      if undoesItself { return }
+      return report(
+        .missingRollback, "this `rollback at end` has no code", keyword,
+        help: "write `rollback at end CODE`")
     }
     switch step.action {
-    case .run?: return
     case nil:
       guard isRefused else { return }
       report(
@@ -88,8 +81,8 @@ struct StepRules: FilePass {
     case .confirm?:
       report(
         .needlessRollback, "there is nothing to undo in a `confirm`", keyword, help: "remove it")
-    case .write?, .stash?, .upload?:
-      guard !isRefused else { return }
+    case _?:
+      guard undoesItself, !isRefused else { return }
       report(
         .needlessRollback,
         "`\(scope.file.text(step.action?.keyword ?? keyword))` has a built-in rollback",

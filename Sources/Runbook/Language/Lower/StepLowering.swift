@@ -18,7 +18,7 @@ struct StepLowering: FilePass {
     let unless = checkLowering.lower(syntax.unless, role: .openGuard, context)
     let action = syntax.action.map { actionLowering.lower($0, context) }
     let checks = checkLowering.lower(syntax.checks, role: .check, context)
-    let rollback = lower(syntax.rollback, of: syntax, context)
+    let rollback = lower(syntax.rollback, of: action, context)
     let outputs = syntax.outputs.map { lower($0, of: syntax, path: path, context) }
     let retry = syntax.retry.map { retry in
       Retry(
@@ -34,7 +34,7 @@ struct StepLowering: FilePass {
     if user != nil, case .secret? = symbols.values[SecretDeclaration.sudoPassword]?.kind {
       _ = symbols.use(SecretDeclaration.sudoPassword)
     }
-    if !syntax.isDamaged { stepRules.checkForms(of: syntax) }
+    if !syntax.isDamaged { stepRules.checkForms(of: syntax, action) }
     position.leave()
     var step = Step(
       path: path, name: syntax.name.text, title: title, documentation: syntax.documentation,
@@ -52,7 +52,7 @@ struct StepLowering: FilePass {
   }
 
   func lower(
-    _ rollback: RollbackSyntax?, of step: StepSyntax, _ context: ReadingContext
+    _ rollback: RollbackSyntax?, of action: Action?, _ context: ReadingContext
   ) -> Rollback {
     switch rollback {
     case .code(let code, let checks, _)?:
@@ -62,11 +62,7 @@ struct StepLowering: FilePass {
       literalRules.checkText(reason, "the reason")
       return .refused(valueLowering.plainText(reason) ?? "")
     case .damaged?: return .notNeeded
-    case .byAction?, nil:
-      switch step.action {
-      case .write?, .stash?, .upload?: return .byAction
-      case .run?, .confirm?, nil: return .notNeeded
-      }
+    case .byAction?, nil: return action?.rollback == nil ? .notNeeded : .byAction
     }
   }
 

@@ -1,0 +1,32 @@
+/// What all actions share that replace one file through `write.sh`.
+struct FileDestination: Sendable {
+  static let library: [[UInt8]] = [
+    PackageResources.files_sh, PackageResources.inode_sh, PackageResources.write_sh,
+  ]
+  static let rollback: BuiltInRollback = BuiltInRollback(
+    undo: .builtIn("reprise_undo_write", library: library),
+    compare: .builtIn("reprise_compare_write", library: library),
+    ownChanges: .duringLaterTasksOnHost)
+
+  static func preview(of content: Action.Content) -> ActionProgram {
+    .builtIn(
+      "reprise_foresee", library: library + [PackageResources.difference_sh], content: content)
+  }
+
+  let path: Template
+  let mode: String?
+  let owner: String?
+
+  /// `mode` and `owner` as source text.
+  var options: [String] {
+    [mode.map { "mode " + $0 }, owner.map { "owner " + $0 }].compactMap(\.self)
+  }
+
+  /// - Parameter restriction: a `chmod` argument that applies if the step gives no mode.
+  func values(_ context: ActionContext, restriction: String) -> [String: String] {
+    [
+      "reprise_path": context.text(path), "reprise_mode": mode ?? "", "reprise_owner": owner ?? "",
+      "reprise_closed": restriction,
+    ]
+  }
+}

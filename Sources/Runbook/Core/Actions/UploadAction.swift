@@ -1,0 +1,50 @@
+/// `upload "LOCAL" to "PATH"`
+struct UploadAction: ActionKind {
+  private static let library: [[UInt8]] = FileDestination.library + [PackageResources.upload_sh]
+
+  let local: Template
+  let destination: FileDestination
+
+  var name: String { "upload" }
+  var source: String {
+    ([local.source, "to", destination.path.source] + destination.options).joined(separator: " ")
+  }
+  var line: String { "upload to " + destination.path.source }
+  var deed: String? { "uploads a file" }
+  var templates: [Template] { [local, destination.path] }
+  var file: Template? { destination.path }
+  var transfer: FileTransfer? {
+    FileTransfer(
+      localPath: local, isNeeded: .builtIn("reprise_upload_wanted", library: Self.library))
+  }
+
+  var script: ActionProgram? { .builtIn("reprise_upload", library: Self.library) }
+
+  func values(_ context: ActionContext) -> [String: String] {
+    let digest = context.transferred
+    var values = destination.values(context, restriction: digest?.mode.map(Self.restriction) ?? "")
+    values["reprise_local"] = context.text(local)
+    values["reprise_size"] = String(digest?.size ?? 0)
+    values["reprise_sha256"] = digest?.sha256 ?? ""
+    return values
+  }
+
+  func forecast(_ text: (Template) -> String) -> String? {
+    "upload \(text(local)) to \(text(destination.path))"
+  }
+
+  func preview(hasLocalText: Bool) -> ActionProgram? {
+    hasLocalText
+      ? FileDestination.preview(of: .text(Template(text: "")))
+      : .builtIn("reprise_foresee_bytes", library: Self.library + [PackageResources.difference_sh])
+  }
+
+  var rollback: BuiltInRollback? { FileDestination.rollback }
+  var recovery: RecoveryRule { .undoableAtAnyPoint }
+
+  /// The `chmod` argument that denies access to group and others if they can't read the source file.
+  private static func restriction(by mode: Int) -> String {
+    let clauses: [String?] = [mode & 0o040 == 0 ? "g-rwx" : nil, mode & 0o004 == 0 ? "o-rwx" : nil]
+    return clauses.compactMap(\.self).joined(separator: ",")
+  }
+}

@@ -1,0 +1,37 @@
+/// `write "PATH" { content … }`
+struct WriteAction: ActionKind {
+  let content: Action.Content
+  let destination: FileDestination
+
+  var name: String { "write" }
+  var source: String {
+    let lines: [String] = templates.map(\.source) + [code?.text].compactMap(\.self)
+    return (lines + destination.options).joined(separator: "\n")
+  }
+  var line: String { "write " + destination.path.source }
+  var deed: String? { "writes a file" }
+  var code: Code? { if case .code(let code) = content { code } else { nil } }
+  var templates: [Template] {
+    if case .text(let text) = content { [destination.path, text] } else { [destination.path] }
+  }
+  var file: Template? { destination.path }
+
+  var script: ActionProgram? {
+    .builtIn("reprise_write", library: FileDestination.library, content: content)
+  }
+
+  func values(_ context: ActionContext) -> [String: String] {
+    let hasSecret = code.map(context.mentionsSecret) ?? false
+    var values = destination.values(context, restriction: hasSecret ? "o-rwx" : "")
+    switch content {
+    case .text(let template): values["reprise_content"] = context.text(template)
+    case .code(let code): values["reprise_content"] = code.interpreter == nil ? nil : code.text
+    }
+    return values
+  }
+
+  func forecast(_ text: (Template) -> String) -> String? { "write " + text(destination.path) }
+  func preview(hasLocalText: Bool) -> ActionProgram? { FileDestination.preview(of: content) }
+  var rollback: BuiltInRollback? { FileDestination.rollback }
+  var recovery: RecoveryRule { .undoableAtAnyPoint }
+}
