@@ -418,7 +418,8 @@ struct PlanTests {
     .timeLimit(.minutes(2)), .enabled(if: geteuid() == 0, "needs root: files of another user"))
   func rootIsToldWhatTheStepWouldRefuse() async throws {
     try await Site.run(hosts: 1) { site in
-      try site.shell("mkdir -p marks/theirs/etc; chown nobody marks/theirs; chmod 755 .")
+      try site.shell("mkdir -p marks/theirs/real; chown nobody marks/theirs; chmod 755 .")
+      try site.shell("ln -s real marks/theirs/etc")
       try site.writeRunbook(
         "work", #"step put on all { write "$marks/theirs/etc/f" { content "new\n" } }"#)
       #expect(try await verdicts(site, status: 1) == ["put@h1": "stops"])

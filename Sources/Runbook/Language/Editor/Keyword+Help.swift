@@ -25,8 +25,8 @@ extension Keyword {
       ("lock \"TEXT\" [on GROUP]", "Held for the whole run.")
     case .report:
       (
-        "report \"PATH\" [section \"S\"] [language en | fr] [on GROUP]",
-        "Written whenever the run ends or stops."
+        "report \"PATH\" [section \"S\"] [language en | fr] [on GROUP] [summary \"NAME\", …]",
+        "Written whenever the run ends or stops. With `summary`: one screen, with these outputs and tests."
       )
     case .notify:
       (
