@@ -93,7 +93,7 @@ struct TestedRunbook {
   private static func missingInputs(_ test: TestCase, _ plan: Plan) -> [RehearsalFinding] {
     plan.inputs.filter { $0.defaultValue == nil && test.inputs[$0.name] == nil }.map { input in
       RehearsalFinding(
-        text: "nobody says what the input `\(input.name)` is",
+        text: "the test gives no value for input `\(input.name)`",
         remedy: "input \(input.name) = \(input.type == .string ? "\"…\"" : "…")")
     }
   }
@@ -126,7 +126,7 @@ struct TestedRunbook {
     if let examination = test.examination, examination.interruptions > 0 {
       var text = "; interrupted \(Words.count(examination.interruptions, "time"))"
       if examination.leftOut > 0 {
-        text += ", not at \(examination.leftOut) of its \(examination.run.facts.count) events"
+        text += ", skipping \(examination.leftOut) of its \(examination.run.facts.count) events"
       }
       line.append(text, .quiet)
     }
@@ -138,7 +138,7 @@ struct TestedRunbook {
     guard !isOnHosts, test.test.origin == plan?.origin,
       test.examination?.interruptions ?? 0 == 0
     else { return [] }
-    return [Line("    say so in tests/\(name).test: test NAME { … } (\(Documents.rehearsing))")]
+    return [Line("    set it in tests/\(name).test: test NAME { … } (\(Documents.rehearsing))")]
   }
 
   private static func lines(_ finding: RehearsalFinding, _ state: ShownState) -> [Line] {

@@ -115,12 +115,12 @@ extension DiagnosticCode {
     """,
     .inventoryRow:
       """
-    A row has as many fields as the header. It is an error where a group selects the row, \
-    else one warning for all of them.
+    A row must have as many fields as the header. A bad row is an error if a group selects it; \
+    otherwise all bad rows share one warning.
     """,
     .duplicateHost:
       """
-    A host stands once in the inventory: a step would otherwise run on it twice.
+    Each host may appear only once in the inventory; otherwise a step would run on it twice.
     """,
     .missingAddress:
       """
@@ -129,18 +129,17 @@ extension DiagnosticCode {
     """,
     .unknownHost:
       """
-    `hosts NAME is "h"` names hosts as the inventory does, in the column that is declared as \
-    `name`.
+    `hosts NAME is "h"` must use the host names in the inventory's `name` column.
     """,
     .emptyGroup:
       """
-    No row of the inventory satisfies the condition. A step on no host would do nothing and \
-    look as if it had succeeded.
+    No host in the inventory matches the condition. A step without hosts would do nothing and \
+    still appear to succeed.
     """,
     .unknownColumn:
       """
-    The inventory has no such column. Names of columns are lower-cased, and all but letters \
-    and digits becomes `_`.
+    The inventory has no such column. Column names are lower-cased, and every character other \
+    than a letter or digit becomes `_`.
     """,
     .badPort:
       """
@@ -152,7 +151,7 @@ extension DiagnosticCode {
     """,
     .skippedRows:
       """
-    Some rows make no usable host. No group selects them, so the run does not need them.
+    Some rows do not describe a valid host. No group selects them, so the run is not affected.
     """,
     .noInventory:
       """
@@ -161,7 +160,7 @@ extension DiagnosticCode {
     """,
     .badHostName:
       """
-    Names of hosts are one word: they stand in lists separated by blanks, in paths and in \
+    A host name must be one word, because it is used in space-separated lists, paths and \
     commands.
     """,
     .ansibleSource:
@@ -191,8 +190,8 @@ extension DiagnosticCode {
     """,
     .badInput:
       """
-    The value does not have the type of the input: `true` or `false`, a whole number, or a \
-    number with one of the units `ms`, `s`, `m`, `h`.
+    The value does not match the input's type: `true` or `false`, an integer, or a number with \
+    one of the units `ms`, `s`, `m`, `h`.
     """,
   ]
 }
@@ -202,8 +201,8 @@ extension DiagnosticCode {
   static let names: [DiagnosticCode: String] = [
     .unknownName:
       """
-    Nothing of this name is declared in this file or in site.runbook. A part sees its \
-    parameters, its own declarations and the site's, not those of the runbook that uses it.
+    This name is not declared in this file or in site.runbook. A part sees its parameters, its \
+    own declarations and the site's, but not those of the runbook that uses it.
     """,
     .unknownGroup:
       """
@@ -212,8 +211,8 @@ extension DiagnosticCode {
     """,
     .unknownStep:
       """
-    `after` names statements of the same `parallel` block. Elsewhere the order of reading is \
-    the order of execution.
+    `after` refers to statements in the same `parallel` block. Elsewhere, statements run in the \
+    order written.
     """,
     .unknownPart:
       """
@@ -221,36 +220,35 @@ extension DiagnosticCode {
     """,
     .unknownVariable:
       """
-    Code reads a lower-case variable that no declaration gives and that the code itself \
-    never sets. It would be empty, or end the code, on the host. Write `${name:-}` where it \
-    may be unset; upper-case names are the host's own.
+    The code reads a lower-case variable that is neither declared nor assigned. On the host it \
+    would be empty or abort the script. Write `${name:-}` if it may be unset. Upper-case names \
+    are assumed to come from the host's environment.
     """,
     .twoMeanings:
       """
-    Every name means one thing in a file. A group `db` also takes `db_addresses`, an output \
-    `x` of several hosts also `x_by_host`; the site's names are seen in every file.
+    A name can be declared only once in a file. A group `db` also declares `db_addresses`, and a \
+    per-host output `x` also declares `x_by_host`. The site's names are visible in every file.
     """,
     .duplicateStep:
       """
-    Names of steps, phases and uses are unique in the phase or file around them, since their \
-    path is how a run, its history and `resume` speak of them. Use a part twice with `as \
-    NAME`.
+    Names of steps, phases and uses must be unique in the enclosing phase or file, because the \
+    history and `resume` identify them by path. To use a part twice, add `as NAME`.
     """,
     .reservedName:
       """
-    `and or not in true false` are words of the language, `host`, `host_…` and `reprise_…` \
-    are set by the engine, and `on failure` would be read wrongly if a group had that name.
+    `and or not in true false` are reserved words, and `host`, `host_…` and `reprise_…` are \
+    built-in variables. A group named `failure` would make `on failure` ambiguous.
     """,
     .unused:
       """
-    An input, secret, group or parameter that nothing reads is a mistake or a leftover: \
-    whoever gives it would think that it does something. It counts as used where it stands \
-    in an expression, a reference, a string, or as a word in code.
+    An unused input, secret, group or parameter is misleading: whoever sets it expects an \
+    effect. A name counts as used if it appears in an expression, a reference or a string, or as \
+    a word in code.
     """,
     .wrongKind:
       """
-    The name is known and is something else. Secrets are read only in code, amounts are \
-    literals or inputs, groups are declared with `hosts`.
+    The name exists but can't be used here. Secrets can be read only in code, counts and \
+    durations must be literals or inputs, and groups must be declared with `hosts`.
     """,
     .orderCycle:
       """
@@ -258,42 +256,42 @@ extension DiagnosticCode {
     """,
     .partCycle:
       """
-    A part never uses itself, neither directly nor through others: it would have no end.
+    A part can't use itself, directly or through other parts: the expansion would never end.
     """,
     .tooLarge:
       """
-    There is a bound on the size of a file and of a plan, so that a part that multiplies \
-    itself is found here and not by running out of memory.
+    Files and plans have size limits, so that oversized input fails here instead of exhausting \
+    memory. docs/limits.md lists them.
     """,
     .noHost:
       """
-    `$host` and what begins with `$host_` are the host on which a step runs. A step without \
-    `on` runs on the machine of the engine, and `when` is asked once for all hosts.
+    `$host` and `$host_…` describe the host that a step runs on. A step without `on` runs \
+    locally, and `when` is evaluated once for all hosts, so neither has a host.
     """,
     .badArgument:
       """
-    A `use` gives each parameter of the part once: `use part(name: value, other)`, where \
-    `other` alone means `other: other`.
+    A `use` must pass each parameter of the part exactly once: `use part(name: value, other)`, \
+    where `other` is short for `other: other`.
     """,
     .typeMismatch:
       """
-    Values are strings, numbers, truths or durations, and never turned into each other. A \
-    column of an inventory is a string: compare it with text in double quotes.
+    Values are strings, integers, booleans or durations, and are never converted implicitly. An \
+    inventory column is a string: compare it with text in double quotes.
     """,
     .notACondition:
       """
-    `when`, `where` and a check that is an expression are true or false. Compare the value \
-    with something.
+    The expression in `when`, `where` or a check must be a boolean. Compare the value with \
+    something.
     """,
     .outOfRange:
       """
-    The value can't mean anything here: less than one attempt, no time at all, a mode that \
-    no file has.
+    The value is not valid here: for example zero attempts, a zero duration or a malformed file \
+    mode.
     """,
     .literalNeeded:
       """
-    This text is read before any value is known, so no name can stand in it. `$$` is a \
-    dollar.
+    This string is read before any values are known, so it can't contain variables. Write `$$` \
+    for a dollar sign.
     """,
   ]
 }
@@ -303,35 +301,35 @@ extension DiagnosticCode {
   static let steps: [DiagnosticCode: String] = [
     .severalActions:
       """
-    A step has one action, so that each is checkpointed by itself and is never repeated \
-    because another failed.
+    A step has only one action, so that each action is checkpointed and is never repeated \
+    because another one failed.
     """,
     .missingRollback:
       """
-    Every `run` says how it is undone, or says why it is not: `rollback` with code, or `no \
-    rollback "why"`. The question is answered while there is time to think.
+    Every `run` needs `rollback CODE` or `no rollback "why"`, so that you decide how to undo it \
+    before an incident rather than during one.
     """,
     .needlessRollback:
       """
-    `write`, `stash` and `upload` undo themselves, and what only looks or asks changes \
-    nothing.
+    `write`, `stash` and `upload` have a built-in rollback. Read-only steps and `confirm` have \
+    nothing to undo.
     """,
     .needsAction:
       """
-    The form speaks about the action of a step, and this step has none. To wait for \
-    something, write `check … within D`.
+    This keyword applies to an action that the step does not have. To wait for something, write \
+    `check … within D`.
     """,
     .guardNegation:
       """
-    `! command` holds when the command fails for any reason: also when the tool is missing \
-    or the daemon is down. `not` before the code swaps only "holds" and "does not hold"; any \
-    other status stays "cannot tell".
+    `! command` succeeds whenever the command fails, even if the tool is missing or the daemon \
+    is down. `not` before the code swaps only "holds" and "does not hold"; any other exit status \
+    remains "cannot tell".
     """,
     .guardPipeline:
       """
-    `missing-tool | grep -q x` ends with 1, as if x were not there, and the guard would let \
-    the action run. Ask in two steps: `x=$(docker ps) || exit 2`, then test `$x`. `pipefail` \
-    does not help.
+    `missing-tool | grep -q x` exits with 1, as if x were absent, so the guard would let the \
+    action run. Use two commands: `x=$(docker ps) || exit 2`, then test `$x`. `pipefail` does \
+    not help.
     """,
     .contentPipeline:
       """
@@ -347,22 +345,22 @@ extension DiagnosticCode {
     """,
     .outputMissing:
       """
-    The output is read where its step may not have run: before it, after a `when` or \
-    `unless`, in another alternative, in parallel, after a failure under `continue`. Wait \
-    for it, read it elsewhere, or give it a default.
+    The output is read where its step may not have run: before that step, after a `when` or \
+    `unless`, in another alternative, in parallel, or after a failure under `continue`. Wait for \
+    the step, move the read, or give the output a default.
     """,
     .outputWrittenTwice:
       """
-    Two steps write one output, so that its value would depend on which came last. Only \
-    alternatives of one `first of` may, since only one of them succeeds.
+    If two steps wrote the same output, its value would depend on which ran last. Only \
+    alternatives of one `first of` may do so, because only one of them succeeds.
     """,
     .secretOutput:
       """
-    What a command prints while it has a secret is masked and never stored as a value. Ask \
-    for the output by `from CODE`: resume asks it again. An output whose `from` code, or whose \
-    step's action, mentions a secret is a secret itself, of at least four bytes: a string, \
-    masked everywhere, never journaled, and read only in code. What is no secret can be asked \
-    in a step whose code mentions none.
+    What an action prints while it has a secret is masked and can't be used as a value. Use \
+    `from CODE` instead. An output is itself a secret if its `from` code or its step's action \
+    mentions one. It must then be a string of at least four bytes; it is masked, never \
+    journaled, and readable only in code. Read non-secret values in a step that mentions no \
+    secret.
     """,
     .alternatives:
       """
@@ -371,8 +369,8 @@ extension DiagnosticCode {
     """,
     .dangerousPath:
       """
-    Paths on hosts are absolute and without `..`. What is moved aside is never the root of \
-    the system or one of its directories.
+    Paths on hosts must be absolute and must not contain `..`. `stash` refuses the root \
+    directory and system directories.
     """,
     .badAddress:
       """
@@ -381,27 +379,27 @@ extension DiagnosticCode {
     """,
     .outputByHost:
       """
-    A step on a group gives each of its hosts a value of its own. Where there is no host, or \
-    a host that did not run the step, read `name_by_host`: one line `HOST<tab>VALUE` for \
-    each host.
+    A step on a group produces one value per host. In a local step, or on a host that did not \
+    run that step, read `name_by_host`: one line `HOST<tab>VALUE` per host. For a `from output` \
+    group this is a warning, because its hosts are known only during the run.
     """,
     .shellCommand:
       """
-    What `shell` declares is put before every piece of code. A command outside of its \
-    functions would run each time, before guards and within outputs, and what it prints would \
-    be taken for theirs. Put it into a function, and call that.
+    `shell` code is prepended to all other shell code. A command outside its functions would run \
+    before every check, action and output, and print into their results. Move it into a \
+    function, and call that.
     """,
     .shellSyntax:
       """
-    `check` has every piece of shell code parsed, not run, by the shell that its `#!` line names, \
-    or by `sh`, where this machine has it. Code that undoes something is needed when everything \
-    else has gone wrong: a typing error must not show then.
+    `reprise check` parses all shell code, without running it, with `sh` or the shell in its \
+    `#!` line, if that is installed. A typo in rollback code would otherwise show up only when \
+    the rollback is needed.
     """,
     .shellcheck:
       """
-    Where shellcheck is installed, `check` shows what it finds. These are warnings: nothing keeps \
-    the runbook from running. Where something is meant, `# shellcheck disable=SC2086` on the line \
-    before says so.
+    If shellcheck is installed, `reprise check` shows its findings as warnings, which do not \
+    block a run. To suppress one, put a comment such as `# shellcheck disable=SC2086` on the \
+    line before.
     """,
     .batchSelection:
       """
@@ -411,9 +409,9 @@ extension DiagnosticCode {
     """,
     .missingFile:
       """
-    `upload` copies a file of the machine that runs the engine, and it fails where that is not \
-    there when its step begins: perhaps after others have stopped something. It is a warning, \
-    since the file may come from elsewhere before that.
+    A file with code or content must be readable when the runbook is compiled. A missing \
+    `upload` file is only a warning, because it may be created later; if it is still missing \
+    when its step starts, the run fails partway through.
     """,
   ]
 }
@@ -428,30 +426,30 @@ extension DiagnosticCode {
     """,
     .unexpectedCharacter:
       """
-    This character has no meaning outside of strings, code and comments. Strings stand \
-    between straight double quotes, comments begin with `//`, nothing ends with `;`, and \
-    conditions are joined with `and`, `or` and `not`.
+    This character is valid only in strings, code and comments. Strings use straight double \
+    quotes, comments start with `//`, statements need no `;`, and the logical operators are \
+    `and`, `or` and `not`.
     """,
     .unclosedString:
       """
-    A string ends on the line on which it began. Write a line break within it as `\\n`, a \
-    double quote as `\\"`.
+    A string must end on the line where it starts. Write `\\n` for a line break and `\\"` for a \
+    double quote.
     """,
     .unclosedCode:
       """
-    Code between single backticks ends on its line and holds no backtick. Put longer code in \
-    a fence of three backticks.
+    Code in single backticks must fit on one line and can't contain a backtick. Put longer code \
+    in a fence of three backticks.
     """,
     .unclosedFence:
       """
-    A fence ends at the next line on which three backticks stand alone. Without that line \
-    the whole rest of the file would be code.
+    A fence ends at the next line that contains only three backticks. Without one, the rest of \
+    the file would be code.
     """,
     .fenceLine:
       """
-    Nothing follows the opening fence on its line (no name of a language either), and the \
-    closing one stands alone on its line. So it is plain to see which lines are sent. A `#!` \
-    counts on the first of them alone.
+    Nothing may follow the opening fence, not even a language name, and the closing fence must \
+    be alone on its line. `#!` works only on the first line of the code. A script file needs one \
+    unless its name ends in `.sh`.
     """,
     .emptyCode:
       """
@@ -459,47 +457,46 @@ extension DiagnosticCode {
     """,
     .badEscape:
       """
-    A string knows `\\"`, `\\\\`, `\\n` and `\\t`. A backslash itself is written twice.
+    Strings support the escapes `\\"`, `\\\\`, `\\n` and `\\t`. Double a literal backslash.
     """,
     .badDollar:
       """
-    In a string `$name` and `${name}` are replaced by a value of the runbook; no variable of \
-    a shell is known there. A dollar itself is written `$$`.
+    In a string, `$name` and `${name}` refer to the runbook's values; shell variables are not \
+    available. Write `$$` for a dollar sign.
     """,
     .badNumber:
       """
-    Numbers are whole and of a sensible size. For a part of a unit take the smaller unit: \
-    `1500ms`.
+    Numbers must be integers of at most 10^15. For a fraction, use a smaller unit: `1500ms`.
     """,
     .durationUnit:
       """
-    A duration says its unit, so that nobody waits 30 minutes for what was meant as 30 \
-    seconds: `500ms`, `30s`, `5m`, `2h`.
+    A duration needs a unit, so that 30 seconds can't be mistaken for 30 minutes: `500ms`, \
+    `30s`, `5m`, `2h`.
     """,
     .unexpectedToken:
       """
-    Something else belongs here. The summary says what was expected; docs/language.md shows \
-    each form with an example.
+    This is a syntax error. The message says what was expected; docs/language.md has an example \
+    of each construct.
     """,
     .unknownForm:
       """
-    The first word of a form says what it is. It may be misspelt, or stand in a block that \
-    knows no such form.
+    Each entry in a block starts with a keyword. This one is misspelt, or is not valid in this \
+    kind of block.
     """,
     .unclosedBlock:
       """
-    A block begins with `{` and ends with `}`. The opening brace that is marked has no \
-    closing one; the indentation of what follows shows where it is missing.
+    The marked `{` has no matching `}`. The indentation of the following lines usually shows \
+    where it is missing.
     """,
     .trailingContent:
       """
-    A file holds one runbook or one part and nothing beside it. Often a `}` too many ends \
-    the runbook too early.
+    A file contains exactly one runbook or part. The usual cause of this error is an extra `}` \
+    that closes it too early.
     """,
     .tooDeep:
       """
-    Blocks, parts and expressions are limited in depth, since nobody follows what is nested \
-    deeper. Move the inner part into a part of its own.
+    Blocks, parts and expressions have a nesting limit. Simplify the expression, or move the \
+    inner blocks into a part.
     """,
     .badName:
       """
@@ -509,33 +506,32 @@ extension DiagnosticCode {
     """,
     .misplacedForm:
       """
-    The form is known and stands in the wrong place: declarations stand directly in the \
-    file's block, statements in a runbook, part, phase or block, and what a step does in the \
-    step.
+    This keyword is in the wrong place. Declarations belong at the top level of the file, \
+    statements in a runbook, part, phase or block, and actions and checks in a step.
     """,
     .repeatedForm:
       """
-    Each form of a step stands once, but `require`, `unless`, `check` and `output`. Of two, \
-    nobody could say which one counts.
+    A keyword may appear only once in a step, except for `require`, `unless`, `check` and \
+    `output`.
     """,
     .formOrder:
       """
-    The parts of a form have one order, so that every runbook reads alike: `step NAME \
-    "title" on GROUP after A when EXPR`, `check … within D every D lasting else "…"`.
+    Clauses have a fixed order, so that all runbooks read alike: `step NAME "title" on GROUP \
+    after A when EXPR`, `check … within D every D lasting else "…"`.
     """,
     .chainedComparison:
       """
-    `a < b < c` would compare the truth of the first with the last. Write `a < b and b < c`.
+    `a < b < c` would compare the boolean result of `a < b` with `c`. Write `a < b and b < c`.
     """,
     .fileName:
       """
-    A runbook or part is called like its file, so that `reprise run NAME` and `use NAME` \
-    find what they name.
+    A runbook or part must have the same name as its file, so that `reprise run NAME` and `use \
+    NAME` can find it.
     """,
     .emptyBlock:
       """
-    A block without steps, or a step that does nothing, is most often one that was \
-    forgotten.
+    A block without steps, or a step that does nothing, is usually unfinished. Complete it or \
+    remove it.
     """,
   ]
 }

@@ -20,7 +20,10 @@ extension Keyword {
         "A group of hosts, selected by column, by name, or from an output during the run."
       )
     case .shell:
-      ("shell CODE", "Functions that stand before every piece of shell code in the file.")
+      (
+        "shell CODE | [NAME] from file \"F\"",
+        "Functions available to all shell code in the file. With NAME, a shell variable that holds the text of F."
+      )
     case .lock:
       ("lock \"TEXT\" [on GROUP]", "Held for the whole run.")
     case .report:
@@ -67,7 +70,7 @@ extension Keyword {
       ("unless CHECK", "If it holds, the action is skipped as already done.")
     case .run:
       (
-        "run CODE",
+        "run CODE | file \"F\"",
         "The step's action; exit status 0 is success. Needs `rollback` or `no rollback`."
       )
     case .write:
@@ -92,7 +95,7 @@ extension Keyword {
       )
     case .check:
       (
-        "check [not] CODE | tcp \"HOST:PORT\" | http \"URL\" [is 200] [says \"TEXT\"] | EXPR "
+        "check [not] CODE | file \"F\" | tcp \"HOST:PORT\" | http \"URL\" [is 200] [says \"TEXT\"] | EXPR "
           + "[for D] [within D] [every D] [lasting] [else \"WHAT TO DO\"]",
         "Exit status 0 holds, 1 does not, anything else is inconclusive. `within` polls until it holds; "
           + "`for` requires it to keep holding that long."

@@ -18,7 +18,7 @@ struct DeclarationLowering: FilePass {
       case .inventory(let syntax):
         if let first = inventory {
           report(
-            .repeatedForm, "`inventory` stands twice in this file", syntax.keyword,
+            .repeatedForm, "`inventory` appears twice in this file", syntax.keyword,
             help: "keep one of them",
             notes: [.init(text: "the first one", place: Place(scope.file, first))])
         }
@@ -98,7 +98,7 @@ struct DeclarationLowering: FilePass {
   }
 
   private func lower(_ lock: LockSyntax) {
-    literalRules.checkText(lock.text, "the text of the lock")
+    literalRules.checkText(lock.text, "the name of the lock")
     let name = valueLowering.template(lock.text, .init(place: .beforeRun))
     let group = lock.group.flatMap { nameResolver.group($0, hasFound: false) }
     builder.add(
@@ -139,8 +139,8 @@ struct DeclarationLowering: FilePass {
       !["http://", "https://"].contains(where: text.hasPrefix)
     {
       report(
-        .outOfRange, "this is no address of the web", address.range,
-        help: "it begins with `https://` or `http://`")
+        .outOfRange, "this is not an HTTP URL", address.range,
+        help: "it must start with `https://` or `http://`")
     }
     builder.add(
       ReceiverDeclaration(
@@ -154,7 +154,8 @@ struct DeclarationLowering: FilePass {
     where secret.name.text == name {
       guard case .prompt = secret.source else { continue }
       report(
-        .wrongKind, "nobody may be there to type `\(name)` when a message is sent", range,
+        .wrongKind, "`notify` can't use `\(name)`: nobody may be present to answer its prompt",
+        range,
         help: "declare it with `from env`, `from file` or `from command`")
     }
   }

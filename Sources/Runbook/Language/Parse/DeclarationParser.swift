@@ -5,7 +5,7 @@ struct DeclarationParser: Grammar {
   func inventory() -> InventorySyntax? {
     let keyword = current.range
     advance()
-    guard let path = stringParser.requiredString("the file of the inventory") else { return nil }
+    guard let path = stringParser.requiredString("the path of the inventory") else { return nil }
     var inventory = InventorySyntax(keyword: keyword, path: path)
     inventory.isDamaged = cursor.isDoubtful(cursor.tokens[cursor.index - 1])
     guard current.kind == .leftBrace else {
@@ -48,11 +48,11 @@ struct DeclarationParser: Grammar {
         : Name(text: cursor.text(current), range: current.range)
       if current.kind == .word, current.range == column.range { advance() }
       if inventory.columns.updateValue(column, forKey: name) != nil {
-        errors.report(.repeatedForm, "`\(name)` stands twice", role, help: "keep one of them")
+        errors.report(.repeatedForm, "`\(name)` appears twice", role, help: "keep one of them")
       }
       if current.kind == .comma {
         errors.report(
-          .unexpectedToken, "columns are separated by blanks", current.range, help: "remove the `,`"
+          .unexpectedToken, "columns are separated by spaces", current.range, help: "remove the `,`"
         )
         advance()
       }
@@ -104,7 +104,7 @@ struct DeclarationParser: Grammar {
       var key: StringSyntax?
       var options = FormOptions("key")
       while optionParser.option(&options) != nil {
-        key = stringParser.requiredString("the key of a line")
+        key = stringParser.requiredString("the key to look up")
       }
       secret.source = .file(path, key: key)
     case "command":
@@ -134,8 +134,8 @@ struct DeclarationParser: Grammar {
     if name.text == "failure" {
       errors.lose(word: name.text)
       errors.report(
-        .reservedName, "no group can be called `failure`", name.range,
-        help: "`on failure` says what happens when something fails; choose another name")
+        .reservedName, "`failure` can't be a group name", name.range,
+        help: "it would conflict with `on failure`; choose another name")
     }
     var hosts = HostsSyntax(
       keyword: keyword, name: name, selection: .damaged, documentation: documentation)
@@ -156,7 +156,8 @@ struct DeclarationParser: Grammar {
       } while current.kind == .comma
       if !names.isEmpty { hosts.selection = .names(names) } else { errors.lose(word: name.text) }
     case "in":
-      guard let group = nameParser.reference("the group to look in"), optionParser.require("from"),
+      guard let group = nameParser.reference("the group to select from"),
+        optionParser.require("from"),
         optionParser.require("output"),
         let output = nameParser.reference("the name of an output")
       else {
@@ -191,7 +192,7 @@ struct DeclarationParser: Grammar {
   func lock() -> LockSyntax? {
     let keyword = current.range
     advance()
-    guard let text = stringParser.requiredString("the text of the lock") else { return nil }
+    guard let text = stringParser.requiredString("the name of the lock") else { return nil }
     var lock = LockSyntax(keyword: keyword, text: text)
     var options = FormOptions("on")
     while !beginsOnFailure, optionParser.option(&options) != nil {
@@ -248,12 +249,13 @@ struct DeclarationParser: Grammar {
     guard cursor.isWord("up"), !current.isFirstOnLine else { return (policy, nil) }
     let keyword = current.range
     advance()
-    guard optionParser.require("to"), let count = literalParser.count("how many hosts may fail")
+    guard optionParser.require("to"),
+      let count = literalParser.count("the number of hosts that may fail")
     else { return nil }
     if kind == .rolling, policy == .continue { return (policy, count) }
     errors.report(
       .misplacedForm, "only `on failure continue` of a `rolling` block takes `up to`", keyword,
-      help: "leave it out: nothing else counts the hosts that failed")
+      help: "remove it: only `rolling` counts failed hosts")
     return (policy, nil)
   }
 }

@@ -38,7 +38,7 @@ struct Lexer {
     guard bytes.count <= Self.sizeLimit else {
       report(
         .tooLarge, "this file is larger than 64 MiB", SourceRange(0, 0),
-        help: "a runbook is text that people read; put data in a file of its own")
+        help: "move the data to a separate file")
       tokens = [Token(.end, SourceRange(0, 0), isFirstOnLine: true)]
       hasOpenEnd = true
       return
@@ -137,8 +137,8 @@ struct Lexer {
     let range = SourceRange(start, offset)
     append(isDigit(bytes[offset - 1]) ? .integer : .duration, range, isDamaged: true)
     report(
-      .badNumber, "numbers are whole", range,
-      help: "write a smaller unit, `1500ms` for one and a half seconds; text stands in quotes")
+      .badNumber, "numbers must be integers", range,
+      help: "use a smaller unit, such as `1500ms` for 1.5 seconds, or put text in quotes")
   }
 
   private mutating func comment() {
@@ -170,7 +170,7 @@ struct Lexer {
     markLostBrace(from: start)
     markBrokenLine()
     report(
-      .unclosedString, "this string does not end on its line", SourceRange(start, start + 1),
+      .unclosedString, "unterminated string", SourceRange(start, start + 1),
       help: "close it with `\"`; a line break within a string is written `\\n`")
   }
 
@@ -256,7 +256,7 @@ extension Lexer {
     markLostBrace(from: start)
     markBrokenLine()
     report(
-      .unclosedCode, "this code does not end on its line", SourceRange(start, start + 1),
+      .unclosedCode, "unterminated code", SourceRange(start, start + 1),
       help: "close it with a backtick, or put several lines in a fence of three backticks")
   }
 
@@ -274,8 +274,8 @@ extension Lexer {
         offset = end
         append(.fence, SourceRange(start, end), isDamaged: true)
         return report(
-          .fenceLine, "a fence takes lines of its own", opening,
-          help: "write code on one line between single backticks")
+          .fenceLine, "a fence must span several lines", opening,
+          help: "use single backticks for one-line code")
       }
       report(
         .fenceLine, "nothing may follow an opening fence on its line", rest(afterOpening, offset),
@@ -291,7 +291,7 @@ extension Lexer {
       if !isBlank(SourceRange(fence + 3, offset)) {
         isDamaged = true
         report(
-          .fenceLine, "a closing fence stands alone on its line", rest(fence + 3, offset),
+          .fenceLine, "a closing fence must be alone on its line", rest(fence + 3, offset),
           help: "put what follows on the next line")
         offset = fence + 3
       }
@@ -343,7 +343,7 @@ extension Lexer {
   }
 
   private mutating func reportEmpty(_ range: SourceRange) {
-    report(.emptyCode, "this code is empty", range, help: "write what to run, or remove the form")
+    report(.emptyCode, "this code is empty", range, help: "add a command, or remove it")
   }
 }
 
@@ -365,13 +365,13 @@ extension Lexer {
     case UInt8(ascii: "#"):
       skipToLineEnd()
       report(
-        .unexpectedCharacter, "`#` begins no comment here", SourceRange(start, start + 1),
-        help: "a comment begins with `//`")
+        .unexpectedCharacter, "`#` does not start a comment here", SourceRange(start, start + 1),
+        help: "comments start with `//`")
     case UInt8(ascii: "/") where peek(1) == UInt8(ascii: "*"): foreignComment()
     case UInt8(ascii: ";"):
       offset += 1
       report(
-        .unexpectedCharacter, "nothing ends with `;`", SourceRange(start, offset),
+        .unexpectedCharacter, "unexpected `;`", SourceRange(start, offset),
         help: "remove it")
     case UInt8(ascii: "'"): foreignString()
     case 0x80...: foreignString()
@@ -400,8 +400,8 @@ extension Lexer {
       skipToLineEnd()
     }
     report(
-      .unexpectedCharacter, "`/*` begins no comment here", SourceRange(start, start + 2),
-      help: "a comment begins with `//` and ends with its line")
+      .unexpectedCharacter, "block comments are not supported", SourceRange(start, start + 2),
+      help: "comments start with `//` and run to the end of the line")
   }
 
   /// Reads text in the wrong kind of quotes as a string, so that it causes only one error.
@@ -416,7 +416,7 @@ extension Lexer {
     }
     append(.string, SourceRange(start, offset), isDamaged: true)
     report(
-      .unexpectedCharacter, "strings stand between `\"` and `\"`", opening,
+      .unexpectedCharacter, "strings must be enclosed in `\"`", opening,
       help: "use straight double quotes")
   }
 
@@ -428,7 +428,7 @@ extension Lexer {
     let range = SourceRange(start, offset)
     append(.string, range, isDamaged: true)
     report(
-      .unexpectedCharacter, "strings stand between `\"` and `\"`", range,
+      .unexpectedCharacter, "strings must be enclosed in `\"`", range,
       help: "put it in double quotes")
   }
 
@@ -438,7 +438,7 @@ extension Lexer {
     while let byte = peek(0), byte == first { offset += 1 }
     let shown = first < 0x20 || first == 0x7F ? "this control character" : "`\(glyph(first))`"
     report(
-      .unexpectedCharacter, "\(shown) means nothing here", SourceRange(start, offset),
+      .unexpectedCharacter, "\(shown) is not valid here", SourceRange(start, offset),
       help: remedy(first))
     followsStray = true
   }
@@ -448,9 +448,9 @@ extension Lexer {
     case UInt8(ascii: "&"): "write `and`"
     case UInt8(ascii: "|"): "write `or`"
     case UInt8(ascii: "!"): "write `not`"
-    case UInt8(ascii: "$"): "a name stands without `$` outside of strings and code"
+    case UInt8(ascii: "$"): "outside strings and code, write names without `$`"
     case UInt8(ascii: "+"), UInt8(ascii: "*"), UInt8(ascii: "%"), UInt8(ascii: "-"):
-      "there is no arithmetic; what needs a program is written in the host's shell"
+      "arithmetic is not supported; do it in a step's code"
     default: "remove it"
     }
   }
