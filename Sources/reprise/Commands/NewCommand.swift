@@ -72,6 +72,7 @@ struct NewCommand: Command {
     }
     try TextFile.create(text, at: file)
     tell(draft, file, known, isExample: typed == nil)
+    if let caution = list?.caution { Output.error.write("warning: \(caution)\n") }
     return .done
   }
 
@@ -109,7 +110,7 @@ struct NewCommand: Command {
 
   /// The state of the shell before the first command.
   private func shell(for list: CommandList?, isLocal: Bool) -> TypedShell {
-    if list?.format.isFile ?? false { return .startingAtInput }
+    if let format = list?.format, format.isFile || format == .transcript { return .startingAtInput }
     // A listing is the calling shell's history, which led to the current directory.
     let isListing = from == "-" || list?.format == .tabbed || list?.format == .numbered
     return TypedShell(

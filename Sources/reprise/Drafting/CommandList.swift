@@ -13,6 +13,8 @@ struct CommandList {
   private(set) var commands: [String] = []
   /// For each command that is not safe to run as it was read, the reason.
   private(set) var doubts: [String: String] = [:]
+  /// What the list as a whole may have got wrong.
+  private(set) var caution: String?
 
   /// Splits the list into commands. Drops noise, such as `clear` and the listing command itself.
   ///
@@ -23,7 +25,17 @@ struct CommandList {
       .split(separator: 0x0A, omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }
     format = HistoryFormat(of: Array(lines.drop { Self.trimmed($0).isEmpty }), fileName: file.name)
+    if format.isFile {
+      caution = "a history file may mix terminals and omit repeated commands; check each `cd`"
+    } else if format == .plain, shell == "fish" {
+      caution = "fish's `history` lists the newest command first; check the order of the steps"
+    }
     for entry in try format.commands(in: lines) {
+      if format == .plain, Transcript.hasPrompt(entry) {
+        throw .usage(
+          "some lines have a prompt, but the first has none, so it may be a command or output",
+          help: "remove the lines before the first prompt, or remove all prompts")
+      }
       add(Self.withPlainSpaces(Self.trimmed(entry)), shell: shell)
       if commands.count > Self.limit { throw Self.tooMany }
     }

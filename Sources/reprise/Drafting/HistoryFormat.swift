@@ -29,7 +29,8 @@ enum HistoryFormat {
     } else if head.contains(where: Self.isBashTime) || fileName.hasSuffix("sh_history") {
       self = .bashFile
     } else {
-      self = head.contains(where: Transcript.hasPrompt) ? .transcript : .plain
+      let start = lines.first { !$0.isEmpty && !$0.hasPrefix("#") } ?? ""
+      self = Transcript.hasPrompt(start) ? .transcript : .plain
     }
   }
 
