@@ -39,7 +39,13 @@ reprise_owner_of() {
   ls -ld -- "$1" | awk '{ print ($3 ~ /^[0-9]+$/ ? "#" : "") $3; exit }'
 }
 
-reprise_has_gnu_cp() { cp --attributes-only --version > /dev/null 2>&1; }
+# Whether cp can copy extended attributes: if it accepts the options, it only misses the operands.
+reprise_has_gnu_cp() {
+  case $(LC_ALL=C cp --attributes-only --preserve=xattr 2>&1) in
+    *'missing file operand'*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
 
 # Requires that $1, which is the file _path or a copy of it, is a regular file.
 reprise_regular() {

@@ -31,13 +31,13 @@ reprise_xattrs_of() {
 # checked afterwards.
 reprise_copy_permissions() {
   if reprise_has_gnu_cp; then
-    chmod u+w -- "$2"
+    chmod -- u+w "$2"
     cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2"
     return
   fi
   _xattrs=$(reprise_xattrs_of "$1")
   if [ "$_xattrs" != "$(reprise_xattrs_of "$2")" ]; then
-    chmod u+w -- "$2"
+    chmod -- u+w "$2"
     # The directory's default ACL does not apply to a file that already existed.
     setfattr -h -x system.posix_acl_access -- "$2" 2> /dev/null || :
     # In reverse order, because the ACL may take away the write permission that `user.` attributes need.

@@ -143,11 +143,17 @@ reprise_keep() {
 
 # Completes the backup with what `cp -a` drops silently.
 reprise_keep_metadata() {
+  # Otherwise a rollback would give one user's content another user's permissions.
+  if [ "$(stat -c %u -- "$_kept/was.part/$_name")" != "$(stat -c %u ./.reprise-old)" ]; then
+    reprise_tidy_kept
+    reprise_refuse "the backup of $_path has another owner: the file was swapped, or $_store can't store owners"
+  fi
   if ! reprise_copy_permissions ./.reprise-old "$_kept/was.part/$_name"; then
     reprise_tidy_kept
     reprise_refuse "$_store can't hold the ACL or extended attributes of $_path for a rollback"
   fi
-  reprise_state_of "$_file" > "$_kept/before"
+  reprise_look ./.reprise-old
+  echo "$(reprise_digest < "$_kept/was.part/$_name") $_mode $_owner $_group" > "$_kept/before"
   echo "$_flags" > "$_kept/flags"
   reprise_sync "$_kept/before" "$_kept/flags"
 }

@@ -71,6 +71,14 @@ case_swap_during_write() {
   refused reprise_undo_write "symbolic link"
 }
 
+case_file_swapped_before_its_backup() {
+  cp -a "$file" service/theirs
+  chown 0 "$file"
+  refused "content() { mv $top/service/theirs $file; echo new; }; reprise_write" "was swapped"
+  act reprise_undo_write
+  equal "$(cat "$file") $(stat -c %u "$file")" "old 65534"
+}
+
 case_swap_during_stash() {
   use_other_filesystem
   act "reprise_owe() { $swap; }; reprise_stash"
