@@ -16,9 +16,15 @@ struct InventoryFile {
   /// - Parameter runsAnsible: false for commands that execute nothing. Ansible runs inventory
   ///   scripts and plugins.
   func read(runsAnsible: Bool) throws(CommandError) -> Reading {
-    let reading = try parse()
+    var reading = try parse()
     let needsAnsible = reading.diagnostics.contains { $0.code == .ansibleSource }
-    return needsAnsible && runsAnsible ? export() : reading
+    if needsAnsible, runsAnsible { reading = export() }
+    // Ansible resolves a key's path against the current directory, which a resume may not share.
+    for (index, row) in (reading.inventory?.rows ?? []).enumerated() {
+      guard let key = row.host.identityFile else { continue }
+      reading.inventory?.rows[index].host.identityFile = key.isEmpty ? nil : Path.whole(key)
+    }
+    return reading
   }
 
   private func parse() throws(CommandError) -> Reading {

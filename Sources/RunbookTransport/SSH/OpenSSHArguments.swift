@@ -8,7 +8,9 @@ enum OpenSSHArguments {
   ) -> [String] {
     var arguments = ["-T", "-x", "-E", log]
     if let file = options.configurationFile { arguments += ["-F", file] }
-    for key in options.identities { arguments += ["-i", key.replacing("%", with: "%%")] }
+    for key in options.identities(for: host) {
+      arguments += ["-i", key.replacing("%", with: "%%")]
+    }
     if let user = host.user { arguments += ["-l", user] }
     if let port = host.port { arguments += ["-p", String(port)] }
     for setting in settings(options) { arguments += ["-o", setting] }

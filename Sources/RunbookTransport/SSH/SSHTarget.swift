@@ -25,6 +25,7 @@ struct SSHTarget: Sendable {
     user = host.user ?? configuration["user"] ?? Self.localUser
     self.configuration = configuration
     self.options = options
+    self.options.identities = options.identities(for: host)
     if let seconds = configuration["connecttimeout"].flatMap({ Int($0) }) {
       // Ten minutes at most, so that a run eventually reports an unreachable host.
       self.options.connectTimeout = max(options.connectTimeout, .seconds(min(seconds, 600)))

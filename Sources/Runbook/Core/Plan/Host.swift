@@ -6,12 +6,14 @@ package struct Host: Codable, Hashable, Sendable {
   package var port: Int?
   /// Every column of its row by its cleaned name: `$host_COLUMN`.
   package var columns: [String: String] = [:]
+  /// The private key that the inventory names for it, if any.
+  package var identityFile: String?
 }
 
 /// The hosts and inputs that a plan was bound to when its run began. Never holds a secret.
 package struct Binding: Codable, Hashable, Sendable {
   package var hosts: [Host]
-  /// The members of each group that is known before the run, in inventory order.
+  /// The members of each group that is known before the run, in the order of the group.
   package var groups: [GroupID: [String]]
   package var inputs: [String: Value]
   /// The names of the inputs that the operator gave. Nil if there are none, and in older runs.

@@ -33,8 +33,7 @@ enum AnsibleInventory {
   /// Warnings about connection variables that have no effect here.
   static func ignoredSettings(of hosts: [Host], in file: SourceFile) -> [Diagnostic] {
     let settings = [
-      "ansible_connection", "ansible_private_key_file", "ansible_ssh_private_key_file",
-      "ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args",
+      "ansible_connection", "ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args",
     ]
     let harmless = ["", "ssh", "smart", "paramiko", "ansible.builtin.ssh"]
     return settings.compactMap { setting in
@@ -120,7 +119,8 @@ enum AnsibleInventory {
     let host = Host(
       name: declaration.nameColumn.map { values[$0] ?? "" } ?? name,
       address: HostAddress.withoutPrefixLength(address.map { values[$0] ?? "" } ?? name),
-      user: user.flatMap { values[$0] }, port: HostRules.port(portText), columns: values)
+      user: user.flatMap { values[$0] }, port: HostRules.port(portText), columns: values,
+      identityFile: column("private_key_file").flatMap { values[$0] })
     // The JSON has no line per host, so diagnostics point to the start of the file.
     let range = SourceRange(0, 0)
     var problem = rules.problem(host, port: portText, at: range)
