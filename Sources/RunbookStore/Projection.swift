@@ -40,7 +40,8 @@ enum Projection {
       .retryScheduled,
       .outputSet, .outputHeld, .outputLost, .outputUnreadable, .taskEnded, .rollbackTaskEnded,
       .doubtRaised, .rechecked, .compared,
-      .confirmed, .denied, .doubtSettled, .taskReopened, .conditionReopened, .driftIgnored:
+      .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
+      .driftIgnored:
       break
     }
   }

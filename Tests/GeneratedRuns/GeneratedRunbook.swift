@@ -231,6 +231,9 @@ extension GeneratedRunbook {
       words.append("check `has \(name)`\(step.isHeld ? " for 3s" : "") within 10s")
     }
     if step.hasOutput { words.append("output o_\(name) from `tell \(name)`") }
+    if step.hasOutput, step.action == .run, !step.isRerun {
+      words.append("output p_\(name) = \"default\"")
+    }
     if step.isKept { words.append("no rollback \"it stays\"") }
     if step.action == .run, !step.isKept {
       words.append("rollback `drop \(name) 0 \(undoFailures)`")

@@ -173,6 +173,7 @@ package struct Trial: Sendable {
     violations += judge(facts, world, fleet)
     violations += try await outputViolations(state, journal)
     violations += leftovers(outcome, world)
+    if outcome == .rolledBack { violations += previewViolations(facts, simulation, world) }
     if outcome != nil { violations += lockViolations(world) }
     return Report(
       violations: violations, outcome: outcome,
@@ -188,6 +189,7 @@ package struct Trial: Sendable {
       endsDuringLooks: choices.chance(1, in: 3),
       lateInHundred: [0, 50].randomElement(using: &choices) ?? 0,
       doubledInHundred: [0, 50].randomElement(using: &choices) ?? 0,
+      signalsBeforeReboot: choices.chance(1, in: 2),
       hostileHost: choices.chance(1, in: 4)
         ? SimulatedWorld.hosts.randomElement(using: &choices) : nil)
   }
@@ -255,7 +257,7 @@ package struct Trial: Sendable {
           case .rebooted: !fleet.cutShort.contains(key)
           case .rebootedBeforeClaim: started.contains(key) || fleet.powerCuts == 0
           case .directoryReplaced: !fleet.lostDirectories.contains(id.host ?? "local")
-          case .wrapperDied, .claimTorn, .unreachable, .changed, .outputLost,
+          case .wrapperDied, .claimTorn, .unreachable, .changed, .outputLost, .valueLost,
             .overdue:
             true
           }
@@ -293,7 +295,8 @@ package struct Trial: Sendable {
           Violation(.output, "\(attempt.task) printed «\(printed)», kept «\(kept)»"))
       }
     }
-    for task in state.tasks.values where task.outcome == .done {
+    // However a task came to count as done, a default must not replace what its action printed.
+    for task in state.tasks.values where task.isTouched && task.outcome?.isGood ?? false {
       for output in state.index.step(task.id.step)?.outputs ?? []
       where !task.outputsSet.contains(output.name) {
         violations.append(Violation(.output, "\(task.id) is done without its \(output.name)"))
@@ -328,6 +331,25 @@ package struct Trial: Sendable {
       violations.append(Violation(.apply, text))
     }
     return violations
+  }
+
+  /// When the rollback began, its preview named all that would stay, and nothing that was then left alone.
+  private func previewViolations(_ facts: [Fact], _ simulation: Simulation, _ world: SimulatedWorld)
+    -> [Violation]
+  {
+    let before = Array(facts.prefix { $0.event != .rollbackStarted(Instance("")) })
+    let entries = RollbackPreview(simulation.fold(before)).entries
+    let announced = entries.filter { $0.verdict == .cannotUndo }.flatMap(\.tasks)
+      .map { "\($0.step.split(separator: "/").last ?? "")@\($0.host ?? "local")" }
+    let left = world.now.traces.flatMap { host, names in names.map { "\($0)@\(host)" } }
+    let end = simulation.fold(facts)
+    let promised = entries.filter { $0.verdict == .wouldUndo }.flatMap(\.tasks)
+    let wrong =
+      left.filter { !announced.contains($0) }
+      + promised.filter { end.tasks[$0]?.isUndoneWell != true }.map(\.description)
+    return wrong.sorted().map {
+      Violation(.rollback, "\($0) stays, and the preview did not say so")
+    }
   }
 
   /// A run that is over, or that stops for another one, has given its locks back.

@@ -22,7 +22,27 @@ struct RecoveryTests {
   }()
 
   @Test func everySituationHasARow() {
-    for situation in Self.situations { _ = Recovery.decide(situation) }
+    for situation in Self.situations {
+      #expect(Recovery.table.contains { $0.fits(situation) }, "\(situation)")
+    }
+  }
+
+  @Test func everyDecisionRestsOnWhatTheHostReported() {
+    for found in Self.situations {
+      let isKnown = found.hasEnd || found.hasActionStatus
+      let isWatched = found.wrapperIsAlive && found.isSameBoot
+      let isJustified =
+        switch Recovery.decide(found).verdict {
+        case .takeEnd(let mayLack): found.hasEnd && mayLack != found.isSameBoot
+        case .takeActionStatus(let mayLack):
+          found.hasActionStatus && !found.hasEnd && !isWatched && mayLack != found.isSameBoot
+        case .reattach: isWatched && !found.hasEnd
+        case .waitForGroup: found.actionIsAlive && found.isSameBoot && !isKnown && !isWatched
+        case .start: !isKnown && !isWatched
+        case .doubt: found.hasAction && !isKnown && !isWatched
+        }
+      #expect(isJustified, "\(found)")
+    }
   }
 
   @Test func everyRowDecidesSomething() {

@@ -27,6 +27,7 @@ enum EventSamples {
     case .stepStarted: "stepStarted"
     case .stepFailed: "stepFailed"
     case .groupResolved: "groupResolved"
+    case .rollbackSkipped: "rollbackSkipped"
     case .batchesFixed: "batchesFixed"
     case .fileFixed: "fileFixed"
     case .rollbackStarted: "rollbackStarted"
@@ -63,7 +64,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 47
+  static let caseCount = 48
 
   private static let runs: [Event] =
     [
@@ -117,6 +118,7 @@ enum EventSamples {
       .groupResolved("standbys", batch: [1, 2], members: []),
       .batchesFixed(instance, batches: [["a", "b"], ["c"], []]),
       .batchesFixed(instance, batches: []),
+      .rollbackSkipped(TaskID("a", host: "db-1"), by: "root"),
       .fileFixed(
         "put", path: "/srv/app.tar", FileDigest(size: 1 << 40, sha256: "00ff")),
       .fileFixed("put", path: "/srv/key", FileDigest(size: 0, sha256: "00ff", mode: 0o600)),
@@ -186,7 +188,8 @@ enum EventSamples {
     }
     events += outcomes.flatMap { [.taskEnded(task, $0), .rollbackTaskEnded(local, $0)] }
     events += [
-      Doubt.rebooted, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied, .claimTorn,
+      Doubt.rebooted, .valueLost, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied,
+      .claimTorn,
       .unreachable, .changed,
     ].map { .doubtRaised(task, $0) }
     return events

@@ -44,10 +44,10 @@ struct SettlingTests {
     #expect(fleet.started == ["long@local": 1, "red@local": 1])
   }
 
-  @Test func aCheckSettlesTheDoubtWhenTheOutputHasADefault() async throws {
+  @Test func aDefaultDoesNotReplaceALostValue() async throws {
     let (simulation, fleet) = try await interrupted(with: #"check `look` output colour = "blue""#)
-    #expect(try await simulation.drive() == .ended(.succeeded))
-    #expect(fleet.started == ["long@local": 1, "other@local": 1])
+    #expect(try await simulation.drive() == .stopped(.inDoubt))
+    #expect(fleet.started == ["long@local": 1])
   }
 
   @Test func anAcceptedTaskHasTheOutputThatWasKept() async throws {

@@ -70,11 +70,13 @@ package struct RunOpening: Sendable {
     if let review = resumeOptions.review, !review.isSettled { throw .cannotAdopt }
     if let (name, steps) = resumeOptions.unclear { throw .noOneQuestion(name, steps: steps) }
     let settled = try decisions(resumeOptions)
+    let skipped = try skippedRollbacks(resumeOptions.skippedRollbacks)
     // A run that was interrupted while failing first finishes failing; nothing is retried yet.
     var triesAgain = state.outcome != nil || state.isTriedAgain
     // A standby keeps the previous owner's `--limit`.
     let isStandby = opener.operator.hasPrefix(Owner.standby + "@")
     takeOver(opener, only: resumeOptions.only ?? (isStandby ? state.owner.only?.sorted() : nil))
+    for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
     if let review = resumeOptions.review, !review.difference.isEmpty {
       record(.adopted(review.adoption), opener)
       // An operator who edits the runbook of a failing run wants the failed tasks retried.
@@ -86,7 +88,7 @@ package struct RunOpening: Sendable {
       !isCancelling && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false)
     }
     takeLocks(opener)
-    for (name, decision) in settled {
+    for (name, decision) in settled where !skipped.contains(name) {
       var id = name
       id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
       // The host did not answer, so the action may still be running. Request its status before any rerun.
@@ -137,6 +139,19 @@ package struct RunOpening: Sendable {
     facts.append(fact)
   }
 
+  /// Matches `--skip-rollback` to the rollbacks that are stuck. Each name must select a single step.
+  private func skippedRollbacks(_ names: [TaskName]) throws(ResumeProblem) -> [TaskID] {
+    if names.isEmpty { return [] }
+    let skippable = state.skippableRollbacks
+    var chosen: Set<TaskID> = []
+    for name in names {
+      let named = name.fitting(skippable)
+      guard Set(named.map(\.step)).count == 1 else { throw .cannotSkip(name, skippable: skippable) }
+      chosen.formUnion(named)
+    }
+    return skippable.filter(chosen.contains)
+  }
+
   /// Matches `--accept` and `--rerun` to the tasks in doubt.
   private func decisions(
     _ resumeOptions: ResumeOptions
@@ -173,6 +188,7 @@ package struct RunOpening: Sendable {
 package struct ResumeOptions: Sendable {
   package var rerun: [TaskName] = []
   package var accepted: [TaskName] = []
+  package var skippedRollbacks: [TaskName] = []
   package var approved: [StepPath] = []
   /// A name to approve that matches no `confirm` step, or several.
   package var unclear: (name: String, steps: [StepPath])?
@@ -240,6 +256,8 @@ package enum ResumeProblem: Error, Hashable, Sendable {
   case noSuchDoubt(TaskName, doubts: [TaskID])
   /// Several steps have that name. The engine refuses rather than decide for the wrong one.
   case ambiguous(TaskName, steps: [StepPath])
+  /// `--skip-rollback` names no step whose rollback is stuck, or several.
+  case cannotSkip(TaskName, skippable: [TaskID])
   /// Both `--rerun` and `--accept` name the task.
   case contradiction(TaskID)
   /// The failed part was rolled back, and nothing after it may start.

@@ -67,6 +67,8 @@ package final class SimulatedFleet: Transport {
     package var lateInHundred = 0
     /// Of a hundred frames after which a connection breaks, how many arrive a second time, later.
     package var doubledInHundred = 0
+    /// Hosts shut down in order instead of losing power: running actions end by TERM, and that is recorded.
+    package var signalsBeforeReboot: Bool = false
     /// This host also reports that the running actions of all other hosts have failed.
     package var hostileHost: String?
   }
@@ -260,6 +262,11 @@ extension SimulatedFleet.State {
     // Whoever had not ended never will.
     for (key, execution) in host.executions where execution.end == nil {
       host.executions[key]?.looksLeft = 0
+      if accidents.signalsBeforeReboot, execution.looksLeft > 0 {
+        host.executions[key]?.end = ExchangeEnd(
+          verdict: .actionFailed, status: 128 + 15, outputSize: execution.output.count,
+          logSize: execution.answers.count)
+      }
       if execution.isClaimed { cutShort.insert(key) } else { host.executions[key] = nil }
     }
     hosts[name] = host

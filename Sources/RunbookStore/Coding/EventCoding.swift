@@ -133,6 +133,7 @@ extension Event {
     case "denied": self = try .denied(json("task"), by: json("by"), comment: json("comment"))
     case "doubtSettled":
       self = try .doubtSettled(json("task"), json("decision"), by: json("by"))
+    case "rollbackSkipped": self = try .rollbackSkipped(json("task"), by: json("by"))
     case "taskReopened": self = try .taskReopened(json("task"), by: json("by"))
     case "conditionReopened": self = try .conditionReopened(json("place"))
     case "locksTaken": self = try .locksTaken(json("names"))
@@ -249,6 +250,8 @@ extension JSONWriter {
       fields(("event", "denied"), ("task", task), ("by", by), ("comment", comment))
     case .doubtSettled(let task, let decision, let by):
       fields(("event", "doubtSettled"), ("task", task), ("decision", decision), ("by", by))
+    case .rollbackSkipped(let task, let by):
+      fields(("event", "rollbackSkipped"), ("task", task), ("by", by))
     case .taskReopened(let task, let by):
       fields(("event", "taskReopened"), ("task", task), ("by", by))
     case .conditionReopened(let place):

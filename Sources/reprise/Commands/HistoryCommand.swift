@@ -129,6 +129,7 @@ private struct EventFilter {
       .rollbackTaskEnded(let id, _), .doubtRaised(let id, _), .rechecked(let id, _, _),
       .compared(let id, _, _),
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),
+      .rollbackSkipped(let id, _),
       .taskReopened(let id, _):
       return (id.step, id.host)
     case .outputReceived(let key, _, _, _, _), .outputSkipped(let key, _, _, _, _, _),

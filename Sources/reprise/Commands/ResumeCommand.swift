@@ -42,6 +42,11 @@ struct ResumeCommand: Command {
       "A task in doubt to take as done; may be repeated.", valueName: "step[@host]")
   )
   var accept: [String] = []
+  @Option(
+    help: ArgumentHelp(
+      "A failed rollback to skip, leaving its change in place; may be repeated.",
+      valueName: "step[@host]"))
+  var skipRollback: [String] = []
   @Option(help: ArgumentHelp("A step that waits for a yes; may be repeated.", valueName: "step"))
   var approve: [String] = []
   @Flag(help: "Go on with the runbook as it is edited now, after showing the difference.")
@@ -76,7 +81,7 @@ struct ResumeCommand: Command {
           + "`\(manner.commands.resume(summary.id, wish))`")
     }
     if case .ended(.succeeded) = summary.state {
-      guard run != nil || (rerun + accept + approve).isEmpty else {
+      guard run != nil || (rerun + accept + approve + skipRollback).isEmpty else {
         throw CommandError.usage(
           "no run can go on: the last one, \(summary.id), is done",
           help: "what ran, and how it ended: `\(manner.commands.runs())`")
@@ -117,6 +122,7 @@ struct ResumeCommand: Command {
     }
     let resumeOptions = GivenOptions(
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, approved: approve,
+      skippedRollbacks: skipRollback.map { TaskName($0) },
       ignoresDrift: ignoreDrift, only: only?.sorted(), edited: edited)
     let session: RunSession
     switch try await RunSession.resume(
@@ -142,6 +148,12 @@ struct ResumeCommand: Command {
       throw CommandError.usage(
         "several steps in doubt of run \(summary.id) are called `\(name)`",
         help: "say which: " + Words.list(steps, most: 8))
+    case .failure(.cannotSkip(let name, let skippable)):
+      throw CommandError.usage(
+        "`\(name)` does not identify a failed rollback of run \(summary.id)",
+        help: skippable.isEmpty
+          ? "a rollback can be skipped once it has failed, is in doubt, or can't reach its host"
+          : "these can be skipped: " + Words.list(skippable.map(\.description), most: 8))
     case .failure(.contradiction(let task)):
       throw CommandError.usage(
         "--rerun and --accept both name \(task)", help: "decide for one of them")
@@ -241,6 +253,7 @@ struct ResumeCommand: Command {
   private var wish: String {
     var words = ["--adopt"]
     words += rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
+    words += skipRollback.flatMap { ["--skip-rollback", $0] }
     words += given.inputs.flatMap { ["--input", $0] }
     if let inventory = given.inventory { words += ["--inventory", inventory] }
     return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.words)
@@ -280,6 +293,7 @@ private struct GivenOptions: Sendable {
   var rerun: [TaskName]
   var accepted: [TaskName]
   var approved: [String]
+  var skippedRollbacks: [TaskName]
   var ignoresDrift: Bool
   var only: [String]?
   var edited: EditedRunbook?
@@ -289,6 +303,7 @@ private struct GivenOptions: Sendable {
     resumeOptions.review = edited?.review(state, rerun: rerun, accepted: accepted)
     resumeOptions.rerun = rerun
     resumeOptions.accepted = accepted
+    resumeOptions.skippedRollbacks = skippedRollbacks
     // A step is named as everywhere else: by its name or its path.
     let questions = (edited.map { PlanIndex($0.plan).steps } ?? state.index.steps).filter {
       if case .confirm? = $0.action { true } else { false }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Runbook
 import RunbookApp
+import RunbookSystem
 
 /// `reprise rollback RUN`
 struct RollbackCommand: Command {
@@ -9,18 +10,22 @@ struct RollbackCommand: Command {
     discussion: """
       reprise rollback 7f3c             take a change back, also of a run that is done
       reprise rollback restart-app      of the latest run of that runbook
+      reprise rollback 7f3c --dry-run   list what would and would not be undone
 
       It undoes the run on all of its hosts. \
       What still runs is waited for first (`reprise cancel` ends it); a task in doubt has to be \
-      decided before, and stops this with 75. Steps with `no rollback` are passed over and named. \
+      decided before, and stops this with 75. Steps with `no rollback` are listed first and stay as they are. \
       Ends with 0 once everything is undone; a rollback that fails stops there with 1, and \
-      `reprise resume` goes on with it, and ends with 0 then.
+      `reprise resume` goes on with it, and ends with 0 then. \
+      `reprise resume --skip-rollback STEP` continues without a rollback that keeps failing.
       """)
 
   static let isOutputOnly = false
 
   @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
   @Flag(help: "One JSON object for each event (\(Documents.json)).") var json = false
+  @Flag(help: "List what would and would not be undone, without contacting any host.")
+  var dryRun: Bool = false
   @Flag(help: "The copy of the run that went on elsewhere is lost.") var copyIsLost = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
@@ -40,6 +45,14 @@ struct RollbackCommand: Command {
         help: "the last one is of \(summary.runbook) (\(summary.word)): "
           + "`\(manner.commands.rollback(summary.id))`")
     }
+    if dryRun {
+      let preview = RollbackPreview(try await store.state(of: summary.id))
+      let note = Line(
+        "Dry run: nothing was changed, and the hosts were not checked for newer changes.")
+      Output.standard.write(
+        json ? preview.json(run: summary.id) : (preview.lines + [note]).rendered(manner.style))
+      return .done
+    }
     guard
       let session = try await RunSession.end(
         summary.id, as: .undone, in: store, copyIsLost: copyIsLost, options: manner.driveOptions)
@@ -48,6 +61,7 @@ struct RollbackCommand: Command {
         run: summary.id,
         again: manner.commands.beginAnew(try await store.state(of: summary.id)))
     }
+    manner.output.write(RollbackPreview(session.before).warning.rendered(manner.style))
     let earlier = await EarlierRuns.of(summary.runbook, in: store, but: summary.id)
     let status = try await WatchedRun(session: session, expected: earlier.lengths).drive(manner)
     if status == .done, let before = try await changedBefore(summary, store) {

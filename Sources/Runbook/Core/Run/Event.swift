@@ -84,6 +84,8 @@ package enum Event: Codable, Hashable, Sendable {
   case confirmed(TaskID, by: String, comment: String? = nil)
   case denied(TaskID, by: String, comment: String? = nil)
   case doubtSettled(TaskID, DoubtDecision, by: String)
+  /// An operator gave up on the task's rollback. Its change stays, and earlier steps are undone regardless.
+  case rollbackSkipped(TaskID, by: String)
   /// The task will run again: a resume retries it, or it was undone by `rollback at end` and another task of
   /// its block is starting again.
   case taskReopened(TaskID, by: String)
@@ -296,6 +298,8 @@ package enum Doubt: String, Codable, Hashable, Sendable {
   case unreachable
   /// Found before a rollback: someone has changed the files that the task left.
   case changed
+  /// Found before a rollback: it reads an output whose original value is not known.
+  case valueLost
 
   /// The action may still be running. It is not restarted, and the next owner asks the host again before
   /// anyone decides.

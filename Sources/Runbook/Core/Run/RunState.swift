@@ -107,10 +107,7 @@ package struct RunState: Sendable {
       let isReload = tasks[id]?.outcome != nil
       outputLedger.hold(slot, writer: id, isReload: isReload)
       owner.hold(slot)
-      taskLedger.update(id) {
-        if !isReload { $0.secretChecks[name] = check }
-        $0.outputsSet.insert(name)
-      }
+      taskLedger.update(id) { $0.hold(name, check: check) }
     case .outputLost(let id, let name, let problem):
       owner.lose(slot(of: name, by: id), problem: problem)
     case .outputUnreadable(let id, let name, let problem):
@@ -121,6 +118,13 @@ package struct RunState: Sendable {
     case .rollbackTaskEnded(let id, let outcome):
       taskLedger.endRollback(id, outcome, in: index, at: time)
       retireAttempts(of: id)
+    case .rollbackSkipped(let id, let by):
+      retireAttempts(of: id)
+      taskLedger.update(id) { $0.skipRollback(by: by) }
+      scopeLedger.reopenRollbacks()
+    case .doubtRaised(let id, .valueLost):
+      retireAttempts(of: id)
+      taskLedger.update(id) { $0.undo = .inDoubt(.valueLost) }
     case .doubtRaised(let id, let doubt):
       guard let key = tasks[id]?.attempts.last, let known = attempts[key] else { break }
       attemptLedger.abandon(key, doubt)

@@ -59,6 +59,10 @@ package struct TaskState: Hashable, Sendable {
   package var isCompared = false
   /// A person has settled a doubt about the rollback, for example to undo the task despite changed files.
   package var isDecided = false
+  /// An operator has chosen to run the rollback although it reads a `LostOutput`.
+  var ignoresLostOutputs: Bool = false
+  /// Who skipped the rollback. It then counts as ended, but the task's change stays.
+  package var rollbackSkippedBy: String?
   /// Answers counted while polling, for screens.
   package var pollCount = 0
   package var lastPollAt: Timestamp?
@@ -73,6 +77,8 @@ package struct TaskState: Hashable, Sendable {
   package var outputsSet: Set<String> = []
   /// Fingerprints of the values that the task gave its secret outputs, by name.
   package var secretChecks: [String: Int] = [:]
+  /// The secret outputs that had another value when they were last reloaded.
+  var changedSecrets: Set<String> = []
   /// An output could not be read as a value; ends the attempt.
   package var outputFailure: Failure?
 
@@ -98,6 +104,14 @@ package struct TaskState: Hashable, Sendable {
       (.none, .polling(_, .settling(let doubt))):
       doubt.mayBeRunning
     case (.none, _), (.inFlight, _), (.polling, _), (.ended, _): false
+    }
+  }
+
+  /// Neither the action nor its checks are underway, and the rollback has not begun.
+  var isAtRest: Bool {
+    switch phase {
+    case .toCome, .inDoubt, .ended: undo == .none
+    case .inFlight, .polling, .pausing: false
     }
   }
 
@@ -143,6 +157,8 @@ package struct AttemptState: Hashable, Sendable {
   /// An owner cancelled the attempt and gave up waiting. The next owner requests its status, but does not
   /// wait for the `timeout` again.
   package var isOverdue = false
+  /// A doubt was raised about its outcome, whether or not that has been settled since.
+  var wasInDoubt: Bool = false
   /// Nil if the attempt receives no secrets.
   package var seal: SecretSeal?
   package var output = StreamState()

@@ -17,6 +17,7 @@ enum AttemptStarter {
       if purpose == .rollback { pass.gate.rollbackNeeds(id.host) }
       return .idle
     }
+    if RebootRule.raisesDoubt(id, purpose, &pass) { return .active }
     // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
     // action unless it can write the claim.
     if purpose == .forward, let reason = pass.state.hosts[id.host]?.lackOfSpace {
@@ -32,12 +33,28 @@ enum AttemptStarter {
       }
     }
     if purpose == .forward, waitsForTemporaryChanges(id, &pass) { return .active }
-    if purpose == .rollback { reopenApplies(after: id, &pass) }
+    if purpose == .rollback {
+      if lacksOutputs(id, &pass) { return .active }
+      reopenApplies(after: id, &pass)
+    }
     let number = (pass.state.tasks[id]?.attempts.count ?? 0) + 1
     let attempt = Attempt(key: pass.state.nextAttemptKey, number: number, purpose: purpose)
     pass.record(.attemptStarted(id, attempt))
     pass.request(.follow(attempt.key))
     return .active
+  }
+
+  /// A rollback never runs on a guess. It waits for values that can still be read, and otherwise for an operator.
+  private static func lacksOutputs(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    let outputs = pass.state.lostOutputs(ofRollback: id)
+    if outputs.isEmpty { return false }
+    for lost in outputs where lost.cause == .unread {
+      guard let step = pass.state.index.step(lost.writer.step) else { continue }
+      if StepOutputs(step).recover(lost.name, of: lost.writer, &pass) { return true }
+    }
+    if pass.state.lostOutputs(ofRollback: id).isEmpty { return false }
+    pass.record(.doubtRaised(id, .valueLost))
+    return true
   }
 
   /// A resume may start a task in a block that had ended. The changes that `rollback at end` undid there are

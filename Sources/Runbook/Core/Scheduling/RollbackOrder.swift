@@ -1,8 +1,11 @@
 extension RunState {
   /// The tasks to undo, grouped by step, most recently ended first. An `apply` comes after its
   /// files have been restored.
+  ///
+  /// - Parameter isForecast: include actions that are still running, for which a rollback would wait.
   func undoOrder(
-    _ node: Int, _ scope: Instance, where isWanted: (StepPath) -> Bool = { _ in true }
+    _ node: Int, _ scope: Instance, isForecast: Bool = false,
+    where isWanted: (StepPath) -> Bool = { _ in true }
   ) -> [[TaskID]] {
     var ends: [Instance: Int] = [:]
     var groups: [Instance: [TaskID]] = [:]
@@ -12,7 +15,7 @@ extension RunState {
         !(step.isApply ?? false)
       else { continue }
       let onlyUndoes = step.action == nil && task.outcome?.isGood ?? false
-      guard task.isTouched || onlyUndoes else { continue }
+      guard task.isTouched || onlyUndoes || isForecast && mayBeActing(task) else { continue }
       switch step.rollback {
       case .notNeeded, .refused: continue
       case .code, .byAction: break
@@ -37,6 +40,26 @@ extension RunState {
       let (first, second) = (places[a.key] ?? 0, places[b.key] ?? 0)
       return first == second ? a.key.path > b.key.path : first > second
     }.map { $0.value.sorted { ($0.host ?? "") < ($1.host ?? "") } }
+  }
+
+  /// Whether the task's action may be running now.
+  func mayBeActing(_ task: TaskState) -> Bool {
+    task.phase == .inFlight && index.step(task.id.step)?.changesHost ?? false
+  }
+
+  /// The rollbacks that an operator may skip: those that failed, are in doubt, or need an unreachable host.
+  package var skippableRollbacks: [TaskID] {
+    undoOrder(index.root, Instance("")).joined().filter { id in
+      switch tasks[id]?.undo ?? .none {
+      case .ended(let outcome): !outcome.isGood
+      case .inDoubt, .settling: true
+      case .inFlight, .polling: owner.hasGivenUp(id.host)
+      case .none:
+        owner.hasGivenUp(id.host)
+          && (isUndone(id)
+            || index.step(id.step)?.isUndoneAtEnd ?? false && tasks[id]?.outcome != nil)
+      }
+    }
   }
 
   func tasks(in node: Int, _ scope: Instance) -> [TaskID] {

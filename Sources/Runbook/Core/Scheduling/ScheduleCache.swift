@@ -11,7 +11,8 @@ struct ScheduleCache: Sendable {
 
   mutating func invalidate(after event: Event) {
     switch event {
-    case .ownerTook, .taskReopened, .conditionReopened, .adopted: self = ScheduleCache()
+    case .ownerTook, .taskReopened, .conditionReopened, .rollbackSkipped, .adopted:
+      self = ScheduleCache()
     case .scopeLeftOut, .stepFailed, .rollbackEnded, .taskEnded(_, .failed),
       .rollbackTaskEnded(_, .failed):
       outages = nil

@@ -39,23 +39,52 @@ struct StepOutputs {
 
   /// The attempt whose printed output is still to be read as the value of an output.
   func attemptToRead(_ id: TaskID, _ state: RunState) -> AttemptKey? {
-    guard case .run? = step.action, let key = state.tasks[id]?.attempts.last else { return nil }
+    guard case .run? = step.action,
+      let key = state.lastAction(of: id)?.attempt.key ?? state.tasks[id]?.attempts.last
+    else { return nil }
     let isMissing = step.outputs.contains { output in
       output.source == nil && isStale(id, output, state)
     }
     return isMissing ? key : nil
   }
 
-  /// Whether an output that has no default has no value either.
+  /// Whether an output has no value. Its default does not count: that is for an action that did not run.
   func isIncomplete(_ id: TaskID, _ state: RunState) -> Bool {
-    step.outputs.contains { output in
-      output.defaultValue == nil && isStale(id, output, state)
-    }
+    step.outputs.contains { isStale(id, $0, state) }
   }
 
-  func failure(at position: Int, _ end: ExchangeEnd) -> Failure {
+  /// Tries to get a value that was not read when the action ended, for example because a check failed.
+  /// Returns true while that is underway.
+  func recover(_ name: String, of id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    guard let task = pass.state.tasks[id], task.outputFailure == nil,
+      let output = step.outputs.first(where: { $0.name == name })
+    else { return false }
+    if output.source == nil {
+      guard let action = pass.state.lastAction(of: id), action.end?.status == 0,
+        !action.output.isCut
+      else { return false }
+      pass.request(.readOutput(action.attempt.key))
+      return true
+    }
+    guard task.isAtRest else { return false }
+    switch task.lastPoll?.verdict {
+    case nil, .checkFailed?:
+      return pass.request(.poll(id), for: id) || !pass.state.owner.hasGivenUp(id.host)
+    case .complete?: _ = take(id, &pass)
+    case _?: break
+    }
+    return false
+  }
+
+  func failure(at position: Int, _ end: ExchangeEnd, _ answers: [ProbeAnswer]) -> Failure {
     let name = position < step.outputs.count ? step.outputs[position].name : "output"
-    return .output(name, end.outputProblem)
+    guard case .outputFailed(_, nil) = end.verdict,
+      let answer = answers.last(where: { $0.stage == .output && $0.index == position }),
+      answer.status != 0
+    else { return .output(name, end.outputProblem) }
+    return .output(
+      name,
+      answer.timedOut ? "its code timed out" : "its code ended with exit status \(answer.status)")
   }
 
   /// A value from an earlier attempt counts as missing.

@@ -20,6 +20,7 @@ enum TaskRollback {
         pass.request(.follow(key), for: id)
         return .active
       }
+      if RebootRule.defersFailure(of: attempt, &pass) { return .active }
       if case .complete = end.verdict { return conclude(id, step, .done, &pass) }
       return pass.endRollback(id, .failed(failure(of: end)))
     case .polling(let since, let position):

@@ -89,10 +89,11 @@ struct TaskScheduler {
       pass.record(.doubtRaised(id, .unreachable))
       return .active
     }
+    if RebootRule.defersFailure(of: attempt, &pass) { return .active }
     switch end.verdict {
     case .complete: return conclude(id, &pass)
     case .satisfied:
-      guard let problem = outputs.take(id, &pass) else { return pass.end(id, .satisfied) }
+      guard let problem = outputs.take(id, &pass) else { return satisfy(id, &pass) }
       let failure = problem.failure
       guard case .unanswered = problem, task.attemptsInSeries == 1,
         pass.state.cancelledBy == nil, !isUndoing
@@ -107,11 +108,23 @@ struct TaskScheduler {
       if end.cancelled { return pass.end(id, .failed(.cancelled)) }
       return fail(id, .action(status: end.status ?? -1, timedOut: end.timedOut), &pass)
     case .checkFailed(let position): return fail(id, .check(position), &pass)
-    case .outputFailed(let position, _): return fail(id, outputs.failure(at: position, end), &pass)
+    case .outputFailed(let position, _):
+      return fail(id, outputs.failure(at: position, end, task.lastAnswers), &pass)
     case .notStarted(let reason): return pass.end(id, .failed(.notStarted(reason)))
     case .alreadyClaimed, .interrupted:
       preconditionFailure("attempt \(key) came back as \(end.verdict): it is to be followed")
     }
+  }
+
+  /// `unless` holds. That may be the work of an earlier attempt, whose printed output later steps must get.
+  private func satisfy(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    guard
+      let unread = step.outputs.first(where: {
+        $0.source == nil && pass.state.isUnread($0.name, of: id)
+      })
+    else { return pass.end(id, .satisfied) }
+    if !outputs.recover(unread.name, of: id, &pass) { pass.record(.doubtRaised(id, .outputLost)) }
+    return .active
   }
 
   private func poll(
@@ -156,7 +169,7 @@ struct TaskScheduler {
         }
         return pass.end(id, .doneByCheck)
       case .outputFailed(let output, _):
-        return fail(id, outputs.failure(at: output, last), &pass)
+        return fail(id, outputs.failure(at: output, last, task.lastAnswers), &pass)
       case .checkFailed, .requireFailed, .unlessCannotTell, .satisfied, .actionFailed, .notStarted,
         .alreadyClaimed, .interrupted:
         break

@@ -224,6 +224,12 @@ final class AttemptTracker {
         let why = isUndone ? "undone before it started" : "cancelled before it started"
         return .take(.end(ExchangeEnd(verdict: .notStarted(why)), mayLackOutput: false))
       }
+      // An earlier owner journaled this rollback while it still had the original secret outputs.
+      if attempt.attempt.purpose == .rollback,
+        !run.state.lostOutputs(ofRollback: attempt.task).isEmpty
+      {
+        return .take(.doubt(.valueLost))
+      }
       // A held attempt keeps being polled, because the bar may be lifted.
       let isHeld =
         switch attempt.attempt.purpose {

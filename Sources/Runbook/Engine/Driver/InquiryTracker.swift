@@ -100,6 +100,8 @@ final class InquiryTracker {
   private func exchange(for subject: Subject, key: String) -> Exchange? {
     let builder = secrets.builder
     switch subject {
+    case .poll(let id) where run.state.tasks[id]?.isAtRest ?? false:
+      return builder.outputQuestions(for: id, key: key)
     case .poll(let id):
       context.observe(.asking(id))
       return builder.poll(for: id, key: key, onlyLasting: false)

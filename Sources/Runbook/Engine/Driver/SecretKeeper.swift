@@ -113,16 +113,12 @@ final class SecretKeeper {
     let slot = run.state.slot(of: output.name, by: id)
     vault.keep([slot.secretID: value])
     let check = run.state.secretSalt.map { SecretVault.check(value, salt: $0) }
-    if let task = run.state.tasks[id], task.outcome != nil,
-      let first = task.secretChecks[output.name],
-      first != check
-    {
-      context.observe(
-        .notice(
-          "the secret output \(output.name) of \(id) has changed since that step ran: steps and rollbacks now get "
-            + "the new value, because the old one was never stored"))
-    }
     run.record(.outputHeld(id, name: output.name, check: check))
+    guard run.state.tasks[id]?.changedSecrets.contains(output.name) ?? false else { return }
+    context.observe(
+      .notice(
+        "the secret output \(output.name) of \(id) has changed since that step ran: later steps get the new "
+          + "value, and a rollback that reads it stops for your decision"))
   }
 
   /// After a reload, records each secret output of the task that still has no value as lost.

@@ -36,7 +36,9 @@ package struct ReportWords: Sendable {
   /// The state of a task, including its rollback and any output that was not kept.
   func whole(_ row: RunDocument.TaskRow) -> String {
     var text = state(row.state)
-    if let undo = row.undo {
+    if row.undo == .leftOut {
+      text += self("; not undone: rollback skipped", " ; non défait : retour arrière ignoré")
+    } else if let undo = row.undo {
       text +=
         undo == .done || undo == .byCheck
         ? self(", then undone ↩", ", puis défait ↩")
@@ -120,6 +122,9 @@ package struct ReportWords: Sendable {
       self("some of what it printed is lost", "une partie de ce qu'elle a affiché est perdue")
     case .unreachable:
       self("its host can't be reached", "son hôte est injoignable")
+    case .valueLost:
+      self(
+        "its rollback needs a value that is lost", "son retour arrière dépend d'une valeur perdue")
     case .changed:
       self("what it left was changed since", "ce qu'elle a laissé a été modifié depuis")
     }
@@ -176,6 +181,7 @@ package struct ReportWords: Sendable {
     case .denied: self("denied", "refusé")
     case .accepted: self("took as done", "considéré comme fait")
     case .rerun: self("started again", "relancé")
+    case .rollbackSkipped: self("skipped the rollback of", "ignoré le retour arrière de")
     case .reopened: self("tried again", "réessayé")
     case .cancelled: self("cancelled the run", "annulé l'exécution")
     case .closed: self("closed the run for good", "clos l'exécution définitivement")

@@ -56,6 +56,7 @@ package struct RunDocument: Sendable {
       case confirmed, denied, accepted, rerun, reopened, cancelled, closed, adopted, driftIgnored
       /// The operator requested a rollback of the run.
       case rolledBack
+      case rollbackSkipped
     }
     package var time: Timestamp
     package var kind: Kind
@@ -93,6 +94,7 @@ package struct RunDocument: Sendable {
       case .denied(let id, let by, let comment): decide(.denied, id, by, comment)
       case .doubtSettled(let id, .accept, let by): decide(.accepted, id, by)
       case .doubtSettled(let id, .rerun, let by): decide(.rerun, id, by)
+      case .rollbackSkipped(let id, let by): decide(.rollbackSkipped, id, by)
       case .taskReopened(let id, let by): decide(.reopened, id, by)
       case .cancelRequested(let by): decide(.cancelled, nil, by)
       case .closeRequested(let by): decide(.closed, nil, by)
@@ -200,6 +202,7 @@ package struct RunDocument: Sendable {
     case nil, .some(.none): undo = nil
     case .inFlight?, .polling?, .settling?: undo = .running
     case .inDoubt(let doubt)?: undo = .doubt(doubt)
+    case .ended? where task?.rollbackSkippedBy != nil: undo = .leftOut
     case .ended(let outcome)?: undo = self.rowState(outcome, task?.undoAnswers ?? [])
     }
     var noRollback: String?

@@ -51,16 +51,21 @@ package struct ClosingText {
     case .failed where state.isDeadEnd:
       let anew = Line("To begin anew:  ").ending(with: commands.beginAnew(state))
       guard state.hasSomethingToUndo else {
-        return failures + notUndone + owed + last("failed", "; what it changed is undone.", "")
-          + anew
+        let what =
+          RollbackPreview(state).isComplete
+          ? "; what it changed is undone." : "; some of its changes cannot be undone."
+        return failures + notUndone + owed + last("failed", what, "") + anew
       }
       return failures + notUndone + owed
         + last(
           "failed", "; what failed is undone, and nothing after it may begin. To undo the rest:  ",
           commands.rollback(run)) + anew
     case .failed:
-      let back = Line("To put everything back:  ").ending(with: commands.rollback(run))
-      return failures + notUndone + owed + (state.hasSomethingToUndo ? back : [])
+      let lead =
+        RollbackPreview(state).isComplete
+        ? "To put everything back:  " : "To undo the steps that can be undone:  "
+      let back = Line(lead).ending(with: commands.rollback(run))
+      return failures + notUndone + owed + (state.hasSomethingToUndo ? back : []) + skipHint
         + last("stopped", ". When it is mended:  ", resume)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
@@ -72,14 +77,15 @@ package struct ClosingText {
         + last(
           "was cancelled\(by) in its rollback", ". To undo the rest:  ", commands.rollback(run))
     case .rolledBack:
-      let what =
-        state.tasks.values.contains { $0.hasFailed && !$0.wasCancelled }
-        ? "failed, and what it had changed is rolled back" : "is rolled back"
+      var what = skipped.isEmpty ? "is rolled back" : "is partly rolled back"
+      if state.tasks.values.contains(where: { $0.hasFailed && !$0.wasCancelled }) {
+        what = "failed, and " + (notUndone.isEmpty ? "what it had changed " : "") + what
+      }
       return (hasFailedNow ? failures : []) + notUndone
         + last(what, ". To begin anew:  ", commands.beginAnew(state))
     case .closed: return owed + closed
     case .rollbackFailed:
-      return failures + notUndone
+      return failures + notUndone + skipHint
         + last("stopped in its rollback", ". When it is mended:  ", resume)
     }
   }
@@ -114,12 +120,27 @@ package struct ClosingText {
   /// The run's one-line outputs.
   package var results: [Line] { ResultText(state: state).lines }
 
+  private var skipped: [Line] {
+    guard state.tasks.values.contains(where: { $0.rollbackSkippedBy != nil }) else { return [] }
+    return RollbackPreview(state).section("Not undone, by an operator's decision:", .skipped)
+  }
+
+  /// How to get past rollbacks that have failed.
+  private var skipHint: [Line] {
+    let steps = Dictionary(grouping: state.tasks.values.filter(\.isUndoneBadly), by: \.id.step)
+    if steps.isEmpty { return [] }
+    let names = steps.map { state.commandName(of: $1.count == 1 ? $1[0].id : TaskID($0)) }
+    let flags = names.sorted().map { " --skip-rollback " + $0 }.joined()
+    return Line("To leave that change in place and continue:  ").ending(
+      with: commands.resume(state, flags))
+  }
+
   /// The steps that a rollback did not undo, with the runbook's reasons.
   private var notUndone: [Line] {
     let kept = state.notUndone
-    if kept.isEmpty { return [] }
+    if kept.isEmpty { return skipped }
     let column = 4 + (kept.map { Printable.width($0.step) }.max() ?? 0)
-    return ["Not undone, as the runbook says:"]
+    return skipped + ["Not undone, as the runbook says:"]
       + kept.map { step, reason in
         var line = Line("    ")
         line.append(step, .strong)

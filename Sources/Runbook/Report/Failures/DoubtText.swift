@@ -49,6 +49,10 @@ package struct DoubtText {
     if case .inDoubt = task.undo { isRollback = true }
     head.append(
       " " + (isRollback ? "the rollback of " : "") + id.step + state.place([id]), .strong)
+    if doubt == .valueLost {
+      head.append(": not started, because it needs a value that is lost")
+      return [head] + lostValues(id)
+    }
     head.append(": can't know whether it ran to its end")
     var lines = [head, CheckText.line("known", known(task, doubt))]
     if !isRollback, let asked = asked(task, step) { lines.append(CheckText.line("asked", asked)) }
@@ -56,6 +60,25 @@ package struct DoubtText {
       + decisions(
         choices(id, doubt, isRollback: isRollback)
           .map { (commands.resume(state, $0.flags), $0.meaning) })
+  }
+
+  private func lostValues(_ id: TaskID) -> [Line] {
+    let lost = state.lostOutputs(ofRollback: id)
+    let known = lost.prefix(Self.mostFiles).map { output in
+      let name = "\(output.name) of \(output.writer)"
+      return switch output.cause {
+      case .unread: "the output \(name) could not be read after the action"
+      case .changed: "the secret output \(name) has changed, and its old value was not stored"
+      }
+    }
+    let substitute = lost.contains { $0.cause == .unread } ? "default" : "current"
+    let choices = [
+      (" --accept ", "you have undone it yourself"),
+      (" --skip-rollback ", "leave its change in place"),
+      (" --rerun ", "run it with the \(substitute) value"),
+    ]
+    return known.map { CheckText.line("known", $0) }
+      + decisions(choices.map { (commands.resume(state, $0.0 + state.commandName(of: id)), $0.1) })
   }
 
   private func decisions(_ choices: [(command: String, meaning: String)]) -> [Line] {
@@ -124,7 +147,7 @@ package struct DoubtText {
   /// Explains a doubt that remains although the checks hold: an output printed by the action is unknown.
   private func unknownOutput(_ task: TaskState, _ step: Step) -> String? {
     let unknown = step.outputs.first {
-      $0.defaultValue == nil && !task.outputsSet.contains($0.name)
+      !task.outputsSet.contains($0.name)
     }
     guard let unknown, task.lastPoll?.verdict == .complete else { return nil }
     return "its check: holds; but what it printed, its output \(unknown.name), may be a part only"

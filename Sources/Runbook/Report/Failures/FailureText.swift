@@ -158,6 +158,13 @@ package struct FailureText {
     case .output(let name, _):
       let origin = step.outputs.first { $0.name == name }?.origin ?? step.origin
       lines.append(CheckText.line("at", origin.place))
+      let printed = [group.answer?.text, group.answer?.errorText].flatMap {
+        ($0 ?? []).split(separator: 10).suffix(3)
+      }
+      for (position, bytes) in printed.enumerated() {
+        let text = Printable.head(of: Printable.text(bytes: bytes), width: 300)
+        lines.append(CheckText.line(position == 0 ? "said" : "", text))
+      }
     case .notStarted(let reason): lines += SudoAdvice.lines(for: reason)
     case .group, .unreachable, .cancelled: break
     }

@@ -46,6 +46,7 @@ package enum FailureWords {
     case .outputLost:
       return "\(place) has lost some of what it printed, and an output is made of it"
     case .unreachable: return "\(place) can't be asked, and it may still be at work there"
+    case .valueLost: return "its rollback needs a value that is lost"
     case .changed: return "what it left was changed since"
     }
   }
@@ -89,6 +90,7 @@ package enum FailureWords {
 extension Failure {
   /// The answer of the failed probe; nil if the failure was not a probe's, or `answers` lacks it.
   package func answer(among answers: [ProbeAnswer]) -> ProbeAnswer? {
+    if case .output = self { return answers.last { $0.stage == .output && $0.status != 0 } }
     guard let (stage, position) = probe else { return nil }
     return answers.last { $0.stage == stage && $0.index == position }
   }

@@ -192,7 +192,7 @@ package struct PlainLog: Sendable {
       let place = self.state.place([TaskID(instance.path, batch: instance.batch)])
       state(.leftOut, "\(instance.path)\(place) is left out: its condition is false")
     case .stepStarted(let instance, let hosts) where hosts.isEmpty:
-      state(.leftOut, "\(instance.path) is left out: --limit leaves it no host")
+      state(.leftOut, "\(instance.path) is left out: \(self.state.reasonForNoHosts(instance))")
     case .stepStarted(let instance, let hosts):
       let ids = hosts.map { TaskID(instance.path, host: $0, batch: instance.batch) }
         .filter { !self.state.isDeferred($0) }
@@ -240,6 +240,8 @@ package struct PlainLog: Sendable {
     case .doubtSettled(let id, let decision, let by):
       let words = decision == .accept ? "taken as done" : "to be started again"
       line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by)")
+    case .rollbackSkipped(let id, let by):
+      line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
     case .taskReopened(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): tried again, by \(by)")
     case .driftIgnored(let by): line.append("drift ignored by \(by)")

@@ -28,6 +28,7 @@ package struct TaskText {
       return state.length(of: task, now: now).map(DurationText.of) ?? ""
     case .failed: return state.length(of: task, now: now).map(DurationText.of) ?? ""
     case .satisfied: return "was so already"
+    case .inDoubt where task.doubt == .valueLost: return words.doubt(.valueLost)
     case .inDoubt: return "can't know whether it ran to its end"
     case .unwatched: return "begun; nobody watches it now"
     case .waiting, .rolledBack, .leftOut, .toCome: return ""

@@ -9,7 +9,7 @@ extension RunState {
       guard outcome.isGood else { return .failed }
       // A step that is undone at the end of its block by design shows as done, not as rolled back.
       let isOver = index.step(task.id.step)?.isUndoneAtEnd ?? false && !isUndone(task.id)
-      if !isOver { return .rolledBack }
+      if !isOver, task.rollbackSkippedBy == nil { return .rolledBack }
     }
     if asks(task) { return .waiting }
     switch task.phase {

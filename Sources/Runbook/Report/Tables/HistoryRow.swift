@@ -147,6 +147,9 @@ package struct HistoryRows {
         ? words("taken as done", "considéré comme fait")
         : words("to be started again", "à relancer")
       decide(id, time, .decision, what, by: by)
+    case .rollbackSkipped(let id, let by):
+      flights[id] = nil
+      decide(id, time, .decision, words("rollback skipped", "retour arrière ignoré"), by: by)
     case .taskReopened(let id, let by):
       decide(id, time, .decision, words("tried again", "nouvel essai"), by: by)
     case .driftIgnored(let by):
@@ -251,7 +254,13 @@ package struct HistoryRows {
   }
 
   private mutating func raise(_ id: TaskID, _ doubt: Doubt, at time: Timestamp) {
-    guard let flight = flights[id], !flight.isInDoubt else { return }
+    let flight = flights[id]
+    // A check that can't settle a doubt raises it again.
+    let isListed =
+      flight?.isInDoubt
+      ?? (rows.last { ($0.step, $0.host, $0.batch) == (id.step, id.host, id.batch) }?.state
+        == .inDoubt)
+    if isListed, doubt != .valueLost { return }
     flights[id]?.isInDoubt = true
     rows.append(
       row(

@@ -42,6 +42,7 @@ struct AttemptLedger: Sendable {
   /// Stops waiting for an attempt whose outcome can't be known.
   mutating func abandon(_ key: AttemptKey, _ doubt: Doubt) {
     inFlight.remove(key)
+    attempts[key]?.wasInDoubt = true
     if doubt == .overdue { attempts[key]?.isOverdue = true }
   }
 

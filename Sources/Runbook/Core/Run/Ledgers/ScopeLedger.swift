@@ -41,6 +41,10 @@ struct ScopeLedger: Sendable {
   /// Lets failed steps start again, and failed rollbacks continue where they stopped.
   mutating func reopenFailures() {
     steps = steps.filter { $0.value.failure == nil }
+    reopenRollbacks()
+  }
+
+  mutating func reopenRollbacks() {
     for (scope, rollback) in rollbacks where rollback == .failed { rollbacks[scope] = .underway }
   }
 

@@ -2,6 +2,7 @@
 extension TaskState {
   mutating func start(_ attempt: Attempt, of step: Step?, at time: Timestamp) {
     attempts.append(attempt.key)
+    rollbackSkippedBy = nil
     switch attempt.purpose {
     case .forward:
       phase = .inFlight
@@ -10,6 +11,8 @@ extension TaskState {
       isDecided = false
       attemptsInSeries += 1
       outputsSet = []
+      changedSecrets = []
+      ignoresLostOutputs = false
       outputFailure = nil
       lastAnswers = []
       pollCount = 0
@@ -74,9 +77,26 @@ extension TaskState {
   ) {
     if !isSeamless { heldSince = time }
     for answer in answers { remember(answer, undo == .none ? .forward : .rollback) }
+    lastPoll = end
+    // A task at rest is polled only for its outputs.
+    if isAtRest { return }
     pollCount += 1
     lastPollAt = time
-    lastPoll = end
+  }
+
+  /// Notes the fingerprint of a secret output or, for a task that has ended, compares it with the first one.
+  mutating func hold(_ name: String, check: Int?) {
+    if outputsSet.insert(name).inserted || outcome == nil { secretChecks[name] = check }
+    if let first = secretChecks[name], first != check {
+      changedSecrets.insert(name)
+    } else {
+      changedSecrets.remove(name)
+    }
+  }
+
+  mutating func skipRollback(by: String) {
+    undo = .ended(.accepted(by: by))
+    rollbackSkippedBy = by
   }
 
   mutating func raise(
@@ -113,6 +133,10 @@ extension TaskState {
     let doubt = isOverdue ? Doubt.overdue : .unreachable
     let printed = step?.outputs.filter { $0.source == nil }.map(\.name) ?? []
     switch undo {
+    case .inDoubt(.valueLost) where decision == .rerun:
+      undo = .none
+      ignoresLostOutputs = true
+      return
     case .inDoubt, .settling, .inFlight:
       undo = decision == .accept ? .ended(.accepted(by: by)) : .none
       isCompared = true
@@ -155,6 +179,7 @@ extension TaskState {
     undo = .none
     attemptsInSeries = 0
     confirmedBy = nil
+    rollbackSkippedBy = nil
     lastAnswers = []
     undoAnswers = []
     wasCancelled = false
@@ -179,6 +204,8 @@ extension TaskState {
       // Compare the files again: someone may have changed or fixed them since.
       if !isDecided { isCompared = false }
       return
+    // No check can settle this: it would read the same wrong value.
+    case .inDoubt(.valueLost): return
     case .polling(_, let check): undo = .polling(since: now, check: check)
     case .settling(_, let doubt): undo = .settling(since: now, doubt)
     case .inDoubt(let doubt) where Self.canSettle(step()?.rollbackChecks):

@@ -1,0 +1,70 @@
+/// An output whose true value a rollback needs but can't get.
+package struct LostOutput: Hashable, Sendable {
+  package enum Cause: Hashable, Sendable {
+    /// The action has or may have succeeded, but the value was never read. The default would take its place.
+    case unread
+    /// The output is secret, so it was not stored, and its code now returns another value.
+    case changed
+  }
+
+  package var writer: TaskID
+  package var name: String
+  package var cause: Cause
+}
+
+extension RunState {
+  /// The task's last forward attempt in which the action has or may have started.
+  func lastAction(of id: TaskID) -> AttemptState? {
+    tasks[id]?.attempts.compactMap { attempts[$0] }.last {
+      $0.attempt.purpose == .forward && ($0.end == nil || $0.end?.status != nil)
+    }
+  }
+
+  /// Whether the output lacks a value although the task's action has or may have succeeded.
+  func isUnread(_ output: String, of id: TaskID) -> Bool {
+    guard let task = tasks[id], task.isTouched, !task.outputsSet.contains(output),
+      let action = lastAction(of: id)
+    else { return false }
+    return action.end?.status == 0 || action.wasInDoubt
+  }
+
+  /// The outputs that the task's rollback reads and whose values are not known. Empty once an operator has
+  /// chosen to run the rollback regardless.
+  package func lostOutputs(ofRollback id: TaskID) -> [LostOutput] {
+    guard let step = index.step(id.step), tasks[id]?.ignoresLostOutputs != true else { return [] }
+    let table = plan.environments[step.environment]
+    lazy var mentions = step.rollbackCodes.map { Mentions(in: $0, table) }
+    var lost: [LostOutput] = []
+    for case (let name, .output(let reference)) in table.meanings {
+      if mentions.contains(where: { $0.contains(name + "_by_host") }) {
+        lost += lostValues(of: reference, readBy: id)
+      } else if mentions.contains(where: { $0.contains(name) }) {
+        lost += lostValues(of: reference, readBy: id).filter {
+          !reference.isByHost || $0.writer.host == id.host
+        }
+      }
+    }
+    return lost.sorted { ($0.name, $0.writer.description) < ($1.name, $1.writer.description) }
+  }
+
+  /// Considers only the last writer that has started, since it replaces the earlier alternatives.
+  private func lostValues(of reference: OutputReference, readBy id: TaskID) -> [LostOutput] {
+    let name = reference.name
+    let isSecret = reference.writers.contains { index.secretFlow.contains($0, name) }
+    guard isSecret || reference.defaultValue != nil else { return [] }
+    let slots = slots(of: reference, host: id.host, at: id.instance)
+    for path in reference.writers.reversed() {
+      let batch = slots.first { $0.step == path }?.batch ?? []
+      let writers = tasks.values.filter { $0.id.step == path && $0.id.batch.starts(with: batch) }
+      if writers.isEmpty { continue }
+      return writers.compactMap { writer in
+        if writer.changedSecrets.contains(name) {
+          return LostOutput(writer: writer.id, name: name, cause: .changed)
+        }
+        return isUnread(name, of: writer.id)
+          ? LostOutput(writer: writer.id, name: name, cause: .unread) : nil
+      }
+    }
+    return []
+  }
+}

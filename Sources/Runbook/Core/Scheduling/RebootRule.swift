@@ -1,0 +1,50 @@
+/// A shutdown ends running actions with a signal, which says nothing about their success. So a signal that
+/// is followed by a new boot id is a doubt, not a failure, and the step's check decides it.
+enum RebootRule {
+  /// Milliseconds to wait for the connection to drop after a signal that a shutdown sends.
+  private static let gracePeriod: Int = 2000
+  /// The exit statuses for HUP, KILL and TERM.
+  private static let shutdownStatuses: Set<Int> = [129, 137, 143]
+
+  /// Whether the attempt's end must not count as a failure: it is in doubt now, or its host may be going down.
+  static func defersFailure(of attempt: AttemptState, _ pass: inout SchedulingPass) -> Bool {
+    guard endedBySignal(attempt), pass.state.cancelledBy == nil else { return false }
+    let id = attempt.task
+    guard pass.isUp(id.host) else { return !pass.state.owner.hasGivenUp(id.host) }
+    if raisesDoubt(id, attempt.attempt.purpose, &pass) { return true }
+    guard let status = attempt.end?.status, shutdownStatuses.contains(status),
+      let endedAt = attempt.endedAt, pass.now < endedAt + gracePeriod
+    else { return false }
+    pass.request(.wake(endedAt + gracePeriod))
+    return true
+  }
+
+  /// Puts the task in doubt if its last attempt ended by a signal and its host has rebooted since. Also asked
+  /// before each further attempt, because a slow shutdown outlasts the grace period.
+  static func raisesDoubt(_ id: TaskID, _ purpose: Attempt.Purpose, _ pass: inout SchedulingPass)
+    -> Bool
+  {
+    guard let key = pass.state.tasks[id]?.attempts.last, let attempt = pass.state.attempts[key],
+      attempt.attempt.purpose == purpose, !attempt.wasInDoubt, endedBySignal(attempt),
+      let bootID = attempt.bootID, let host = pass.state.hosts[id.host], host.bootID != bootID,
+      // For a local step, another boot id may only mean that the run has moved to another machine.
+      id.host != nil || host.directoryID == attempt.directoryID
+    else { return false }
+    pass.record(.doubtRaised(id, .rebooted))
+    return true
+  }
+
+  /// Whether a signal that the engine did not send ended the action, or a probe after it.
+  private static func endedBySignal(_ attempt: AttemptState) -> Bool {
+    guard let end = attempt.end, let status = end.status, !end.timedOut, !end.cancelled else {
+      return false
+    }
+    let signalled = 129...192
+    switch end.verdict {
+    case .actionFailed: return signalled.contains(status)
+    case .checkFailed, .outputFailed:
+      return attempt.answers.last.map { !$0.timedOut && signalled.contains($0.status) } ?? false
+    default: return false
+    }
+  }
+}

@@ -1,0 +1,108 @@
+/// What a rollback of the whole run would undo, and what it would leave. Made from the journal alone.
+package struct RollbackPreview: Hashable, Sendable {
+  package enum Verdict: String, Hashable, Sendable {
+    case wouldUndo
+    /// The step says `no rollback`.
+    case cannotUndo
+    /// An operator has skipped its rollback.
+    case skipped
+    /// The rollback would stop for an operator's decision, unless a check settles the doubt.
+    case inDoubt
+  }
+
+  /// Tasks of one step that have the same verdict.
+  package struct Entry: Hashable, Sendable {
+    package var verdict: Verdict
+    package var tasks: [TaskID]
+    /// `install on db-1 and db-2`
+    package var name: String
+    /// How the tasks would be undone, or why not.
+    package var detail: String
+  }
+
+  /// Entries that would be undone are in the order of the rollback.
+  package private(set) var entries: [Entry] = []
+
+  package init(_ state: RunState) {
+    let tasks = Dictionary(grouping: state.tasks.values, by: \.id.step)
+    for step in state.index.steps {
+      let own = (tasks[step.path] ?? []).sorted { $0.id.description < $1.id.description }
+      if case .refused(let reason) = step.rollback {
+        add(
+          .cannotUndo, own.filter { $0.isTouched || state.mayBeActing($0) }.map(\.id), reason, state
+        )
+      }
+      for task in own {
+        if let by = task.rollbackSkippedBy { add(.skipped, [task.id], "skipped by \(by)", state) }
+        if let doubt = task.doubt,
+          task.undo != .none || !step.canBeUndoneAsItIs || doubt.mayBeRunning
+        {
+          add(.inDoubt, [task.id], FailureWords.of(doubt, host: task.id.host), state)
+        }
+      }
+    }
+    for step in state.removedSteps {
+      let changed = (tasks[step.path] ?? []).filter { $0.isTouched && !$0.isUndoneWell }
+      add(.cannotUndo, changed.map(\.id), "the adopted runbook no longer has this step", state)
+    }
+    for group in state.undoOrder(state.index.root, Instance(""), isForecast: true) {
+      let pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
+      guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
+      var how = "revert " + (step.action?.line ?? step.name)
+      if case .code(let code, _) = step.rollback { how = "`\(code.firstLine)`" }
+      add(.wouldUndo, pending, how, state)
+    }
+  }
+
+  /// Whether the rollback would leave none of the run's changes in place.
+  package var isComplete: Bool {
+    !entries.contains { $0.verdict == .cannotUndo || $0.verdict == .skipped }
+  }
+
+  /// The changes that would stay; empty if the rollback is complete.
+  package var warning: [Line] { section("This rollback cannot undo:", .cannotUndo, .skipped) }
+
+  package var lines: [Line] {
+    let undone = section("It would undo, in this order:", .wouldUndo)
+    return warning + section("In doubt, to be decided first:", .inDoubt)
+      + (undone.isEmpty ? [Line("There is nothing to undo.")] : undone)
+  }
+
+  /// The entries with these verdicts under a heading; empty if there are none.
+  func section(_ heading: String, _ verdicts: Verdict...) -> [Line] {
+    let chosen = entries.filter { verdicts.contains($0.verdict) }
+    guard let width = chosen.map({ Printable.width($0.name) }).max() else { return [] }
+    return [Line(heading)]
+      + chosen.map { entry in
+        var line = Line("    ")
+        line.append(entry.name, .strong)
+        line.pad(to: 4 + width)
+        line.append("  " + entry.detail)
+        return line
+      }
+  }
+
+  /// One JSON object per task, each on its own line.
+  package func json(run: String) -> String {
+    entries.flatMap { entry in
+      entry.tasks.map { task in
+        var json = JSONWriter()
+        json.object {
+          $0.fields(("run", run))
+          $0.name(task)
+          $0.fields(("verdict", entry.verdict.rawValue), ("detail", entry.detail))
+        }
+        return String(decoding: json.bytes, as: UTF8.self) + "\n"
+      }
+    }.joined()
+  }
+
+  private mutating func add(
+    _ verdict: Verdict, _ ids: [TaskID], _ detail: String, _ state: RunState
+  ) {
+    guard let step = ids.first?.step else { return }
+    let ids = ids.count > 1 ? state.inInventoryOrder(ids, by: \.host) : ids
+    entries.append(
+      Entry(verdict: verdict, tasks: ids, name: step + state.place(ids), detail: detail))
+  }
+}

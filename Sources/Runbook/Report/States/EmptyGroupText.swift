@@ -1,0 +1,13 @@
+extension RunState {
+  /// Why a step started without hosts: its group's hosts are outside this batch, or outside `--limit`.
+  package func reasonForNoHosts(_ instance: Instance) -> String {
+    let limited = "--limit leaves it no host"
+    guard !instance.batch.isEmpty, let id = index.step(instance.path)?.group,
+      let group = plan.group(id), case .found(_, let output) = group.selection
+    else { return limited }
+    let named = Set(words(of: output, at: instance))
+    let hosts = binding.hosts.map(\.name).filter(named.contains)
+    if hosts.isEmpty { return limited }
+    return "no host of \(group.name) (\(Words.list(hosts))) is in this batch"
+  }
+}
