@@ -81,7 +81,7 @@ struct ChainWriter: Sendable {
     } else {
       precondition(entry.output.isEmpty, "\(entry.fact.event) with bytes")
     }
-    if case .ownerTook(let taken, _, _, _) = entry.fact.event {
+    if case .ownerTook(let taken, _, _, _, _) = entry.fact.event {
       precondition(taken == epoch, "\(entry.fact.event) by the owner of epoch \(epoch)")
     }
   }

@@ -49,11 +49,17 @@ extension DatabaseStore {
   private func leave(
     _ journal: any Journal, _ stored: StoredRun, for place: String
   ) async throws(JournalError) {
-    let name = stored.facts.reversed().lazy.compactMap { fact in
-      if case .ownerTook(_, _, let name, _) = fact.event { name } else { nil }
+    let owner = stored.facts.reversed().lazy.compactMap { fact in
+      if case .ownerTook(_, _, let name, _, let isStandby) = fact.event {
+        (name: name, isStandby: isStandby)
+      } else {
+        nil
+      }
     }.first
     let time = stored.facts.last?.time ?? Timestamp(milliseconds: 0)
-    let took = Event.ownerTook(epoch: stored.epoch, process: 0, operator: name ?? "")
+    let took = Event.ownerTook(
+      epoch: stored.epoch, process: 0, operator: owner?.name ?? "",
+      isStandby: owner?.isStandby ?? false)
     try await journal.append(
       [took, .ownerLeft(.copied(to: place))].map { JournalEntry(Fact(time: time, event: $0)) })
   }

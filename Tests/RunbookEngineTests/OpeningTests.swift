@@ -11,8 +11,9 @@ import Testing
       plan: TestPlan.make([TestPlan.step("one")]), binding: TestPlan.binding(hosts: 2))
     let took = Event.ownerTook(epoch: 1, process: 1, operator: "ada@desk", only: ["db1"])
     state.apply(Fact(time: now, event: took))
-    for (name, only) in [("standby@spare", Set(["db1"])), ("ada@desk", nil)] {
-      let opener = RunOpening.Opener(process: 2, epoch: 2, operator: name, now: now)
+    for (isStandby, only) in [(true, Set(["db1"])), (false, nil)] {
+      let opener = RunOpening.Opener(
+        process: 2, epoch: 2, operator: "standby@spare", now: now, isStandby: isStandby)
       let opening = try RunOpening(resuming: state, ResumeOptions(), by: opener)
       #expect(opening.state.owner.only == only)
     }

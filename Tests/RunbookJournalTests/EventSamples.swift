@@ -99,7 +99,7 @@ enum EventSamples {
     .hostLost(host: "db-1", reason: "broken pipe"), .hostLost(host: nil, reason: "😀"),
     .hostGivenUp(host: "db-1", reason: "no route"), .hostGivenUp(host: nil, reason: ""),
     .hostGivenUp(host: "db-1", reason: "no key", remedy: "name one"),
-    .hostGivenUp(host: "db-1", reason: "it lies", isDistrusted: true),
+    .hostGivenUp(host: "db-1", reason: "it lies", cause: .distrusted),
   ]
 
   private static let failures: [Failure] = [

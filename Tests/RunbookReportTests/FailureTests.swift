@@ -169,7 +169,7 @@ import Testing
     story.tell(
       .hostGivenUp(
         host: "db-slave-01", reason: "its host key is not known: SHA256:abc",
-        remedy: "compare the fingerprint, then --accept-new-host-keys"))
+        remedy: "compare the fingerprint, then --accept-new-host-keys", cause: .unknownHostKey))
     let lines = closing(story).lines(stopped: .hostUnreachable(["db-slave-01"]))
     #expect(
       lines.golden == """

@@ -18,10 +18,14 @@ package struct RunOpening: Sendable {
     /// The name recorded with answers to `confirm`.
     package var person: String
     package var now: Timestamp
+    /// The process was started by `reprise standby`, not by a person.
+    package var isStandby: Bool
 
     package init(
-      process: Int, epoch: Int, operator: String, person: String? = nil, now: Timestamp
+      process: Int, epoch: Int, operator: String, person: String? = nil, now: Timestamp,
+      isStandby: Bool = false
     ) {
+      self.isStandby = isStandby
       self.person = person ?? `operator`
       self.process = process
       self.epoch = epoch
@@ -74,8 +78,8 @@ package struct RunOpening: Sendable {
     // A run that was interrupted while failing first finishes failing; nothing is retried yet.
     var triesAgain = state.outcome != nil || state.isTriedAgain
     // A standby keeps the previous owner's `--limit`.
-    let isStandby = opener.operator.hasPrefix(Owner.standby + "@")
-    takeOver(opener, only: resumeOptions.only ?? (isStandby ? state.owner.only?.sorted() : nil))
+    takeOver(
+      opener, only: resumeOptions.only ?? (opener.isStandby ? state.owner.only?.sorted() : nil))
     for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
     if let review = resumeOptions.review, !review.difference.isEmpty {
       record(.adopted(review.adoption), opener)
@@ -124,7 +128,8 @@ package struct RunOpening: Sendable {
   private mutating func takeOver(_ opener: Opener, only: [String]? = nil) {
     record(
       .ownerTook(
-        epoch: opener.epoch, process: opener.process, operator: opener.operator, only: only), opener
+        epoch: opener.epoch, process: opener.process, operator: opener.operator, only: only,
+        isStandby: opener.isStandby), opener
     )
   }
 

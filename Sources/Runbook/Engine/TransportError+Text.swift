@@ -29,7 +29,7 @@ extension TransportError {
     switch self {
     case .unreachable(let reason): reason
     case .refused(let reason, _): reason
-    case .hostKeyUnknown(let fingerprint, _): "\(Owner.unknownKey): \(fingerprint)"
+    case .hostKeyUnknown(let fingerprint, _): "its host key is not known: \(fingerprint)"
     case .hostKeyChanged(let fingerprint, _): "its host key has changed: \(fingerprint)"
     case .unsuitable(let reason, _): reason
     case .distrusted(let reason): "its answers can't be trusted: \(reason)"

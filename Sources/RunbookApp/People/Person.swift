@@ -15,7 +15,7 @@ package struct Person: CustomStringConvertible, Sendable {
 
   private static let user = Person(
     name: isStandby
-      ? Owner.standby : Terminal.environment("SUDO_USER") ?? userName ?? "uid \(getuid())",
+      ? "standby" : Terminal.environment("SUDO_USER") ?? userName ?? "uid \(getuid())",
     machine: RunOwner.thisMachine)
   private static let invited = Mutex<Person?>(nil)
 

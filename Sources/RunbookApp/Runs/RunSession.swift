@@ -248,6 +248,6 @@ package struct RunSession {
     RunOpening.Opener(
       process: Int(getpid()), epoch: epoch, operator: name ?? Person.current.description,
       person: name ?? Person.current.signature,
-      now: SystemClock(notBefore: last).now())
+      now: SystemClock(notBefore: last).now(), isStandby: Person.isStandby)
   }
 }

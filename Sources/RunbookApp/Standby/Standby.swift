@@ -143,19 +143,18 @@ import Synchronization
   /// Whether to leave the run alone: its last owner was a person, or the stop is recent (`isRecentStop`) and this
   /// machine's standby has already tried it since a person last owned it.
   private func hasGivenUp(_ run: String, isRecentStop: Bool) async throws -> Bool {
-    var owner = ""
+    var standbyMachine: String?
     var machines: Set<String> = []
     try await store.forEachFact(of: run) { stored in
       switch stored.fact.event {
-      case .ownerTook(_, _, let name, _):
-        owner = name
-        if !name.hasPrefix(Owner.standby + "@") { machines = [] }
-      case .ownerLeft where owner.hasPrefix(Owner.standby + "@"):
-        machines.insert(String(owner.dropFirst(Owner.standby.count + 1)))
+      case .ownerTook(_, _, let name, _, let isStandby):
+        standbyMachine = isStandby ? Owner.machine(of: name) : nil
+        if !isStandby { machines = [] }
+      case .ownerLeft: if let standbyMachine { machines.insert(standbyMachine) }
       default: break
       }
     }
-    return !owner.hasPrefix(Owner.standby + "@") || isRecentStop && machines.contains(Self.machine)
+    return standbyMachine == nil || isRecentStop && machines.contains(Self.machine)
   }
 
   private func start(_ run: RunSummary, _ reservation: Reservation) {

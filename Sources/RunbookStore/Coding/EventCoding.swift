@@ -61,9 +61,10 @@ extension Event {
           startsInDirectory: json("startsInDirectory") ?? false, limit: json("limit") ?? [],
           place: json("place")))
     case "ownerTook":
+      let implied = try ImpliedFields.isStandby(operator: json("operator"))
       self = try .ownerTook(
         epoch: json("epoch"), process: json("process"), operator: json("operator"),
-        only: json("only"))
+        only: json("only"), isStandby: json("standby") ?? implied)
     case "ownerLeft": self = try .ownerLeft(StopReason(json))
     case "runEnded": self = try .runEnded(json("outcome"))
     case "cancelRequested": self = try .cancelRequested(by: json("by"))
@@ -74,9 +75,11 @@ extension Event {
         freeBytes: json("freeBytes"))
     case "hostLost": self = try .hostLost(host: json("host"), reason: json("reason"))
     case "hostGivenUp":
+      let implied = try ImpliedFields.cause(
+        reason: json("reason"), isDistrusted: json("distrusted") ?? false)
       self = try .hostGivenUp(
         host: json("host"), reason: json("reason"), remedy: json("remedy"),
-        isDistrusted: json("distrusted") ?? false)
+        cause: json("cause") ?? implied)
     case "scopeEntered": self = try .scopeEntered(json("scope"))
     case "scopeLeftOut": self = try .scopeLeftOut(json("scope"))
     case "stepLeftOut": self = try .stepLeftOut(json("step"))
@@ -159,10 +162,11 @@ extension JSONWriter {
         ("leavesNotes", run.leavesNotes ? true : nil),
         ("startsInDirectory", run.startsInDirectory ? true : nil), ("limit", run.limit.unlessEmpty),
         ("place", run.place))
-    case .ownerTook(let epoch, let process, let name, let only):
+    case .ownerTook(let epoch, let process, let name, let only, let isStandby):
       fields(
         ("event", "ownerTook"), ("epoch", epoch), ("process", process), ("operator", name),
-        ("only", only))
+        ("only", only),
+        ("standby", isStandby == ImpliedFields.isStandby(operator: name) ? nil : isStandby))
     case .ownerLeft(let reason):
       fields(("event", "ownerLeft"))
       fields(of: reason)
@@ -175,10 +179,12 @@ extension JSONWriter {
         ("freeBytes", freeBytes))
     case .hostLost(let host, let reason):
       fields(("event", "hostLost"), ("host", host), ("reason", reason))
-    case .hostGivenUp(let host, let reason, let remedy, let isDistrusted):
+    case .hostGivenUp(let host, let reason, let remedy, let cause):
+      let implied = ImpliedFields.cause(reason: reason, isDistrusted: cause == .distrusted)
       fields(
         ("event", "hostGivenUp"), ("host", host), ("reason", reason), ("remedy", remedy),
-        ("distrusted", isDistrusted ? true : nil))
+        ("distrusted", cause == .distrusted ? true : nil), ("cause", cause == implied ? nil : cause)
+      )
     case .scopeEntered(let scope): fields(("event", "scopeEntered"), ("scope", scope))
     case .scopeLeftOut(let scope): fields(("event", "scopeLeftOut"), ("scope", scope))
     case .stepLeftOut(let step): fields(("event", "stepLeftOut"), ("step", step))

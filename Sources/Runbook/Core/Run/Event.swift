@@ -5,7 +5,8 @@ package enum Event: Codable, Hashable, Sendable {
   /// A process took the run over. Only that process appends events until the next `ownerTook`.
   ///
   /// - Parameter only: `resume --limit`: nothing starts on other hosts until the next owner.
-  case ownerTook(epoch: Int, process: Int, operator: String, only: [String]? = nil)
+  case ownerTook(
+    epoch: Int, process: Int, operator: String, only: [String]? = nil, isStandby: Bool = false)
   /// The owner stopped before the end of the run. Actions on the hosts keep running.
   case ownerLeft(StopReason)
   case runEnded(RunOutcome)
@@ -29,9 +30,9 @@ package enum Event: Codable, Hashable, Sendable {
   ///
   /// - Parameters:
   ///   - remedy: what the operator can do, if the transport knows. Nil in older runs.
-  ///   - isDistrusted: the host answered, but violated the supervisor protocol.
+  ///   - cause: what `reason` says, for code that has to tell the cases apart.
   case hostGivenUp(
-    host: String?, reason: String, remedy: String? = nil, isDistrusted: Bool = false)
+    host: String?, reason: String, remedy: String? = nil, cause: GiveUpCause = .unreachable)
 
   // Progress through the plan.
   /// The scope's `when` holds. Not recorded for scopes without a `when`.
@@ -178,6 +179,17 @@ package enum RunOutcome: String, Codable, Hashable, Sendable {
     case .failed, .cancelled, .rollbackFailed: false
     }
   }
+}
+
+/// Why an owner gave up on a host. The raw values are stored in the journal.
+package enum GiveUpCause: String, Codable, Hashable, Sendable {
+  /// No connection or no login, for any reason but the following.
+  case unreachable
+  case unknownHostKey
+  /// The host answered, but violated the supervisor protocol.
+  case distrusted
+  /// A cancelled or closed run skips the host, because it has no state of the run left.
+  case stateMissing
 }
 
 /// Why an owner stopped before the end.

@@ -15,7 +15,8 @@ package struct Owner: Sendable {
   /// Who took the run over: `ada@desk`.
   package private(set) var name = ""
   /// The machine that its process is on: `desk`.
-  package var machine: String {
+  package var machine: String { Self.machine(of: name) }
+  package static func machine(of name: String) -> String {
     name.lastIndex(of: "@").map { String(name[name.index(after: $0)...]) } ?? ""
   }
   /// The owner starts tasks only on these hosts; nil means all hosts.
@@ -24,8 +25,8 @@ package struct Owner: Sendable {
   package private(set) var stopReason: StopReason?
   /// Keyed by host; nil is the engine's machine. Hosts that were not tried yet have no entry.
   package private(set) var connections: [String?: Connection] = [:]
-  /// Hosts that were given up because they violated the supervisor protocol.
-  package private(set) var distrustedHosts: Set<String?> = []
+  /// Why each host was given up.
+  package private(set) var giveUpCauses: [String?: GiveUpCause] = [:]
   /// A `confirm` was denied: nothing starts until another owner asks again.
   package private(set) var denied: (task: TaskID, by: String)?
 
@@ -71,9 +72,9 @@ package struct Owner: Sendable {
       refusedLocks[host] = holder
     case .hostLost(let host, let reason):
       connections[host] = .lost(since: fact.time, reason: reason)
-    case .hostGivenUp(let host, let reason, let remedy, let isDistrusted):
+    case .hostGivenUp(let host, let reason, let remedy, let cause):
       connections[host] = .givenUp(reason: reason, remedy: remedy)
-      if isDistrusted { distrustedHosts.insert(host) }
+      giveUpCauses[host] = cause
     case .rechecked(let id, let end, let answers):
       toRecheck.remove(id)
       if end.verdict != .complete { drifted[id] = answers }
@@ -111,20 +112,6 @@ package struct Owner: Sendable {
   /// What the operator can do about a host that was given up, if known.
   package func remedy(for host: String?) -> String? {
     if case .givenUp(_, let remedy)? = connections[host] { remedy } else { nil }
-  }
-
-  /// The user name of a standby, as in `standby@install-02`.
-  package static let standby = "standby"
-
-  /// The start of the error message for an unknown host key.
-  package static let unknownKey = "its host key is not known"
-
-  /// The reason recorded when a cancelled or closed run skips a host that has no state of the run left.
-  package static let nothingLeft = "it has nothing left of this run"
-
-  /// Why the host was given up; nil if it was not.
-  package func reason(for host: String?) -> String? {
-    if case .givenUp(let reason, _)? = connections[host] { reason } else { nil }
   }
 
   package func hasGivenUp(_ host: String?) -> Bool {

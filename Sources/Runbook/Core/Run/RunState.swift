@@ -44,7 +44,7 @@ package struct RunState: Sendable {
     switch fact.event {
     case .runStarted(let description):
       self.description = description
-    case .ownerTook(let epoch, _, let name, let only):
+    case .ownerTook(let epoch, _, let name, let only, _):
       precondition(epoch > owner.epoch, "owner \(epoch) took a run of owner \(owner.epoch)")
       owner = Owner(epoch: epoch, since: time, name: name, only: only)
       takeOver(at: time)

@@ -73,7 +73,7 @@ extension RunState {
     return reason
   }
 
-  func isDistrusted(_ host: String?) -> Bool { owner.distrustedHosts.contains(host) }
+  func isDistrusted(_ host: String?) -> Bool { owner.giveUpCauses[host] == .distrusted }
 
   /// Whether losing the host fails the task instead of stopping the run: the host is distrusted, or the step
   /// or an enclosing scope says `on failure continue`.

@@ -141,7 +141,8 @@ final class HostConnections {
     if run.state.cancelledBy != nil, hasForgotten(host, facts) {
       // A cancel starts nothing, so skip the host. Its new directory must not be journaled as the known one.
       retiredLinks.append(link)
-      run.record(.hostGivenUp(host: host, reason: Owner.nothingLeft))
+      run.record(
+        .hostGivenUp(host: host, reason: "it has nothing left of this run", cause: .stateMissing))
       return
     }
     links[host] = Link(link: link, number: number, directoryID: facts.directoryID)
@@ -194,11 +195,15 @@ final class HostConnections {
 
   private func giveUp(_ host: String?, _ error: TransportError) {
     connecting[host] = nil
-    var isDistrusted = false
-    if case .distrusted = error { isDistrusted = true }
+    let cause: GiveUpCause =
+      switch error {
+      case .distrusted: .distrusted
+      case .hostKeyUnknown: .unknownHostKey
+      default: .unreachable
+      }
     run.record(
       .hostGivenUp(
-        host: host, reason: error.reason, remedy: error.remedy, isDistrusted: isDistrusted))
+        host: host, reason: error.reason, remedy: error.remedy, cause: cause))
     context.observe(.unreachable(host: host, error))
   }
 

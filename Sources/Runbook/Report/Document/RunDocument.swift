@@ -84,7 +84,7 @@ package struct RunDocument: Sendable {
       let by = cameFor
       if case .locksTaken = fact.event {} else { cameFor = nil }
       switch fact.event {
-      case .ownerTook(_, _, let name, _):
+      case .ownerTook(_, _, let name, _, _):
         owners += 1
         cameFor = name
       case .rollbackStarted(let scope):

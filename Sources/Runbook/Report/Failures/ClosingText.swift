@@ -95,7 +95,7 @@ package struct ClosingText {
     // Hosts that may still have the run's state directory.
     let left = state.hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp
-        && state.owner.reason(for: host) != Owner.nothingLeft
+        && state.owner.giveUpCauses[host] != .stateMissing
     }.keys
     let lines = state.inInventoryOrder(Array(left), by: \.self).map { host in
       let isAtWork = state.inFlight.contains { state.attempts[$0]?.task.host == host }
@@ -214,7 +214,7 @@ package struct ClosingText {
     case .drifted: return drifted
     case .hostUnreachable(let hosts):
       let lines = failures + UnreachableText(state: state).lines(hosts.map(entry))
-      if hosts.allSatisfy({ state.owner.reason(for: $0)?.hasPrefix(Owner.unknownKey) ?? false }) {
+      if hosts.allSatisfy({ state.owner.giveUpCauses[$0] == .unknownHostKey }) {
         return lines
           + last(
             "stopped",

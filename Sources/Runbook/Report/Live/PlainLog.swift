@@ -176,15 +176,16 @@ package struct PlainLog: Sendable {
     case .runStarted(let run):
       line.append("run \(run.id) of \(run.runbook) begins" + LimitText.only(run.limit))
       line.append(", by \(run.operator)@\(run.machine)")
-    case .ownerTook(let epoch, _, let name, let only):
+    case .ownerTook(let epoch, _, let name, let only, _):
       guard epoch > 1 else { return nil }
       line.append("run \(self.state.runID) goes on" + LimitText.only(only ?? []) + ", by \(name)")
     case .cancelRequested(let by): line.append("cancelled by \(by)")
     case .closeRequested(let by): line.append("closed for good by \(by)")
     case .hostLost(let host, let reason):
       line.append("\(Words.host(host)): \(FailureWords.lost(reason)); what runs there goes on")
-    case .hostGivenUp(let host, let reason, _, let isDistrusted):
-      state(.failed, Words.host(host) + (isDistrusted ? ": " : " can't be reached: ") + reason)
+    case .hostGivenUp(let host, let reason, _, let cause):
+      state(
+        .failed, Words.host(host) + (cause == .distrusted ? ": " : " can't be reached: ") + reason)
     case .hostGreeted(let host, _, _, _):
       guard lastReason.removeValue(forKey: host) != nil else { return nil }
       line.append("connected to \(Words.host(host))")

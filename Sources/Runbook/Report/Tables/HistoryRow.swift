@@ -74,7 +74,7 @@ package struct HistoryRows {
       add(
         time, .event, words("run begins", "début de l'exécution") + only(run.limit),
         by: "\(run.operator)@\(run.machine)")
-    case .ownerTook(let epoch, let process, let name, let only):
+    case .ownerTook(let epoch, let process, let name, let only, _):
       guard epoch > 1 else { break }
       add(
         time, .decision,
@@ -88,10 +88,11 @@ package struct HistoryRows {
       add(time, .decision, words("closed for good", "clos définitivement"), by: by)
     case .hostLost(let host, let reason):
       add(time, host, words(FailureWords.lost(reason), "connexion perdue : \(reason)"))
-    case .hostGivenUp(let host, let reason, _, let isDistrusted):
+    case .hostGivenUp(let host, let reason, _, let cause):
       add(
         time, host,
-        isDistrusted ? reason : words("can't be reached: \(reason)", "injoignable : \(reason)"))
+        cause == .distrusted
+          ? reason : words("can't be reached: \(reason)", "injoignable : \(reason)"))
     case .scopeLeftOut(let scope): add(time, scope, .leftOut, isFalse)
     case .stepLeftOut(let step): add(time, step, .leftOut, isFalse)
     case .stepFailed(let step, let failure): add(time, step, .failed, words.why(failure, []))

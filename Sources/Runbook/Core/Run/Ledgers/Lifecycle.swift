@@ -14,8 +14,8 @@ struct Lifecycle: Sendable {
 
   mutating func apply(_ event: Event) {
     switch event {
-    case .ownerTook(_, _, let name, _):
-      if name.hasPrefix(Owner.standby + "@") { isWithStandbys = true }
+    case .ownerTook(_, _, _, _, let isStandby):
+      if isStandby { isWithStandbys = true }
       // Clear a cancel only if the run has ended. If the owner died while cancelling, finish the cancel first.
       if outcome != nil {
         cancelledBy = nil
