@@ -161,12 +161,10 @@ package struct AdoptionReview: Sendable {
   /// Batches are fixed when their block starts.
   private mutating func checkBatches() {
     let new = PlanIndex(adoption.plan)
-    for block in Set(state.batches.keys.map(\.path)).sorted() {
+    for block in Set(state.iterations.keys.map(\.path)).sorted() {
       guard let node = new.node(named: block),
-        case .rolling(let group, let size, _, _) = new[node].kind,
         let old = state.index.node(named: block),
-        case .rolling(let oldGroup, let oldSize, _, _) = state.index[old].kind,
-        group == oldGroup, size == oldSize
+        new[node].loop?.source == state.index[old].loop?.source
       else {
         problems.append(.rolling(block))
         continue

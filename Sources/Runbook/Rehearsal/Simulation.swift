@@ -97,7 +97,7 @@ extension RunState {
     if hosts != other.hosts { return "hosts" }
     if rollbacks != other.rollbacks { return "rollbacks" }
     if outputs != other.outputs { return "outputs" }
-    if batches != other.batches { return "batches" }
+    if iterations != other.iterations { return "iterations" }
     if enteredScopes != other.enteredScopes || leftOutScopes != other.leftOutScopes {
       return "scopes"
     }

@@ -43,7 +43,7 @@ struct Standing: Hashable, Sendable {
         add(step, known.isLeftOut)
       }
       add(state.enteredScopes, state.leftOutScopes)
-      add(state.rollbacks, state.batches)
+      add(state.rollbacks, state.iterations)
       add(state.foundGroups, state.outputs)
     }
     hash = sum

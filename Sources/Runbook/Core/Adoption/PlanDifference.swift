@@ -111,10 +111,14 @@ package struct PlanDifference: Hashable, Sendable {
           facets.append(Facet("phase \(node.name), on failure", policy.rawValue))
         }
         if let when { facets.append(Facet("phase \(node.name), when", when.text)) }
-      case .rolling(let group, let size, let policy, _):
+      case .loop(let loop):
+        let source =
+          switch loop.source {
+          case .batches(let group, let size): "\(group) by \(size.text)"
+          }
         let upTo = node.mayFail.map { " up to " + $0.text } ?? ""
         facets.append(
-          Facet(node.name, "\(group) by \(size.text), on failure \(policy.rawValue)\(upTo)"))
+          Facet(node.name, "\(source), on failure \(loop.onFailure.rawValue)\(upTo)"))
       case .parallel(let after):
         let names = node.children.map { index[$0].name }
         let lines = zip(names, after).map { $0 + $1.map { " after " + names[$0] }.joined() }

@@ -114,7 +114,7 @@ struct StepFacets {
     var result: [String] = []
     var node = index.node(of: step.path)
     while let id = node {
-      if case .rolling(let group, let size, _, _) = index[id].kind {
+      if case .batches(let group, let size)? = index[id].loop?.source {
         result.append(text(of: group) + " by " + size.text)
       }
       node = index[id].parent

@@ -81,15 +81,7 @@ extension RunState {
 
   /// The hosts of the innermost batch that a task belongs to; nil outside of any.
   package func batchHosts(of id: TaskID) -> [String]? {
-    var node = index.node(named: id.step)
-    while let position = node {
-      if case .rolling = index[position].kind, let number = id.batch.last {
-        let all = batches[Instance(index[position].name, batch: id.batch.dropLast())] ?? []
-        return all.indices.contains(number - 1) ? all[number - 1] : nil
-      }
-      node = index[position].parent
-    }
-    return nil
+    iteration(at: id.instance) { $0.group != nil }?.hosts
   }
 }
 

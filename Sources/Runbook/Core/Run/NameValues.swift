@@ -147,26 +147,7 @@ extension RunState {
   /// Finds the group's own `rolling` block first, because batch numbers are unique only within a block.
   private func batchMembers(of group: GroupID, at place: Instance?) -> [String]? {
     guard let place else { return nil }
-    for (depth, block) in rollings(around: place).enumerated().reversed() {
-      guard case .rolling(group, _, _, _) = block.kind else { continue }
-      let batches = batches[Instance(block.name, batch: Array(place.batch.prefix(depth)))] ?? []
-      let number = place.batch[depth]
-      return batches.indices.contains(number - 1) ? batches[number - 1] : nil
-    }
-    return nil
-  }
-
-  /// The `rolling` blocks around a place, outermost first.
-  private func rollings(around place: Instance) -> [PlanIndex.Node] {
-    if place.batch.isEmpty { return [] }
-    var blocks: [PlanIndex.Node] = []
-    var next = index.node(named: place.path)
-    while let id = next {
-      if case .rolling = index[id].kind { blocks.insert(index[id], at: 0) }
-      next = index[id].parent
-    }
-    // The instance of a `rolling` block itself has batch numbers only for the blocks around it.
-    return Array(blocks.prefix(place.batch.count))
+    return iteration(at: place) { $0.group == group }?.hosts
   }
 
   package func outputReference(_ name: String, environment: Int) -> OutputReference? {
@@ -190,7 +171,7 @@ extension RunState {
   func slots(
     of reference: OutputReference, host: String?, at place: Instance?
   ) -> [OutputSlot] {
-    let blocks = reference.isByHost ? [] : place.map(rollings) ?? []
+    let blocks = reference.isByHost ? [] : place.map(loops) ?? []
     return reference.writers.reversed().map { writer in
       let node = index.node(of: writer)
       let shared = blocks.count { block in node.map { index.contains(block.id, $0) } ?? false }

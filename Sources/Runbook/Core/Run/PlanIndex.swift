@@ -9,7 +9,7 @@ package struct PlanIndex: Sendable {
     case sequence(onFailure: FailurePolicy, when: Expression?, environment: Int?)
     /// `after[i]`: positions of the children that child i waits for.
     case parallel(after: [[Int]])
-    case rolling(group: GroupID, size: Amount, onFailure: FailurePolicy, environment: Int)
+    case loop(Loop)
     case firstOf
   }
 
@@ -66,7 +66,7 @@ package struct PlanIndex: Sendable {
     while let parent = nodes[node].parent {
       node = parent
       switch nodes[node].kind {
-      case .rolling: return node
+      case .loop: return node
       case .sequence: if !handingOn.contains(node) { return node }
       case .step, .parallel, .firstOf: break
       }
@@ -74,12 +74,12 @@ package struct PlanIndex: Sendable {
     return node
   }
 
-  /// The number of `rolling` blocks around a node: the length of the node's prefix of a task's `batch`.
+  /// The number of loops around a node: the length of the node's prefix of a task's `batch`.
   func batchDepth(of node: Int) -> Int {
     var depth = 0
     var next = nodes[node].parent
     while let id = next {
-      if case .rolling = nodes[id].kind { depth += 1 }
+      if case .loop = nodes[id].kind { depth += 1 }
       next = nodes[id].parent
     }
     return depth
@@ -173,9 +173,10 @@ package struct PlanIndex: Sendable {
       let id = add(
         Node(
           id: 0, name: anonymousName("rolling", in: parent),
-          kind: .rolling(
-            group: block.group, size: block.size, onFailure: block.onFailure,
-            environment: block.environment), parent: parent, depth: depth))
+          kind: .loop(
+            Loop(
+              source: .batches(of: block.group, size: block.size), onFailure: block.onFailure,
+              environment: block.environment)), parent: parent, depth: depth))
       nodes[id].mayFail = block.mayFail
       addAll(block.body, to: id)
     case .firstOf(let block):

@@ -239,7 +239,7 @@ extension RunState {
   package var enteredScopes: Set<Instance> { scopeLedger.enteredScopes }
   package var leftOutScopes: Set<Instance> { scopeLedger.leftOutScopes }
   package var rollbacks: [Instance: RollbackState] { scopeLedger.rollbacks }
-  package var batches: [Instance: [[String]]] { scopeLedger.batches }
+  package var iterations: [Instance: [Iteration]] { scopeLedger.iterations }
   package var foundGroups: [Instance: [String]] { scopeLedger.foundGroups }
   package var files: [FileSlot: FileDigest] { scopeLedger.files }
 

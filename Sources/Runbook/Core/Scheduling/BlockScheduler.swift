@@ -31,10 +31,11 @@ struct BlockScheduler {
         mayStart: mayStart, &pass)
     case .parallel(let after):
       return parallel(node, after: after, batch: batch, mayStart: mayStart, goesOn: goesOn, &pass)
-    case .rolling(let group, let size, let policy, let environment):
-      return rolling(
-        node, instance, group: group, size: size, policy: policy, environment: environment,
-        mayStart: mayStart, &pass)
+    case .loop(let loop):
+      let iterations = LoopScheduler(node: node, loop: loop, instance: instance)
+      return iterations.run(mayStart: mayStart, &pass) { scope, pass in
+        sequence(node, scope, policy: loop.onFailure, batch: scope.batch, mayStart: mayStart, &pass)
+      }
     case .firstOf:
       return firstOf(node, batch: batch, mayStart: mayStart, &pass)
     }
@@ -112,7 +113,7 @@ struct BlockScheduler {
     switch child.kind {
     case .step(let step): step.onFailure == .continue
     case .parallel: passed.contains([child.id] + batch)
-    case .sequence, .rolling, .firstOf: false
+    case .sequence, .loop, .firstOf: false
     }
   }
 
@@ -185,43 +186,6 @@ struct BlockScheduler {
     run(node.children[position], batch: batch, mayStart: false, goesOn: false, &pass)
   }
 
-  private mutating func rolling(
-    _ node: PlanIndex.Node, _ instance: Instance, group: GroupID, size: Amount,
-    policy: FailurePolicy, environment: Int, mayStart: Bool, _ pass: inout SchedulingPass
-  ) -> Advancement {
-    if pass.state.steps[instance]?.failure != nil { return .failed }
-    if pass.state.batches[instance] == nil {
-      guard mayStart, !pass.gate.isHeld else { return .idle }
-      let members: [String]
-      switch GroupResolver.resolve(group, at: instance, &pass) {
-      case .success(let found): members = found
-      case .failure(let reason):
-        pass.record(.stepFailed(instance, reason.failure))
-        return .failed
-      }
-      let batches = pass.state.batches(of: members, size: size, environment: environment)
-      pass.record(.batchesFixed(instance, batches: batches))
-    }
-    let count = pass.state.batches[instance]?.count ?? 0
-    let mayFail = pass.state.amount(node.mayFail, environment: environment) ?? 0
-    var hasFailed = false
-    for number in stride(from: 1, through: count, by: 1) {
-      let batch = instance.batch + [number]
-      let members = pass.state.batches[instance]?[number - 1] ?? []
-      if pass.state.isPassedOver(node.id, batch: batch, of: members) { continue }
-      let progress = sequence(
-        node, Instance(node.name, batch: batch), policy: policy, batch: batch, mayStart: mayStart,
-        &pass)
-      if progress == .ended { continue }
-      guard progress == .failed, mayFail > 0, pass.state.droppedOut(of: instance).count <= mayFail
-      else {
-        return progress
-      }
-      hasFailed = true
-    }
-    return hasFailed ? .failed : .ended
-  }
-
   private mutating func firstOf(
     _ node: PlanIndex.Node, batch: [Int], mayStart: Bool, _ pass: inout SchedulingPass
   ) -> Advancement {
@@ -242,13 +206,5 @@ struct BlockScheduler {
       pass.record(.stepFailed(block, .notStarted("the `when` of none of its alternatives holds")))
     }
     return .failed
-  }
-}
-
-extension RunState {
-  /// Splits the hosts of a `rolling` into its batches.
-  func batches(of members: [String], size: Amount, environment: Int) -> [[String]] {
-    let count = max(1, amount(size, environment: environment) ?? 1)
-    return stride(from: 0, to: members.count, by: count).map { Array(members[$0...].prefix(count)) }
   }
 }

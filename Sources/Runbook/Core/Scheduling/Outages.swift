@@ -11,10 +11,7 @@ package struct Outage: Hashable, Sendable {
 extension PlanIndex.Node {
   /// Whether an outage excludes the node as a whole. False if that is decided for each statement inside it.
   var isOnePiece: Bool {
-    switch kind {
-    case .parallel, .sequence(.continue, _, _), .rolling(_, _, .continue, _): false
-    case .step, .sequence, .rolling, .firstOf: true
-    }
+    if case .parallel = kind { false } else { !continuesOnFailure }
   }
 }
 
@@ -33,13 +30,13 @@ extension RunState {
     for (child, parent, scope) in surroundings(of: node, batch: batch) {
       switch index[parent].kind {
       case .parallel(let after): acts = acts || comesAfterAction(child, in: parent, after)
-      case .sequence(.continue, _, _), .rolling(_, _, .continue, _):
+      case _ where index[parent].continuesOnFailure:
         guard acts, let outage = known[scope], outage.contains(host) else { continue }
         // A host that has already acted in a block finishes that block, despite a failure outside it.
         guard let piece else { return true }
         if outage.isWhole, !hasActed(in: piece) { return true }
         if let host, outage.hosts.contains(host), !hasActed(in: piece, on: host) { return true }
-      case .sequence, .rolling, .firstOf, .step:
+      case .sequence, .loop, .firstOf, .step:
         acts = index[parent].acts
         piece = scope
       }
@@ -67,11 +64,11 @@ extension RunState {
         return hosts.contains { host in
           tasks[TaskID(instance.path, host: host, batch: instance.batch)].map(isMeant) ?? false
         }
-      case .rolling:
-        return (batches[instance] ?? []).enumerated().contains { position, members in
-          host.map(members.contains) ?? true
+      case .loop:
+        return (iterations[instance] ?? []).enumerated().contains { position, iteration in
+          host.flatMap { iteration.hosts?.contains($0) } ?? true
             && hasTask(
-              in: Instance(instance.path, batch: instance.batch + [position + 1]), on: host,
+              in: instance.iteration(at: position), on: host,
               where: isMeant)
         }
       case .sequence, .parallel, .firstOf:
@@ -89,9 +86,9 @@ extension RunState {
   }
 
   /// Whether a batch is skipped because all its hosts are excluded.
-  mutating func isPassedOver(_ rolling: Int, batch: [Int], of members: [String]) -> Bool {
-    !members.isEmpty
-      && members.allSatisfy { isExcluded(rolling, batch: batch.dropLast(), on: $0) }
+  mutating func isPassedOver(_ rolling: Int, batch: [Int], of iteration: Iteration) -> Bool {
+    guard let members = iteration.hosts, !members.isEmpty else { return false }
+    return members.allSatisfy { isExcluded(rolling, batch: batch.dropLast(), on: $0) }
       // A batch that started and then failed does not count as skipped.
       && !index[rolling].children.contains { hasBegun($0, batch: batch) }
   }
@@ -107,11 +104,11 @@ extension RunState {
 
   private func droppedOut(of rolling: Instance, _ known: [Instance: Outage]) -> Set<String> {
     var hosts: Set<String> = []
-    for (position, members) in (batches[rolling] ?? []).enumerated() {
-      let batch = Instance(rolling.path, batch: rolling.batch + [position + 1])
+    for (position, iteration) in (iterations[rolling] ?? []).enumerated() {
+      let batch = rolling.iteration(at: position)
       guard let outage = known[batch] else { continue }
       hosts.formUnion(outage.hosts)
-      if outage.isWhole { hosts.formUnion(members) }
+      if outage.isWhole { hosts.formUnion(iteration.hosts ?? []) }
     }
     return hosts
   }
@@ -211,7 +208,7 @@ extension RunState {
     return index.steps.flatMap { step -> [TaskID] in
       guard let node = index.node(of: step.path) else { return [] }
       let met = instances[step.path] ?? []
-      let rollings = batches.filter {
+      let rollings = iterations.filter {
         index.node(named: $0.key.path).map { index.contains($0, node) } ?? false
       }
       if met.isEmpty, rollings.isEmpty {
@@ -223,12 +220,12 @@ extension RunState {
             tasks[$0]?.phase == .toCome && state.isExcluded(node, batch: $0.batch, on: $0.host)
           }
         }
-      let passedOver = rollings.flatMap { instance, batches in
-        batches.enumerated().compactMap { position, members -> TaskID? in
+      let passedOver = rollings.flatMap { instance, iterations in
+        iterations.enumerated().compactMap { position, iteration -> TaskID? in
           let batch = instance.batch + [position + 1]
           guard steps[Instance(step.path, batch: batch)] == nil,
             let rolling = index.node(named: instance.path),
-            state.isPassedOver(rolling, batch: batch, of: members)
+            state.isPassedOver(rolling, batch: batch, of: iteration)
           else { return nil }
           return TaskID(step.path, batch: batch)
         }
@@ -246,7 +243,7 @@ extension RunState {
       return steps[instance]?.hosts.contains { host in
         tasks[TaskID(instance.path, host: host, batch: batch)].map { $0.phase != .toCome } ?? false
       } ?? false
-    case .rolling: return batches[instance] != nil
+    case .loop: return iterations[instance] != nil
     case .sequence, .parallel, .firstOf:
       return index[node].children.contains { hasBegun($0, batch: batch) }
     }
@@ -296,7 +293,7 @@ extension RunState {
   /// The hosts that dropped out of a `rolling`; nil if they are more than its `up to` allows.
   private func lackingHosts(of rolling: Instance, _ known: [Instance: Outage]) -> Set<String>? {
     guard let node = index.node(named: rolling.path),
-      case .rolling(_, _, _, let environment) = index[node].kind
+      let environment = index[node].loop?.environment
     else { return nil }
     let hosts = droppedOut(of: rolling, known)
     return hosts.count <= amount(index[node].mayFail, environment: environment) ?? 0 ? hosts : nil
@@ -312,7 +309,7 @@ extension RunState {
     var rolling: Instance?
     for (child, parent, scope) in surroundings(of: node, batch: batch) {
       switch index[parent].kind {
-      case .sequence(.continue, _, _), .rolling(_, _, .continue, _):
+      case _ where index[parent].continuesOnFailure:
         result.append((scope, rolling))
       case .firstOf:
         let later = index[parent].children.drop { $0 != child }.dropFirst()
@@ -322,7 +319,7 @@ extension RunState {
             !leftOutScopes.contains(Instance(index[$0].name, batch: scope.batch))
           }
         if isReplaced { return result }
-      case .sequence, .rolling, .parallel, .step: break
+      case .sequence, .loop, .parallel, .step: break
       }
       if index[parent].mayFail != nil {
         rolling = Instance(scope.path, batch: scope.batch.dropLast())
@@ -335,7 +332,7 @@ extension RunState {
   private func innermostBlock(around node: Int, _ batch: [Int]) -> Instance? {
     surroundings(of: node, batch: batch).first {
       switch index[$0.parent].kind {
-      case .sequence, .rolling: true
+      case .sequence, .loop: true
       case .parallel, .firstOf, .step: false
       }
     }?.scope
@@ -351,7 +348,7 @@ extension RunState {
     var batch = batch[...]
     while let parent = index[child].parent {
       result.append((child, parent, Instance(index[parent].name, batch: Array(batch))))
-      if case .rolling = index[parent].kind { batch = batch.dropLast() }
+      if case .loop = index[parent].kind { batch = batch.dropLast() }
       child = parent
     }
     return result

@@ -2,7 +2,7 @@
 /// recomputed, and only `invalidate(after:)` discards it.
 struct ScheduleCache: Sendable {
   /// The position of each sequence's first child that has not ended. It becomes `children.count + 1` once
-  /// the sequence's `rollback at end` steps are undone.
+  /// the sequence's `rollback at end` steps are undone. For a loop, its first iteration that has not ended.
   var cursors: [Instance: Int] = [:]
   /// The last failed branch of each `parallel`, or -1. The key is `[node] + batch`.
   var failedBranches: [[Int]: Int] = [:]

@@ -82,10 +82,8 @@ extension RunState {
     if index.step(id.step)?.onFailure == .continue { return true }
     var node = index.node(of: id.step)
     while let position = node {
-      switch index[position].kind {
-      case .sequence(.continue, _, _), .rolling(_, _, .continue, _): return true
-      case .sequence, .rolling, .step, .parallel, .firstOf: node = index[position].parent
-      }
+      if index[position].continuesOnFailure { return true }
+      node = index[position].parent
     }
     return false
   }

@@ -30,13 +30,14 @@ struct ForecastListing {
     } else if case .step(let step) = node.kind {
       rows += rows(of: step, at: place)
     }
-    if case .rolling(let group, let size, _, let environment) = node.kind,
-      state.batches[place]?.joined().isEmpty ?? true, !isLeftOut(place)
+    if let loop = node.loop, case .batches(let group, let size) = loop.source,
+      state.iterations[place]?.allSatisfy({ $0.hosts == [] }) ?? true, !isLeftOut(place)
     {
-      let batches = state.batches(of: members(group, place), size: size, environment: environment)
+      let batches = state.batches(
+        of: members(group, place), size: size, environment: loop.environment)
       state.suppose(.batchesFixed(place, batches: batches))
     }
-    let batches = (state.batches[place] ?? []).indices.map { batch + [$0 + 1] }
+    let batches = (state.iterations[place] ?? []).indices.map { batch + [$0 + 1] }
     for batch in batches.isEmpty ? [batch] : batches {
       for child in node.children { list(index[child], batch: batch) }
     }
@@ -123,7 +124,7 @@ struct ForecastListing {
   private func isLeftOut(_ place: Instance) -> Bool {
     index.scopes(of: place).contains { scope in
       state.leftOutScopes.contains(scope)
-        || run.state.batches[scope] == [] && run.assumptions.doubt(about: scope) == nil
+        || run.state.iterations[scope] == [] && run.assumptions.doubt(about: scope) == nil
     }
   }
 

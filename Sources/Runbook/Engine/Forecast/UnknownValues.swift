@@ -35,7 +35,7 @@ struct UnknownValues: Sendable {
       let names = [step.when, step.condition].flatMap { $0?.names ?? [] }
       return reason(names, step.environment) ?? step.group.flatMap(reason(group:))
     case .sequence(_, let when?, let environment?): return reason(when.names, environment)
-    case .rolling(let group, _, _, _): return reason(group: group)
+    case .loop(let loop): return loop.group.flatMap(reason(group:))
     case .sequence, .parallel, .firstOf: return nil
     }
   }

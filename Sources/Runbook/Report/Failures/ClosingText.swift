@@ -302,10 +302,10 @@ package struct ClosingText {
   /// The `rolling` blocks that stopped because more hosts dropped out than they allow.
   private var droppedOut: [Line] {
     var state = state
-    return state.batches.keys.sorted { $0.path < $1.path }.compactMap { instance in
+    return state.iterations.keys.sorted { $0.path < $1.path }.compactMap { instance in
       guard let id = state.index.node(named: instance.path),
-        case .rolling(let group, _, _, let environment) = state.index[id].kind,
-        let most = state.amount(state.index[id].mayFail, environment: environment)
+        let loop = state.index[id].loop, let group = loop.group,
+        let most = state.amount(state.index[id].mayFail, environment: loop.environment)
       else { return nil }
       let count = state.droppedOut(of: instance).count
       guard count > most else { return nil }

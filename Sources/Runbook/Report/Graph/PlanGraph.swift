@@ -51,9 +51,12 @@ package struct PlanGraph: Sendable {
       box.detail = parts.joined(separator: " · ")
     case .parallel:
       box.title = "parallel"
-    case .rolling(let group, let size, _, _):
-      box.title = "rolling " + name(of: group)
-      box.detail = "by " + amount(size)
+    case .loop(let loop):
+      switch loop.source {
+      case .batches(let group, let size):
+        box.title = "rolling " + name(of: group)
+        box.detail = "by " + amount(size)
+      }
     case .firstOf:
       box.title = "first of"
     }
@@ -103,7 +106,7 @@ package struct PlanGraph: Sendable {
     let node = index[id]
     switch node.kind {
     case .step: return Ends(first: [id], last: [id])
-    case .sequence, .rolling:
+    case .sequence, .loop:
       var ends = Ends(first: [], last: [])
       for child in node.children {
         let next = connect(child)

@@ -90,14 +90,14 @@ extension RunState {
     guard outcome == nil, var id = index.node(of: step.path) else { return 0 }
     while let parent = index[id].parent {
       id = parent
-      guard case .rolling(let group, _, _, _) = index[id].kind else { continue }
+      guard let group = index[id].loop?.group else { continue }
       // If the step runs on a different group, its future hosts are unknown.
       guard group == step.group else { return 0 }
-      return batches.filter { $0.key.path == index[id].name }.reduce(0) { count, block in
+      return iterations.filter { $0.key.path == index[id].name }.reduce(0) { count, block in
         count
           + block.value.enumerated().reduce(0) { count, batch in
             let instance = Instance(step.path, batch: block.key.batch + [batch.offset + 1])
-            return count + (steps[instance] == nil ? batch.element.count : 0)
+            return count + (steps[instance] == nil ? batch.element.hosts?.count ?? 0 : 0)
           }
       }
     }
@@ -176,7 +176,10 @@ extension PlanIndex {
     case .step(let step): return step.name
     case .sequence: return last
     case .parallel: return "parallel"
-    case .rolling(let group, _, _, _): return "rolling " + group
+    case .loop(let loop):
+      switch loop.source {
+      case .batches(let group, _): return "rolling " + group
+      }
     case .firstOf: return "first of"
     }
   }

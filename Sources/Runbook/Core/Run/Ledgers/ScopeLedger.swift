@@ -4,7 +4,7 @@ struct ScopeLedger: Sendable {
   private(set) var enteredScopes: Set<Instance> = []
   private(set) var leftOutScopes: Set<Instance> = []
   private(set) var rollbacks: [Instance: RollbackState] = [:]
-  private(set) var batches: [Instance: [[String]]] = [:]
+  private(set) var iterations: [Instance: [Iteration]] = [:]
   private(set) var foundGroups: [Instance: [String]] = [:]
   /// The pinned content of each uploaded file, by step and local path.
   private(set) var files: [FileSlot: FileDigest] = [:]
@@ -24,7 +24,7 @@ struct ScopeLedger: Sendable {
     case .groupResolved(let group, let batch, let members):
       foundGroups[Instance(group, batch: batch)] = members
     case .batchesFixed(let block, let batches):
-      self.batches[block] = batches
+      iterations[block] = batches.map { Iteration(hosts: $0) }
     case .fileFixed(let step, let path, let digest):
       files[FileSlot(step: step, path: path)] = digest
     case .rollbackStarted(let scope):
