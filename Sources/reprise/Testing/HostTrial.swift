@@ -136,7 +136,7 @@ import RunbookSystem
     Output.error.write(text)
     return RehearsalFinding(
       text: "\(what) exits with \(ended.exitStatus) on the test hosts",
-      remedy: "`reprise history --state \(state)` has the details")
+      remedy: "`reprise history --state \(Commands.quoted(state))` has the details")
   }
 
   private func reprise(
@@ -151,7 +151,7 @@ import RunbookSystem
     } catch {
       throw .usage(
         "reprise \(words[0]) did not finish within \(Self.patience / 60) minutes",
-        help: "`reprise history --state \(state)` shows how far it got")
+        help: "`reprise history --state \(Commands.quoted(state))` shows how far it got")
     }
   }
 
