@@ -16,7 +16,7 @@ package struct EditedRunbook: Sendable {
   ///
   /// The `given` inputs and the `inventory` override those of the run.
   package static func of(
-    _ state: RunState, inputs given: [String: String], inventory: String?
+    _ state: RunState, inputs given: [String: String], inventory: String?, runsAnsible: Bool = true
   ) throws(CommandError) -> EditedRunbook {
     let file = file(of: state)
     let loaded = try RunbookDirectory(of: file).load(file)
@@ -28,7 +28,8 @@ package struct EditedRunbook: Sendable {
     }
     inputs.merge(given) { $1 }
     let (binding, warnings) = try RunbookDirectory.bind(
-      loaded, inventory: inventory ?? state.description?.inventory, inputs: inputs)
+      loaded, inventory: inventory ?? state.description?.inventory, inputs: inputs,
+      runsAnsible: runsAnsible)
     let texts = loaded.sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }
     return EditedRunbook(
       plan: loaded.plan,

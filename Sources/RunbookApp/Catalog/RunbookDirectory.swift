@@ -140,10 +140,11 @@ package struct RunbookDirectory {
   /// - Parameter onlyAllowed: refuse unless `reprise allow` covers the files exactly as they are now.
   package static func bind(
     _ loaded: Loaded, inventory override: String?, inputs: [String: String],
-    onlyAllowed: Bool = false
+    onlyAllowed: Bool = false, runsAnsible: Bool = true
   ) throws(CommandError) -> (binding: Binding, warnings: [Diagnostic]) {
     let (inventory, mistakes) = try inventory(
-      of: loaded.plan, sources: loaded.sources, override: override, runsAnsible: !onlyAllowed)
+      of: loaded.plan, sources: loaded.sources, override: override,
+      runsAnsible: runsAnsible && !onlyAllowed)
     // Check the bytes already loaded: the files may change before a second read.
     if onlyAllowed, !AllowedRunbooks.contains(loaded.sources, inventory) {
       throw .usage(

@@ -109,7 +109,8 @@ struct ResumeCommand: Command {
       if let stop = try agree(to: read, state, manner) { return stop }
       edited = read
     } else if let state = try? await store.state(of: summary.id),
-      let read = try? EditedRunbook.of(state, inputs: given.values(), inventory: given.inventory),
+      let read = try? EditedRunbook.of(
+        state, inputs: given.values(), inventory: given.inventory, runsAnsible: false),
       !read.review(state, rerun: [], accepted: []).difference.isEmpty
     {
       let file = state.plan.origin.file
