@@ -74,7 +74,7 @@ struct ValueLimits {
   private func isBatched(_ group: GroupID, at step: Step, _ index: PlanIndex) -> Bool {
     guard let node = index.node(of: step.path) else { return false }
     return sequence(first: node) { index[$0].parent }.contains {
-      if case .rolling(group, _, _, _) = index[$0].kind { true } else { false }
+      index[$0].loop?.group == group
     }
   }
 }
