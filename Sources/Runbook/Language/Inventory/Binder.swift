@@ -33,8 +33,9 @@ package struct Binder {
     binder.readInputs(inputs)
     binder.checkAmounts()
     binder.resolveGroups()
-    let binding = Binding(
+    var binding = Binding(
       hosts: binder.storedHosts(), groups: binder.members, inputs: binder.inputs)
+    binding.givenInputs = inputs.isEmpty ? nil : inputs.keys.sorted()
     if !binder.diagnostics.hasErrors { binder.checkLengths(in: binding) }
     binder.warnAboutSelection()
     return (binder.diagnostics.hasErrors ? nil : binding, binder.diagnostics.inReadingOrder())
