@@ -99,8 +99,9 @@ import Testing
         bytes[place] = .random(in: 32...126, using: &source)
         guard let read = try? EventCoding.decode(bytes) else { continue }
         accepted += 1
-        let text = String(decoding: bytes, as: UTF8.self)
-        let object = try? JSONSerialization.jsonObject(with: Data(bytes)) as? [String: Any]
+        // Our reader, which also reads inventories, allows leading zeros.
+        let text = String(decoding: bytes, as: UTF8.self).replacing(/:0+(?=\d)/, with: ":")
+        let object = try? JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any]
         #expect(object?["event"] as? String == EventSamples.name(read), "\(text)")
         #expect(try EventCoding.decode(EventCoding.encode(read)) == read, "\(text)")
       }
