@@ -12,6 +12,8 @@ final class PostgresDatabase: Database {
   /// Statements that were sent and whose answers were not read.
   private var unread = 0
   private var cursors = 0
+  /// An error in the answer being read. If the server then disconnects, this is why.
+  private var lastRefusal: String?
   private var translated: [String: String] = [:]
 
   /// The timeout for one answer.
@@ -147,12 +149,15 @@ final class PostgresDatabase: Database {
     var problem: PostgresError?
     let count = unread
     unread = 0
+    defer { lastRefusal = nil }
     for _ in 0..<count {
       guard let result = try next() else { throw lost }
       switch result.status {
       case ResultStatus.done, ResultStatus.rows: last = result
       case ResultStatus.leftOut: break
-      default: problem = problem ?? result.problem
+      default:
+        problem = problem ?? result.problem
+        lastRefusal = problem?.reason
       }
       // libpq ends the results of each statement with nil.
       guard try next() == nil else { throw lost }
@@ -180,7 +185,9 @@ final class PostgresDatabase: Database {
   }
 
   private var lost: PostgresError {
-    .lost(PostgresError.plain(library.errorMessage(handle).map { String(cString: $0) } ?? ""))
+    .lost(
+      lastRefusal
+        ?? PostgresError.plain(library.errorMessage(handle).map { String(cString: $0) } ?? ""))
   }
 }
 
