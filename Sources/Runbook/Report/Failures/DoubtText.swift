@@ -149,7 +149,7 @@ package struct DoubtText {
     let unknown = step.outputs.first {
       !task.outputsSet.contains($0.name)
     }
-    guard let unknown, task.lastPoll?.verdict == .complete else { return nil }
-    return "its check: holds; but what it printed, its output \(unknown.name), may be a part only"
+    guard let unknown, task.lastAnswers.contains(where: { $0.stage == .check }) else { return nil }
+    return "its check holds, but its output \(unknown.name) may be incomplete"
   }
 }
