@@ -1,0 +1,49 @@
+"""The shell functions that need no Docker."""
+
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+LIB = Path(__file__).resolve().parents[4] / "runbooks/lib"
+CRITICAL = "10:00 CRITICAL: system ID mismatch, " + "é" * 300 + "\n"
+REQUEST = "10:01 WARNING: Exception happened during processing of request from a:1\n"
+TRACEBACK = '10:01 WARNING: Traceback (most recent call last):\n  File "api.py"\n'
+RESET = TRACEBACK + "ConnectionResetError: [Errno 104] Connection reset by peer\n\n"
+
+
+def shell(code, text="", *arguments):
+    return subprocess.run(
+        ["sh", "-euc", ". ./host.sh; . ./logs.sh; " + code, "sh", *arguments],
+        cwd=LIB,
+        input=text,
+        capture_output=True,
+        encoding="utf-8",
+        check=False,
+    )
+
+
+class Shell(unittest.TestCase):
+    def test_a_critical_line_is_quoted_whole(self):
+        log = CRITICAL + "FATAL: later\na\nb\n"
+        self.assertEqual(shell("worst_line", log).stdout, CRITICAL)
+        self.assertEqual(shell("last_lines 2", log).stdout, CRITICAL + "…\na\nb\n")
+        self.assertEqual(shell("last_lines 9", log).stdout, log)
+
+    def test_only_health_check_tracebacks_are_dropped(self):
+        kept = CRITICAL + TRACEBACK + "KeyError: 'role'\n"
+        log = REQUEST * 2 + RESET * 2 + kept + REQUEST + RESET
+        self.assertEqual(shell("without_noise", log).stdout, kept)
+
+    def test_set_aside_follows_no_link_of_the_service_account(self):
+        base = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (base / "data").mkdir()
+        (base / "data/..hidden").touch()
+        (base / "raft").symlink_to("data")
+        code = 'stash_dir=$1/stash reprise_run=r; chown -h 999 "$1/raft" || :; '
+        refused = shell(code + 'set_aside "$1/raft"', "", base)
+        self.assertEqual(refused.returncode, 1)
+        self.assertTrue((base / "data/..hidden").exists())
+        shell(code + 'set_aside "$1/data"', "", base).check_returncode()
+        self.assertEqual(list((base / "data").iterdir()), [])
+        self.assertEqual(len(list(base.glob("stash/failed-r/data-*/..hidden"))), 1)

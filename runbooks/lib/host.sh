@@ -1,0 +1,117 @@
+# shellcheck shell=sh disable=SC2154 # inputs arrive as environment variables
+# The container and the volumes of a member. A predicate returns 0 for yes, 1 for no, 2 for cannot tell.
+
+# Whether there is a container of that name.
+container_exists() {
+  said=$(docker info 2>&1 >/dev/null) || { printf '%s\n' "$said"; return 2; }
+  docker container inspect "$1" >/dev/null 2>&1 || return 1
+}
+# Whether the container runs.
+running() {
+  container_exists patroni || return
+  state=$(docker inspect -f '{{.State.Running}}' patroni) || return 2
+  test "$state" = true
+}
+# Whether a PostgreSQL runs on this host, in whichever container or in none, or another container uses the
+# data, and replace_running does not allow stopping it.
+in_use() {
+  if [ "$replace_running" = true ]; then return 1; fi
+  others=$(docker ps --filter volume="$base/data" --format '{{.Names}}') || return 2
+  case $others in '' | patroni) ;; *) echo "utilisent $base/data : $others"; return 0 ;; esac
+  postgres_runs
+}
+# Looks twice: Patroni briefly runs "postgres --version" when it starts.
+postgres_runs() {
+  pgrep -x postgres >/dev/null || return
+  sleep 1
+  process=$(pgrep -o -x postgres) || return
+  echo "PostgreSQL est le processus $process"
+}
+# Whether the data directory holds a database that replace_data does not allow replacing. initdb writes
+# pg_control early, and the directory of its second database only near its end: half an initdb is none.
+database() {
+  if [ "$replace_data" = true ]; then return 1; fi
+  test -d "$base/data" || return 2
+  if [ ! -e "$base/data/global/pg_control" ]; then return 1; fi
+  for directory in "$base"/data/base/*; do
+    case $directory in
+      */base/1 | */base/'*') ;;
+      *) return 0 ;;
+    esac
+  done
+  return 1
+}
+# The identifier of the database on disk, by which pg_control begins.
+identifier() { od -An -tu8 -N8 "$base/data/global/pg_control" 2>/dev/null | tr -d ' '; }
+# Stops the container by the signal that Patroni ends PostgreSQL by. The stop signal of the image is
+# SIGINT, which Patroni 3.3.0 as process 1 ignores: docker stop alone waits, then kills both.
+stop_patroni() {
+  container_exists patroni || { test "$?" = 1; return; }
+  if docker kill --signal TERM patroni >/dev/null 2>&1; then
+    timeout 60 docker wait patroni >/dev/null ||
+      echo "Patroni ne s'est pas terminé en 60 s : il est tué"
+  fi
+  docker stop --time 10 patroni
+}
+remove_patroni() {
+  container_exists patroni || { test "$?" = 1; return; }
+  docker rm -f patroni
+}
+# Creates and starts the container as the site does, from a local image. A host that has booted may have
+# made one meanwhile.
+start_patroni() {
+  remove_patroni
+  docker run -d --pull never --name patroni --hostname "$(hostname)" --network host \
+    --restart unless-stopped -u postgres \
+    -v "$base/data:/var/lib/postgresql/data" -v "$base/raft:$base/raft" \
+    -v "$base/archive:$base/archive" -v "$config:/etc/patroni/patroni.yml:ro" "$1"
+}
+# Keeps the container under another name. The site's unit, which always restarts, would make a new one as
+# soon as the name is free: where it keeps trying, it is told to stop that.
+set_container_aside() {
+  if [ "$(systemctl is-active patroni-docker 2>/dev/null)" = activating ]; then
+    systemctl stop patroni-docker
+  fi
+  docker rename patroni "patroni-$reprise_run"
+}
+# Whether $stash_dir has room for what lies in these directories, and for $1 KiB more.
+room_for() {
+  reserve=$1
+  shift
+  needed=$(du -sk "$@" | awk '{ sum += $1 } END { print sum + 0 }')
+  place=$stash_dir
+  while [ ! -e "$place" ]; do place=${place%/*}; place=${place:-/}; done
+  free=$(df -Pk "$place" | awk 'NR == 2 { print $4 }')
+  echo "$((free / 1024)) Mio libres, $((needed / 1024)) Mio à mettre de côté, $((reserve / 1024)) Mio de réserve"
+  test "$free" -gt "$((needed + reserve))"
+}
+# in_directory DIR COMMAND…: runs the command there. The service account owns DIR's parent, so a link
+# in its place is followed only if root made it.
+in_directory() {
+  (
+    expected=$(realpath "${1%/*}")/${1##*/}
+    target=$(find "$1" -maxdepth 0 -type l -user 0 -printf %l)
+    if [ -n "$target" ]; then expected=$(cd "${1%/*}" && realpath "$target"); fi
+    cd -P "$1" || exit
+    if [ "$PWD" != "$expected" ]; then echo "$1 mène à $PWD : refusé" >&2; exit 1; fi
+    shift
+    "$@"
+  )
+}
+# Moves a file, or the contents of a directory, to a new directory of this run.
+set_aside() {
+  if [ ! -e "$1" ]; then return 0; fi
+  mkdir -p "$stash_dir/failed-$reprise_run"
+  failed=$(mktemp -d "$stash_dir/failed-$reprise_run/${1##*/}-XXXXXX")
+  if [ -d "$1" ]; then
+    in_directory "$1" find . -mindepth 1 -maxdepth 1 -exec mv -t "$failed" {} +
+  else
+    in_directory "${1%/*}" mv "./${1##*/}" "$failed/"
+  fi
+}
+# Whether the password that the install script will print is the one that is masked.
+known_password() {
+  # shellcheck source=/dev/null
+  . "$(dirname "$installer")/../../credentials/postgres.env"
+  test "$superuser_password" = "${POSTGRES_PASSWORD:-${POSTGRES_SUPERPASS:-}}"
+}

@@ -1,0 +1,58 @@
+# shellcheck shell=sh disable=SC2154 # inputs and the Python programs arrive as variables
+# Querying Patroni and PostgreSQL. Callers pass the members' addresses: naming a group here would make
+# every runbook of the site need its hosts.
+
+# Runs a Python program in the site's image, with the configuration that is on disk.
+python_in_image() { run_in_image "$image" -c "$@"; }
+run_in_image() {
+  test -f "$config" || return 2
+  docker run --rm --pull never --network host --entrypoint python3 \
+    --mount "type=bind,source=$config,target=/etc/patroni/patroni.yml,readonly" "$@"
+}
+# Runs a read-only Python program in Patroni's container, which may still mount a configuration that has
+# since been replaced. If that fails, uses a new container with the same mounts, for the certificates.
+python_in_member() {
+  if answer=$(timeout 90 docker exec patroni python3 -c "$@" 2>/dev/null); then
+    printf '%s\n' "$answer"
+  elif container_exists patroni >/dev/null; then
+    run_in_image --volumes-from patroni:ro "$image" -c "$@"
+  else
+    python_in_image "$@"
+  fi
+}
+ask_patroni() { python_in_member "$member_py" --rest-port "$rest_port" --raft-port "$raft_port" "$@"; }
+# Runs a PostgreSQL client in the container, as the superuser or as PGUSER.
+client() { timeout 20 docker exec -e PGUSER -e PGPASSWORD patroni python3 -c "$client_py" superuser "$@"; }
+
+cluster_list() { timeout 30 docker exec patroni patronictl -c /etc/patroni/patroni.yml list 2>&1; }
+# One line for each address: name, system identifier, "Leader" or "Replica", and state.
+members() { ask_patroni status "$@"; }
+# Whether one of the members at these addresses leads and all the others stream.
+whole_cluster() {
+  said=$(members "$@") || return 2
+  leaders=$(printf '%s\n' "$said" | grep -c ' Leader running$' || :)
+  replicas=$(printf '%s\n' "$said" | grep -c ' Replica streaming$' || :)
+  printf '%s Leader, %s Replicas en streaming\n%s\n' "$leaders" "$replicas" "$said"
+  test "$leaders:$replicas" = "1:$(($# - 1))"
+}
+leads() { ask_patroni status | grep -q ' Leader running$'; }
+# Whether this member leads or streams. A timeout or a TLS error is not a no.
+in_cluster() {
+  said=$(ask_patroni status 2>/dev/null) || return 2
+  case $said in
+    *' Leader running' | *' Replica streaming') ;;
+    *' Leader '* | *' Replica '* | *'(down)') return 1 ;;
+    *) return 2 ;;
+  esac
+}
+# Patroni keeps a copy of the dynamic configuration in the data directory.
+paused_on_disk() { grep -qs '"pause": *true' "$base/data/patroni.dynamic.json"; }
+# Whether the cluster at these addresses is in maintenance mode.
+paused() {
+  said=$(ask_patroni pause "$@") || return 2
+  case $said in
+    paused) ;;
+    active) return 1 ;;
+    *) paused_on_disk || return 1 ;;
+  esac
+}
