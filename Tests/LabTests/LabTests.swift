@@ -48,6 +48,7 @@ struct LabTests {
     for host in Self.databaseHosts {
       #expect(try members("Leader", seenFrom: host).count == 1)
       #expect(try members("Replica", seenFrom: host).count == 2)
+      #expect(try LabMachine.on(host, "stat -c %u:%g /opt/keybuzz/postgres") == "999:999")
     }
   }
 
@@ -239,6 +240,20 @@ struct LabTests {
     try LabMachine.must("lab/snapshot", "healthy", within: 60)
   }
 
+  @Test("correct leaves a paused cluster untouched")
+  func paused() throws {
+    try LabMachine.must("lab/break", "paused", within: 240)
+    let look = "docker inspect -f '{{.State.StartedAt}}' patroni; ls /opt/keybuzz"
+    let before = try Self.databaseHosts.map { try LabMachine.on($0, look) }
+    let outcome = try LabMachine.run(
+      "lab/exec", "install-01", Self.reprise, "run", "correct", "--yes", "--state", "/root/paused",
+      within: 180)
+    #expect(outcome.status == 1 && outcome.output.contains("changé (paused)"), "\(outcome)")
+    #expect(try Self.databaseHosts.map { try LabMachine.on($0, look) } == before)
+    try LabMachine.must(
+      "lab/exec", "install-01", Self.reprise, "close", "correct", "--state", "/root/paused")
+  }
+
   @Test("the install script leaves a Leader that nobody can clone, and says so")
   func installed() throws {
     try LabMachine.must("lab/break", "replicas-cannot-clone", within: 240)
@@ -247,6 +262,11 @@ struct LabTests {
       "install-01", "cat /opt/keybuzz-installer/logs/postgres_patroni_*.log")
     #expect(log.contains("CLUSTER NON OPÉRATIONNEL (1/3 nœuds)"))
     #expect(log.contains("/opt/keybuzz/postgres/status/STATE: No such file or directory"))
+    // Its REST API listens only on the private address.
+    let diagnosis = try LabMachine.must(
+      "lab/exec", "install-01", Self.reprise, "run", "diagnose", "--state", "/root/installed",
+      within: 180)
+    #expect(diagnosis.contains("replicas-cannot-clone"), "\(diagnosis)")
   }
 
   static let reprise = LabMachine.checkout.appending(path: ".build/debug/reprise").path
