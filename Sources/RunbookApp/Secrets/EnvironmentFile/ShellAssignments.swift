@@ -5,17 +5,25 @@ struct ShellAssignments {
   private var cursor: ScalarCursor
   private let environment: (String) -> String?
   private var budget: Int = EnvironmentFile.expansionLimit
-  /// Whether the current command consists of assignments with known values.
+  /// Whether the current line consists of assignments with known values.
   private var isKnown: Bool = true
 
   init(_ text: String, environment: @escaping (String) -> String?) {
     cursor = ScalarCursor(text)
     self.environment = environment
-    while cursor.peek != nil { readCommand() }
+    while cursor.peek != nil { readLine() }
   }
 
-  private mutating func readCommand() {
+  /// The shell parses a whole line first, so an error after a `;` also affects what precedes it.
+  private mutating func readLine() {
     isKnown = true
+    var names: [String] = []
+    repeat { names += readCommand() } while cursor.next() == ";"
+    for name in names where !isKnown { assignments[name]?.value = nil }
+  }
+
+  /// Returns the names that the command assigns.
+  private mutating func readCommand() -> [String] {
     var names: [String] = []
     var program: String?
     while let scalar = cursor.peek, !scalar.isOne(of: "\n;") {
@@ -38,8 +46,8 @@ struct ShellAssignments {
       if !names.isEmpty { isKnown = false }
       program = program ?? text
     }
-    cursor.next()
-    for name in names where !isKnown { assignments[name]?.value = nil }
+    if names.isEmpty, program == nil, cursor.peek == ";" { isKnown = false }
+    return names
   }
 
   private mutating func word() -> String {
