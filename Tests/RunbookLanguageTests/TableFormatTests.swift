@@ -36,6 +36,11 @@ import Testing
     #expect(found.names == ["b"] && found.codes == [.skippedRows])
   }
 
+  @Test func aPortMayBeAWholeDecimal() throws {
+    #expect(try HostSelection("name,port\na,2222.0\n".utf8).logins == ["- a 2222"])
+    #expect(try HostSelection("name,port\na,22.5\n".utf8).codes == [.badPort])
+  }
+
   @Test func readsHostLists() throws {
     let found = try HostSelection("# lab\nb # old\nada@a:2222\n[::1]:23\n::2\nc:1\nc:2\n".utf8)
     #expect(found.names == ["b", "a", "::1", "::2", "c:1", "c:2"])

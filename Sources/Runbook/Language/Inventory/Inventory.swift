@@ -56,6 +56,9 @@ package struct Inventory: Sendable {
     }
     let nameColumn = declaration.nameColumn ?? "name"
     let header = TableHeader.find(in: file, column: nameColumn)
+    if header == nil, file.name.lowercased().hasSuffix(".json"), first != nil {
+      return AnsibleInventory.parse(file, declaration: declaration)
+    }
     if header == nil, AnsibleSource.matches(file) { return (nil, [AnsibleSource.unread(file)]) }
     if let header = header ?? TableHeader.guess(in: file) {
       var table = InventoryTable(header, declaration, sources)
@@ -160,7 +163,10 @@ struct HostRules {
   }
 
   static func port(_ text: String) -> Int? {
-    guard let port = Int(text), (1...65_535).contains(port) else { return nil }
+    // Data frames export a column with empty cells as decimals: `2222.0`.
+    guard let port = Int(text.hasSuffix(".0") ? text.dropLast(2) : text[...]),
+      (1...65_535).contains(port)
+    else { return nil }
     return port
   }
 }
