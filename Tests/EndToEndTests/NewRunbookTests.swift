@@ -188,7 +188,7 @@ struct NewRunbookTests {
     let terminal = try TypedTerminal("$reprise new first --from - < typed", in: place)
     try await terminal.answer("Which of them", "1-2\r")
     try await terminal.answer("How does one see", "! test -e a*\r")
-    try await terminal.answer("write `not", "ls a*\r")
+    try await terminal.answer("put `not`", "ls a*\r")
     try await terminal.answer("How is it undone", "rm a*\r")
     let shown = try await terminal.wait()
     #expect(shown.status == 0, "\(shown.text)")
