@@ -190,7 +190,7 @@ struct AdviceTests {
     try place.writeRunbook(
       "ahead",
       """
-        step ask { output leader from `echo http://there/leader` }
+        step ask { output leader = "none" from `echo http://there/leader` }
         step look { check `echo the leader of it` }
         step sure { confirm "Promote $leader?" }
         step put { write "/tmp/$leader.conf" { content "x" } }

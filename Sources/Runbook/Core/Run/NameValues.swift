@@ -72,6 +72,11 @@ extension RunState {
         if let value = host[name] { return value }
         if name == "reprise_run" { return description?.id ?? "" }
         if name == "reprise_step" { return id.step }
+        // An output's default, or a whole group inside a batch, is not what the run will see.
+        switch plan.environments[environment].meanings[name] {
+        case .output? where isAhead, .group? where isAhead && !id.batch.isEmpty: return "$" + name
+        default: break
+        }
         if let reference = outputReference(name, environment: environment),
           let value = value(of: reference, host: id.host, at: id.instance)
         {
