@@ -7,7 +7,7 @@ struct FailedWriteTests {
   private func write(_ code: String, in place: Workplace) throws {
     try place.write("file", "old\n")
     try place.writeRunbook(
-      "work", "step put { write \"\(place.directory)/file\" { content ```\n\(code)\n``` } }")
+      "work", "step put { write \"\(place.directory)/file\" { content ```\n\(code)\n```\n} }")
   }
 
   @Test(arguments: ["#!/bin/bash\n", ""])
