@@ -27,6 +27,22 @@ extension Site {
       try await body(site, host)
     }
   }
+
+  /// Writes the runbook `work`, with the group `all`.
+  func writeWork(_ body: String) throws {
+    try write(
+      "runbooks/work.runbook",
+      "runbook work {\ninventory \"servers.tsv\"\nhosts all is \"h1\"\n\(body)\n}\n")
+  }
+}
+
+extension RepriseProcess {
+  func kill(onceExists path: String) async throws {
+    await waitUntil(.seconds(60)) { access(path, F_OK) == 0 || !isRunning }
+    if isRunning { kill() }
+    let result = try await wait()
+    guard access(path, F_OK) == 0 else { throw TestFailure("no \(path): \(result.bothStreams)") }
+  }
 }
 
 extension RepriseProcess.Result {

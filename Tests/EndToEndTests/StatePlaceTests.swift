@@ -25,8 +25,7 @@ struct StatePlaceTests {
     try await Site.withSudo(setUp: setUp) { site, host in
       try site.write("runbooks/payload", "new\n")
       let upload = "step copy on all { upload \"payload\" to \"/home/ada/file\" }"
-      try site.writeRunbook(
-        "work",
+      try site.writeWork(
         """
         step once on all {
           run `cd \(host)/work; touch wait; echo ran >>ran; while [ -e wait ]; do sleep 0.05; done`
@@ -35,11 +34,7 @@ struct StatePlaceTests {
         \(place == nil ? "" : upload)
         """)
       let run = try site.start(["run", "work"])
-      try #require(
-        await waitUntil(.seconds(60)) { access(host + "/work/ran", F_OK) == 0 },
-        "\(run.outputSoFar)")
-      run.kill()
-      _ = try await run.wait()
+      try await run.kill(onceExists: host + "/work/ran")
       if place != nil {
         try site.shell("cd \(host); umount -l home || install -d -o 4711 home/ada")
       }
@@ -63,8 +58,8 @@ struct StatePlaceTests {
         cat /dev/zero >home/ada/old.gz || chown 4711:4711 home/ada/old.gz
         """
     try await Site.withSudo(setUp: setUp) { site, host in
-      try site.writeRunbook(
-        "work", "step logs on all { stash \"/home/ada/*.gz\" to \"\(host)/work\" }")
+      try site.writeWork(
+        "step logs on all { stash \"/home/ada/*.gz\" to \"\(host)/work\" }")
       let result = try await site.reprise("run", "work")
       #expect(result.status == 0, "\(result.bothStreams)")
       #expect(try site.shell("ls \(host)/home/ada") == "")

@@ -17,8 +17,7 @@ struct SudoTests {
   ])
   func runsAndLeavesThePasswordNowhere(_ sudoers: String) async throws {
     try await Site.withSudo(sudoers) { site, host in
-      try site.writeRunbook(
-        "work",
+      try site.writeWork(
         secret + """
           step work on all {
             as "root"
@@ -48,8 +47,8 @@ struct SudoTests {
         ("check not `test -e /etc/passwd`", "can't tell"),
         ("write \"\(host)/work/file\" { content \"new\" }", "was not started"),
       ] {
-        try site.writeRunbook(
-          "work", (hasPassword ? secret : "") + "step s on all { \(step) as \"root\" }")
+        try site.writeWork(
+          (hasPassword ? secret : "") + "step s on all { \(step) as \"root\" }")
         let result = try await site.reprise("run", "work", environment: right)
         #expect(result.status == 1)
         #expect(
@@ -63,8 +62,7 @@ struct SudoTests {
   @Test(arguments: ["", "Defaults passwd_tries=1,authfail_message=nope\n"])
   func aWrongPasswordIsTriedOnce(_ defaults: String) async throws {
     try await Site.withSudo(defaults + Self.all) { site, host in
-      try site.writeRunbook(
-        "work",
+      try site.writeWork(
         secret + """
           parallel {
             step a on all { run `true` as "root" no rollback "a test" }
@@ -85,8 +83,7 @@ struct SudoTests {
       site, host in
       try site.write("runbooks/payload", "new\n")
       if isSecret { try site.write("runbooks/site.runbook", secret) }
-      try site.writeRunbook(
-        "work",
+      try site.writeWork(
         """
         as "root"
         step copy on all { upload "payload" to "\(host)/work/file" }
@@ -102,10 +99,7 @@ struct SudoTests {
       }
       try #require(try await succeed(["plan", "work"] + flag).contains("old"))
       let run = try site.start(["run", "work"] + flag, environment: environment)
-      try #require(
-        await waitUntil(.seconds(60)) { access(host + "/pid", F_OK) == 0 }, "\(run.outputSoFar)")
-      run.kill()
-      _ = try await run.wait()
+      try await run.kill(onceExists: host + "/pid")
       #expect(try site.shell("cat \(host)/work/file") == "new\n")
       let unattended = try await site.reprise("resume")
       #expect(unattended.status != 0 && unattended.errorText.contains("sudo_password"))
@@ -120,8 +114,8 @@ struct SudoTests {
 
   @Test func theFlagAsksOnceWithoutEcho() async throws {
     try await Site.withSudo { site, _ in
-      try site.writeRunbook(
-        "work", "as \"root\"\nstep a on all { check `true` }\nstep b on all { check `true` }")
+      try site.writeWork(
+        "as \"root\"\nstep a on all { check `true` }\nstep b on all { check `true` }")
       let place = try Workplace()
       defer { withExtendedLifetime(place) {} }
       let terminal = try TypedTerminal(
