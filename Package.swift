@@ -32,9 +32,7 @@ let package = Package(
       ]),
     .target(
       name: "RunbookSystem",
-      dependencies: [
-        "Runbook", "CCrypto", "CSpawn", .product(name: "Subprocess", package: "swift-subprocess"),
-      ]),
+      dependencies: ["Runbook", "CCrypto", "CSpawn"]),
     .target(name: "RunbookStore", dependencies: ["Runbook", "RunbookSystem", "CSQLite"]),
     .target(
       name: "RunbookTransport",

@@ -1,4 +1,4 @@
-// Compares our code with the libraries that could replace it: `swift run -c release bench-libraries`.
+// Compares `Program` with swift-subprocess: `swift run -c release bench-libraries`.
 import Glibc
 import RunbookSystem
 import Subprocess
@@ -21,7 +21,7 @@ func measure(_ what: String, times: Int, _ work: () async throws -> Void) async 
   print("\(what): \(user) µs user, \(kernel) µs kernel")
 }
 
-/// A fork costs more the more memory the parent uses.
+/// swift-subprocess forks, so the parent's memory may matter.
 func compareStarts(heap mebibytes: Int) async throws {
   let heap = (0..<mebibytes * 256).map { _ in [UInt8](repeating: 1, count: 4096) }
   defer { withExtendedLifetime(heap) {} }
