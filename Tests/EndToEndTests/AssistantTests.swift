@@ -128,6 +128,9 @@ struct AssistantTests {
     #expect(
       proposal.text.hasSuffix(#"reprise run work '--input=who=it'\''s; rm -rf x'"#),
       "\(proposal.text)")
+    let numeric = #"{"name":"propose_run","arguments":{"runbook":"work","inputs":{"who":1.10}}}"#
+    try await server.write(#"{"id":0,"method":"tools/call","params":\#(numeric)}"# + "\n")
+    #expect(try await server.hear().description.contains("who=1.10"))
     #expect(try await call(server, "propose_run", ["runbook": "wrok"]).isError)
     #expect(try await call(server, "list_runs").text.contains("printed no lines"))
     #expect(!FileManager.default.fileExists(atPath: place.directory + "/runbooks/done"))

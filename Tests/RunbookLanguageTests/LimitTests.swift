@@ -25,7 +25,7 @@ import Testing
     #expect(!codes(text).isEmpty)
   }
 
-  @Test(arguments: ["$(", "${a:-", "\"$(", "`", "$((", "case x in y) ", "<<E\n$("])
+  @Test(arguments: ["$(", "${a:-", "\"$(", "`$(", "$((", "case x in y) ", "<<E\n$("])
   func deepCodeIsNoStackOverflow(_ opening: String) {
     let code = String(repeating: opening, count: 20_000)
     // The scan still reports what precedes the deep part, and the next step is checked too.

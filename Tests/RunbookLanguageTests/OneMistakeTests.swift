@@ -66,7 +66,7 @@ import Testing
 
   /// What somebody writes who begins, and what to write instead.
   @Test(arguments: [
-    ("step s on web-1 { check `true` }", "`hosts web_1 is \"web-1\"`, and write `web_1` here"),
+    ("step s on web-1 { check `true` }", "`hosts web_1 is \"web-1\"` and write `web_1` here"),
     (
       "step s on \"web-1\" { check `true` }",
       "without quotes; for a single host, declare `hosts web_1"

@@ -67,17 +67,22 @@ struct AssistantServer {
     case "ping": respond(request.id, MCP.Empty())
     case "tools/list":
       respond(request.id, MCP.ListToolsResult(tools: AssistantTool.all.map(\.listing)))
-    case "tools/call": if let id = request.id { try call(id, request.parameters()) }
+    case "tools/call": if let id = request.id { try call(id, request) }
     case "notifications/cancelled":
       calls.cancel(try request.parameters(MCP.CancelledParams.self).requestId)
     default: throw .method(request.method)
     }
   }
 
-  private func call(_ id: RPC.Scalar, _ call: MCP.CallParams) throws(RPC.Failure) {
+  private func call(_ id: RPC.Scalar, _ request: RPC.Request) throws(RPC.Failure) {
+    let call: MCP.CallParams = try request.parameters()
     guard let tool = AssistantTool.all.first(where: { $0.name == call.name })
     else { throw .parameters("unknown tool `\(call.name)`") }
-    let (words, text) = try tool.words(call.arguments ?? [:])
+    // Not Codable, which would lose the spelling of a number: version 1.10 is not 1.1.
+    guard let message = try? JSONReader.parse(Array(request.data)),
+      let arguments = (message["params"]?["arguments"] ?? [:]).members
+    else { throw .parameters("`arguments` must be an object") }
+    let (words, text) = try tool.words(arguments)
     try calls.start(id, isSlow: tool.isSlow) { isCancelled in
       tool.command.isEmpty ? propose(words, isCancelled) : ask(tool, words, text, isCancelled)
     } respond: {

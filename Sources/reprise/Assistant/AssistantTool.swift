@@ -94,7 +94,7 @@ struct AssistantTool {
 
   /// Converts the arguments of a call to command-line words and text for standard input.
   func words(
-    _ given: [String: MCP.Argument?]
+    _ given: [String: JSON]
   ) throws(RPC.Failure) -> (words: [String], text: String?) {
     let names = parameters.map(\.name)
     if let other = given.first(where: { !names.contains($0.key) }) {
@@ -104,7 +104,7 @@ struct AssistantTool {
     var words: [String] = []
     var text: String?
     for parameter in parameters {
-      guard case let value?? = given[parameter.name] else {
+      guard let value = given[parameter.name], value != .null else {
         if parameter.isRequired { throw .parameters("\(name) needs `\(parameter.name)`") }
         continue
       }
@@ -112,10 +112,15 @@ struct AssistantTool {
         guard case .object(let inputs) = value else {
           throw .parameters("`\(parameter.name)` must be an object of names and values")
         }
-        options += inputs.map { "--input=\($0.key)=\($0.value.text)" }.sorted()
+        for input in inputs {
+          guard let value = input.value.text else {
+            throw .parameters("the input `\(input.key)` must be a string, a number or a boolean")
+          }
+          options.append("--input=\(input.key)=\(value)")
+        }
         continue
       }
-      guard case .scalar(.string(let word)) = value, !word.isEmpty, !word.utf8.contains(0) else {
+      guard case .string(let word) = value, !word.isEmpty, !word.utf8.contains(0) else {
         throw .parameters("`\(parameter.name)` must be a non-empty string")
       }
       switch parameter.kind {

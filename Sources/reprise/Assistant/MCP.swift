@@ -30,19 +30,6 @@ enum MCP {
     case version = "io.modelcontextprotocol/protocolVersion"
   }
 
-  enum Argument: Decodable {
-    case scalar(RPC.Scalar)
-    case object([String: RPC.Scalar])
-
-    init(from decoder: any Decoder) throws {
-      if let scalar = try? RPC.Scalar(from: decoder) {
-        self = .scalar(scalar)
-      } else {
-        self = .object(try [String: RPC.Scalar](from: decoder))
-      }
-    }
-  }
-
   struct Empty: Encodable {}
 
   struct InitializeParams: Decodable {
@@ -51,7 +38,6 @@ enum MCP {
 
   struct CallParams: Decodable {
     var name: String
-    var arguments: [String: Argument?]?
   }
 
   struct CancelledParams: Decodable {
