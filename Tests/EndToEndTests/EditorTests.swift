@@ -134,7 +134,7 @@ struct EditorTests {
     #expect(
       Set(changes.keys) == Set(["site.runbook", "a.runbook", "b.runbook"].map(editor.address)))
     #expect(changes[editor.address("b.runbook")]?.map(Self.start) == [[1, 29], [1, 39]])
-    for (name, reason) in [("db", "already"), ("host", "engine"), ("No", "can't be")] {
+    for (name, reason) in [("db", "already"), ("host", "built-in"), ("No", "can't be")] {
       let refused = try await editor.server.answer(
         "textDocument/rename", here.merging(["newName": name]) { $1 })
       let message = (refused["error"] as? Message)?["message"] as? String
@@ -253,7 +253,8 @@ struct EditorTests {
     for count in [500, 2_000] {
       let steps = (0..<count).map { "  step s\($0) { check `test -d \"$base\"` }\n" }
       let text = "runbook long {\n  input base = \"/srv\"\n\(steps.joined())}\n"
-      try await editor.open("long.runbook", text)
+      // Opening would start the background review, whose CPU time would count towards a request.
+      try await editor.change("long.runbook", text)
       _ = try await editor.mistakes("long.runbook")
       let place = try editor.at("long.runbook", "runbook long {\n  input ba|se")
       for (method, more) in [
