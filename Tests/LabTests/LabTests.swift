@@ -289,10 +289,13 @@ struct LabTests {
     try #require(resumed.status == 0, "\(resumed)")
     try LabMachine.must("lab/status", within: 60)
     let report = try LabMachine.on(
-      "install-01", "cat /opt/keybuzz-installer/RAPPORT_CORRECTION_PATRONI_CLUSTER.md")
+      "install-01", "sed -n '/begin option-b/,/end option-b/p' /opt/keybuzz-installer/RAPPORT_*.md")
+    #expect(report.split(separator: "\n").count < 30 && !report.contains("**Cause**"), "\(report)")
     #expect(report.contains("✅ TERMINÉ AVEC SUCCÈS"))
-    #expect(report.contains("(cause)**\u{202F}: no-bootstrap-section"))
-    for test in 1...5 { #expect(report.contains("| ✅ | Test \(test) : "), "test \(test)") }
+    #expect(report.contains("**cause**\u{202F}: no-bootstrap-section"))
+    for test in 1...5 {
+      #expect(report.contains(try Regex("- ..Test \(test) : .*: ✅")), "test \(test): \(report)")
+    }
     try LabMachine.on(
       "install-01", "grep -q SUCCÈS /opt/keybuzz-installer/rapports/bootstrap-config-*.md")
     let guide = try LabMachine.on(

@@ -10,14 +10,16 @@ struct ReportSummary {
   let words: ReportWords
 
   var blocks: [ReportBlock] {
-    section(words("Diagnosis", "Diagnostic"), names.flatMap(findings))
+    let tests = names.filter { !isOutput($0) }.compactMap(test)
+    // A run that only diagnoses has not shown that nothing remains.
+    let nothing = tests.isEmpty && actions.isEmpty ? nil : words("Nothing.", "Rien.")
+    return section(words("Diagnosis", "Diagnostic"), names.flatMap(findings))
       + section(
         words("What was done", "Ce qui a été fait"), capped(actions, at: 6),
         orElse: words("Nothing was changed.", "Rien n'a été changé."))
-      + section("Tests", names.compactMap(test))
+      + section("Tests", tests)
       + section(
-        words("What remains", "Ce qui reste à faire"), remaining, orElse: words("Nothing.", "Rien.")
-      )
+        words("What remains", "Ce qui reste à faire"), remaining, orElse: nothing)
   }
 
   /// The path of the runbook's full report, and a relative URL if it is on the same machine.
@@ -47,6 +49,13 @@ struct ReportSummary {
   }
 
   private var names: [String] { report.summary ?? [] }
+
+  /// An output takes precedence over a step of the same name.
+  private func isOutput(_ name: String) -> Bool {
+    state.index.nodes.contains { node in
+      state.index.step(node.name)?.outputs.contains { $0.name == name } == true
+    }
+  }
 
   private func findings(named name: String) -> [Item] {
     let outputs = document.outputs.filter { $0.name == name && !$0.value.isEmpty }
