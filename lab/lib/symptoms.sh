@@ -83,7 +83,8 @@ a_restart() {
 
 # logged HOST TEXT: the container's log holds it.
 logged() {
-  in_host "$1" docker logs patroni 2>&1 | grep -qF -- "$2"
+  # Not grep -q: it would close the pipe on a long log, which pipefail takes for a failure.
+  in_host "$1" docker logs patroni 2>&1 | grep -F -- "$2" >/dev/null
 }
 
 # logged_somewhere TEXT
