@@ -1,4 +1,5 @@
 import Foundation
+import Glibc
 import RunbookTestSupport
 import Testing
 
@@ -10,13 +11,15 @@ struct FailedWriteTests {
       "work", "step put { write \"\(place.directory)/file\" { content ```\n\(code)\n```\n} }")
   }
 
-  @Test(arguments: ["#!/bin/bash\n", ""])
+  @Test(
+    .enabled(if: system("unshare --mount true 2>/dev/null") == 0, "needs a mount namespace"),
+    arguments: ["#!/bin/bash\n", ""])
   func aFailingPipelineFailsTheStep(_ shebang: String) async throws {
     let place = try Workplace()
     try write(shebang + "grep x /missing | sed s/x/y/", in: place)
     // A host whose `sh` has pipefail.
     let run = try await place.shell(
-      #"mkdir bin; ln -s /bin/bash bin/sh; PATH="$PWD/bin:$PATH" "$reprise" run work 2>&1"#)
+      #"unshare --mount sh -c 'mount --bind /bin/bash /bin/sh && "$reprise" run work' 2>&1"#)
     #expect(run.status == 1 && run.text.contains("warning[R325]"), "\(run.text)")
     #expect(try await place.shell("cat file").text == "old\n")
   }
