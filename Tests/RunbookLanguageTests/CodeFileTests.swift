@@ -40,11 +40,11 @@ import Testing
 
   @Test(arguments: [
     ("missing.sh", DiagnosticCode.missingFile), ("empty.sh", .emptyCode), ("binary.sh", .notUTF8),
-    ("large.sh", .tooLarge), (".pgpass", .fenceLine),
+    ("large.sh", .tooLarge), (".pgpass", .fenceLine), ("cr.sh", .unexpectedCharacter),
   ])
   func anUnusableFileIsOneError(_ path: String, _ code: DiagnosticCode) {
     let files = [
-      "empty.sh": "\n", "binary.sh": "a\0", ".pgpass": "$hunter2",
+      "empty.sh": "\n", "binary.sh": "a\0", ".pgpass": "$hunter2", "cr.sh": "# comment\rfalse\r",
       "large.sh": String(repeating: ":\n", count: 50_000),
     ]
     for body in [

@@ -19,6 +19,13 @@ struct CodeFiles: FilePass {
         help:
           "start it with one, such as `#!/usr/bin/env python3`; only `.sh` files default to `sh`")
     }
+    // Dropping these would join the lines, and a comment would swallow the code after it.
+    guard !zip(file.bytes, file.bytes.dropFirst()).contains(where: { $0 == 0x0D && $1 != 0x0A })
+    else {
+      return reject(
+        path, .unexpectedCharacter, "has a carriage return without a line feed",
+        help: "save it with LF or CRLF line endings")
+    }
     let script = loader.script(file)
     let code = CodeText.code(ofScript: script)
     guard !code.text.allSatisfy(\.isWhitespace) else {
