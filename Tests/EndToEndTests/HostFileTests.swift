@@ -195,8 +195,8 @@ struct HostFileTests {
     let text = try await run(
       "files left", shell,
       #"""
-      reprise_base="$PWD/a home/reprise"
-      mkdir -p "$reprise_base/r1"
+      XDG_STATE_HOME="$PWD/a home" REPRISE_STATE_FALLBACKS=
+      mkdir -p "$XDG_STATE_HOME/reprise/r1"
       reprise_list_left | cut -f 1
       """#)
     #expect(text == "r1\n")
