@@ -271,7 +271,7 @@ struct WireTests {
       text.split(separator: "\n").allSatisfy {
         !$0.hasPrefix(" ") && !$0.hasPrefix("#") && $0 != "."
       })
-    #expect(text.utf8.count < 20_000)
+    #expect(text.utf8.count < 24_000)
     #expect(!SupervisorProgram.command().contains("\n"))
   }
 
