@@ -129,7 +129,7 @@ package final class DatabaseStore: RunStore {
       let stored = try StoredSource(source)
       let ownership = try backend.own(stored.id, isNew: true)
       guard try backend.read({ try RunRows.number(of: stored.id, $0) }) == nil else {
-        throw .other("run \(stored.id) exists already")
+        throw .other("run \(stored.id) already exists")
       }
       return RunJournal(
         run: stored.id, epoch: 1, backend: backend, thread: thread, ownership: ownership,

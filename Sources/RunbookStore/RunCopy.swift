@@ -78,7 +78,7 @@ extension DatabaseStore {
       if let there = try RunRows.number(of: run, db) {
         let head = try RunRows.head(there, db)
         guard head == nil || isBack && head?.hash == left?.head else {
-          throw JournalError.other("\(PostgresAddress.shown(place)) has a run \(run) already")
+          throw JournalError.other("\(PostgresAddress.shown(place)) already has a run \(run)")
         }
         for table in ["event", "output", "request", "summary", "held", "told", "head"] {
           try db.run("DELETE FROM \(table) WHERE run = ?", there)

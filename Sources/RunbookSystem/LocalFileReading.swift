@@ -63,7 +63,7 @@ package struct LocalFileReading: LocalFiles {
       throw LocalFileProblem(
         path: path,
         reason: status.st_mode & S_IFMT == S_IFDIR
-          ? "it is a directory, and upload copies one file" : "it is no regular file")
+          ? "it is a directory, and upload copies one file" : "it is not a regular file")
     }
     return descriptor
   }

@@ -42,7 +42,7 @@ package enum ProcessLimits {
     let next = fcntl(0, F_DUPFD_CLOEXEC, 0)
     if next >= 0 { close(next) }
     guard next < 0 || Int(next) >= most - 8 - 6 * connectors else { return nil }
-    return "this process may have no more than \(most) files open, and every host takes one: raise "
+    return "this process is limited to \(most) open files, and each host needs one: raise "
       + "the limit (ulimit -n)"
   }
 

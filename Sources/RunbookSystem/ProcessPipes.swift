@@ -58,7 +58,7 @@ package struct PipeTraffic {
   /// An error message if too much input is queued for the process.
   package var overflow: String? {
     waitingCount > Self.queueLimit
-      ? "takes no input: \(waitingCount >> 20) MiB are waiting for it" : nil
+      ? "is not reading its input: \(waitingCount >> 20) MiB are queued" : nil
   }
 
   package mutating func queue(_ bytes: [UInt8]) {

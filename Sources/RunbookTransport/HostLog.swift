@@ -23,7 +23,7 @@ extension HostFrame {
   fileprivate var summary: String {
     switch self {
     case .exchange(let exchange): "run \(exchange.key)"
-    case .requestStatus(let request): "how is \(request.key)?"
+    case .requestStatus(let request): "query \(request.key)"
     case .cancel(let key, _): "end \(key)"
     case .discard(let keys): "remove the output of \(keys.joined(separator: " "))"
     case .punch(let key, _, _): "remove what was read of \(key)"
@@ -42,10 +42,10 @@ extension HostReport {
       "\(statusReport.key): claim \(statusReport.claim.rawValue)"
         + (statusReport.wrapperIsAlive ? ", running" : ", not running")
         + ", \(statusReport.output.count + statusReport.error.count) bytes of output"
-    case .pong: "answer to a ping"
+    case .pong: "ping reply"
     case .stale(let epoch): "refused: a newer owner has epoch \(epoch)"
     case .notStarted(let key, let reason): "\(key) was not started: \(reason)"
-    case .lost(let error): "the link is lost: \(error.reason)"
+    case .lost(let error): "link lost: \(error.reason)"
     }
   }
 }

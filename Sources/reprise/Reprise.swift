@@ -11,14 +11,14 @@ struct Reprise: ParsableCommand {
     commandName: "reprise",
     abstract: "Run a runbook; resume it exactly where it stopped.",
     discussion: """
-      reprise list               what there is to run
+      reprise list               list the runbooks
       reprise run hello          run one of them
-      reprise resume             go on with the run that was worked on last
-      reprise history            what happened in it
+      reprise resume             resume the most recently active run
+      reprise history            show what happened
 
-      Exit codes: 0 done, 1 the run failed, 64 usage, 65 the runbook has errors, 69 a
-      host can't be reached, 73 the state can't be used, 75 stopped before the end,
-      76 the lock is held. After 69 and 75 `reprise resume` goes on.
+      Exit codes: 0 success, 1 run failed, 64 usage error, 65 invalid runbook,
+      69 host unreachable, 73 state unusable, 75 stopped early, 76 run or lock in use.
+      After 69 or 75, continue with `reprise resume`.
       """,
     subcommands: [
       NewCommand.self, RunCommand.self, ResumeCommand.self, ListCommand.self, RunsCommand.self,
@@ -108,7 +108,7 @@ enum Main {
       \(rows.joined(separator: "\n"))
 
         See 'reprise help <subcommand>' for detailed help.
-        The guide begins with \(Documents.guide)
+        Getting started: \(Documents.guide)
 
       """)
     if let reason = Output.standard.failure { refuse(.output(reason: reason)) }

@@ -36,14 +36,14 @@ struct AdoptTests {
       let unaware = try await site.reprise("resume")
       #expect(unaware.status == 1, "\(unaware.text) \(unaware.errorText)")
       #expect(
-        unaware.errorText.contains("was changed since run \(run) began")
+        unaware.errorText.contains("has changed; run \(run) continues with the original")
           && unaware.errorText.contains("reprise resume \(run) --adopt"), "\(unaware.errorText)")
       let adopted = try await site.reprise("resume", "--adopt", "--yes")
       #expect(adopted.status == 75, "\(adopted.text) \(adopted.errorText)")
       #expect(adopted.text.contains("drop it?") && counts(site)["last.h1"] == nil)
       let approved = try await site.reprise("resume", "--approve", "drop")
       #expect(approved.status == 0, "\(approved.text) \(approved.errorText)")
-      #expect(!approved.errorText.contains("was changed"), "\(approved.errorText)")
+      #expect(!approved.errorText.contains("has changed"), "\(approved.errorText)")
       #expect(counts(site)["last.h1"] == 1)
     }
   }
@@ -68,7 +68,7 @@ struct AdoptTests {
       let shown = try await site.reprise("resume", "--adopt")
       #expect(shown.status == 75, "\(shown.text) \(shown.errorText)")
       for line in [
-        "+ added     early  steps after it have run: it is next", "+ added     late",
+        "+ added     early  later steps have already run: it runs next", "+ added     late",
         "- removed   gone  has not run", "= renamed   second is now renamed  done on h1 and h2",
         "~ changed   broken  failed on h1 and h2", "; exit 1", "none → 30s",
         "~ changed   fourth  has not run",
@@ -86,8 +86,8 @@ struct AdoptTests {
       }
       #expect(counts(site) == expected)
       let history = try await site.reprise("history", run)
-      #expect(history.text.contains("the edited runbook is adopted"))
-      #expect(history.text.contains("goes on as renamed"))
+      #expect(history.text.contains("edited runbook adopted"))
+      #expect(history.text.contains("continues as renamed"))
       #expect(try await site.reprise("show", run).text.contains("renamed"))
       #expect(try await site.reprise("doctor").text.contains("chain intact"))
     }
@@ -104,11 +104,11 @@ struct AdoptTests {
       let asked = try await site.reprise("resume", "--adopt", "--yes")
       #expect(asked.status == 75, "\(asked.text) \(asked.errorText)")
       #expect(asked.text.contains("two on h1 and h2 ran before it was changed"), "\(asked.text)")
-      #expect(asked.text.contains("one on h1 and h2 ran, and the edited runbook lacks it"))
+      #expect(asked.text.contains("one on h1 and h2 ran, but is not in the edited runbook"))
       #expect(asked.text.contains("reprise resume \(run) --adopt --rerun two"), "\(asked.text)")
       let half = try await site.reprise("resume", "--adopt", "--yes", "--accept", "one")
       #expect(half.status == 75, "\(half.text)")
-      #expect(!half.text.contains("lacks it"))
+      #expect(!half.text.contains("is not in the edited runbook"))
       let gone = try await site.reprise(
         "resume", "--adopt", "--yes", "--rerun", "one", "--rerun", "two")
       #expect(gone.status == 75, "\(gone.text)")
@@ -148,7 +148,7 @@ struct AdoptTests {
       try site.writeRunbook("work", "  lock \"other\"\n" + runbook("2", fails: false))
       let locked = try await site.reprise("resume", "--adopt", "--yes")
       #expect(locked.status == 65, "\(locked.text) \(locked.errorText)")
-      #expect(locked.errorText.contains("other locks"))
+      #expect(locked.errorText.contains("different locks"))
       #expect(site.mark("port") == "1\n")
       try site.writeRunbook("work", runbook("2", fails: false))
       let adopted = try await site.reprise("resume", "--adopt", "--yes")
@@ -249,7 +249,7 @@ struct AdoptTests {
     }
     let no = try await answer("n")
     #expect(no.status == 75, "\(no.text)")
-    #expect(no.text.contains("Go on with the edited runbook? [y/n]"), "\(no.text)")
+    #expect(no.text.contains("Continue with the edited runbook? [y/n]"), "\(no.text)")
     let yes = try await answer("y")
     #expect(yes.status == 0, "\(yes.text)")
   }

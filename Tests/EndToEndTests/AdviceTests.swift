@@ -42,7 +42,7 @@ struct AdviceTests {
       "motd", #"step motd { write "/etc/reprise-motd" { content "x" } as "nobody" }"#)
     let failed = try await place.reprise("run", "motd")
     #expect(failed.status == 1 && failed.text.contains("nobody may not write in /etc\n"))
-    #expect(failed.text.contains(#"write into the step:  as "root""#), "\(failed.text)")
+    #expect(failed.text.contains(#"add to the step:  as "root""#), "\(failed.text)")
   }
 
   @Test(.timeLimit(.minutes(1)))
@@ -81,7 +81,7 @@ struct AdviceTests {
     #expect(failed.status == 1, "\(failed.text)")
     let again = try await place.shell("cd / && " + advised(failed.text) + " --state $OLDPWD/state")
     #expect(
-      again.status == 1 && again.text.contains("a: the action ended with exit status 3"),
+      again.status == 1 && again.text.contains("a: the action failed with exit status 3"),
       "\(again.text)")
     let resumed = try await place.reprise("resume", "fails")
     #expect(resumed.status == 1 && resumed.errorText.contains("/other/fails.runbook"))
@@ -196,7 +196,7 @@ struct AdviceTests {
         step put { write "/tmp/$leader.conf" { content "x" } }
       """)
     let plan = try await place.reprise("plan", "ahead")
-    #expect(!plan.text.contains("can't be known before ask has run"), "\(plan.text)")
+    #expect(!plan.text.contains("unknown before ask has run"), "\(plan.text)")
     #expect(plan.text.contains("would ask: Promote $leader?"), "\(plan.text)")
     #expect(plan.text.contains("write /tmp/$leader.conf"), "\(plan.text)")
   }

@@ -51,7 +51,7 @@ struct AnswerTests {
     let begun = try await place.shell("REPRISE_TOKEN=\(ada) $reprise run work --yes")
     #expect(begun.status == 75, "\(begun.text)")
     let own = try await place.shell("REPRISE_TOKEN=\(ada) $reprise approve work go")
-    #expect(own.status == 64 && own.text.contains("somebody else than ada has to"), "\(own.text)")
+    #expect(own.status == 64 && own.text.contains("someone other than ada must"), "\(own.text)")
     let other = try await place.shell("REPRISE_TOKEN=\(bob) $reprise approve work go")
     #expect(other.status == 0, "\(other.text)")
     #expect(try await place.reprise("resume", "work").status == 0)

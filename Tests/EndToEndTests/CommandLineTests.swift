@@ -62,7 +62,7 @@ struct CommandLineTests {
     #expect(try await place.reprise("run", "ask").status == 75)
     #expect(try await place.reprise("run", "ask", "--yes").status == 0)
     let ended = try await place.reprise(command, "ask")
-    #expect(!ended.text.contains("had ended already"), "\(ended.text) \(ended.errorText)")
+    #expect(!ended.text.contains("had already ended"), "\(ended.text) \(ended.errorText)")
     let runs = try await place.reprise("runs")
     #expect(runs.text.contains(command == "cancel" ? "cancelled" : "closed"), "\(runs.text)")
   }
@@ -110,7 +110,7 @@ struct CommandLineTests {
     #expect(text.utf8.count > 256 << 10)
     try place.writeRunbook("long", text)
     let result = try await place.reprise("check", "long")
-    #expect(result.status == 0 && result.text.contains("no mistakes"), "\(result.text)")
+    #expect(result.status == 0 && result.text.contains("no errors"), "\(result.text)")
   }
 
   @Test func suggestsTheRunbookThatWasMeant() async throws {
@@ -120,7 +120,7 @@ struct CommandLineTests {
     #expect(result.status == 64)
     #expect(
       result.errorText == """
-        error: no runbook is called `helo` in runbooks
+        error: no runbook named `helo` in runbooks
           = help: did you mean `hello`?
 
         """)
@@ -225,9 +225,9 @@ struct CommandLineTests {
     #expect(try await place.reprise("run", "hello").status == 0)
     let run = try await place.reprise("history", "nosuch")
     #expect(run.status == 64)
-    #expect(run.errorText.contains("no run is called `nosuch`"))
+    #expect(run.errorText.contains("no run matches `nosuch`"))
     let unnamed = try await place.reprise("show", "")
-    #expect(unnamed.errorText.contains("no run is called ``"), "\(unnamed.errorText)")
+    #expect(unnamed.errorText.contains("no run matches ``"), "\(unnamed.errorText)")
     let task = try await place.reprise("logs", "hello", "conut")
     #expect(task.status == 64)
     #expect(task.errorText.contains("did you mean `count`?"))
@@ -256,7 +256,7 @@ struct CommandLineTests {
     #expect(try await place.reprise("run", "hello").status == 0)
     let result = try await place.reprise("resume", "hello")
     #expect(result.status == 0)
-    #expect(result.text.contains("is done already"))
+    #expect(result.text.contains("is already done"))
   }
 
   @Test func waitsForNobodyWithoutATerminal() async throws {

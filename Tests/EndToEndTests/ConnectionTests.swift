@@ -88,7 +88,7 @@ struct ConnectionTests {
       await Self.waitForStart(site)
       for server in site.servers { #expect(server.killSessions()) }
       let areLost = await waitUntil(.seconds(30)) {
-        process.outputSoFar.components(separatedBy: "; what runs there goes on").count >= 4
+        process.outputSoFar.components(separatedBy: "; its actions keep running").count >= 4
       }
       #expect(areLost, "\(process.outputSoFar)")
       try site.write("marks/go", "")
@@ -127,7 +127,7 @@ struct ConnectionTests {
       for server in site.servers { server.stop() }
       for server in site.servers { try await server.start() }
       let second = try site.start(["resume"])
-      #expect(await waitUntil(.seconds(30)) { second.outputSoFar.contains("goes on") })
+      #expect(await waitUntil(.seconds(30)) { second.outputSoFar.contains(" resumed") })
       try site.write("marks/go", "")
       let result = try await second.wait()
       #expect(result.status == 0, "\(result.text) \(result.errorText)")
@@ -216,7 +216,7 @@ struct ConnectionTests {
       try site.write("marks/go", "")
       let resumed = try await site.reprise("resume", "--reconnect-for", "1s")
       #expect(resumed.status == 0, "\(resumed.text) \(resumed.errorText)")
-      #expect(resumed.text.contains("h2 does not answer: "), "\(resumed.text)")
+      #expect(resumed.text.contains("h2 is not responding: "), "\(resumed.text)")
       for host in site.hosts { #expect(site.mark("one.\(host)") == "x\n") }
     }
   }
@@ -243,7 +243,7 @@ struct ConnectionTests {
       _ = site.servers[0].killSessions()
       let stopped = try await process.wait()
       #expect(stopped.status == 75, "\(stopped.text) \(stopped.errorText)")
-      #expect(stopped.text.contains("can't be asked, and it may still be at work there"))
+      #expect(stopped.text.contains("can't be reached, and the action may still be running there"))
       try site.write("marks/go", "")
       try await site.servers[0].start()
       let resumed = try await site.reprise("resume")

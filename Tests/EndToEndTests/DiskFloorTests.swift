@@ -26,7 +26,7 @@ struct DiskFloorTests {
       let refused = try await site.reprise("run", "work")
       #expect(refused.status == 1, "\(refused.text) \(refused.errorText)")
       #expect(refused.text.contains("only 1023 KiB are free where its state is kept"))
-      #expect(refused.text.contains("make room there, at least 1 MiB"))
+      #expect(refused.text.contains("free up at least 1 MiB"))
       #expect(refused.text.contains("reprise resume"))
       #expect(site.mark("h1") == nil)
       try setFree(1 << 10)

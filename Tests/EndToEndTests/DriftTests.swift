@@ -27,7 +27,7 @@ struct DriftTests {
         let stopped = try await site.reprise("resume", "--yes", state: state)
         let said = stopped.text + stopped.errorText
         #expect(stopped.status == 75, "\(said)")
-        #expect(said.contains("there on h2: it was done, and does not hold any more"), "\(said)")
+        #expect(said.contains("there on h2: it completed, but its check no longer passes"), "\(said)")
         #expect(!said.contains("there on h1: it was done"), "\(said)")
         #expect(said.contains("bring it back"), "\(said)")
         #expect(said.contains("--ignore-drift"), "\(said)")
@@ -42,7 +42,7 @@ struct DriftTests {
         #expect(site.mark("there.h2") == (isMended ? "mended\n" : nil))
         for host in site.hosts { #expect(site.mark("after.\(host)") == "x\n") }
         let history = try await site.reprise("history", "work", state: state).text
-        #expect(history.contains(#/there\W+h2 .*drifted: its check does not hold/#), "\(history)")
+        #expect(history.contains(#/there\W+h2 .*drifted: its check failed/#), "\(history)")
         #expect(history.contains("drift ignored") == !isMended, "\(history)")
       }
     }

@@ -134,7 +134,7 @@ struct EndingTests {
       let id = try await site.newestRun()
       let answer = try await site.reprise("approve", id, "ask")
       #expect(answer.status == 0, "\(answer.text) \(answer.errorText)")
-      #expect(answer.text.contains("your yes is kept"), "\(answer.text)")
+      #expect(answer.text.contains("your approval is recorded"), "\(answer.text)")
       #expect(answer.text.contains("reprise resume \(id) --state"), "\(answer.text)")
       // It is no answer to the next question, and neither is a yes that comes before it is asked.
       let resumed = try await site.reprise("resume", id, "--approve", "again")

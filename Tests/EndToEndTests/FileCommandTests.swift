@@ -96,7 +96,7 @@ struct FileCommandTests {
       try FileManager.default.createSymbolicLink(atPath: target, withDestinationPath: mine)
       let refused = try await reprise(arguments, in: directory)
       #expect(refused.status != 0)
-      #expect(refused.errorText.contains("is a link"), "\(refused.errorText)")
+      #expect(refused.errorText.contains("is a symbolic link"), "\(refused.errorText)")
       #expect(try String(contentsOfFile: mine, encoding: .utf8) == crooked)
     }
   }

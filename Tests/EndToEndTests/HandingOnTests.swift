@@ -64,7 +64,7 @@ import Testing
     try place.writeRunbook("work", "  step ask { confirm \"go on?\" }")
     #expect(try await place.reprise("run", "work").status == 75)
     let mistyped = try await place.reprise("copy", "work", "--to", "postgress://ada:secret@db/runs")
-    #expect(mistyped.status == 73 && mistyped.errorText.contains("is no address"))
+    #expect(mistyped.status == 73 && mistyped.errorText.contains("is not a valid address"))
     #expect(!mistyped.errorText.contains("secret"), "\(mistyped.errorText)")
     #expect(try await place.reprise("copy", "work", "--to", "other").status == 0)
     for words in [
@@ -74,7 +74,7 @@ import Testing
       let refused = try await place.start(words).wait()
       #expect(refused.status == 64, "\(words): \(refused.text) \(refused.errorText)")
       // Whole, for whoever reads it from another directory.
-      #expect(refused.errorText.contains("goes on in \(place.directory)/other"), "\(words)")
+      #expect(refused.errorText.contains("continues in \(place.directory)/other"), "\(words)")
     }
     #expect(try await place.reprise("approve", "work", "ask", "--state", "other").status == 0)
     let back = try await place.reprise("copy", "work", "--to", "state", "--state", "other")
@@ -89,7 +89,7 @@ import Testing
     #expect(try await place.reprise("run", "work").status == 75)
     #expect(try await place.reprise("copy", "work", "--to", "other").status == 0)
     let closed = try await place.reprise("close", "work", "--copy-is-lost")
-    #expect(closed.status == 0 && closed.text.contains("is closed for good"), "\(closed.errorText)")
+    #expect(closed.status == 0 && closed.text.contains("is closed"), "\(closed.errorText)")
   }
 
   @Test(.timeLimit(.minutes(1)))

@@ -69,7 +69,7 @@ struct HostFileTests {
       }
       reprise_path=$PWD/app/file
       (reprise_write) 2> said || echo "$?"
-      grep -c 'somebody else has put something' said
+      grep -c 'another user has replaced' said
       ls -A victim
       """#)
     #expect(text == "77\n1\nfile\n")

@@ -37,7 +37,7 @@ struct HostileHostTests {
       try site.writeRunbook("work", Self.backup)
       let result = try await site.reprise("run", "work")
       #expect(result.status == 75, "\(result.text) \(result.errorText)")
-      #expect(result.text.contains("h2: its answers can't be trusted"), "\(result.text)")
+      #expect(result.text.contains("h2: its responses can't be trusted"), "\(result.text)")
       #expect(site.mark("backup.h1") == "copy\n" && site.mark("backup.h3") == "copy\n")
       // Whoever comes later meets the same.
       for command in ["resume", "report", "show"] {
@@ -82,9 +82,9 @@ struct HostileHostTests {
         """)
       let result = try await site.reprise("run", "work", within: .seconds(150))
       #expect(result.status == 75, "\(result.text) \(result.errorText)")
-      #expect(result.text.contains("the action did not end within its timeout"), "\(result.text)")
+      #expect(result.text.contains("the action timed out"), "\(result.text)")
       #expect(
-        result.text.contains("its time is long over, and h2 does not say how it ended"),
+        result.text.contains("it is long overdue, and h2 has not reported a result"),
         "\(result.text)")
       for host in site.hosts {
         let pid = try #require(site.mark(host).flatMap { pid_t($0.dropLast()) })

@@ -65,10 +65,10 @@ struct LastLineTests {
       """)
     let failed = try await place.reprise("run", "work")
     #expect(failed.status == 1)
-    #expect(failed.text.contains("✗ two: the action ended with exit status 3"), "\(failed.text)")
+    #expect(failed.text.contains("✗ two: the action failed with exit status 3"), "\(failed.text)")
     #expect(failed.text.contains("said    no space left"), "\(failed.text)")
     let shown = try await place.reprise("show", "work")
-    #expect(shown.text.contains("✗ two: the action ended with exit status 3"), "\(shown.text)")
+    #expect(shown.text.contains("✗ two: the action failed with exit status 3"), "\(shown.text)")
   }
 
   @Test(.timeLimit(.minutes(1)))
@@ -117,7 +117,7 @@ struct LastLineTests {
     try await terminal.answer("go on?", "perhaps\r")
     #expect(await waitUntil(.seconds(20)) { terminal.shown.contains("type y or n, then Enter") })
     let runs = try await place.reprise("runs")
-    #expect(runs.text.contains("? waits for a person (process "), "\(runs.text)")
+    #expect(runs.text.contains("? waiting for approval (process "), "\(runs.text)")
     let shown = try await place.reprise("show", "ask")
     #expect(shown.text.contains("? go: go on?"), "\(shown.text)")
     #expect(shown.text.contains(" go --deny"), "\(shown.text)")

@@ -87,7 +87,7 @@ struct LostValueTests {
       "work", "step ask { check `true` output x from `echo why; echo more >&2; exit 3` }")
     let run = try await place.reprise("run", "work")
     #expect(run.status == 1)
-    #expect(run.text.contains("the output x: its code ended with exit status 3"), "\(run.text)")
+    #expect(run.text.contains("the output x: its code exited with status 3"), "\(run.text)")
     #expect(run.text.contains("said    why\n            more\n"), "\(run.text)")
   }
 }

@@ -8,7 +8,7 @@ struct NewRunbookTests {
   /// Checked and formatted, without a remark.
   private func text(of name: String, in place: Workplace) async throws -> String {
     let check = try await place.reprise("check", name)
-    #expect(check.text.contains("no mistakes") && check.errorText == "", "\(check.text)")
+    #expect(check.text.contains("no errors") && check.errorText == "", "\(check.text)")
     #expect(try await place.reprise("format", "--check").status == 0)
     return try String(
       contentsOfFile: "\(place.directory)/runbooks/\(name).runbook", encoding: .utf8)
@@ -33,7 +33,7 @@ struct NewRunbookTests {
       """#)
     let made = try await place.reprise("new", "first", "--from", "typed")
     #expect(made.status == 0, "\(made.errorText)")
-    #expect(made.errorText.contains("how it is undone"), "\(made.errorText)")
+    #expect(made.errorText.contains("how to undo it"), "\(made.errorText)")
     let text = try await text(of: "first", in: place)
     #expect(!text.contains("By hand") && !text.contains("clear"), "\(text)")
     _ = try await place.shell("rm -rf it*")
@@ -42,7 +42,7 @@ struct NewRunbookTests {
     #expect(try await place.shell("cat it*/list it*/list.bak").text == "one\none two\none\n")
 
     let again = try await place.reprise("new", "first", "--yes")
-    #expect(again.status == 64 && again.errorText.contains("is there already"))
+    #expect(again.status == 64 && again.errorText.contains("already exists"))
     #expect(try await self.text(of: "first", in: place) == text)
   }
 
@@ -51,7 +51,7 @@ struct NewRunbookTests {
     try place.write("typed", "SIZE=2\ntruncate -s $SIZE $DISK/$HOSTNAME\n")
     let made = try await place.reprise("new", "first", "--from", "typed")
     #expect(
-      made.errorText.contains("what only your shell knows, as $DISK: set"), "\(made.errorText)")
+      made.errorText.contains("what is defined only in your shell, such as $DISK: set"), "\(made.errorText)")
   }
 
   @Test(arguments: [
@@ -104,7 +104,7 @@ struct NewRunbookTests {
     #expect(made.status == 0, "\(made.errorText)")
     let text = try await text(of: "first", in: place)
     #expect(text.components(separatedBy: "  step ").count == 7, "\(text)")
-    #expect(!text.contains("only looks") && !text.contains("|| true"), "\(text)")
+    #expect(!text.contains("read-only") && !text.contains("|| true"), "\(text)")
   }
 
   @Test func whatWasTypedOnAnotherHostIsAStepOnIt() async throws {
@@ -186,10 +186,10 @@ struct NewRunbookTests {
     let place = try Workplace()
     try place.write("typed", "\t uptime\n\t touch \"a\nb\"\n\t touch other\n")
     let terminal = try TypedTerminal("$reprise new first --from - < typed", in: place)
-    try await terminal.answer("Which of them", "1-2\r")
-    try await terminal.answer("How does one see", "! test -e a*\r")
+    try await terminal.answer("Which commands should", "1-2\r")
+    try await terminal.answer("Which command checks", "! test -e a*\r")
     try await terminal.answer("put `not`", "ls a*\r")
-    try await terminal.answer("How is it undone", "rm a*\r")
+    try await terminal.answer("Which command undoes", "rm a*\r")
     let shown = try await terminal.wait()
     #expect(shown.status == 0, "\(shown.text)")
     let text = try await text(of: "first", in: place)
@@ -205,9 +205,9 @@ struct NewRunbookTests {
     let place = try Workplace()
     try place.write("runbooks/servers.tsv", "name\taddress\nweb-1\t127.0.0.1\n")
     let terminal = try TypedTerminal("$reprise new first", in: place)
-    try await terminal.answer("What is to be done", "ssh web-1 uptime\r")
-    try await terminal.answer("The next one", "ssh web-1\r")
-    try await terminal.answer("The next one", "\r")
+    try await terminal.answer("What should it do", "ssh web-1 uptime\r")
+    try await terminal.answer("Next command", "ssh web-1\r")
+    try await terminal.answer("Next command", "\r")
     let shown = try await terminal.wait()
     #expect(shown.status == 0 && !shown.text.contains("On which hosts"), "\(shown.text)")
     let typedThere = "ssh web-1 'tail -n 20 ~/.bash_history' | reprise new NAME --from - --on web-1"

@@ -24,7 +24,7 @@ struct OldCopyTests {
       let old = try await site.reprise(
         "resume", "--approve", "ask", state: "copy", environment: home)
       #expect(old.status == 73, "\(old.text) \(old.errorText)")
-      #expect(old.errorText.contains("has ended"), "\(old.errorText)")
+      #expect(old.errorText.contains("has recorded that it ended"), "\(old.errorText)")
       // Another machine than the one that drove it to its end: its hosts know.
       try site.shell("rm -rf \(site.stateHome)/engine && rm marks/here")
       let elsewhere = try await site.reprise(

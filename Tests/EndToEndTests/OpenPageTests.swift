@@ -37,7 +37,7 @@ struct OpenPageTests {
 
       kill(tunnel.pid, accident)
       for browser in [watched, output] {
-        try await browser.see("trying again")
+        try await browser.see("reconnecting")
         let told = try await browser.text("#link")
         #expect(told.wholeMatch(of: /As of \d\d:\d\d:\d\d, trying again …/) != nil, "\(told)")
       }
@@ -178,7 +178,7 @@ struct OpenPageTests {
     try await run.print(printed, upTo: 200_000_000)
     try await run.end(on: 1...1)
     try await browser.see("\n119999999\n")
-    #expect(try await browser.text("#output").contains("[more was printed here]\n"))
+    #expect(try await browser.text("#output").contains("[more output]\n"))
     #expect(try await fetched() < 4_000_000)
     let download = page.curl(
       "/run/work/download?task=work@db1&stream=output", of: ada, "-L --max-time 100")

@@ -62,7 +62,7 @@ struct OperatorTests {
       #expect(ran.status == 0 && ran.text.contains(told), "\(ran.text) \(ran.errorText)")
       #expect(site.marks == ["both.h1"])
       #expect(try await site.reprise("show").text.contains(told))
-      #expect(try await site.reprise("history").text.contains("run begins only on h1"))
+      #expect(try await site.reprise("history").text.contains("run started only on h1"))
       #expect(try await site.reprise("report", "work").text.contains("Limited to"))
     }
   }
@@ -189,7 +189,7 @@ struct OperatorTests {
       #expect(try await site.reprise("resume", "work", "--approve", "ask").status == 0)
       let older = try await site.reprise("resume", "work", "--approve", "ask", state: "copy")
       #expect(older.status == 73, "\(older.text) \(older.errorText)")
-      #expect(older.errorText.contains("knows that it has ended"), "\(older.errorText)")
+      #expect(older.errorText.contains("has recorded that it ended"), "\(older.errorText)")
       #expect(site.mark("two") == "x\n")
       // This machine knows it for certain: no drift that somebody could ignore.
       let anew = try await site.reprise("resume", "work", "--ignore-drift", state: "copy")

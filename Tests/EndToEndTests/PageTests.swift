@@ -52,7 +52,7 @@ struct PageTests {
     let form = try ServedPage.Form(try await page.text("/run/ask", of: ada, until: "name=\"task\""))
 
     let stranger = try await page.get("/run/ask", of: "")
-    #expect(stranger.status == 401 && !stranger.text.contains("Go on"))
+    #expect(stranger.status == 401 && !stranger.text.contains("Resume"))
     // A name that somebody made to lead here, so that their page may read this one.
     #expect(try await page.get("/", of: ada, "-H 'Host: evil.example:1'").status == 403)
     #expect(try await page.post(form, answer: "yes", of: ada, origin: "http://evil.example") == 403)
@@ -230,11 +230,11 @@ struct PageTests {
     let ada = try await page.invite("ada")
     _ = try await page.text("/run/ask", of: ada, until: "name=\"task\"")
     let browser = try await page.browse("/run/ask", of: ada)
-    try await browser.see("Waits for an answer")
+    try await browser.see("Waiting for approval")
     killed.kill()
-    try await browser.see("nobody drives it")
+    try await browser.see("no process is running it")
     let resumed = try place.start(["resume", "ask", "--wait-for-answers"])
-    try await browser.see("driven by")
+    try await browser.see("run by")
     try await browser.click(".yes")
     #expect(try await resumed.wait().status == 0)
     try await browser.see("ada confirmed go")

@@ -104,7 +104,7 @@ struct PlaceTests {
     // A directory that others may write to, such as /tmp: whose runbooks are above is asked first.
     let above = try await place.shell(
       "mkdir mine && chown -R nobody runbooks && cd mine && $reprise list; $reprise run work")
-    #expect(above.status == 64 && above.text.contains("no runbook is called"), "\(above.text)")
+    #expect(above.status == 64 && above.text.contains("no runbook named"), "\(above.text)")
   }
 
   @Test func runbooksInTheProgramAreThereWhereNoOthersAre() async throws {
@@ -132,8 +132,8 @@ struct PlaceTests {
     #expect(
       ran.text.contains(/reprise [0-9.]+ \(([0-9a-f]+ )?of [0-9]{4}-[0-9]{2}-[0-9]{2}\)/),
       "\(ran.text)")
-    #expect(ran.text.contains("no runbook is called `helo` in this program"), "\(ran.text)")
-    #expect(ran.text.contains("reprise:/hello.runbook: no mistakes"), "\(ran.text)")
+    #expect(ran.text.contains("no runbook named `helo` in this program"), "\(ran.text)")
+    #expect(ran.text.contains("reprise:/hello.runbook: no errors"), "\(ran.text)")
     #expect(ran.text.contains("copied"), "\(ran.text)")
     // The copy comes first now.
     let own = try await place.shell(

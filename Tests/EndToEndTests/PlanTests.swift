@@ -69,7 +69,7 @@ struct PlanTests {
         ])
       #expect(site.marks.isEmpty)
       let shown = try await site.reprise("plan", "work")
-      #expect(shown.text.contains("can't be known before one has run"))
+      #expect(shown.text.contains("unknown before one has run"))
       #expect(!FileManager.default.fileExists(atPath: "\(site.directory)/state"))
       #expect(try site.shell("ls '\(site.stateHome)'").isEmpty, "what was made for it is gone")
     }
@@ -270,7 +270,7 @@ struct PlanTests {
       #expect(shown.text.contains("      mode 0640, was 0600\n" + common), "\(shown.text)")
       #expect(shown.text.components(separatedBy: "+ten").count == 3, "\(shown.text)")
       #expect(shown.text.contains("      -21\n"), "\(shown.text)")
-      #expect(shown.text.contains("can't be known before put has run"), "\(shown.text)")
+      #expect(shown.text.contains("unknown before put has run"), "\(shown.text)")
       let row = try #require(try await rows(site).first)
       #expect(row["mode"] as? String == "0640" && row["owner"] == nil)
       #expect((row["difference"] as? String)?.hasSuffix("-10\n+ten\n 11\n 12\n 13\n") ?? false)
@@ -319,7 +319,7 @@ struct PlanTests {
       #expect(lines.count == 8 && lines[4] == "+0", "\(lines)")
       #expect(lines[1...3].allSatisfy { $0.allSatisfy { " *".contains($0) } }, "\(lines)")
       let key = try #require(wrapped.last?["difference"] as? String)
-      #expect(key.hasPrefix("\\ A private key") && !key.contains("MII"), "\(key)")
+      #expect(key.hasPrefix("\\ Contains a private key") && !key.contains("MII"), "\(key)")
     }
   }
 
@@ -365,11 +365,11 @@ struct PlanTests {
       )
       let failed = try await site.reprise("run", "work")
       #expect(failed.status == 1, "\(failed.errorText)")
-      let told = "Not applied yet, where files have changed:\n    "
+      let told = "Files changed, but not applied yet:\n    "
       #expect(failed.text.contains(told) && failed.text.contains(" on h2  `test"), "\(failed.text)")
       let run = try await site.newestRun()
       let closed = try await site.reprise("close", run)
-      #expect(closed.text.contains("the next run of work does it:"), "\(closed.text)")
+      #expect(closed.text.contains("the next run of work applies them:"), "\(closed.text)")
 
       let planned = try await site.reprise("plan", "work")
       #expect(planned.text.contains("Run \(run) changed it"), "\(planned.text)")
@@ -387,12 +387,12 @@ struct PlanTests {
   @Test(
     .timeLimit(.minutes(2)),
     arguments: [
-      ("mkdir f", "stops", "is a directory"), ("mkfifo f", "stops", "is no regular file"),
-      ("rmdir ../h1; touch ../h1", "stops", "is no directory"),
+      ("mkdir f", "stops", "is a directory"), ("mkfifo f", "stops", "is not a regular file"),
+      ("rmdir ../h1; touch ../h1", "stops", "is not a directory"),
       ("ln -s . f", "stops", "is a directory"),
-      ("truncate -s 1G f", "wouldRun", "too long to compare"),
-      ("head -c 9999 /dev/urandom > f", "wouldRun", "is no text"),
-      ("seq 99999 > f", "wouldRun", "more than a host may tell"),
+      ("truncate -s 1G f", "wouldRun", "Too large to diff"),
+      ("head -c 9999 /dev/urandom > f", "wouldRun", "Binary file"),
+      ("seq 99999 > f", "wouldRun", "exceeds the size limit"),
       ("head -c 60000 /dev/zero | tr '\\0' '\\033' > f", "wouldRun", "+new"),
     ])
   func whateverStandsThereIsTold(_ make: String, _ verdict: String, _ said: String) async throws {
@@ -425,7 +425,7 @@ struct PlanTests {
       #expect(try await verdicts(site, status: 1) == ["put@h1": "stops"])
       let shown = try await site.reprise("plan", "work")
       #expect(
-        shown.text.contains("found   refused: another user can put something"), "\(shown.text)")
+        shown.text.contains("found   refused: another user can replace"), "\(shown.text)")
       try site.shell("chmod 600 marks/theirs/etc; touch marks/f; chmod 600 marks/f")
       try site.writeRunbook(
         "work", #"step put on all { write "$marks/f" { content "new\n" } as "nobody" }"#)

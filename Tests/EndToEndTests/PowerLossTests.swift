@@ -77,11 +77,11 @@ struct PowerLossTests {
       for stopped in [first, try await site.reprise("resume")] {
         #expect(stopped.status == 75, "\(stopped.text) \(stopped.errorText)")
         for host in ["h1", "h2"] {
-          #expect(stopped.text.contains("work on \(host): can't know whether it ran to its end"))
+          #expect(stopped.text.contains("work on \(host): unknown whether it completed"))
           #expect(stopped.text.contains("--rerun work@\(host)"), "\(stopped.text)")
           #expect(stopped.text.contains("--accept work@\(host)"), "\(stopped.text)")
         }
-        #expect(!stopped.text.contains("work on h3: can't know"), "its check holds")
+        #expect(!stopped.text.contains("work on h3: can't know"), "its check passes")
         #expect(stopped.text.contains("rebooted"), "\(stopped.text)")
         #expect(site.hosts.allSatisfy { site.mark("work.\($0)") == "x\n" })
         #expect(site.mark("after.h1") == nil)

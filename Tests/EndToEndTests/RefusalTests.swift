@@ -31,7 +31,7 @@ struct RefusalTests {
       site.servers[1].stop()
       let plan = try await site.reprise("plan", "work")
       #expect(plan.status == 69, "\(plan.text) \(plan.errorText)")
-      #expect(plan.text.contains("Of 2 tasks: 1 would run, 1 gave no answer"), "\(plan.text)")
+      #expect(plan.text.contains("Of 2 tasks: 1 would run, 1 did not respond"), "\(plan.text)")
       #expect(plan.text.contains("✗ h2 can't be reached: "), "\(plan.text)")
     }
   }

@@ -94,7 +94,7 @@ struct RollbackTests {
       #expect(try await site.reprise("run", "work").status == 0)
       let undone = try await site.reprise("rollback", "work")
       #expect(
-        undone.status == 1 && undone.text.contains("stopped in its rollback"), "\(undone.text)")
+        undone.status == 1 && undone.text.contains("stopped during rollback"), "\(undone.text)")
     }
   }
 

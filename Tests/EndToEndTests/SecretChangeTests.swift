@@ -43,7 +43,7 @@ struct SecretChangeTests {
       try site.write("secret", Self.old)
       #expect(try await site.reprise("run", "work").status == 1)
       let same = try await site.reprise("resume", "work")
-      #expect(same.status == 1 && !same.text.contains("was changed"), "\(same.text)")
+      #expect(same.status == 1 && !same.text.contains("has changed"), "\(same.text)")
       // Nothing is said to be tried again where nothing can be.
       try site.shell("mv secret kept")
       let refused = try await site.reprise("resume", "work")
@@ -54,8 +54,8 @@ struct SecretChangeTests {
       let resumed = try await site.reprise("resume", "work")
       #expect(resumed.status == 0, "\(resumed.text) \(resumed.errorText)")
       #expect(
-        resumed.text.contains("Tried again, because it failed: fails on h1"), "\(resumed.text)")
-      #expect(resumed.text.contains("the secret pass was changed since"), "\(resumed.text)")
+        resumed.text.contains("Retrying what failed: fails on h1"), "\(resumed.text)")
+      #expect(resumed.text.contains("the secret pass has changed since"), "\(resumed.text)")
     }
   }
 

@@ -57,6 +57,6 @@ struct SecretCommandTests {
   @Test func oneThatFailsEndsTheRunBeforeItBegins() async throws {
     let ended = try await place("echo 'a value'; exit 3").reprise("run", "ask")
     #expect(ended.status == 65)
-    #expect(ended.errorText.contains("its command ended with status 3"), "\(ended.errorText)")
+    #expect(ended.errorText.contains("its command exited with status 3"), "\(ended.errorText)")
   }
 }

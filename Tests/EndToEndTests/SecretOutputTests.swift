@@ -97,8 +97,8 @@ struct SecretOutputTests {
       try site.write("marks/lies.h1", "abc\n")
       let result = try await site.reprise("run", "work")
       #expect(result.status == 1)
-      #expect(result.text.contains("it took from a secret and has fewer than 4 bytes"))
-      #expect(result.text.contains("ask for it in a step whose code mentions no secret"))
+      #expect(result.text.contains("it is derived from a secret and has fewer than 4 bytes"))
+      #expect(result.text.contains("read it in a step whose code uses no secret"))
       #expect(try site.traces(of: "abc").isEmpty)
     }
   }
@@ -121,7 +121,7 @@ struct SecretOutputTests {
       try site.write("marks/lies.h2", "")
       let failed = try await site.reprise("resume", state: "other")
       #expect(failed.status == 1, "\(failed.text) \(failed.errorText)")
-      #expect(failed.text.contains("the output token: it can't be asked again"), "\(failed.text)")
+      #expect(failed.text.contains("the output token: it can't be read again"), "\(failed.text)")
       try FileManager.default.removeItem(atPath: "\(site.directory)/marks/lies.h2")
       #expect(try await site.reprise("resume", state: "other").status == 0)
       #expect(site.mark("token.h2") == "token-\(Self.secret)-h2")

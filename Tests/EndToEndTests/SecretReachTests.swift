@@ -51,7 +51,7 @@ struct SecretReachTests {
       """)
     let ran = try await place.shell(
       "$reprise run work; $reprise logs work make; $reprise show work")
-    #expect(ran.text.contains("the runbook says that this step keeps nothing"), "\(ran.text)")
+    #expect(ran.text.contains("the step has `keep nothing`"), "\(ran.text)")
     let traces = try await place.shell("grep -rl x9876536x state; ls state")
     #expect(!ran.text.contains("x9876536x"), "\(ran.text)")
     #expect(traces.text.hasPrefix("reprise.sqlite"), "\(traces.text)")

@@ -150,7 +150,7 @@ struct SharedMachineTests {
         """)
       let done = try await site.reprise("run", "work")
       #expect(done.status == 0, "\(done.text) \(done.errorText)")
-      #expect(done.text.contains("`mode` would say otherwise"), "\(done.text)")
+      #expect(done.text.contains("`mode` overrides this"), "\(done.text)")
       let modes = try site.shell("cd marks && stat -c '%n %a' *")
       #expect(
         modes == "fresh 600\nopen 640\nplain 644\nsame 640\nshared 640\ntold 644\n")

@@ -55,7 +55,7 @@ import Testing
   @Test(arguments: [
     ("#1700000000\nrm old", "input start_directory"),
     ("#1700000000\ncd /srv\nexit\nrm old", "By hand: rm old"), ("z app\nrm old", "By hand: rm old"),
-    ("    1  rm old\n    2  cd /srv", "By hand: rm old"), ("- cmd: set -x A b", "syntax of fish"),
+    ("    1  rm old\n    2  cd /srv", "By hand: rm old"), ("- cmd: set -x A b", "fish syntax"),
     (#"cat > a <<E\nprintf 'a\n'\nE"#, "ambiguous"),
     ("psql <<'E'\nALTER USER a PASSWORD 'hidden99';\nE", "contains a password"),
   ])

@@ -59,7 +59,7 @@ struct ShellReviewTests {
     let checked = try await check("step one { check ```\n\(lines)true\n```\n}")
     #expect(checked.status == 0, "\(checked.text)")
     #expect(
-      checked.errorText.contains("shellcheck did not look at 205 KiB"), "\(checked.errorText)")
+      checked.errorText.contains("shellcheck skipped 205 KiB"), "\(checked.errorText)")
   }
 
   @Test func aFileForAnUploadThatIsNotThereIsAWarning() async throws {
@@ -69,7 +69,7 @@ struct ShellReviewTests {
     #expect(checked.text.contains("warning[R318]"), "\(checked.text)")
     // A step before it may make the file.
     let built = try await check("step build { run `make` no rollback \"a test\" }\n" + upload)
-    #expect(built.text.contains("no mistakes"), "\(built.text)")
+    #expect(built.text.contains("no errors"), "\(built.text)")
   }
 
   @Test(.enabled(if: FileManager.default.fileExists(atPath: "/usr/bin/shellcheck")))

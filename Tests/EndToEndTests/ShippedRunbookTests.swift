@@ -48,12 +48,12 @@ struct ShippedRunbookTests {
       for words in [
         "asked   command -v docker", "do      installer Docker Engine",
         "do      monter le volume XFS sur \(site.directory)/opt/postgres/data",
-        "credentials on install-01: the check does not hold",
+        "credentials on install-01: the check failed",
         "found   manque : POSTGRES_REPL_PASS PATRONI_API_PASSWORD",
         "nothing was changed on any host", "reprise resume",
       ] { #expect(result.text.contains(words), "\(words): \(result.text)") }
-      expectFailed(result, "precheck/docker", "its requirement does not hold")
-      expectFailed(result, "precheck/xfs", "the check does not hold")
+      expectFailed(result, "precheck/docker", "its requirement is not met")
+      expectFailed(result, "precheck/xfs", "the check failed")
     }
   }
 
@@ -66,7 +66,7 @@ struct ShippedRunbookTests {
         "asked   command -v docker", "do      installer Docker Engine",
         "nothing was changed on any host, apart from the report", "reprise resume",
       ] { #expect(result.text.contains(words), "\(words): \(result.text)") }
-      expectFailed(result, "verify/containers", "its requirement does not hold")
+      expectFailed(result, "verify/containers", "its requirement is not met")
     }
   }
 

@@ -115,7 +115,7 @@ struct StashTests {
     let data = place.directory + "/data"
     _ = try await place.shell("mkdir data")
     for (to, status, said) in [
-      ("", 1, "is the root of a mount"), (" to \"\(data)/aside\"", 1, "refused"),
+      ("", 1, "is a mount point"), (" to \"\(data)/aside\"", 1, "refused"),
       (" to \"\(place.directory)/aside\"", 0, "moved 2 from"),
     ] {
       try make(place, "\"\(data)/*\"" + to)

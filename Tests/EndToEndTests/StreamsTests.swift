@@ -132,7 +132,7 @@ struct StreamsTests {
     let made = try await place.shell("sqlite3 newer/reprise.sqlite 'PRAGMA user_version = 99'")
     #expect(made.status == 0, "\(made.text)")
     let cases = [
-      ("damaged", "is damaged"), ("newer", "newer reprise"), ("/proc/none", "can't be made"),
+      ("damaged", "is damaged"), ("newer", "newer reprise"), ("/proc/none", "can't be created"),
     ]
     for (state, words) in cases {
       let result = try await place.reprise("run", "hello", "--state", state)

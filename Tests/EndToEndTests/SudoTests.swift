@@ -44,7 +44,7 @@ struct SudoTests {
   {
     try await Site.withSudo(sudoers) { site, host in
       for (step, message) in [
-        ("check not `test -e /etc/passwd`", "can't tell"),
+        ("check not `test -e /etc/passwd`", "inconclusive"),
         ("write \"\(host)/work/file\" { content \"new\" }", "was not started"),
       ] {
         try site.writeWork(

@@ -35,7 +35,7 @@ struct TakeoverTests {
         let refused = try await loser.wait()
         let said = refused.text + refused.errorText
         #expect(refused.status == 76, "\(said)")
-        #expect(said.contains("driven by process \(owner.pid)"), "\(said)")
+        #expect(said.contains("running in process \(owner.pid)"), "\(said)")
         #expect(owner.isRunning)
       }
       try site.write("marks/go", "")

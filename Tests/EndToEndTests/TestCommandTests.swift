@@ -29,7 +29,7 @@ struct TestCommandTests {
       all + "test fails { step make { run fails with 3 } step tell { output size = 3 } }\n")
     let failed = try await place.reprise("test", "--junit", "out.xml")
     #expect(failed.status == 1)
-    let why = "the run ends failed instead of done: make, the action ended with exit status 3"
+    let why = "the run ends failed instead of done: make, the action failed with exit status 3"
     #expect(failed.text.contains(why), "\(failed.text)")
     let document = try String(contentsOfFile: place.directory + "/out.xml", encoding: .utf8)
     #expect(document.contains("tests=\"2\" failures=\"1\" errors=\"0\""), "\(document)")
@@ -70,7 +70,7 @@ struct TestCommandTests {
     Fault(forms: #"rollback `rm -f "$marks/b"`"#, found: "after its rollback", status: 1),
     Fault(
       forms: #"check `test -d "$marks"` rollback `rm -f "$marks/a"`"#,
-      found: "already holds before the action"),
+      found: "already passes before the action"),
     Fault(
       forms: #"rollback `rm -f "$marks/a"` if interrupted rerun"#, found: "a second run changes",
       status: 1),

@@ -37,7 +37,7 @@ struct TidyTests {
       let told = try await site.reprise("gc", "--dry-run", environment: own)
       #expect(told.status == 0, "\(told.text) \(told.errorText)")
       #expect(told.text.contains("would remove \(done)"))
-      #expect(told.errorText.contains("asking h1, 2 of 2"), "\(told.errorText)")
+      #expect(told.errorText.contains("querying h1, 2 of 2"), "\(told.errorText)")
       #expect(directories(home + "/here") == [failed, done, "zzzz"].sorted())
       #expect(try await site.reprise("gc", environment: own).status == 0)
       #expect(directories(home + "/here") == [failed, "zzzz"].sorted())
@@ -110,13 +110,13 @@ struct TidyTests {
       let before = try site.shell("ls marks; cat marks/* 2>/dev/null || true")
       let undone = try await site.reprise("rollback", "work")
       #expect(undone.status == 1, "\(undone.text)")
-      #expect(undone.text.contains("it can't be put back"), "\(undone.text)")
+      #expect(undone.text.contains("it can't be restored"), "\(undone.text)")
       #expect(try site.shell("ls marks; cat marks/* 2>/dev/null || true") == before)
       // Who has seen that says to leave it.
       let advice = try #require(undone.text.firstMatch(of: /touch \S+\/leave/)?.0)
       _ = try site.shell(String(advice))
       let resumed = try await site.reprise("resume", "work")
-      #expect(resumed.text.contains("is left as it is"), "\(resumed.text) \(resumed.errorText)")
+      #expect(resumed.text.contains("was left unchanged"), "\(resumed.text) \(resumed.errorText)")
       let found =
         "cat \(site.stateHome)/made/state/reprise/kept-files/*/*/replaced/f 2>/dev/null || true"
       #expect(try site.shell(found) == (loss.contains("replaced") ? "mine\n" : ""))
@@ -159,7 +159,7 @@ struct TidyTests {
       #expect(try await site.reprise("report", "work", "--head", head).text == report)
       let same = try await site.reprise("doctor", "--head", head)
       #expect(
-        same.status == 0 && same.text.contains("up to there it is what it was"), "\(same.text)")
+        same.status == 0 && same.text.contains("unchanged up to that event"), "\(same.text)")
 
       try FileManager.default.removeItem(atPath: "\(site.directory)/state")
       #expect(try await site.reprise("run", "work").status == 0)

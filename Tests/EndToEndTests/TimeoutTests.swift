@@ -25,7 +25,7 @@ struct TimeoutTests {
         """)
       let result = try await site.reprise("run", "work")
       #expect(result.status == 1, "\(result.text) \(result.errorText)")
-      #expect(result.text.contains("the action did not end within its timeout"), "\(result.text)")
+      #expect(result.text.contains("the action timed out"), "\(result.text)")
       #expect(site.mark("signals")?.hasPrefix("TERM\n") ?? false, "asked first")
       let pid = try #require(site.mark("pid").flatMap { pid_t($0.dropLast()) })
       #expect(kill(pid, 0) != 0, "it lives")

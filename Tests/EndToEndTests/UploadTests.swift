@@ -178,7 +178,7 @@ struct UploadTests {
       let changed = try await site.reprise("resume")
       #expect(changed.status == 1)
       #expect(
-        (changed.text + changed.errorText).contains("is not the file any more"),
+        (changed.text + changed.errorText).contains("has changed since this run started uploading"),
         "\(changed.text) \(changed.errorText)")
       #expect(content(site, "h2") == nil)
       try put(site, Self.bytes(1000))
@@ -192,8 +192,8 @@ struct UploadTests {
     .timeLimit(.minutes(2)),
     arguments: [
       ("", "No such file"), ("mkdir app.bin", "is a directory"),
-      ("mkfifo app.bin", "no regular file"),
-      ("touch app.bin; rm -r ../marks/h1", "is no directory"),
+      ("mkfifo app.bin", "not a regular file"),
+      ("touch app.bin; rm -r ../marks/h1", "is not a directory"),
       ("touch app.bin; mkdir '../marks/h1/put here'\\''s.bin'", "is a directory"),
     ])
   func saysWhyAFileCanNotBeCopied(make: String, said: String) async throws {

@@ -49,7 +49,7 @@ struct WholeOutputTests {
       let done = try await site.reprise("run", "work")
       try site.write("marks/go", "")
       #expect(done.status == 0, "\(done.text) \(done.errorText)")
-      let words = "something that it started still holds its output open"
+      let words = "a background process still holds its output open"
       #expect(done.text.contains(words), "\(done.text)")
       #expect(try await site.reprise("history", "work").text.contains(words))
       let log = try await site.reprise("logs", "work", "serve@h1")
@@ -134,7 +134,7 @@ struct WholeOutputTests {
       try site.shell("find \(site.stateHome) -name 's*.o' -size +0 | xargs truncate -s 2")
       let resumed = try await site.reprise("resume")
       #expect(resumed.status == 75, "\(resumed.text) \(resumed.errorText)")
-      #expect(resumed.text.contains("has lost some of what it printed"), "\(resumed.text)")
+      #expect(resumed.text.contains("lost part of the text"), "\(resumed.text)")
       #expect(site.mark("got") == nil)
     }
   }

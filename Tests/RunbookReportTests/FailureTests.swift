@@ -42,12 +42,12 @@ import Testing
   @Test func saysWhatWasAskedWhatWasFoundAndWhatToDo() throws {
     #expect(
       try closing(xfs()).lines(ended: .failed).golden == """
-        ✗ precheck/xfs on db-slave-01: the check does not hold
+        ✗ precheck/xfs on db-slave-01: the check failed
             asked   findmnt -no FSTYPE /data says "xfs"             parts/precheck.runbook:3
-            found   ext4                                            (exit status 0, 0.1s, asked 3 times in 10s)
+            found   ext4                                            (exit status 0, 0.1s, tried 3 times in 10s)
             do      mount the XFS volume on db-slave-01
         ✓ the other 2 hosts; nothing was changed on any host
-        Run 7f3c stopped after 10s. When it is mended:  reprise resume 7f3c
+        Run 7f3c stopped after 10s. After fixing it:  reprise resume 7f3c
         """)
   }
 
@@ -91,9 +91,9 @@ import Testing
     story.end(id, .complete)
     story.tell(.rollbackTaskEnded(id, .done))
     let lines = closing(story).lines(ended: .rolledBack).golden
-    #expect(lines.contains("start on db-1: the check can't tell"), "\(lines)")
+    #expect(lines.contains("start on db-1: the check is inconclusive"), "\(lines)")
     #expect(lines.contains("found   no response"), "\(lines)")
-    #expect(lines.contains("asked 2 times in 5"), "\(lines)")
+    #expect(lines.contains("tried 2 times in 5"), "\(lines)")
     let document = RunDocument(story.state, facts: story.facts)
     #expect(document.checks.map(\.found) == ["no response"])
     #expect(document.failures.map(\.isUnknown) == [true])
@@ -113,11 +113,11 @@ import Testing
     ) { $1 }
     #expect(
       closing(story, evidence).lines(ended: .failed).golden == """
-        ✗ install on db-master-01, db-slave-01 and db-slave-02: the action ended with signal 9 (killed)
+        ✗ install on db-master-01, db-slave-01 and db-slave-02: the action failed with signal 9 (killed)
             ran     install                                         test.runbook:1
             said    E: no space left on device
             all     reprise logs 7f3c install@db-master-01
-        Run 7f3c stopped after 3.0s. When it is mended:  reprise resume 7f3c
+        Run 7f3c stopped after 3.0s. After fixing it:  reprise resume 7f3c
         """)
   }
 
@@ -136,11 +136,11 @@ import Testing
     #expect(
       closing(story, evidence).lines(stopped: .inDoubt).golden == """
         Run 7f3c stopped after 83s: one task is in doubt.
-        ! install on db-master-01: can't know whether it ran to its end
+        ! install on db-master-01: unknown whether it completed
             known   started 22:13:20, db-master-01 rebooted while it ran, 412 lines of output kept (reprise logs 7f3c install)
-            asked   its check (1 Leader, 2 Replicas): does not hold
+            asked   its check (1 Leader, 2 Replicas): fails
             decide  reprise resume 7f3c --rerun install             start it again
-                    reprise resume 7f3c --accept install            take it as done
+                    reprise resume 7f3c --accept install            accept it as done
         """)
   }
 

@@ -23,8 +23,8 @@ import Testing
           parallel
             first                     on db
             second                    on db · after first
-            third                     only rolls back · after first, second
-          last                        only looks
+            third                     rollback only · after first, second
+          last                        read-only
         """)
   }
 }

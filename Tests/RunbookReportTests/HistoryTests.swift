@@ -23,12 +23,12 @@ import Testing
     #expect(
       HistoryTable.lines(rows, clock: .utc).golden == """
         time      step     host  state      took  attempt  exit
-        22:13:20  run begins, by root@install-01
+        22:13:20  run started, by root@install-01
         22:13:21  install  a     ✓ done     1.5s        1     0
-        22:13:22  install  b     ✗ failed   2.0s        1     2  the action ended with exit status 2
+        22:13:22  install  b     ✗ failed   2.0s        1     2  the action failed with exit status 2
         22:13:22  run failed
         22:14:22  resumed (process 4712), by eve@install-01
-        22:14:22  install  b     tried again, by eve@install-01
+        22:14:22  install  b     retried, by eve@install-01
         22:14:22  install  b     ▶ running              1        since then
         """)
   }
@@ -69,9 +69,9 @@ import Testing
     #expect(
       HistoryRows(story.facts).all.filter { $0.host != nil }.map { "\($0.host ?? "") \($0.note)" }
         == [
-          "a the check can't tell; tried again", "a the check can't tell",
-          "a drifted: its check can't tell", "b the check does not hold",
-          "b drifted: its check does not hold",
+          "a the check is inconclusive; tried again", "a the check is inconclusive",
+          "a drifted: its check is inconclusive", "b the check failed",
+          "b drifted: its check failed",
         ])
   }
 
@@ -81,7 +81,7 @@ import Testing
       HistoryTable.json(rows[2], run: "7f3c") == """
         {"run":"7f3c","time":"2023-11-14T22:13:22.000Z","kind":"attempt","step":"install","host":"b",\
         "state":"failed","durationMilliseconds":2000,"attempt":1,"exitStatus":2,\
-        "note":"the action ended with exit status 2"}
+        "note":"the action failed with exit status 2"}
         """)
   }
 

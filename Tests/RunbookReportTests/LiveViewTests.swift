@@ -53,7 +53,7 @@ import Testing
                 db-slave-01  patroni
             · clean   · install
           validate    · 2 steps
-        Ctrl-C detaches; what runs on the hosts goes on, `reprise resume 7f3c` picks it up.
+        Ctrl-C detaches; actions keep running, and `reprise resume 7f3c` picks it up.
         """)
   }
 
@@ -73,7 +73,7 @@ import Testing
       .frame(width: 200, height: 24, now: story.now)
     #expect(
       frame.last?.rendered(.plain)
-        == "Ctrl-C detaches; what runs on the hosts goes on, "
+        == "Ctrl-C detaches; actions keep running, and "
         + "`reprise resume 7f3c --state '/srv/my runs' --identity key` picks it up.")
   }
 
@@ -140,7 +140,7 @@ import Testing
     let frame = LiveView(state: story.state, commands: Commands())
       .frame(width: 100, height: 24, now: story.now)
     let text = frame.map { $0 }.golden
-    #expect(text.contains("▶ restart   ✓ 2 hosts 0ms   · 4 to come"), "\(text)")
+    #expect(text.contains("▶ restart   ✓ 2 hosts 0ms   · 4 pending"), "\(text)")
   }
 
   @Test func tellsWhatACheckIsAskedAndForHowLong() {
@@ -175,8 +175,8 @@ import Testing
     #expect(
       frame.suffix(3).map { $0 }.golden == """
         connecting to a
-        no connection to b: next try in 4s, given up in 15s; connection refused
-        Ctrl-C detaches; what runs on the hosts goes on, `reprise resume 7f3c` picks it up.
+        no connection to b: retrying in 4s, giving up in 15s; connection refused
+        Ctrl-C detaches; actions keep running, and `reprise resume 7f3c` picks it up.
         """)
   }
 }

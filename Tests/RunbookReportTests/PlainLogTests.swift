@@ -18,7 +18,7 @@ import Testing
     lines += log.take(Array(story.facts[(opening.count + 2)...]))
     #expect(
       lines.golden == """
-        22:13:20  run 7f3c of test begins, by root@install-01
+        22:13:20  run 7f3c of test started, by root@install-01
         22:13:20  ▶ stop on a, b and c
         22:13:23      stop@a | one
         22:13:23      stop@a | two^[
@@ -43,10 +43,10 @@ import Testing
       state: RunState(plan: story.plan, binding: story.binding), clock: .utc, commands: Commands())
     #expect(
       log.take(story.facts).golden == """
-        22:13:20  run 7f3c of test begins, by root@install-01
-        22:13:20  run 7f3c goes on only on a, by root
+        22:13:20  run 7f3c of test started, by root@install-01
+        22:13:20  run 7f3c resumed only on a, by root
         22:13:20  ▶ look on a
-        22:13:20  - stop for a is left out: its condition is false
+        22:13:20  - stop for a skipped: its condition is false
         """)
   }
 
@@ -56,7 +56,7 @@ import Testing
     var log = PlainLog(state: story.state, clock: .utc, commands: Commands())
     let ends = ["a", "b"].map { Event.taskEnded(TaskID("stop", host: $0), .satisfied) }
     let lines = log.take(ends.map { Fact(time: story.now, event: $0) })
-    #expect(lines.golden == "22:13:20  = stop on a and b 0ms, was so already")
+    #expect(lines.golden == "22:13:20  = stop on a and b 0ms, already satisfied")
   }
 
   @Test func tellsOnlyTheBeginningOfALongOutput() {
@@ -87,8 +87,8 @@ import Testing
     #expect(
       log.take(Array(story.facts[known...])).golden == """
         22:13:20  ! stop on a is in doubt: a rebooted while it ran
-        22:13:20  ▶ rollback of the runbook begins
-        22:13:20  ✗ the rollback of stop on a failed: the action ended with exit status 4
+        22:13:20  ▶ rollback of the runbook started
+        22:13:20  ✗ the rollback of stop on a failed: the action failed with exit status 4
         """)
   }
 

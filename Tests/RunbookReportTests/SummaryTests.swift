@@ -48,7 +48,7 @@ import Testing
       ### Tests
 
       - **Test 1**: ✅ stale lock
-      - **Test 2**: ❌ check 1 does not hold
+      - **Test 2**: ❌ check 1 failed
       - **Test 3**: \(ReportWords(.en).state(.notReached))
 
       ### What remains

@@ -45,7 +45,7 @@ struct OneAnswerTests {
     let check = try #require(views.report["checks"]?.elements?.first)
     #expect(check["answer"] == (status == 1 ? "doesNotHold" : "cannotTell"))
     #expect(
-      views.show[0]["failure"] == (status == 1 ? "the check does not hold" : "the check can't tell")
+      views.show[0]["failure"] == (status == 1 ? "the check failed" : "the check is inconclusive")
     )
     let found = try #require(check["found"]?.text)
     #expect(FailureText(state: state, commands: Commands()).lines.rendered(.plain).contains(found))

@@ -147,7 +147,7 @@ struct ScopeTests {
     #expect(broken.started["work/here@local"] == 1)
     #expect(broken.started["after@db2"] == nil)
     let state = await simulation.state
-    #expect(state.tasks[TaskID("work/c", host: "db1")]?.outcome == .done, "it only looks")
+    #expect(state.tasks[TaskID("work/c", host: "db1")]?.outcome == .done, "read-only")
     #expect(
       state.tasks[TaskID("work/inner/d", host: "db1")]?.outcome == nil, "a phase is one piece")
   }

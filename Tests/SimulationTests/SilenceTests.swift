@@ -32,7 +32,7 @@ private struct WatchedTransport: Transport {
   func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
     uploadData.begins(0)
     _ = uploadData.progress(uploadData.size)
-    throw .interrupted("the host takes no bytes any more")
+    throw .interrupted("the host stopped accepting data")
   }
 
   func shutDown() async {}

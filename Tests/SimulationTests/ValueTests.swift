@@ -40,7 +40,7 @@ struct ValueTests {
       Issue.record("\(String(describing: outcome))")
       return
     }
-    #expect(problem.contains("the text of a secret"))
+    #expect(problem.contains("contains a secret"))
   }
 
   /// The engine dies between the intent and the start, and the next one does not have the secret.

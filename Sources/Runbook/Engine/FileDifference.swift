@@ -23,7 +23,7 @@ struct FileDifference {
     else { return nil }
     if lines.first?.starts(with: "--- ".utf8) ?? false { lines = lines.dropFirst(2) }
     var shown = shown(Array(lines), isWhole: !answer.isTruncated)
-    if answer.isTruncated { shown.append("\\ There is more than a host may tell.") }
+    if answer.isTruncated { shown.append("\\ The rest of the diff exceeds the size limit.") }
     return FileChange(
       oldMode: old.mode, oldOwner: old.owner, mode: new.mode, owner: new.owner, lines: shown)
   }
@@ -41,9 +41,9 @@ struct FileDifference {
 
   private func shown(_ lines: [ArraySlice<UInt8>], isWhole: Bool) -> [String] {
     if lines.contains(where: { String(decoding: $0, as: UTF8.self).contains("PRIVATE KEY-----") }) {
-      return ["\\ A private key is in it: its lines are not shown."]
+      return ["\\ Contains a private key: diff not shown."]
     }
-    if Self.areCertificates(lines) { return ["\\ Other certificates: their lines tell nothing."] }
+    if Self.areCertificates(lines) { return ["\\ Certificates differ: diff not shown."] }
     let isOld = { (line: ArraySlice<UInt8>) in line.first == UInt8(ascii: "-") }
     let isNew = { (line: ArraySlice<UInt8>) in [UInt8(ascii: "+"), 32].contains(line.first) }
     var (old, _) = masked(lines.filter(isOld), isWhole)
@@ -57,7 +57,7 @@ struct FileDifference {
       }
       if isNew(line) { return sign + new.removeFirst() }
       return ["@", "\\"].contains(sign)
-        ? String(decoding: line, as: UTF8.self) : "\\ It is no text: its lines can't be shown."
+        ? String(decoding: line, as: UTF8.self) : "\\ Binary file: diff not shown."
     }
     return redactor.isEmpty ? shown : Self.shortened(shown)
   }

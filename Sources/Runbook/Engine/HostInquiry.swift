@@ -67,12 +67,12 @@ package struct HostInquiry: Sendable {
         case .wait: break
         case .send(let frame): link.send(frame)
         case .ended(let end): return .success(Reply(end: end, answers: inquiry.answers))
-        case .orphaned: return .failure(.unreachable("what was asked was ended there"))
-        case .floods: return .failure(.unreachable("it answers more than it was asked"))
+        case .orphaned: return .failure(.unreachable("the query was killed on the host"))
+        case .floods: return .failure(.unreachable("unexpected response from the host"))
         }
       }
     }
-    return .failure(.unreachable("it did not answer in time"))
+    return .failure(.unreachable("it did not respond in time"))
   }
 
   /// Leaves nothing of ours on the host.

@@ -20,7 +20,7 @@ enum ReachScript {
         *BusyBox*) said=$(nc -w 30 "$reach_host" "$reach_port" 2>&1 </dev/null) && exit 0 ;;
       esac
     else
-      echo "nothing here can open a connection: bash, python3 or nc is needed" >&2
+      echo "can't open a connection: bash, python3 or nc is needed" >&2
       exit 3
     fi
     printf '%s\\n' "$said" | tail -n 1
@@ -67,7 +67,7 @@ enum ReachScript {
     *}
     elif command -v wget >/dev/null 2>&1; then
       if test 200 != \(status); then
-        echo "only wget is here, which does not tell \(status) from 200: install curl or python3"
+        echo "only wget is installed, which can't tell \(status) from 200: install curl or python3"
         exit 3
       fi
       said=$(wget -q -T 30 -O - -- "$target" 2>&1) || {
@@ -82,7 +82,7 @@ enum ReachScript {
       }
       found=200
     else
-      echo "nothing here can ask: curl, python3 or wget is needed" >&2
+      echo "no HTTP client: curl, python3 or wget is needed" >&2
       exit 3
     fi
     # First what it comes down to: of an answer one line is shown.

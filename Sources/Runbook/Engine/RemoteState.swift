@@ -108,8 +108,8 @@ package enum RemoteState {
       let said = reply.answers.last.map { String(decoding: $0.errorText, as: UTF8.self) } ?? ""
       let why = said.split(separator: "\n").joined(separator: "; ")
       throw .unsuitable(
-        "it can't be looked through" + (why.isEmpty ? "" : ": " + why),
-        remedy: "look at the state directories of that account yourself")
+        "it can't be listed" + (why.isEmpty ? "" : ": " + why),
+        remedy: "inspect that account's state directories manually")
     }
     return answer.text
   }

@@ -2,9 +2,9 @@ extension TransportError {
   /// Set if the error shows that the journal is outdated: describes what the host knows.
   var outdated: String? {
     switch self {
-    case .stale: "knows a newer owner of it"
-    case .taken: "is in the hands of another copy of this journal"
-    case .ended: "knows that it has ended"
+    case .stale: "has seen a newer owner of it"
+    case .taken: "is owned by another copy of this journal"
+    case .ended: "has recorded that it ended"
     case .unreachable, .refused, .hostKeyUnknown, .hostKeyChanged, .unsuitable, .distrusted:
       nil
     }
@@ -18,8 +18,8 @@ extension TransportError {
       .unsuitable(_, let remedy):
       remedy
     case .distrusted:
-      "see who can log in there and what its login shell prints; `reprise resume` asks it again"
-    case .stale, .taken: "another process drives this run: reprise runs"
+      "check who can log in there and what its login shell prints; `reprise resume` retries"
+    case .stale, .taken: "another process owns this run: reprise runs"
     case .ended: "use the newest copy of the state directory"
     }
   }
@@ -32,7 +32,7 @@ extension TransportError {
     case .hostKeyUnknown(let fingerprint, _): "its host key is not known: \(fingerprint)"
     case .hostKeyChanged(let fingerprint, _): "its host key has changed: \(fingerprint)"
     case .unsuitable(let reason, _): reason
-    case .distrusted(let reason): "its answers can't be trusted: \(reason)"
+    case .distrusted(let reason): "its responses can't be trusted: \(reason)"
     case .stale(let known): "a newer owner of this run exists (\(known))"
     case .taken, .ended: "it " + (outdated ?? "")
     }

@@ -29,13 +29,13 @@ package struct RehearsalFinding: Hashable, Sendable {
     RehearsalFinding(
       step: step,
       text:
-        "its `check` holds even if the host fails before the action, so it wrongly counts as done",
+        "its `check` passes even if the host fails before the action, so it wrongly counts as done",
       remedy: "make the `check` test what the step changes")
   }
 
   static func neverRuns(_ step: StepPath) -> RehearsalFinding {
     RehearsalFinding(
-      step: step, text: "it never runs: its `unless` always holds",
+      step: step, text: "it never runs: its `unless` always passes",
       remedy: "make the `unless` test what the step changes")
   }
 
@@ -58,7 +58,7 @@ package struct RehearsalFinding: Hashable, Sendable {
         ? "if its host fails during the action, its `check` can't confirm success: an operator must decide"
         : "if its host fails during the action, the outcome is unknown: an operator must decide",
       remedy: hasCheck
-        ? "make sure that the `check` holds after the action"
+        ? "make sure that the `check` passes after the action"
         : "add a `check`, or `if interrupted rerun` if it is safe to run twice")
   }
 

@@ -5,7 +5,7 @@ import RunbookSystem
 package enum Graphviz {
   /// Renders DOT text as SVG with Graphviz. Blocks until that is done.
   package static func svg(_ text: String) throws(CommandError) -> String {
-    let help = "`--format dot` or `--format mermaid` give it to a program elsewhere"
+    let help = "use `--format dot` or `--format mermaid` and render it elsewhere"
     do throws(Program.Failure) {
       let done = try Program.run("dot", ["-Tsvg"], input: Array(text.utf8), seconds: 60)
       guard done.exitStatus == 0 else { throw .reason("dot: " + Printable.text(done.errors)) }
@@ -14,9 +14,9 @@ package enum Graphviz {
       switch error {
       case .notInstalled:
         throw .usage(
-          "an SVG is drawn by Graphviz's dot, which is not installed here",
+          "SVG output needs Graphviz's dot, which is not installed here",
           help: "install the package graphviz, or " + help)
-      case .late: throw .usage("dot has not drawn the graph within a minute", help: help)
+      case .late: throw .usage("dot timed out after one minute", help: help)
       case .reason(let reason): throw .usage("the graph can't be drawn: \(reason)", help: help)
       }
     }

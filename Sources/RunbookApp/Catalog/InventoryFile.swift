@@ -36,8 +36,8 @@ struct InventoryFile {
     let file = try TextFile.read(
       path, isTyped: isOverride,
       help: isOverride
-        ? "give the path of an inventory, as seen from here"
-        : "\(declaration.origin.place) names it; --inventory FILE gives another one")
+        ? "pass an inventory path, absolute or relative to the current directory"
+        : "\(declaration.origin.place) declares it; override it with --inventory FILE")
     return Inventory.parse(file, declaration: declaration, sources: sources)
   }
 

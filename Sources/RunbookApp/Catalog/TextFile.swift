@@ -43,7 +43,7 @@ package enum TextFile {
       if count == 0 { return bytes }
       bytes += buffer[..<count]
       guard bytes.count <= limit else {
-        throw LocalFileProblem(path: path, reason: "it is longer than 64 MiB")
+        throw LocalFileProblem(path: path, reason: "it is larger than 64 MiB")
       }
     }
   }
@@ -66,7 +66,7 @@ package enum TextFile {
       let target = realpath(path, nil)
       defer { free(target) }
       throw .output(
-        reason: "\(path) is a link, and what it points to is not written: name that file itself"
+        reason: "\(path) is a symbolic link, so it was not written: pass the path of its target"
           + (target.map { ": " + String(cString: $0) } ?? ""))
     }
     let part = "\(path).\(getpid()).part"

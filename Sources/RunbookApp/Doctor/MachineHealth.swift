@@ -12,7 +12,7 @@ package enum MachineHealth {
       return Finding(area: .shell, grade: .good, text: "/bin/sh and setsid: local steps can run")
     } catch {
       return Finding(
-        area: .shell, grade: .bad, text: "setsid is not here: local steps can't run",
+        area: .shell, grade: .bad, text: "setsid is not installed: local steps can't run",
         help: "install the package util-linux")
     }
   }
@@ -25,7 +25,7 @@ package enum MachineHealth {
     } catch {
       return Finding(
         area: .ssh, grade: .note,
-        text: "OpenSSH's ssh is not here: no other host can be reached",
+        text: "OpenSSH's ssh is not installed: no remote host can be reached",
         help: "install the package openssh-client")
     }
   }
@@ -48,12 +48,12 @@ package enum MachineHealth {
           area: .agent, grade: .note, text: "the agent holds no key", help: "add one: ssh-add")
       default:
         return Finding(
-          area: .agent, grade: .note, text: "SSH_AUTH_SOCK is set, but no agent answers there",
-          help: "begin one: eval \"$(ssh-agent)\"; ssh-add")
+          area: .agent, grade: .note, text: "SSH_AUTH_SOCK is set, but no agent responds",
+          help: "start one: eval \"$(ssh-agent)\"; ssh-add")
       }
     } catch {
       return Finding(
-        area: .agent, grade: .note, text: "the agent can't be asked: ssh-add is not here")
+        area: .agent, grade: .note, text: "the agent can't be queried: ssh-add is not installed")
     }
   }
 
@@ -67,7 +67,7 @@ package enum MachineHealth {
       return [
         Finding(
           area: .keys, grade: .note, text: "no key in ~/.ssh",
-          help: "make one with ssh-keygen, or give one with --identity")
+          help: "create one with ssh-keygen, or pass one with --identity")
       ]
     }
     return names.map { name in
@@ -76,11 +76,11 @@ package enum MachineHealth {
       guard stat(path, &status) == 0, access(path, R_OK) == 0 else {
         return Finding(
           area: .keys, grade: .bad, text: "~/.ssh/\(name) can't be read",
-          help: "let it belong to the user who runs reprise")
+          help: "change its owner to the user who runs reprise")
       }
       guard status.st_mode & 0o077 == 0 else {
         return Finding(
-          area: .keys, grade: .bad, text: "~/.ssh/\(name) is open to other users",
+          area: .keys, grade: .bad, text: "~/.ssh/\(name) is accessible to other users",
           help: "chmod 600 ~/.ssh/\(name)")
       }
       return Finding(area: .keys, grade: .good, text: "~/.ssh/\(name)")
@@ -90,8 +90,8 @@ package enum MachineHealth {
   private static var knownHosts: Finding {
     guard TextFile.exists("\(home)/.ssh/known_hosts") else {
       return Finding(
-        area: .hosts, grade: .note, text: "no host is known: ~/.ssh/known_hosts is not there",
-        help: "compare keys once with ssh HOST, or give --known-hosts or --accept-new-host-keys")
+        area: .hosts, grade: .note, text: "no known hosts: ~/.ssh/known_hosts does not exist",
+        help: "verify each key once with ssh HOST, or pass --known-hosts or --accept-new-host-keys")
     }
     return Finding(area: .hosts, grade: .good, text: "~/.ssh/known_hosts")
   }
@@ -104,7 +104,7 @@ package enum MachineHealth {
         text: done.errors.split(separator: "\n").first.map(String.init) ?? "Graphviz's dot")
     } catch {
       return Finding(
-        area: .graphs, grade: .note, text: "Graphviz's dot is not here: graphs can't be SVG",
+        area: .graphs, grade: .note, text: "Graphviz's dot is not installed: SVG graphs are unavailable",
         help: "install the package graphviz")
     }
   }

@@ -45,7 +45,7 @@ import RunbookSystem
       Finding(
         area: .state, grade: .bad,
         text: "\(directory) can't be written: \(String(cString: strerror(errno)))",
-        help: "let it belong to the user who runs reprise, or give another one with --state DIR")
+        help: "change its owner to the user who runs reprise, or choose another with --state DIR")
     ]
   }
 
@@ -57,7 +57,7 @@ import RunbookSystem
       return [
         Finding(
           area: .disk, grade: .bad, text: "only \(Words.size(free)) are free in \(directory)",
-          help: "make room: a full disk stops every run before its next step")
+          help: "free up space: a full disk stops every run before its next step")
       ]
     }
     return [Finding(area: .disk, grade: .good, text: "\(Words.size(free)) free in \(directory)")]
@@ -77,9 +77,9 @@ import RunbookSystem
       findings.append(
         Finding(
           area: .state, grade: .note,
-          text: "\(run.runbook) works on \(Words.list(shared)), where this state lies",
+          text: "\(run.runbook) works on \(Words.list(shared)), which stores this state",
           help:
-            "give it another one: `reprise run \(run.runbook) --state DIR`, or `reprise copy RUN --to DIR`"
+            "keep its state elsewhere: `reprise run \(run.runbook) --state DIR`, or `reprise copy RUN --to DIR`"
         ))
     }
     return findings
@@ -100,7 +100,7 @@ import RunbookSystem
         broken.append(
           Finding(
             area: .state, grade: .bad, text: "run \(run.id) is damaged: \(breach.detail(run.id))",
-            help: "put back a good copy of the state directory; other runs are not touched by it"))
+            help: "restore a good copy of the state directory; other runs are not affected"))
       }
     }
     let open = runs.filter(\.isResumable)
@@ -111,7 +111,7 @@ import RunbookSystem
           area: .state, grade: .good,
           text: "\(Words.count(runs.count, "run")) with \(Words.count(events, "event")) in "
             + "\(location.shownState), every chain intact",
-          help: "this finds accidents, not forgers" + (notedHead == nil ? ": see --head" : "")))
+          help: "this detects corruption, not tampering" + (notedHead == nil ? ": see --head" : "")))
     }
     if let notedHead {
       let found = try await store.event(hash: notedHead)
@@ -119,12 +119,12 @@ import RunbookSystem
         found.map {
           Finding(
             area: .state, grade: .good,
-            text: "the noted head is event \($0.sequence) of run \($0.run)"
-              + (broken.isEmpty ? ": up to there it is what it was" : ""))
+            text: "the given head is event \($0.sequence) of run \($0.run)"
+              + (broken.isEmpty ? ": unchanged up to that event" : ""))
         }
           ?? Finding(
-            area: .state, grade: .bad, text: "no event of any run has the noted head",
-            help: "the run was removed or forged since, or the head is of another state directory"))
+            area: .state, grade: .bad, text: "no event of any run has the given head",
+            help: "the run was removed or tampered with, or the head belongs to another state directory"))
     }
     if !open.isEmpty {
       findings.append(

@@ -144,10 +144,10 @@ import RunbookSystem
     case .arrived: told.event = notice.event
     case .lacksCurl:
       lacksCurl = true
-      complain(once: "no message can be sent from here (`notify`): curl is not installed")
+      complain(once: "notifications can't be sent (`notify`): curl is not installed")
     case .problem(let problem):
       let place = declared.origin.place
-      complain(once: "the receiver of messages in \(place) \(problem); it is tried again for a day")
+      complain(once: "webhook delivery failed: the receiver in \(place) \(problem); retrying for up to a day")
       // Back off: the older the message, the longer the pause.
       let age = clock.now().milliseconds - notice.time.milliseconds
       told.until = clock.now() + min(max(age / 2, 2_000), 600_000)
@@ -176,7 +176,7 @@ import RunbookSystem
         address += String(decoding: try await reader.read(secret), as: UTF8.self)
       } catch {
         complain(
-          once: "no message can be sent to the receiver in \(receiver.origin.place): "
+          once: "can't notify the receiver in \(receiver.origin.place): "
             + "the secret \(error.name) can't be read: \(error.reason)")
         return nil
       }
@@ -187,8 +187,8 @@ import RunbookSystem
     if !isWhole {
       complain(
         once:
-          "no message can be sent to the receiver in \(receiver.origin.place): its address is none "
-          + "of the web, such as https://…")
+          "can't notify the receiver in \(receiver.origin.place): its address is not "
+          + "an HTTP or HTTPS URL")
     }
     return isWhole ? address : nil
   }
@@ -223,18 +223,18 @@ import RunbookSystem
       let status = String(decoding: curl.output, as: UTF8.self)
       switch curl.exitStatus {
       case 0:
-        return status.hasPrefix("2") ? .arrived : .problem("answers with status \(status)")
-      case 6: return .problem("has a name that is not known here")
+        return status.hasPrefix("2") ? .arrived : .problem("responded with status \(status)")
+      case 6: return .problem("has a host name that can't be resolved")
       case 7: return .problem("can't be reached")
-      case 28: return .problem("does not answer")
-      case 35, 60: return .problem("has a certificate that is not trusted here")
-      case let code: return .problem("can't be told anything: curl ends with status \(code)")
+      case 28: return .problem("is not responding")
+      case 35, 60: return .problem("has an untrusted certificate")
+      case let code: return .problem("can't be contacted: curl exited with status \(code)")
       }
     } catch {
       switch error {
       case .notInstalled: return .lacksCurl
-      case .late: return .problem("does not answer")
-      case .reason(let reason): return .problem("can't be told anything: \(reason)")
+      case .late: return .problem("is not responding")
+      case .reason(let reason): return .problem("can't be contacted: \(reason)")
       }
     }
   }

@@ -22,7 +22,7 @@ package struct Person: CustomStringConvertible, Sendable {
   /// The environment variable with an invitation's secret, or with its whole address.
   package static let variable = "REPRISE_TOKEN"
   package static let help =
-    "say who you are: \(variable)= and the address that `reprise invite` has printed for you"
+    "identify yourself: set \(variable) to the link that `reprise invite` printed for you"
 
   /// Sets `current` to the invited guest, if `REPRISE_TOKEN` has the secret of one who may answer.
   package static func identify(in state: @autoclosure () -> String) {
@@ -62,6 +62,6 @@ extension CommandError {
       "you can't answer `\(step)` as \(Person.current.signature): "
         + (state.answerersText(step) ?? ""),
       help: Person.current.isKnown
-        ? "ask them: their page of the run has the question" : Person.help)
+        ? "ask an approver to answer on the run's page" : Person.help)
   }
 }

@@ -11,7 +11,7 @@ package enum HostLimit {
       return try state.hosts(named: words)
     } catch {
       throw .usage(
-        "--limit \(error.word): no host or group of this runbook is called so",
+        "--limit \(error.word): this runbook has no such host or group",
         help: Suggestion.help(for: error.word, among: error.candidates)
           ?? (error.candidates.isEmpty
             ? "it has none" : "there are \(error.candidates.prefix(12).joined(separator: ", "))"))

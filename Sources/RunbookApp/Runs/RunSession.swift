@@ -141,7 +141,7 @@ package struct RunSession {
     for fact in stored.facts { state.apply(fact) }
     if !state.hadEnded, EndedRuns.has(run, state.endMark) {
       await journal.release()
-      throw .outdated(run: run, detail: "this machine knows that it has ended")
+      throw .outdated(run: run, detail: "this machine has recorded that it ended")
     }
     if case .copied(let place)? = state.owner.stopReason, !copyIsLost(state) {
       await journal.release()

@@ -48,7 +48,7 @@ package struct StateLocation: Sendable {
       if !isDatabase(state) {
         guard !PostgresAddress.resembles(state) else {
           throw JournalError.other(
-            "\(shown(state)) is no address: write postgres://USER@HOST/DATABASE")
+            "\(shown(state)) is not a valid address: use postgres://USER@HOST/DATABASE")
         }
         try TrackedState.refuse(state)
       }

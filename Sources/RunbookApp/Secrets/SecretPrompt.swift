@@ -10,7 +10,7 @@ enum SecretPrompt {
     for secret in secrets where secret.source == .prompt {
       guard let value = HiddenInput.line(after: "\(secret.name): ") else {
         throw SecretProblem(
-          name: secret.name, reason: "nothing was typed", remedy: "type it, then Enter")
+          name: secret.name, reason: "nothing was entered", remedy: "type it, then press Enter")
       }
       values[secret.id] = value
     }

@@ -34,7 +34,7 @@ package struct SecretReading: SecretReader {
       guard let value = getenv(variable) else {
         throw SecretProblem(
           name: secret.name, reason: "the environment variable \(variable) is not set",
-          remedy: "set it where reprise is started")
+          remedy: "set it before starting reprise")
       }
       return Array(String(cString: value).utf8)
     case .file(let path, let key):
@@ -44,7 +44,7 @@ package struct SecretReading: SecretReader {
     case .prompt:
       guard let value = prompted[secret.id] else {
         throw SecretProblem(
-          name: secret.name, reason: "it is asked for at a terminal, and there is none",
+          name: secret.name, reason: "there is no terminal to prompt for it",
           remedy: "run reprise in a terminal, or declare the secret with from env or from file")
       }
       return value
@@ -77,8 +77,8 @@ package struct SecretReading: SecretReader {
         name: name, reason: "\(path): \(error.reason)",
         remedy: access(path, F_OK) == 0
           ? "make the file readable for the user who runs reprise"
-          : "secrets are read on this machine: make the file"
-            + (key.map { ", with a line \($0)=…" } ?? "") + ", or run reprise where it lies")
+          : "secrets are read on this machine: create the file"
+            + (key.map { ", with a line \($0)=…" } ?? "") + ", or run reprise on the machine that has it")
     }
     guard let key else { return trimmed(SavedText.fromUnicode(bytes) ?? bytes) }
     let remedy = "write it as \(key)='…', or keep the value in a file of its own"
@@ -120,8 +120,8 @@ package struct SecretReading: SecretReader {
       }
       guard program.exitStatus == 0 else {
         throw SecretProblem(
-          name: name, reason: "its command ended with status \(program.exitStatus)",
-          remedy: "run the command by hand to see what it says")
+          name: name, reason: "its command exited with status \(program.exitStatus)",
+          remedy: "run the command by hand to see its error")
       }
       return trimmed(program.output)
     case .failure(.notInstalled):
@@ -130,9 +130,9 @@ package struct SecretReading: SecretReader {
         remedy: "install coreutils")
     case .failure(.late):
       throw SecretProblem(
-        name: name, reason: "its command was ended: it took longer than \(seconds) s",
-        remedy: "nobody can answer it and its input is empty: run it by hand to see what it waits "
-          + "for; REPRISE_SECRET_SECONDS gives it longer")
+        name: name, reason: "its command timed out after \(seconds) s",
+        remedy: "it can't prompt and its input is empty: run it by hand to see what it waits "
+          + "for; REPRISE_SECRET_SECONDS raises the timeout")
     case .failure(.reason(let text)):
       throw SecretProblem(
         name: name, reason: "its command: \(text)", remedy: "run the command by hand")

@@ -73,10 +73,10 @@ package enum SudoLogin {
     if let typed { return typed }
     if let given = Terminal.environment(variable) { return Array(given.utf8) }
     guard Terminal.isAttended else {
-      throw problem("there is no terminal to ask at", "use a terminal, or set \(variable)")
+      throw problem("there is no terminal to prompt on", "use a terminal, or set \(variable)")
     }
     guard let line = HiddenInput.line(after: "sudo password: ") else {
-      throw problem("nothing was typed", "type it, then press Enter")
+      throw problem("nothing was entered", "type it, then press Enter")
     }
     typed = line
     return line

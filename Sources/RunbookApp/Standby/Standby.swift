@@ -53,7 +53,7 @@ import Synchronization
       await reapChildren()
       do {
         try await takeUp()
-        if problem != nil { say("The state answers again") }
+        if problem != nil { say("The state is reachable again") }
         problem = nil
       } catch {
         // Report an error once, however long it lasts.
@@ -165,12 +165,12 @@ import Synchronization
       environment: [Reservation.variable: reservation.word, "REPRISE_STATE": place])
     switch started {
     case .success(let process):
-      say("run \(run.id) of \(run.runbook): taken up (\(run.word))")
+      say("run \(run.id) of \(run.runbook): picked up (\(run.word))")
       atWork[run.id] = Work(process: process, reservation: reservation)
     case .failure(.system(let code)):
       reservation.giveUp()
       refused[run.id] = (run.eventCount, clock.now() + 60_000)
-      Output.error.write("run \(run.id) can't go on: \(String(cString: strerror(code)))\n")
+      Output.error.write("run \(run.id) can't continue: \(String(cString: strerror(code)))\n")
     }
   }
 

@@ -74,7 +74,7 @@ final class PostgresBackend: Backend {
       do throws(JournalError) {
         let result = try attempt(isForWriting: isForWriting, work)
         // Only a write proves that the outage is over: a replica answers reads throughout.
-        if isForWriting, setAway(false) { tell("the state answers again") }
+        if isForWriting, setAway(false) { tell("the state is reachable again") }
         return result
       } catch {
         guard case .away(_, let reason) = error else { throw error }
@@ -85,7 +85,7 @@ final class PostgresBackend: Backend {
         guard waited < (owns ? .seconds(600) : .seconds(5)) else { throw error }
         if waited > .seconds(1), setAway(true) {
           tell(
-            "the state at \(address.shown) does not answer (\(reason)): nothing new starts until it does"
+            "the state at \(address.shown) is not responding (\(reason)): nothing new starts until it is back"
           )
         }
         usleep(200_000)

@@ -32,7 +32,7 @@ final class PostgresDatabase: Database {
     let connected = withTexts(words.map(\.0)) { names in
       withTexts(words.map(\.1)) { values in library.connect(names, values, 1) }
     }
-    guard let handle = connected else { throw PostgresError.lost("there is no memory left") }
+    guard let handle = connected else { throw PostgresError.lost("out of memory") }
     (self.library, self.handle) = (library, handle)
     if library.status(handle) != 0 {
       throw PostgresError(connecting: address.redacted(lost.reason))
@@ -175,7 +175,7 @@ final class PostgresDatabase: Database {
       guard rest >= 0 else { throw lost }
       if library.isBusy(handle) == 0 { break }
       let left = deadline - ContinuousClock.now
-      guard left > .zero else { throw PostgresError.lost("it does not answer") }
+      guard left > .zero else { throw PostgresError.lost("it is not responding") }
       var request = pollfd(
         fd: library.socket(handle), events: Int16(POLLIN | (rest > 0 ? POLLOUT : 0)), revents: 0)
       poll(&request, 1, CInt(left.components.seconds * 1000 + 1))

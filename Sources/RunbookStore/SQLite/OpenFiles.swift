@@ -36,12 +36,12 @@ final class OpenFiles: Sendable {
         }
         if !isThere { return "was removed" }
         if sight.inode != before.inode || sight.device != before.device { return "was replaced" }
-        if sight.size < min(before.size, shortest) { return "was cut short" }
+        if sight.size < min(before.size, shortest) { return "was truncated" }
         known[suffix] = sight
         return nil
       }
       if let problem {
-        throw .damaged(path: path + suffix, detail: "it \(problem) while the run went on")
+        throw .damaged(path: path + suffix, detail: "it \(problem) during the run")
       }
     }
   }

@@ -32,7 +32,7 @@ final class RunLock: Sendable {
       }
       close(descriptor)
     }
-    throw .other("\(path): made and removed again and again")
+    throw .other("\(path): repeatedly created and removed")
   }
 
   /// The process that owns `run` now, or nil. Only tests the lock, so a reader never keeps an owner out.

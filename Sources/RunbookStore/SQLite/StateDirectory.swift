@@ -35,7 +35,7 @@ struct StateDirectory: Sendable {
     } else if errno != EEXIST {
       throw JournalError(errno: errno, path: directory.database)
     } else if isLink(directory.database) {
-      throw .notWritable(path: path, reason: "reprise.sqlite is a link there")
+      throw .notWritable(path: path, reason: "reprise.sqlite is a symbolic link")
     }
     guard chmod(directory.database, 0o600) == 0 else {
       throw JournalError(errno: errno, path: directory.database)

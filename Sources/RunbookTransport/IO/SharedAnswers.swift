@@ -39,7 +39,7 @@ final class SharedAnswers<Question: Hashable & Sendable, Answer: Sendable>: Send
       case .wait(let group):
         guard group.wait(timeout: .now() + .milliseconds(Int(deadline.milliseconds))) == .success
         else {
-          throw .unreachable("no answer in time from another thread that asks the same")
+          throw .unreachable("timed out waiting for the same lookup on another thread")
         }
       }
     }

@@ -33,7 +33,7 @@ package final class LocalDialer: Dialer {
     _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     try await connectors.run(
-      cancelled: TransportError.unreachable("starting a shell was given up"),
+      cancelled: TransportError.unreachable("starting a shell was cancelled"),
       discard: { (channel: IOChannel) in channel.close() },
       work: { self.start(command, receive) })
   }

@@ -39,7 +39,7 @@ final class LocalMember: IOMember {
     let isOpen = traffic.read(shell.output) { receive(.output($0)) }
     if isErrorOpen { isErrorOpen = traffic.read(shell.errors) { receive(.error($0)) } }
     guard !isOpen else { return .open }
-    receive(.closed("the shell has ended"))
+    receive(.closed("the shell exited"))
     return .finished
   }
 

@@ -10,7 +10,7 @@ struct HostKeyErrors {
   var unknown: TransportError {
     .hostKeyUnknown(
       fingerprint: described,
-      remedy: "compare it with what `ssh-keygen -lf \(keyFile)` says there; "
+      remedy: "compare it with what `ssh-keygen -lf \(keyFile)` prints on the host; "
         + "--accept-new-host-keys then records it in \(file)")
   }
 
@@ -23,16 +23,16 @@ struct HostKeyErrors {
   var changed: TransportError {
     .hostKeyChanged(
       fingerprint: described,
-      remedy: "somebody may be listening in. Only if the host was installed anew: compare the "
+      remedy: "this may be a man-in-the-middle attack. If the host was reinstalled, verify the "
         + "fingerprint on its console, then `ssh-keygen -R \(Commands.quoted(target.knownHostsName)) "
         + "-f \(Commands.quoted(file))` "
-        + "and give --accept-new-host-keys once")
+        + "and pass --accept-new-host-keys once")
   }
 
   /// The host is known only by a key or certificate authority that libssh2 can't verify.
   func unverifiable(_ reason: String) -> TransportError {
     .refused(
-      "\(target.place) can't be told from an impostor: libssh2 can't \(reason)",
+      "\(target.place) can't be authenticated: libssh2 can't \(reason)",
       remedy: "use --transport openssh")
   }
 

@@ -61,7 +61,7 @@ final class KnownHosts: Sendable {
     guard answer.exitStatus == 0 || answer.exitStatus == 1 else {
       throw .refused(
         "the known hosts can't be read from \(file): \(answer.errors.lastLine)",
-        remedy: "make the file readable, or name another one with --known-hosts")
+        remedy: "make the file readable, or choose another with --known-hosts")
     }
     return KnownHostKeys.parse(answer.lines)
   }
@@ -167,6 +167,6 @@ extension KnownHosts {
   private static func failure(_ file: String, _ reason: String) -> TransportError {
     .refused(
       "the new host key can't be recorded in \(file): \(reason)",
-      remedy: "make the file writable, or name another one with --known-hosts")
+      remedy: "make the file writable, or choose another with --known-hosts")
   }
 }

@@ -41,7 +41,7 @@ enum LibSSH2 {
   /// Ends a session that may be in any state, without waiting for the far end.
   static func dispose(of session: OpaquePointer, socket: Int32) {
     // Try once to send a disconnect message, then shut the socket down so that nothing can block.
-    libssh2_session_disconnect_ex(session, 11, "reprise is done here", "")
+    libssh2_session_disconnect_ex(session, 11, "closed by reprise", "")
     shutdown(socket, Int32(SHUT_RDWR))
     for _ in 0..<16 where libssh2_session_free(session) != LIBSSH2_ERROR_EAGAIN { break }
     close(socket)

@@ -28,10 +28,10 @@ enum LibSSH2Support {
   static func gap(in known: KnownHostKeys) -> String? {
     if known.types.contains(where: isSupported) { return nil }
     if !known.authorities.isEmpty {
-      return "ask the certificate authority by which the host is known"
+      return "verify the host against its certificate authority"
     }
     return known.types.min().map {
-      "verify the \(HostKey(type: $0, blob: []).shortType) key by which the host is known"
+      "verify the \(HostKey(type: $0, blob: []).shortType) key recorded for the host"
     }
   }
 

@@ -131,7 +131,7 @@ struct LoginKeys {
       self.agent = agent
       return try agent.keys()
     } catch {
-      notes.append("the agent can't be asked (\(error.reason))")
+      notes.append("the agent can't be queried (\(error.reason))")
       return []
     }
   }
@@ -177,11 +177,11 @@ struct LoginKeys {
       remedies.append(
         "add the public key to ~\(target.user)/.ssh/authorized_keys on \(target.address)")
     } else if remedies.isEmpty, needsOpenSSH.isEmpty {
-      remedies.append("make one with ssh-keygen and take it there with ssh-copy-id")
+      remedies.append("create one with ssh-keygen and install it with ssh-copy-id")
     }
     // Don't suggest another key if the only problem is a key file's permissions.
     if exposed.isEmpty || !tried.isEmpty {
-      remedies.append("name the right key with --identity KEY")
+      remedies.append("pass the right key with --identity KEY")
     }
     if !needsOpenSSH.isEmpty { remedies.append("use --transport openssh") }
     return SSHFailure(

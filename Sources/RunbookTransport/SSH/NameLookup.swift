@@ -34,12 +34,12 @@ enum NameLookup {
     }
     guard isStarted else {
       close(signal.second)
-      throw Unreachable("no thread is left for the name look-up")
+      throw Unreachable("no thread is available for the DNS lookup")
     }
     guard deadline.wait(for: Int32(POLLIN), on: signal.first) else {
-      throw Unreachable("no answer from the name service in time")
+      throw Unreachable("the DNS lookup timed out")
     }
-    guard let result = box.value.withLock({ $0 }) else { throw Unreachable("no answer") }
+    guard let result = box.value.withLock({ $0 }) else { throw Unreachable("no response") }
     return try result.get()
   }
 

@@ -30,7 +30,7 @@ package final class OpenSSHDialer: Dialer {
   ) async throws(TransportError) -> any ByteChannel {
     guard let host else { preconditionFailure("ssh: asked to dial the local machine") }
     return try await connectors.run(
-      cancelled: TransportError.unreachable("connecting to \(host.address) was given up"),
+      cancelled: TransportError.unreachable("connecting to \(host.address) was cancelled"),
       discard: { (channel: IOChannel) in channel.close() },
       work: { () -> Result<IOChannel, TransportError> in
         if let reason = ProcessLimits.descriptorShortage { return .failure(.unreachable(reason)) }
@@ -55,7 +55,7 @@ package final class OpenSSHDialer: Dialer {
       for: host, by: Deadline(after: max(options.connectTimeout, .seconds(5))))
     let target = SSHTarget(host: host, configuration: configuration, options: options)
     guard let log = logs.make() else {
-      throw .unreachable("no place for the messages of ssh: \(systemMessage())")
+      throw .unreachable("can't create a log for ssh: \(systemMessage())")
     }
     let askpass = target.prompter.flatMap { Askpass($0, path: log.path) }
     let client = try start(host, command, target, log, askpass)

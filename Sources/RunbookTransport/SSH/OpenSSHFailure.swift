@@ -20,7 +20,7 @@ struct OpenSSHFailure {
     if says("Permission denied (") || says("Too many authentication failures") { return refused }
     if isLate {
       let limit = target.options.connectTimeout.components.seconds
-      return .unreachable("\(target.place): ssh has not connected in time (\(limit) s)\(detail)")
+      return .unreachable("\(target.place): ssh timed out while connecting (\(limit) s)\(detail)")
     }
     let hasNoBanner = says("kex_exchange_identification: ") || says("banner exchange: ")
     let origin = hasNoBanner ? target.portOrigin : ""
@@ -37,9 +37,9 @@ struct OpenSSHFailure {
     if let line = reasons.first(where: { $0.contains("open failed: ") }) {
       return .unreachable("\(target.place): \(proxy.name) can't reach it: \(line)")
     }
-    let why = isLate ? "no answer in time" : reasons.last ?? "it ended without a word"
-    let reason = "\(target.place): the way there, over \(proxy.name): \(why)"
-    let remedy = "\(proxy.trial) has to work first"
+    let why = isLate ? "timed out" : reasons.last ?? "it exited without a message"
+    let reason = "\(target.place): via \(proxy.name): \(why)"
+    let remedy = "\(proxy.trial) must work first"
     let isRefused = ["Host key verification failed", "Permission denied (", "Too many auth"]
       .contains { why.contains($0) }
     return isRefused ? .refused(reason, remedy: remedy) : .unreachable("\(reason); \(remedy)")
@@ -85,7 +85,7 @@ struct OpenSSHFailure {
     return .refused(
       reason,
       remedy: unlock + "add the public key to ~\(target.user)/.ssh/authorized_keys on "
-        + "\(target.address), or name the right key with --identity KEY")
+        + "\(target.address), or pass the right key with --identity KEY")
   }
 
   private func after(_ prefix: String) -> [String] {

@@ -59,7 +59,7 @@ final class OpenSSHMember: IOMember {
     if wakeAt == nil { wakeAt = Deadline(after: Self.lastWords) }
     guard !(isErrorOpen || isLogOpen) || wakeAt?.hasPassed == true else { return .open }
     let reason = messages.reason.map { ": \($0)" } ?? ""
-    return finish("ssh has ended\(reason)")
+    return finish("ssh exited\(reason)")
   }
 
   func dispose() { client.dispose() }

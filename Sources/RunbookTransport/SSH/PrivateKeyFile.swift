@@ -38,7 +38,7 @@ struct PrivateKeyFile: Sendable {
     }
     var status = stat()
     guard stat(path, &status) == 0 else {
-      content = .unusable("can't be looked at: \(systemMessage())")
+      content = .unusable("can't be accessed: \(systemMessage())")
       return
     }
     if status.st_uid == getuid(), status.st_mode & 0o077 != 0 {

@@ -48,11 +48,11 @@ final class SSHAgent {
   func keys() throws(Failure) -> [Key] {
     let limit = deadline.within(Self.listLimit)
     var answer = WireReader(try ask(11, [], expecting: 12, by: limit))
-    guard let count = answer.number(), count <= 4096 else { throw Failure("a damaged answer") }
+    guard let count = answer.number(), count <= 4096 else { throw Failure("malformed response") }
     var keys: [Key] = []
     for _ in 0..<count {
       guard let blob = answer.string(), let comment = answer.string() else {
-        throw Failure("a damaged answer")
+        throw Failure("malformed response")
       }
       guard let key = HostKey(blob: blob) else { continue }
       keys.append(Key(publicKey: key, comment: String(decoding: comment, as: UTF8.self)))
@@ -64,10 +64,10 @@ final class SSHAgent {
   func sign(_ data: [UInt8], with key: HostKey) throws(Failure) -> [UInt8] {
     let request = wireString(key.blob) + wireString(data) + wireNumber(0)
     var answer = WireReader(try ask(13, request, expecting: 14, by: deadline))
-    guard let signature = answer.string() else { throw Failure("a damaged answer") }
+    guard let signature = answer.string() else { throw Failure("malformed response") }
     var reader = WireReader(signature)
     guard reader.string() != nil, let bare = reader.string() else {
-      throw Failure("a damaged signature")
+      throw Failure("malformed signature")
     }
     return bare
   }
@@ -78,7 +78,7 @@ final class SSHAgent {
     try send(wireString([type] + content), by: deadline)
     var reader = WireReader(try receive(4, by: deadline))
     guard let count = reader.number(), count > 0, count <= Self.answerLimit else {
-      throw Failure("a damaged answer")
+      throw Failure("malformed response")
     }
     let answer = try receive(count, by: deadline)
     guard answer[0] == expecting else { throw Failure("the agent declined") }
@@ -110,7 +110,7 @@ final class SSHAgent {
   private func wait(for events: Int32, by deadline: Deadline) throws(Failure) {
     guard errno == EAGAIN || errno == EINTR else { throw Failure(systemMessage()) }
     guard deadline.wait(for: events, on: descriptor) else {
-      throw Failure("the agent did not answer in time")
+      throw Failure("the agent did not respond in time")
     }
   }
 }

@@ -39,7 +39,7 @@ final class SSHConnection {
       if directions & LIBSSH2_SESSION_BLOCK_OUTBOUND != 0 { events |= Int32(POLLOUT) }
       guard deadline.wait(for: events == 0 ? Int32(POLLIN) : events, on: socket) else {
         let limit = target.options.connectTimeout.components.seconds
-        throw unreachable("no answer in time (\(limit) s) while \(doing)")
+        throw unreachable("timed out (\(limit) s) while \(doing)")
       }
     }
   }
@@ -173,7 +173,7 @@ extension SSHConnection {
           "\(target.place) and libssh2 have no algorithm in common (\(reason))",
           remedy: "use --transport openssh, or let the host's sshd offer aes128-ctr with "
             + "hmac-sha2-256 and an ed25519 or ecdsa host key"),
-        beyondLibSSH2: "speak any of the algorithms that the host offers")
+        beyondLibSSH2: "use any of the algorithms that the host offers")
     case LIBSSH2_ERROR_BANNER_RECV, LIBSSH2_ERROR_SOCKET_DISCONNECT, LIBSSH2_ERROR_SOCKET_RECV,
       LIBSSH2_ERROR_SOCKET_SEND:
       return unreachable(
@@ -219,11 +219,11 @@ extension SSHConnection {
   }
 
   private func reasonNotToTrust(_ known: KnownHostKeys, _ presented: HostKey) -> String? {
-    if known.keys.isEmpty { return "ask the certificate authority by which the host is known" }
+    if known.keys.isEmpty { return "verify the host against its certificate authority" }
     let types = Set(LibSSH2.algorithms(LIBSSH2_METHOD_HOSTKEY, of: session))
     let beyond = known.keys.filter { $0.type == "ssh-rsa" || !types.contains($0.type) }
     guard !known.types.contains(presented.type), let key = beyond.first else { return nil }
-    return "verify the \(key.shortType) key by which the host is known"
+    return "verify the \(key.shortType) key recorded for the host"
   }
 
   private func presentedFingerprint() -> String {
@@ -259,7 +259,7 @@ extension SSHConnection {
       }
       loginKeys.tried.append(candidate.described)
       if LibSSH2.hasSentDisconnect(session) {
-        loginKeys.notes.append("the host ended the login after that many keys (MaxAuthTries)")
+        loginKeys.notes.append("the host disconnected after too many keys (MaxAuthTries)")
         throw loginKeys.failure
       }
       // This is how libssh2 reports that the key was right, but a second factor is required.
@@ -280,7 +280,7 @@ extension SSHConnection {
   /// The methods that can continue the login: none if it is complete, nil if the host has disconnected.
   private func loginMethods() throws(SSHFailure) -> [String]? {
     var list: UnsafeMutablePointer<CChar>?
-    _ = try drive("asking for other ways to log in") {
+    _ = try drive("listing authentication methods") {
       list = libssh2_userauth_list(session, target.user, UInt32(target.user.utf8.count))
       return list == nil && !isLoggedIn ? libssh2_session_last_errno(session) : 0
     }

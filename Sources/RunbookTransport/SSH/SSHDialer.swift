@@ -47,7 +47,7 @@ package final class SSHDialer: Dialer {
   ) async throws(SSHFailure) -> any ByteChannel {
     guard let host else { preconditionFailure("SSH: asked to dial the local machine") }
     return try await connectors.run(
-      cancelled: SSHFailure(.unreachable("connecting to \(host.address) was given up")),
+      cancelled: SSHFailure(.unreachable("connecting to \(host.address) was cancelled")),
       discard: { (channel: IOChannel) in channel.close() },
       work: { () -> Result<IOChannel, SSHFailure> in
         if let reason = ProcessLimits.descriptorShortage {
@@ -113,7 +113,7 @@ package final class SSHDialer: Dialer {
     if let reason = target.beyondLibSSH2 {
       throw SSHFailure(
         .refused(
-          "libssh2 can't \(reason), as the OpenSSH configuration of \(host.address) asks",
+          "libssh2 can't \(reason), as the OpenSSH configuration of \(host.address) requires",
           remedy: "use --transport openssh"), beyondLibSSH2: reason)
     }
     return target

@@ -65,7 +65,7 @@ final class SSHSessionMember: IOMember {
   func serve(_ ready: ArraySlice<pollfd>) -> IOProgress {
     hasBacklog = false
     guard outgoingCount <= Self.queueLimit else {
-      return finish("the host takes no input: \(outgoingCount >> 20) MiB are waiting for it")
+      return finish("the host is not reading its input: \(outgoingCount >> 20) MiB are queued")
     }
     if let reason = sendRest() ?? flush() ?? readAll() { return finish(reason) }
     // Reading may have opened the send window, so write again. Writing may pull incoming data into libssh2's
@@ -74,7 +74,7 @@ final class SSHSessionMember: IOMember {
     if let reason = flush() { return finish(reason) }
     if queuedCount > queued { hasBacklog = true }
     if !hasBacklog, libssh2_channel_eof(channel) == 1 {
-      return finish("the shell on the host has ended")
+      return finish("the remote shell exited")
     }
     return .open
   }

@@ -54,7 +54,7 @@ enum TCPConnection {
     if code == 0 { return }
     guard errno == EINPROGRESS else { throw Unreachable(systemMessage().lowercasedFirst) }
     guard deadline.wait(for: Int32(POLLOUT), on: descriptor) else {
-      throw Unreachable("no answer to the connection attempt in time")
+      throw Unreachable("the connection attempt timed out")
     }
     var status: Int32 = 0
     var size = socklen_t(MemoryLayout<Int32>.size)

@@ -72,7 +72,7 @@ struct ItemCoder {
 
   /// Writes the code `_c` to a private file `_f` for the interpreter `$1`, or exits with the reason.
   private static let writeScript: String = #"""
-    ;command -v "$1" >/dev/null||{ echo 'its interpreter is not there' >&2;exit 127;};\#
+    ;command -v "$1" >/dev/null||{ echo 'its interpreter was not found' >&2;exit 127;};\#
     for _d in "${TMPDIR:-/tmp}" /dev/shm;do \#
     _f=$(TMPDIR=$_d mktemp)&&printf '%s\n' "$_c">"$_f"&&break;rm -f -- "$_f";_f=;done 2>/dev/null;\#
     [ "$_f" ]||{ echo 'its script could not be written to a temporary file' >&2;exit 126;}

@@ -51,7 +51,7 @@ package final class SupervisedTransport: Transport {
       log("no connection: \(error.reason)")
       throw ProcessLimits.descriptorShortage.map { .unreachable($0) } ?? error
     }
-    log("a shell answers; starting the supervisor")
+    log("the shell is ready; starting the supervisor")
     link.open(
       channel, pulse: pulse,
       SupervisorProgram.opening(

@@ -271,7 +271,7 @@ package struct SupervisorDecoder {
   private mutating func nextLine(limit: Int = lineLimit) throws(Violation) -> [UInt8]? {
     if let line = output.nextLine() { return line }
     guard output.count <= limit else {
-      throw Violation(reason: "it sends a line of more than \(limit) bytes")
+      throw Violation(reason: "it sent a line of more than \(limit) bytes")
     }
     return nil
   }
@@ -296,11 +296,11 @@ package struct SupervisorDecoder {
     StateName.decode(word).flatMap { $0[...].identifier }
   }
 
-  private static let tooLong = Violation(reason: "it sends more than it was asked for")
+  private static let tooLong = Violation(reason: "it sent more data than requested")
 
   private func unexpectedLine(_ line: [UInt8]) -> Violation {
     let said = line.starts(with: mark) ? line.dropFirst(mark.count) : line[...]
-    return Violation(reason: "no supervisor says “\(Self.text(said.prefix(120)))” there")
+    return Violation(reason: "unexpected response “\(Self.text(said.prefix(120)))”")
   }
 
   private static func text(_ bytes: some Collection<UInt8>) -> String {

@@ -77,7 +77,7 @@ struct SupervisorEncoder {
     try check(values, exchange)
     for script in exchange.scripts { try check(script.secrets, exchange) }
     if exchange.scripts.contains(where: { $0.text.utf8.contains(0) }) {
-      throw Refusal(key: exchange.key, reason: "its code holds a NUL byte")
+      throw Refusal(key: exchange.key, reason: "its code contains a NUL byte")
     }
 
     // Names like PATH or IFS would affect the loop's own shell, so they are set only for the scripts.
@@ -144,13 +144,13 @@ struct SupervisorEncoder {
       total += name.utf8.count + value.count + 2
       let problem: String? =
         if !ShellWord.isName(name) || name.hasPrefix("_") {
-          "“\(name)” can't be the name of a value"
+          "“\(name)” is not a valid variable name"
         } else if value.contains(0) {
-          "the value “\(name)” holds a NUL byte, which no environment can"
+          "the value “\(name)” contains a NUL byte, which is invalid in the environment"
         } else if value.count > Self.valueLimit {
-          "the value “\(name)” has \(value.count) bytes; an environment takes \(Self.valueLimit)"
+          "the value “\(name)” has \(value.count) bytes; the limit is \(Self.valueLimit)"
         } else if total > Self.environmentLimit {
-          "its values have more than \(Self.environmentLimit) bytes together"
+          "its values total more than \(Self.environmentLimit) bytes"
         } else {
           nil
         }

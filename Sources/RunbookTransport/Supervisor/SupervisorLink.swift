@@ -89,7 +89,7 @@ package final class SupervisorLink: HostLink {
         if let early { continuation.resume(returning: early) }
       }
     } onCancel: {
-      settle(.failure(.unreachable("connecting was given up")))
+      settle(.failure(.unreachable("connecting was cancelled")))
     }
     if case .failure = result { abandon() }
     return try result.get()
@@ -165,7 +165,7 @@ extension SupervisorLink {
     case .unfit(let what, let detail): settle(.failure(.unfit(what, detail: detail)))
     case .goodbye: leave()
     case .violation(let reason): lose(.distrusted(reason))
-    case .report(.pong(let number)) where number < 0: log("← answer to a ping")  // Our own.
+    case .report(.pong(let number)) where number < 0: log("← ping reply")  // Our own.
     case .report(.stale(let known)):
       if !settle(.failure(.stale(knownEpoch: known))) { deliver([.stale(knownEpoch: known)]) }
     case .report(let report):
@@ -201,12 +201,12 @@ extension SupervisorLink {
         let words = state.decoder.lastWords
         return .giveUp(
           .unreachable(
-            "no answer from the shell in time" + (words.isEmpty ? "" : "; it says: \(words)")))
+            "timed out waiting for the shell" + (words.isEmpty ? "" : "; it printed: \(words)")))
       case .leaving: return .leave
       case .open where state.isAwaitingAnswer:
-        return .giveUp(.unreachable("no answer to a ping in time"))
+        return .giveUp(.unreachable("ping timed out"))
       case .open where state.decoder.isAsked && state.patience.hasPassed:
-        return .giveUp(.distrusted("it sends bytes, but no answer to what it was asked"))
+        return .giveUp(.distrusted("it is sending data, but no valid response"))
       case .open:
         state.pings += 1
         state.expect(.ping(-state.pings), timing)
@@ -345,16 +345,16 @@ extension TransportError {
         remedy: "install util-linux (or BusyBox with setsid) there")
     case "head":
       .unsuitable(
-        "it has no head in the PATH of its login shell, nor what else a POSIX system has",
-        remedy: "mend the PATH that its shell sets when it is not interactive")
+        "head and other POSIX utilities are not in its login shell's PATH",
+        remedy: "fix the PATH of its non-interactive shell")
     case "logind":
       .unsuitable(
-        "its login sessions take along all that they started when they end"
+        "it kills a session's processes at logout"
           + " (KillUserProcesses of systemd-logind), so no action would outlive its connection",
         remedy: "set KillUserProcesses=no, or KillExcludeUsers=USER, in logind.conf there")
     case "directory":
       .unsuitable(
-        "its state directory can't be made or written: \(detail)",
+        "its state directory can't be created or written: \(detail)",
         remedy: "make ~/.local/state (or XDG_STATE_HOME) writable, with space left; "
           + "a new run can also use /var/tmp, /tmp, /run or /dev/shm")
     default: .unsuitable("it says “\(what)”", remedy: "see docs/supervisor.md")

@@ -40,7 +40,7 @@ struct UploadChannel: Sendable {
     ) { group in
       group.addTask { await carry(uploadData, channel, events, watch) }
       group.addTask { await stall(uploadData, channel, watch) }
-      let first = await group.next() ?? .failure(.interrupted("it was given up"))
+      let first = await group.next() ?? .failure(.interrupted("it was cancelled"))
       channel.close()
       sender.finish()
       group.cancelAll()
@@ -66,10 +66,10 @@ struct UploadChannel: Sendable {
   ) async -> Result<Void, UploadProblem> {
     while !Task.isCancelled {
       try? await Task.sleep(for: .milliseconds(200))
-      if watch.isOver { return .failure(.interrupted("the host takes no bytes any more")) }
+      if watch.isOver { return .failure(.interrupted("the host stopped accepting data")) }
       guard uploadData.progress(watch.sent) else { break }
     }
-    return .failure(.interrupted("it was given up"))
+    return .failure(.interrupted("it was cancelled"))
   }
 
   private func carry(
@@ -106,7 +106,7 @@ struct UploadChannel: Sendable {
     } catch {
       throw .local(error)
     }
-    throw .refused("the local file has become shorter while it was copied")
+    throw .refused("the local file was truncated during the copy")
   }
 }
 
@@ -126,13 +126,13 @@ private struct Answers {
   mutating func offset(upTo size: Int) async throws(UploadProblem) -> Int {
     let words = try await next().split(separator: " ")
     guard words.count == 2, words[0] == "O", let offset = words[1].number(in: 0...size) else {
-      throw .refused("it says what no supervisor says")
+      throw .refused("unexpected response from the host")
     }
     return offset
   }
 
   mutating func end() async throws(UploadProblem) {
-    guard try await next() == "D" else { throw .interrupted("the bytes did not all arrive") }
+    guard try await next() == "D" else { throw .interrupted("the transfer was incomplete") }
   }
 
   /// The next protocol line other than `G`. Throws on a refusal (`F`).
@@ -147,7 +147,7 @@ private struct Answers {
         if words.hasPrefix("F ") { throw .refused(String(words.dropFirst(2))) }
         return String(words)
       }
-      guard lines.count <= Self.limit else { throw .refused("its login shell prints without end") }
+      guard lines.count <= Self.limit else { throw .refused("its login shell prints too much output") }
       switch await events.next() {
       case .output(let bytes)?: lines.append(bytes)
       case .error?: break

@@ -64,7 +64,7 @@ struct OutputPage {
           "<span class=\"attention\">[\(words("\(count) bytes are missing here", "\(count) octets manquent ici"))]</span>\n"
       case .passedOver(let start):
         return
-          "<a href=\"\(place.address(at: start))\">[\(words("more was printed here", "d'autres lignes sont ici"))]</a>\n"
+          "<a href=\"\(place.address(at: start))\">[\(words("more output", "d'autres lignes sont ici"))]</a>\n"
       }
     }
     return "<pre id=\"output\" class=\"output\" tabindex=\"0\"\(more)>\(text)</pre>"
@@ -105,7 +105,7 @@ struct OutputPage {
     let evidence: Markup? =
       checks.isEmpty
       ? nil
-      : "<h2>\(words("Its checks", "Ses contrôles"))</h2><ul class=\"checks\">\(checks)</ul>"
+      : "<h2>\(words("Checks", "Ses contrôles"))</h2><ul class=\"checks\">\(checks)</ul>"
     return """
       <p><a href="\(back)">← \(state.plan.title ?? state.plan.name)</a></p>
       <h1>\(Markup.sign(shown, words)) \(id.description)</h1>
@@ -121,7 +121,7 @@ struct OutputPage {
     }
     let lost: Markup? =
       !wanted.isEmpty && afterFound == nil
-      ? "<p class=\"attention\" role=\"status\">\(isNextSearch ? words("no more", "rien de plus") : words("not found", "introuvable"))\(words.colon) \(wanted)</p>"
+      ? "<p class=\"attention\" role=\"status\">\(isNextSearch ? words("no more matches", "rien de plus") : words("not found", "introuvable"))\(words.colon) \(wanted)</p>"
       : nil
     return """
       <form class="filter" method="get">\(hidden("task", place.task.description))\(hidden("attempt", place.key))\
@@ -129,7 +129,7 @@ struct OutputPage {
       <label><span class="visually-hidden">\(words("Search", "Chercher"))</span>
       <input type="search" name="find" value="\(wanted)"></label>
       <button>\(afterFound == nil ? words("Search", "Chercher") : words("Next", "Suivant"))</button>
-      <a href="\(place.address("download"))">\(words("Download all of it", "Tout télécharger"))</a></form>\(lost)
+      <a href="\(place.address("download"))">\(words("Download all", "Tout télécharger"))</a></form>\(lost)
       """
   }
 

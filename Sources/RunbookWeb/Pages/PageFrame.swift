@@ -28,7 +28,7 @@ struct PageFrame {
     let live: Markup? = stream.map {
       " data-stream=\"\($0.address)\" data-event=\"\($0.event)\""
     }
-    let lost = words("As of %, trying again …", "État de %, nouvel essai …")
+    let lost = words("As of %, reconnecting …", "État de %, nouvel essai …")
     return """
       <!DOCTYPE html>
       <html lang="\(language.rawValue)"><head><meta charset="utf-8">

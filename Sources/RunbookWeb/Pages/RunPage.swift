@@ -80,12 +80,12 @@ struct RunPage {
     let words = ReportWords(language)
     let notes = [
       "answered": words(
-        "That question was answered before, or does not wait any more.",
+        "That question has already been answered or is no longer pending.",
         "Cette question a déjà une réponse, ou n'attend plus."),
       "others": words(
-        "Others are to answer that question.", "D'autres personnes doivent répondre."),
+        "You are not an approver for that question.", "D'autres personnes doivent répondre."),
       "late": words(
-        "The process that drives the run has not taken the answer yet.",
+        "The run's process has not picked up the answer yet.",
         "Le processus qui conduit l'exécution n'a pas encore pris la réponse."),
     ]
     let said: Markup? = notes[note].map { "<p class=\"attention\" role=\"alert\">\($0)</p>" }
@@ -154,7 +154,7 @@ extension RunPage {
 
   private var driver: String {
     guard let owner = known.summary.owner else {
-      return known.summary.isOver ? "" : words("nobody drives it", "personne ne le conduit")
+      return known.summary.isOver ? "" : words("no process is running it", "personne ne le conduit")
     }
     let name = state.owner.name
     if owner.isStopped {
@@ -163,7 +163,7 @@ extension RunPage {
         "le processus \(owner.process) de \(name) est suspendu")
     }
     return words(
-      "driven by \(name) (process \(owner.process))",
+      "run by \(name) (process \(owner.process))",
       "conduit par \(name) (processus \(owner.process))")
   }
 
@@ -172,7 +172,7 @@ extension RunPage {
     if state.question != nil {
       return Present(
         shown: .waiting, alarm: .attention,
-        sentence: words("Waits for an answer", "Attend une réponse"),
+        sentence: words("Waiting for approval", "Attend une réponse"),
         since: state.lastEventAt)
     }
     guard summary.owner != nil else {
@@ -195,7 +195,7 @@ extension RunPage {
     let undoing = state.isRollingBack ? words("Rolling back: ", "Retour arrière : ") : ""
     guard let (step, tasks) = atWork.first else {
       return Present(
-        shown: .running, alarm: alarm, sentence: undoing + words("Goes on", "Continue"), since: nil)
+        shown: .running, alarm: alarm, sentence: undoing + words("Running", "Continue"), since: nil)
     }
     var sentence = undoing + (step.title ?? step.name)
     let hosts = tasks.compactMap(\.id.host)
@@ -233,7 +233,7 @@ extension RunPage {
       <button name="answer" value="no" class="no">\(words("No", "Non"))</button>
       </form>
       """
-      : "<p class=\"quiet\">\(words("You may read, not answer.", "Vous pouvez lire, pas répondre."))</p>"
+      : "<p class=\"quiet\">\(words("You have read-only access.", "Vous pouvez lire, pas répondre."))</p>"
     let place = ids.compactMap(\.host)
     return """
       <article class="question" role="alert" data-key="\(ids[0].description)"><h2>\(state.questionText(ids[0]) ?? "")</h2>
@@ -285,7 +285,7 @@ extension RunPage {
     }
     if rows.isEmpty { return "" }
     return
-      "<h3>\(words("Checked last", "Derniers contrôles"))</h3><ul class=\"checks\">\(rows)</ul>"
+      "<h3>\(words("Latest checks", "Derniers contrôles"))</h3><ul class=\"checks\">\(rows)</ul>"
   }
 
   /// The steps that a yes starts, up to the next question, and which of them can't be undone.
@@ -311,7 +311,7 @@ extension RunPage {
     }
     let place = names.isEmpty ? "" : words(" on ", " sur ") + words.list(names)
     return """
-      <h3>\(words("After a yes", "Après un oui"))</h3>
+      <h3>\(words("If approved", "Après un oui"))</h3>
       <ul class="checks"><li>\(words.list(next.map { $0.title ?? $0.name }, most: 6))\(place)</li>\(rows)</ul>
       """
   }
@@ -344,7 +344,7 @@ extension RunPage {
       ? """
       <form method="post" action="\(Markup.address("run", run, "resume"))">
       <input type="hidden" name="token" value="\(Self.token)">
-      <button class="yes">\(words("Go on", "Reprendre"))</button></form>
+      <button class="yes">\(words("Resume", "Reprendre"))</button></form>
       """ : nil
     return """
       <li>\(resume)\(copyable(command)) <span class="quiet">\(words.meaning(of: command))</span></li>

@@ -58,7 +58,7 @@ struct RunsPage {
     func names(_ all: [String]) -> [(String, String)] { Set(all).sorted().map { ($0, $0) } }
     let table: Markup =
       rows.isEmpty
-      ? "<p>\(words("No run is like that.", "Aucune exécution de ce genre."))</p>"
+      ? "<p>\(words("No matching runs.", "Aucune exécution de ce genre."))</p>"
       : """
       <div class="table"><table class="runs"><thead><tr><th>\(words("state", "état"))</th>
       <th>\(words("runbook", "procédure"))</th><th>\(words("when", "quand"))</th><th>\(words("took", "durée"))</th>
@@ -81,8 +81,8 @@ struct RunsPage {
   static func forStrangers(_ language: ReportWords.Language) -> Markup {
     let words = ReportWords(language)
     return """
-      <h1>\(words("Who are you?", "Qui êtes-vous ?"))</h1>
-      <p>\(words("Ask for an address of your own: somebody who works on that machine gets it with", "Demandez votre adresse : quelqu'un qui travaille sur cette machine l'obtient avec"))
+      <h1>\(words("Invitation required", "Qui êtes-vous ?"))</h1>
+      <p>\(words("Ask someone with access to the server to create a link for you with", "Demandez votre adresse : quelqu'un qui travaille sur cette machine l'obtient avec"))
       <code>reprise invite NAME</code></p>
       """
   }

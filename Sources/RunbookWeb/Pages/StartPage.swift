@@ -32,7 +32,7 @@ enum StartPage {
       others.isEmpty
       ? nil
       : """
-      <details><summary>\(words("Inputs of the whole site", "Paramètres de tout le site"))</summary>
+      <details><summary>\(words("Site-wide inputs", "Paramètres de tout le site"))</summary>
       \(others.map { field($0, given, words) })</details>
       """
     let forecast: Markup? = found.map {

@@ -69,7 +69,7 @@ struct AssistantTool {
       name: "show_run", description: "The steps of a run with every host's state and failure.",
       command: ["show", "--json"], parameters: [run], reachesHosts: true),
     AssistantTool(
-      name: "read_history", description: "What happened in a run, from its beginning.",
+      name: "read_history", description: "Show what happened in a run, from the start.",
       command: ["history", "--json"],
       parameters: [
         run,
@@ -77,7 +77,7 @@ struct AssistantTool {
         Parameter(name: "host", kind: .option, description: "Only this host."),
       ], reachesHosts: true, keepsEnd: true),
     AssistantTool(
-      name: "read_logs", description: "What the actions of a run printed.",
+      name: "read_logs", description: "Show the output of a run's actions.",
       command: ["logs", "--json"],
       parameters: [
         Parameter(name: "run", isRequired: true, description: run.description),

@@ -5,7 +5,7 @@ import RunbookSystem
 
 /// The arguments that `run` and `plan` share: the runbook, its inputs, and how to reach its hosts.
 struct ChosenRunbook: ParsableArguments {
-  @Argument(help: "A runbook of the runbooks directory, or a path that ends in .runbook.")
+  @Argument(help: "A runbook name, or a path ending in .runbook.")
   var name: String
   @OptionGroup var given: InputOptions
   @OptionGroup var limit: LimitOption

@@ -34,7 +34,7 @@ struct RunbookOptions: ParsableArguments {
   @Option(
     name: .customLong("runbooks"),
     help: ArgumentHelp(
-      "The directory of the runbooks (default: runbooks/ here or above, else those in reprise).",
+      "The runbook directory (default: runbooks/ here or above, else the built-in runbooks).",
       valueName: "dir"))
   var directoryOption: String?
 

@@ -7,19 +7,19 @@ import RunbookApp
 struct DrivingOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "How long a host that the run has reached is tried again, such as 30s or 5m; one that it has "
+      "How long to keep reconnecting to a host, such as 30s or 5m; a host that the run has "
         + "never reached is tried for 15s at most (default: 5m).", valueName: "duration"))
   var reconnectFor: String?
 
   @Option(
     help: ArgumentHelp(
-      "Bytes kept of each stream of an action, half from its beginning and half from its end, such "
+      "Bytes to keep per output stream of an action, half from the start and half from the end, such "
         + "as 64M, 1G or 0 for nothing.", valueName: "size"))
   var outputLimit: String = "64M"
 
   @Flag(
     help:
-      "Wait at a question for `reprise approve`, where nobody is at the terminal, instead of stopping."
+      "Without a terminal, wait for `reprise approve` at a question instead of stopping."
   )
   var waitForAnswers = false
 
@@ -64,6 +64,6 @@ struct DrivingOptions: ParsableArguments {
 
 /// `--yes`. Some commands that ask nothing accept and ignore it.
 struct ConsentOptions: ParsableArguments {
-  @Flag(name: .customLong("yes"), help: "Answer every question with yes.")
+  @Flag(name: .customLong("yes"), help: "Answer yes to every question.")
   var confirmsAll = false
 }

@@ -11,19 +11,19 @@ struct HostOptions: ParsableArguments {
   @Option(help: ArgumentHelp("A private key to log in with; may be repeated.", valueName: "key"))
   var identity: [String] = []
 
-  @Option(help: ArgumentHelp("Read instead of ~/.ssh/known_hosts.", valueName: "file"))
+  @Option(help: ArgumentHelp("Use this file instead of ~/.ssh/known_hosts.", valueName: "file"))
   var knownHosts: String?
 
-  @Option(help: ArgumentHelp("What speaks SSH: auto, libssh2 or openssh.", valueName: "t"))
+  @Option(help: ArgumentHelp("The SSH client: auto, libssh2 or openssh.", valueName: "t"))
   var transport: SSHImplementation = .auto
 
-  @Flag(help: "Record the key of a host that is met for the first time; never of a changed one.")
+  @Flag(help: "Accept and record the keys of new hosts; changed keys are still rejected.")
   var acceptNewHostKeys = false
 
   @Flag(help: "Ask once for the password that sudo needs for steps with `as`.")
   var askSudoPassword: Bool = false
 
-  @Flag(help: "Tell on standard error what goes to each host and comes from it, and when.")
+  @Flag(help: "Log each host's requests and responses to standard error, with timestamps.")
   var verbose = false
 
   var access: HostAccess { HostAccess(transport: transport, ssh: ssh, verbose: verbose) }

@@ -8,7 +8,7 @@ struct InputOptions: ParsableArguments {
     help: ArgumentHelp("A value for an input; may be repeated.", valueName: "name=value"))
   var inputs: [String] = []
 
-  @Option(help: ArgumentHelp("Instead of the inventory that it declares.", valueName: "file"))
+  @Option(help: ArgumentHelp("Override the declared inventory.", valueName: "file"))
   var inventory: String?
 
   func values() throws(CommandError) -> [String: String] {
@@ -20,7 +20,7 @@ struct InputOptions: ParsableArguments {
       let name = String(input[..<mark])
       let value = String(input[input.index(after: mark)...])
       if values.updateValue(value, forKey: name) != nil {
-        throw .usage("--input \(name) is given twice", help: "give it once")
+        throw .usage("--input \(name) is given twice", help: "pass it only once")
       }
     }
     return values

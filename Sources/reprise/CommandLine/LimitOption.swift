@@ -5,7 +5,7 @@ struct LimitOption: ParsableArguments {
   @Option(
     name: .customLong("limit"),
     help: ArgumentHelp(
-      "Only on these hosts; groups and lists with commas too, may be repeated.",
+      "Limit to these hosts or groups, comma-separated; may be repeated.",
       valueName: "host|group"))
   var given: [String] = []
 

@@ -42,12 +42,12 @@ extension SkipReason {
     let gap = "\(length) bytes\(name.map { " of " + $0 } ?? "") are missing here: "
     return switch self {
     case .limit: gap + "more was printed than --output-limit keeps"
-    case .unwanted: gap + "the runbook says that this step keeps nothing"
+    case .unwanted: gap + "the step has `keep nothing`"
     case .secretChanged: gap + "withheld, as a secret has changed since they were printed"
     case .lost where length == 0: "more was printed and is lost: the host's disk was full"
     case .lost: gap + "the host has lost them"
     case .stillWritten:
-      "something that the action started still holds its output open; what comes now is not kept"
+      "a background process still holds its output open; further output is not kept"
     }
   }
 }

@@ -37,7 +37,7 @@ enum OtherToolHints {
     mended += others.filter { $0.contains("=") }.flatMap { ["--input", $0] }
     if !hosts.isEmpty { mended += ["--limit", hosts.joined(separator: ",")] }
     return .usage(
-      "`reprise \(command)` takes one runbook, and not \(Words.list(others))",
+      "`reprise \(command)` takes one runbook, not \(Words.list(others))",
       help: (hosts.isEmpty ? "with a value for an input" : "only on some hosts")
         + ": `\(typed(mended))`")
   }

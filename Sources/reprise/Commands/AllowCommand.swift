@@ -8,11 +8,11 @@ struct AllowCommand: Command {
   static let configuration = CommandConfiguration(
     commandName: "allow", abstract: "Let assistants plan a runbook that you have read.",
     discussion: """
-      reprise allow restart-app    as its files are now: an edit takes it back
+      reprise allow restart-app    this version only: any edit revokes it
 
-      `reprise mcp` lets an assistant ask what a run would do. That runs the runbook's checks on its hosts, and the \
-      commands that give its secrets here, so it is done only for what a person has read. The assistant may \
-      choose the inputs.
+      `reprise mcp` lets an assistant ask what a run would do. That runs the runbook's checks on \
+      its hosts, and its secret commands locally, so it is limited to runbooks that a person has \
+      reviewed. The assistant may choose the inputs.
       """)
 
   @Argument(help: ArgumentHelp("Files, or names of runbooks.", valueName: "file"))
@@ -29,7 +29,7 @@ struct AllowCommand: Command {
       ).inventory
       let read = try AllowedRunbooks.allow(loaded.sources, inventory, as: file)
       Output.standard.write(
-        "Assistants may plan \(loaded.plan.name), as long as nobody changes "
+        "Assistants may plan \(loaded.plan.name) until someone changes "
           + Words.list(read.map(\.name), most: 12) + ".\n")
     }
     return .done

@@ -6,29 +6,29 @@ import RunbookSystem
 /// `reprise approve RUN STEP`
 struct ApproveCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "approve", abstract: "Answer a step that waits for a person.",
+    commandName: "approve", abstract: "Approve or deny a waiting step.",
     discussion: """
-      reprise approve 7f3c go-ahead           say yes to a run that waits in another terminal
-      reprise approve 7f3c go-ahead --deny    say no: the run stops there
+      reprise approve 7f3c go-ahead           approve a run waiting in another terminal
+      reprise approve 7f3c go-ahead --deny    deny: the run stops there
       reprise approve 7f3c go-ahead --comment "the backup is from 2 o'clock"
 
-      Where no process drives the run, the answer is kept in it: after a yes `reprise resume RUN` goes on, \
-      after a no it asks again.
+      If the run has no process, the answer is stored: `reprise resume RUN` continues after an \
+      approval and asks again after a denial.
       """)
 
   static let isOutputOnly = false
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
-  @Argument(help: "A step that asks a person: its name or its path.") var step: String
-  @Flag(help: "Say no.") var deny = false
-  @Option(help: ArgumentHelp("What is to stand beside it in the history.", valueName: "text"))
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String
+  @Argument(help: "The name or path of a `confirm` step.") var step: String
+  @Flag(help: "Deny instead of approving.") var deny = false
+  @Option(help: ArgumentHelp("A comment to record in the history.", valueName: "text"))
   var comment: String?
   @Flag(help: "One JSON object (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
     if comment?.count ?? 0 > Approval.longestComment {
-      throw ValidationError("a comment has \(Approval.longestComment) characters at most")
+      throw ValidationError("a comment is limited to \(Approval.longestComment) characters")
     }
   }
 
@@ -51,8 +51,8 @@ struct ApproveCommand: Command {
     case .tooLate: throw try await notAsked(summary, store)
     case .pending(let process):
       Output.error.write(
-        "Process \(process), which drives run \(summary.id), has not taken the answer yet.\n"
-          + "How it stands:  \(common.commands.show(summary.id))\n")
+        "Process \(process), which owns run \(summary.id), has not picked up the answer yet.\n"
+          + "To see its status:  \(common.commands.show(summary.id))\n")
       return .stopped
     }
   }
@@ -70,15 +70,15 @@ struct ApproveCommand: Command {
     let meant = name.fitting(waiting.map { TaskID($0) }).map(\.step)
     guard let asked = questions.first(where: { $0.step == meant.first }) else {
       throw .usage(
-        "`\(step)` of run \(summary.id) does not wait for an answer",
+        "`\(step)` of run \(summary.id) is not waiting for an answer",
         help: waiting.isEmpty
-          ? "no step of it does; how it stands: `\(common.commands.show(summary.id))`"
+          ? "no step is waiting; to see its status: `\(common.commands.show(summary.id))`"
           : "waiting: " + Words.list(waiting, most: 8))
     }
     guard meant.count == 1 else {
       throw .usage(
         "several steps of run \(summary.id) are called `\(step)`",
-        help: "say which: " + Words.list(meant, most: 8))
+        help: "specify one: " + Words.list(meant, most: 8))
     }
     return asked.instance
   }
@@ -89,8 +89,8 @@ struct ApproveCommand: Command {
   ) async throws -> CommandError {
     _ = try question(try await store.find(run), try await store.state(of: summary.id))
     return .usage(
-      "`\(step)` of run \(summary.id) did not wait for an answer when it was given",
-      help: "how it stands: `\(common.commands.show(summary.id))`")
+      "`\(step)` of run \(summary.id) was no longer waiting for an answer",
+      help: "to see its status: `\(common.commands.show(summary.id))`")
   }
 
   /// Says how to continue after an answer to a run that no process drives.
@@ -99,12 +99,12 @@ struct ApproveCommand: Command {
   ) async throws -> ExitStatus {
     write(summary.id, asked.path)
     if case .stopped(.queued) = try await store.summary(of: summary.id).state {
-      (json ? Output.error : .standard).write("A standby goes on with run \(summary.id).\n")
+      (json ? Output.error : .standard).write("A standby will resume run \(summary.id).\n")
       return .done
     }
     let lines = Line(
-      "No process drives run \(summary.id): "
-        + (deny ? "your no is kept. To undo what it changed:  " : "your yes is kept. To go on:  ")
+      "No process is executing run \(summary.id): "
+        + (deny ? "your denial is recorded. To undo what it changed:  " : "your approval is recorded. To continue:  ")
     ).ending(
       with: deny
         ? common.commands.rollback(summary.id)

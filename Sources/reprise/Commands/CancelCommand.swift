@@ -6,19 +6,19 @@ import RunbookSystem
 /// `reprise cancel RUN`
 struct CancelCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "cancel", abstract: "End a run and what it has at work on its hosts.",
+    commandName: "cancel", abstract: "Cancel a run and stop its running actions.",
     discussion: """
-      reprise cancel 7f3c                               stop what it does on its hosts now
+      reprise cancel 7f3c                               stop its actions now
       reprise cancel 7f3c && reprise rollback 7f3c      and undo what it did
 
-      Actions get SIGTERM, and ten seconds later SIGKILL. What the run changed stays: `reprise \
-      resume` goes on all the same, `reprise rollback` undoes it. Ends with 0 once the run is \
-      cancelled, and with 75 where the process that drives it has not answered within a minute.
+      Actions get SIGTERM, and ten seconds later SIGKILL. The run's changes remain: `reprise \
+      resume` can still continue it, and `reprise rollback` undoes it. Exits with 0 once the run \
+      is cancelled, or 75 if its process does not respond within a minute.
       """)
 
   static let isOutputOnly = false
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String
   @Flag(help: "One JSON object with the state of the run (\(Documents.json)).") var json = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
@@ -81,7 +81,7 @@ struct CancelCommand: Command {
     } else {
       var line = Line()
       line.append(run.shown.glyph)
-      line.append(" Run \(run.id) had ended already (\(run.word)): nothing of it is at work.")
+      line.append(" Run \(run.id) had already ended (\(run.word)): nothing is running.")
       Output.standard.write([line].rendered(common.style))
     }
     return .done
@@ -102,8 +102,8 @@ struct CancelCommand: Command {
   ) async throws -> ExitStatus {
     if json { Output.standard.write(RunsTable.json(try await store.find(run)) + "\n") }
     Output.error.write(
-      "Run \(run) is asked to end; process \(process), which drives it, has not done so yet.\n"
-        + "How it stands:  \(commands.show(run))\n")
+      "Cancellation of run \(run) was requested; process \(process) has not responded yet.\n"
+        + "To see its status:  \(commands.show(run))\n")
     return .stopped
   }
 

@@ -6,25 +6,25 @@ import RunbookSystem
 /// `reprise check FILE…`
 struct CheckCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "check", abstract: "Find every mistake before anything runs.",
+    commandName: "check", abstract: "Check runbooks for errors without running them.",
     discussion: """
       reprise check runbooks/hello.runbook
-      reprise check                              every runbook of the directory
+      reprise check                              every runbook in the directory
       reprise check && reprise format --check    before a commit
       reprise check - <hello.runbook             as if it were in the directory
-      reprise check --explain R109               more about a kind of mistake
+      reprise check --explain R109               explain a diagnostic code
 
-      Nothing of a runbook is run. Its shell code is parsed by the shells of this machine, and \
-      shellcheck's findings are shown as warnings where that is installed.
+      No runbook code is run. Shell code is parsed by the local shells. If shellcheck is \
+      installed, its findings are shown as warnings.
       """)
 
   @Argument(
     help: ArgumentHelp("Files, names of runbooks, or - for standard input.", valueName: "file"))
   var files: [String] = []
-  @Option(help: ArgumentHelp("Instead of the declared inventory.", valueName: "file"))
+  @Option(help: ArgumentHelp("Override the declared inventory.", valueName: "file"))
   var inventory: String?
-  @Flag(help: "One JSON object for each mistake (\(Documents.json)).") var json = false
-  @Option(help: ArgumentHelp("Tell more about a code, such as R109.", valueName: "code"))
+  @Flag(help: "One JSON object per diagnostic (\(Documents.json)).") var json = false
+  @Option(help: ArgumentHelp("Explain a diagnostic code, such as R109.", valueName: "code"))
   var explain: String?
   @OptionGroup var place: RunbookOptions
   @OptionGroup var common: CommonOptions
@@ -34,7 +34,7 @@ struct CheckCommand: Command {
     let names = files.isEmpty ? RunbookDirectory(path: place.directory).names : files
     if names.isEmpty {
       throw .usage(
-        "there are no runbooks in \(place.directory)", help: "--runbooks DIR says where they are")
+        "there are no runbooks in \(place.directory)", help: "pass their directory with --runbooks DIR")
     }
     var status = ExitStatus.done
     var unread: [(inventory: String, reason: String, files: [String])] = []
@@ -93,15 +93,15 @@ struct CheckCommand: Command {
       } catch {
         if case .late = error {
           Output.error.write(
-            "\(program) took longer than 30 s: some code was not looked at by it\n")
+            "\(program) took longer than 30 s: some code was not checked\n")
         }
         return nil
       }
     }
     if unchecked > 0 {
       Output.error.write(
-        "shellcheck did not look at \(unchecked >> 10) KiB of code: so much at once takes it too "
-          + "long. `reprise check FILE` looks at less\n")
+        "shellcheck skipped \(unchecked >> 10) KiB of code: checking that much at once takes too "
+          + "long. Use `reprise check FILE` for one file at a time\n")
     }
     return found
   }
@@ -110,11 +110,11 @@ struct CheckCommand: Command {
     guard let code = DiagnosticCode.named(text) else {
       let known = DiagnosticCode.allCases.map(\.rawValue)
       throw .usage(
-        "no kind of mistake has the code `\(text)`",
+        "unknown diagnostic code `\(text)`",
         help: Suggestion.nearest(to: text.uppercased(), among: known).map {
           "did you mean `\($0)`?"
         }
-          ?? "a code is what stands in brackets, such as R109 in error[R109]")
+          ?? "the code is the part in brackets, such as R109 in error[R109]")
     }
     Output.standard.write(code.rawValue + "\n\n" + Words.wrapped(code.explanation) + "\n")
     return .done
@@ -142,7 +142,7 @@ struct CheckCommand: Command {
     if diagnostics.isEmpty {
       var line = Line()
       line.append(ShownState.done.glyph)
-      line.append(" \(file): no mistakes")
+      line.append(" \(file): no errors")
       Output.standard.write([line].rendered(common.style))
     } else {
       Output.standard.write(

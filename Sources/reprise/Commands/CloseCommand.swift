@@ -6,22 +6,22 @@ import RunbookSystem
 /// `reprise close RUN`
 struct CloseCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "close", abstract: "End a run for good: nothing resumes it any more.",
+    commandName: "close", abstract: "Close a run permanently and release its locks.",
     discussion: """
-      reprise close 7f3c            nobody goes on with it: give its locks back
-      reprise close restart-app     the latest run of that runbook that has not ended
+      reprise close 7f3c            abandon it and release its locks
+      reprise close restart-app     the latest unfinished run of that runbook
 
-      For a run that nobody will go on with. What it still has at work is ended, its locks are \
-      released and what it keeps on its hosts is removed. Hosts that can't be reached are named; \
-      `reprise gc` sees to them later. What it changed stays, and `reprise rollback` can still undo \
-      it. History says who closed it.
+      Use this for a run that will never be resumed. It stops running actions, releases locks and \
+      removes the run's state from its hosts. Unreachable hosts are listed; `reprise gc` cleans \
+      them up later. The run's changes remain, and `reprise rollback` can still undo them. The \
+      history records who closed it.
       """)
 
   static let isOutputOnly = false
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String
   @Flag(help: "One JSON object with the state of the run (\(Documents.json)).") var json = false
-  @Flag(help: "The copy of the run that went on elsewhere is lost.") var copyIsLost = false
+  @Flag(help: "Close a run that was copied elsewhere, if that copy is lost.") var copyIsLost = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
   @OptionGroup(visibility: .hidden) var consent: ConsentOptions
@@ -57,7 +57,7 @@ struct CloseCommand: Command {
     } else if wasOver {
       var line = Line()
       line.append(run.shown.glyph)
-      line.append(" Run \(run.id) had ended already (\(run.word)): nothing resumes it.")
+      line.append(" Run \(run.id) had already ended (\(run.word)): it can't be resumed.")
       Output.standard.write([line].rendered(common.style))
     }
     return .done

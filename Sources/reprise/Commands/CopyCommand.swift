@@ -9,17 +9,17 @@ struct CopyCommand: Command {
     commandName: "copy", abstract: "Copy a run to another state.",
     discussion: """
       reprise copy 7f3c --to /var/lib/reprise                 before its database is repaired
-      reprise copy 7f3c --to postgres://reprise@db/reprise    to where others can go on with it
+      reprise copy 7f3c --to postgres://reprise@db/reprise    so that others can resume it
 
-      Everything of the run goes with it: events, output, its hashes. The run goes on there; here it \
-      only says where it is now. It can be copied back.
+      Copies the run's events, output and hashes. The run continues at the destination, and the \
+      original points there. It can be copied back.
       """)
 
   static let isOutputOnly = false
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String
   @Option(help: ArgumentHelp("A directory, or postgres://…", valueName: "state")) var to: String
-  @Flag(help: "Its machine is lost, although a state that can't be written still names it.")
+  @Flag(help: "Copy a run whose machine is lost, even if a read-only state lists it as the owner.")
   var ownerIsGone = false
   @OptionGroup var common: CommonOptions
 
@@ -42,14 +42,14 @@ struct CopyCommand: Command {
     }
     if !isTold, !summary.isOver {
       Output.error.write(
-        "\(common.location.shownState) can't be written: it does not say that the run goes on elsewhere. "
-          + "Go on with it in one place only.\n")
+        "\(common.location.shownState) can't be written: it does not record that the run has moved. "
+          + "Resume it in one place only.\n")
     }
     let lead = "Run \(summary.id) is in \(place) now. "
     let lines =
       summary.isOver
       ? Line(lead + "To see it:  ").ending(with: there.show(summary.id))
-      : Line(lead + "To go on with it there:  ").ending(with: there.resume(summary.id))
+      : Line(lead + "To continue there:  ").ending(with: there.resume(summary.id))
     Output.standard.write(lines.rendered(common.style))
     return .done
   }

@@ -6,19 +6,19 @@ import RunbookSystem
 /// `reprise doctor`
 struct DoctorCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "doctor", abstract: "What this machine has, and whether the state is whole.",
+    commandName: "doctor", abstract: "Check this machine's setup and the state's integrity.",
     discussion: """
       reprise doctor
       reprise doctor --state /var/lib/reprise
-      reprise doctor --head 9f86d0…           is the run of that report still what it was then?
+      reprise doctor --head 9f86d0…           verify a run against its report
 
-      Nothing is changed and no host is asked. Ends with 73 where the state is damaged (every event \
-      of every run is read and compared with its hash), with 1 where something else is missing that \
-      runs need. The hashes find accidents, not forgers: who can write in the state can make new \
-      ones. Only a head that was noted elsewhere, from a report, finds those.
+      Changes nothing and contacts no host. Every event of every run is verified against its hash. \
+      Exits with 73 if the state is damaged, or 1 if something else that runs need is missing. \
+      Hashes detect corruption, not tampering: anyone who can write to the state can recompute \
+      them. To detect tampering, pass a chain head from a report kept elsewhere.
       """)
 
-  @Flag(help: "One JSON object a finding (\(Documents.json)).") var json = false
+  @Flag(help: "One JSON object per finding (\(Documents.json)).") var json = false
   @Option(help: NotedHead.help) var head: NotedHead?
   @OptionGroup var common: CommonOptions
 
@@ -43,7 +43,7 @@ struct DoctorCommand: Command {
     return Finding(
       area: .runbooks, grade: count == 0 ? .note : .good,
       text: "\(Words.count(count, "runbook")) in \(Path.whole(directory.path))",
-      help: count == 0 ? "cd to where runbooks/ is, or write one: reprise new NAME" : nil)
+      help: count == 0 ? "change to the directory that contains runbooks/, or write one: reprise new NAME" : nil)
   }
 
   @MainActor private func write(_ finding: Finding) {

@@ -6,21 +6,21 @@ import RunbookSystem
 /// `reprise format FILE…`
 struct FormatCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "format", abstract: "Write runbooks the one way that everybody writes them.",
+    commandName: "format", abstract: "Format runbooks in the standard style.",
     discussion: """
       reprise format runbooks/hello.runbook
       reprise format                             every runbook, part and test, and the site's
-      reprise format --check                     change nothing; 1 where something would change
+      reprise format --check                     only check; exit 1 if a file would change
       cat hello.runbook | reprise format -
 
-      Code and comments keep every byte but their indentation; what a runbook does never changes.
+      Embedded code and comments are only reindented; a runbook's behaviour never changes.
       """)
 
   static let isOutputOnly = false
 
   @Argument(help: ArgumentHelp("Files, or - for standard input.", valueName: "file"))
   var files: [String] = []
-  @Flag(help: "Only name the files that would change.") var check = false
+  @Flag(help: "Only list the files that would change.") var check = false
   @OptionGroup var place: RunbookOptions
   @OptionGroup var common: CommonOptions
 

@@ -6,29 +6,29 @@ import RunbookSystem
 /// `reprise gc`
 struct GcCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "gc", abstract: "Remove what ended runs left on their hosts.",
+    commandName: "gc", abstract: "Remove what finished runs left on their hosts.",
     discussion: """
       reprise gc --dry-run          what would be removed, host by host
       reprise gc
       reprise gc --older-than 30    old versions of files too, after 30 days
 
-      Every host that a run of the state knows is visited, and this machine. The state directory of \
-      a run that is done or rolled back is removed. Kept are those of runs that can still be \
-      resumed, and those of runs that this state does not know: they belong to another one.
+      Visits this machine and every host used by a stored run, and removes the state directories \
+      of completed and rolled-back runs. Directories of resumable runs, and of runs that belong to \
+      another state, are kept.
 
-      The old versions of files that `write` and `upload` replaced are kept for a rollback, also of a \
-      run that is done, until the run is closed or they are older than asked. What a `stash` moved \
-      aside is kept: see `reprise stash`.
+      Backups of files replaced by `write` and `upload` are kept for rollback, even after success, \
+      until the run is closed or they exceed --older-than. What a `stash` moved aside is kept: see \
+      `reprise stash`.
       """)
 
   static let isOutputOnly = false
 
-  @Flag(help: "Only tell.") var dryRun = false
+  @Flag(help: "Only show what would be removed.") var dryRun = false
   @Option(
     help: ArgumentHelp(
-      "Remove old versions of files that are kept for so many days.", valueName: "days"))
+      "Remove old versions of files after this many days.", valueName: "days"))
   var olderThan: Int?
-  @Flag(help: "One JSON object a directory or file (\(Documents.json)).") var json = false
+  @Flag(help: "One JSON object per directory or file (\(Documents.json)).") var json = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup(visibility: .hidden) var driving: DrivingOptions
   @OptionGroup(visibility: .hidden) var consent: ConsentOptions
@@ -68,13 +68,13 @@ struct GcCommand: Command {
       if !dryRun, !ended.isEmpty { try await RemoteState.remove(ended.map(\.path), host) }
       write(place?.name, ended, dryRun ? "would remove" : "removed", .done)
       write(place?.name, kept, "kept, can be resumed:", .toCome)
-      write(place?.name, foreign, "kept, of no run of this state:", .toCome)
+      write(place?.name, foreign, "kept, belongs to another state:", .toCome)
       if !(ended + kept + foreign).isEmpty { isTold = true }
       for user in users.sorted(by: { ($0 ?? "") < ($1 ?? "") })
       where try await tidyFiles(of: user, place, host, known, store) { isTold = true }
     }
     if !isTold, status == .done, !json {
-      Output.standard.write("Nothing is left of runs: neither here nor on their hosts.\n")
+      Output.standard.write("Nothing to clean up, locally or on the hosts.\n")
     }
     return status
   }

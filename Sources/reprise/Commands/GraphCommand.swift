@@ -11,17 +11,17 @@ enum GraphFormat: String, ExpressibleByArgument, CaseIterable {
 /// `reprise graph NAME`
 struct GraphCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "graph", abstract: "Draw the steps of a runbook and what comes after what.",
+    commandName: "graph", abstract: "Draw a runbook's steps and their dependencies.",
     discussion: """
       reprise graph hello                              indented, for a screen
       reprise graph hello --format mermaid             for a wiki
       reprise graph hello --format svg -o hello.svg    drawn by Graphviz's dot
 
-      An arrow says that a step begins after another one has ended well; a dashed one leads to the \
+      An arrow means that a step starts after another has succeeded; a dashed one leads to the \
       next alternative of a `first of`.
       """)
 
-  @Argument(help: "A runbook of the runbooks directory, or a path that ends in .runbook.")
+  @Argument(help: "A runbook name, or a path ending in .runbook.")
   var name: String
   @Option(help: ArgumentHelp("tree, dot, mermaid or svg.", valueName: "format"))
   var format: GraphFormat = .tree

@@ -7,19 +7,19 @@ import RunbookSystem
 /// `reprise history [RUN]`
 struct HistoryCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "history", abstract: "What happened in a run, from its beginning.",
+    commandName: "history", abstract: "Show what happened in a run, from the start.",
     discussion: """
-      reprise history                        of the run that was worked on last
+      reprise history                        of the most recently active run
       reprise history hello --step greet     of the latest run of hello, one step
-      reprise history 7f3c --events --json   every event as it stands in the journal
+      reprise history 7f3c --events --json   the raw journal events
       """)
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String?
   @Option(help: ArgumentHelp("Only this step, by its name or path.", valueName: "step"))
   var step: String?
   @Option(help: ArgumentHelp("Only this host.", valueName: "host")) var host: String?
   @Flag(help: "Every event of the journal.") var events = false
-  @Flag(help: "One JSON object a line (\(Documents.json)).") var json = false
+  @Flag(help: "One JSON object per line (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
@@ -43,9 +43,9 @@ struct HistoryCommand: Command {
     let hosts = state.binding.hosts.map(\.name) + state.hosts.keys.compactMap { $0 }
     if let host, !hosts.contains(host) {
       throw .usage(
-        "run \(state.runID) knows no host `\(host)`",
+        "run \(state.runID) has no host `\(host)`",
         help: Suggestion.nearest(to: host, among: hosts).map { "did you mean `\($0)`?" }
-          ?? (hosts.isEmpty ? "it has no hosts" : "it knows " + Words.list(hosts, most: 8)))
+          ?? (hosts.isEmpty ? "it has no hosts" : "its hosts are " + Words.list(hosts, most: 8)))
     }
   }
 

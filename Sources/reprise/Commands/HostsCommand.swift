@@ -14,7 +14,7 @@ struct HostsCommand: Command {
       No host is contacted. A user or port shown as - is left to your SSH configuration.
       """)
 
-  @Argument(help: "A runbook of the runbooks directory, or a path that ends in .runbook.")
+  @Argument(help: "A runbook name, or a path ending in .runbook.")
   var name: String
   @Flag(help: "One JSON object per group (\(Documents.json)).") var json: Bool = false
   @OptionGroup var given: InputOptions

@@ -6,28 +6,28 @@ import RunbookSystem
 /// `reprise invite NAME`
 struct InviteCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "invite", abstract: "Let somebody see runs in a browser, and answer there.",
+    commandName: "invite", abstract: "Invite someone to view and approve runs in a browser.",
     discussion: """
-      reprise invite ada                 prints an address for ada; what she answers bears her name
-      reprise invite audit --read-only   may look, and nothing else
-      reprise invite ada --remove        her address lets nobody in any more
+      reprise invite ada                 print a link that signs ada in
+      reprise invite audit --read-only   view only
+      reprise invite ada --remove        revoke her link
       reprise invite                     who is invited
 
-      The address is as good as a password: send it to that person alone. `reprise serve` must run.
+      Treat the link like a password: send it only to that person. `reprise serve` must be running.
       """)
 
-  @Argument(help: "A person, as history is to name them.") var name: String?
-  @Flag(help: "They may look, not answer.") var readOnly = false
-  @Flag(help: "Let a read-only guest answer and start runs, with a new address.")
+  @Argument(help: "The person's name, as recorded in the history.") var name: String?
+  @Flag(help: "Allow viewing only.") var readOnly = false
+  @Flag(help: "Let a read-only guest answer and start runs, with a new link.")
   var readWrite = false
-  @Flag(help: "Let them in no more.") var remove = false
+  @Flag(help: "Revoke the invitation.") var remove = false
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
     if readOnly, readWrite { throw ValidationError("use --read-only or --read-write, not both") }
     guard let name else { return }
     guard (1...64).contains(name.count), name == Printable.text(name) else {
-      throw ValidationError("a name has 1 to 64 characters, none of them a control character")
+      throw ValidationError("a name must have 1 to 64 characters and no control characters")
     }
   }
 
@@ -36,14 +36,14 @@ struct InviteCommand: Command {
     var invitations = try Invitations(state: common.location.state)
     guard let name else {
       for guest in invitations.guests {
-        Output.standard.write("\(guest.name)\(guest.mayWrite ? "" : "  may only look")\n")
+        Output.standard.write("\(guest.name)\(guest.mayWrite ? "" : "  read-only")\n")
       }
       return .done
     }
     if remove {
       guard invitations.guests.contains(where: { $0.name == name }) else {
         throw CommandError.usage(
-          "nobody is invited as `\(name)`", help: "`reprise invite` lists them")
+          "there is no invitation for `\(name)`", help: "`reprise invite` lists them")
       }
       invitations.remove(name)
       try invitations.save()

@@ -6,22 +6,22 @@ import RunbookSystem
 /// `reprise logs RUN [STEP[@HOST]]`
 struct LogsCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "logs", abstract: "What the actions of a run printed.",
+    commandName: "logs", abstract: "Show the output of a run's actions.",
     discussion: """
       reprise logs 7f3c                    everything, each line with its task
       reprise logs 7f3c install@db-1       one task: its standard output and standard error byte \
       for byte, on the same two streams (on a terminal, control characters are shown)
-      reprise logs 7f3c --follow           go on until the run ends or stops
+      reprise logs 7f3c --follow           follow until the run ends or stops
       reprise logs 7f3c --json | jq -j 'select(.stream == "error").text'
       """)
 
   @Argument(
-    help: "A run's id, the beginning of one, or a runbook's name; without it the last one.")
+    help: "A run id, id prefix or runbook name (default: the most recent run).")
   var run: String?
   @Argument(help: ArgumentHelp("A task: STEP, STEP@HOST or STEP@HOST#BATCH.", valueName: "task"))
   var task: String?
-  @Flag(name: .shortAndLong, help: "Wait for more while the run is driven.") var follow = false
-  @Flag(help: "One JSON object a piece of output (\(Documents.json)).") var json = false
+  @Flag(name: .shortAndLong, help: "Keep printing output while the run is active.") var follow = false
+  @Flag(help: "One JSON object per piece of output (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {

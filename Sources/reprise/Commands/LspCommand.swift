@@ -5,12 +5,12 @@ import RunbookApp
 /// `reprise lsp`
 struct LspCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "lsp", abstract: "Help an editor while somebody writes a runbook.",
+    commandName: "lsp", abstract: "Start the language server for editors.",
     discussion: """
-      reprise lsp                  an editor starts it, and speaks the Language Server Protocol with it
+      reprise lsp                  started by an editor (Language Server Protocol)
 
-      Mistakes while one types, completion, documentation, definitions, renaming, formatting. The \
-      guide's page on editors has the lines for Vim, Neovim and VS Code.
+      Provides diagnostics, completion, documentation, go to definition, rename and formatting. \
+      The editor guide covers setup for Vim, Neovim and VS Code.
       """)
 
   /// Accepted and ignored: editors pass it to every language server.

@@ -8,11 +8,10 @@ struct McpCommand: Command {
   static let configuration = CommandConfiguration(
     commandName: "mcp", abstract: "Let an assistant read runs, check and plan runbooks.",
     discussion: """
-      reprise mcp                  an assistant starts it, and speaks the Model Context Protocol with it
+      reprise mcp                  started by an assistant (Model Context Protocol)
 
-      It reads runs, their history and what their actions printed, finds mistakes in runbooks, plans those that \
-      `reprise allow` names, and proposes commands. It starts nothing that changes a host, and answers no \
-      question of a run: people do that.
+      The assistant can read runs, history and logs, check runbooks, plan those permitted by \
+      `reprise allow`, and propose commands. It can't change a host or approve a step.
       """)
 
   @OptionGroup var place: RunbookOptions

@@ -7,31 +7,31 @@ import RunbookSystem
 /// `reprise new NAME`
 struct NewCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "new", abstract: "Write a runbook, also from commands just typed.",
+    commandName: "new", abstract: "Create a runbook, optionally from shell history.",
     discussion: """
-      reprise new restart-app                            asks what is to be done, and where
-      fc -ln -20 | reprise new restart-app --from -      makes steps of the last 20 commands
-      reprise new restart-app --from notes.sh --on db    of those in a file, on the group db
+      reprise new restart-app                            prompts for commands and hosts
+      fc -ln -20 | reprise new restart-app --from -      from the last 20 commands
+      reprise new restart-app --from notes.sh --on db    from a file, on the group db
 
-      It asks how one sees that a command worked and how it is undone. Enter leaves that open, Ctrl-D \
-      ends the questions. Without a terminal, or with --yes, it asks nothing. What is left open stands \
-      in the runbook as that, and is told.
+      Prompts for each command's check and rollback. Enter skips a question and Ctrl-D skips the \
+      rest. Without a terminal, or with --yes, there are no prompts. Gaps are marked in the \
+      runbook and listed at the end.
 
-      What needs somebody at a terminal, such as an editor, becomes a step that asks whether it is \
-      done. Values that look like passwords are not written down: the runbook asks for them. Look \
-      through it before you share it.
+      An interactive command, such as an editor, becomes a manual step with a confirmation. Values \
+      that look like passwords are not saved: the runbook prompts for them. Review it before you \
+      share it.
       """)
 
   static let isOutputOnly = false
 
   @Argument(help: "Lower-case letters, digits and `-`; or a path that ends in .runbook.")
   var name: String
-  @Option(help: ArgumentHelp("Commands to make steps of; - is standard input.", valueName: "file"))
+  @Option(help: ArgumentHelp("Commands to turn into steps; - is standard input.", valueName: "file"))
   var from: String?
   @Option(
     help: ArgumentHelp("A group or hosts of the inventory, or all.", valueName: "hosts"))
   var on: String?
-  @Flag(name: .customLong("yes"), help: "Ask nothing.") var asksNothing = false
+  @Flag(name: .customLong("yes"), help: "Don't prompt.") var asksNothing = false
   @OptionGroup var place: RunbookOptions
   @OptionGroup var common: CommonOptions
 
@@ -68,7 +68,7 @@ struct NewCommand: Command {
         throw .output(reason: "\(directory.path): " + String(cString: strerror(errno)))
       }
       Output.error.write(
-        "\(directory.path) is new; what runs from it is kept in state/ beside it.\n")
+        "\(directory.path) was created; its runs are stored in state/ beside it.\n")
     }
     try TextFile.create(text, at: file)
     tell(draft, file, known, isExample: typed == nil)
@@ -85,19 +85,19 @@ struct NewCommand: Command {
     guard own == fitting, own.first?.isLetter ?? false, own != "site" else {
       throw .usage(
         "a runbook can't be called `\(own)`",
-        help: "write lower-case letters, digits and `-`"
+        help: "use lower-case letters, digits and `-`"
           + (fitting.first?.isLetter ?? false && fitting != own ? ", such as `\(fitting)`" : ""))
     }
     let around = place.directory == BuiltInRunbooks.directory ? "runbooks" : place.directory
     let file = isPath ? name : Path.join(around, own + ".runbook")
     if TextFile.exists(file) {
-      throw .usage("\(file) is there already", help: "edit it, or choose another name")
+      throw .usage("\(file) already exists", help: "edit it, or choose another name")
     }
     return (RunbookDirectory(of: file), file)
   }
 
   private static let nothing = CommandError.usage(
-    "there are no commands to make steps of",
+    "there are no commands to turn into steps",
     help: "the last 20 of this shell: `fc -ln -20 | reprise new NAME --from -`")
 
   private func commands(of source: String) throws(CommandError) -> CommandList {
@@ -123,10 +123,10 @@ struct NewCommand: Command {
   /// Asks for commands one by one; nil if none is given.
   private func asked(_ person: inout Questions?) -> [String]? {
     var commands: [String] = []
-    var question = "What is to be done? A command, as you would type it."
+    var question = "What should it do? Type a command."
     while commands.count < CommandList.limit, let command = person?.ask(question) {
       commands.append(command)
-      question = "The next one? Enter: that is all."
+      question = "Next command? Enter to finish."
     }
     return commands.isEmpty ? nil : commands
   }
@@ -140,7 +140,7 @@ struct NewCommand: Command {
       person?.say("\(index + 1)  ".leftPadded(to: 5) + Printable.text(secrets.hide(in: command)))
     }
     if commands.count == 1 { return all }
-    while let answer = person?.ask("Which of them belong in it? Such as 3-7 9; Enter takes all.") {
+    while let answer = person?.ask("Which commands should it include? For example 3-7 9; Enter for all.") {
       let numbers = answer.split { " ,".contains($0) }.map { part -> ClosedRange<Int>? in
         let ends = part.split(separator: "-", omittingEmptySubsequences: false).map { Int($0) }
         guard let first = ends.first ?? nil, let last = ends.last ?? nil, ends.count < 3,
@@ -162,7 +162,7 @@ struct NewCommand: Command {
     if let on { return try known.selection(on) }
     if known.hosts.isEmpty { return nil }
     while let answer = person?.ask(
-      "On which hosts is that done? \(known.list); Enter: on this machine.")
+      "On which hosts? \(known.list); Enter: on this machine.")
     {
       do throws(CommandError) {
         return try known.selection(answer)
@@ -181,8 +181,8 @@ struct NewCommand: Command {
     guard person != nil else { return }
     person?.say("\n" + Printable.text(draft.steps[index].command))
     let questions: [(WritableKeyPath<DraftedRunbook.Step, String?>, String)] = [
-      (\.check, "How does one see that it worked? A command; Enter: it ends without an error."),
-      (\.undo, "How is it undone? A command; Enter: not known yet."),
+      (\.check, "Which command checks that it worked? Enter to rely on its exit status."),
+      (\.undo, "Which command undoes it? Enter to skip."),
     ]
     for (field, question) in questions {
       while let answer = person?.ask(question) {
@@ -204,24 +204,24 @@ struct NewCommand: Command {
       "reprise run " + (isFound ? name : Commands.quoted(file))
       + (draft.needsStart ? " --input \(TypedShell.startInput)=DIR" : "")
     Output.standard.write(
-      "\(file) has \(Words.count(draft.steps.count, "step")). Read it, then:  \(run)\n")
+      "\(file) has \(Words.count(draft.steps.count, "step")). Review it, then:  \(run)\n")
     var open: [String] = []
-    if isExample { open.append("what is to be done: its only step is an example") }
+    if isExample { open.append("what it should do: its only step is an example") }
     let steps = draft.steps.filter { $0.kind == .changes }
     let names = { (steps: [DraftedRunbook.Step]) in Words.list(steps.map(\.name)) }
     let unchecked = steps.filter { $0.check == nil }
     if !unchecked.isEmpty {
-      open.append("how one sees that it worked (`check`): " + names(unchecked))
+      open.append("how to verify it (`check`): " + names(unchecked))
     }
     let undone = steps.filter { $0.undo == nil }
-    if !undone.isEmpty { open.append("how it is undone (`rollback`): " + names(undone)) }
+    if !undone.isEmpty { open.append("how to undo it (`rollback`): " + names(undone)) }
     if !draft.foreignVariables.isEmpty {
       open.append(
-        "what only your shell knows, as \(Words.list(draft.foreignVariables.map { "$" + $0 })): set it in the "
-          + "step, or make an `input` of it")
+        "what is defined only in your shell, such as \(Words.list(draft.foreignVariables.map { "$" + $0 })): set it in the "
+          + "step, or make it an `input`")
     }
     let byHand = draft.steps.filter { $0.isByHand }
-    if !byHand.isEmpty { open.append("what is done by hand, and asked about: " + names(byHand)) }
+    if !byHand.isEmpty { open.append("manual steps that ask for confirmation: " + names(byHand)) }
     for step in byHand {
       let words = step.command.split(separator: " ")
       guard words.count == 2, words[0] == "ssh" else { continue }
@@ -237,7 +237,7 @@ struct NewCommand: Command {
     let remote = draft.steps.filter { !$0.isByHand && $0.command.hasPrefix("ssh ") }
     if !remote.isEmpty {
       open.append(
-        "what calls `ssh` from here: \(names(remote)). Write its host into the inventory, then the step with "
+        "what calls `ssh` from here: \(names(remote)). Add its host to the inventory, then write the step with "
           + "`on` and without `ssh`")
     }
     if !open.isEmpty {
@@ -247,10 +247,10 @@ struct NewCommand: Command {
       let inventory = Path.join(Path.directory(of: file), "servers.tsv")
       Output.error.write(
         """
-        It works on this machine. For others, write them to \(inventory), with tabs:
+        It runs on this machine. To use other hosts, list them in \(inventory), tab-separated:
           name    address
           web-1   10.0.0.11
-        and begin a runbook with `reprise new NAME --on all`.
+        and create a runbook with `reprise new NAME --on all`.
 
         """)
     }

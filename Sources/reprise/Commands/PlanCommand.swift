@@ -7,21 +7,22 @@ import RunbookSystem
 /// `reprise plan NAME`
 struct PlanCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "plan", abstract: "What a run would do, host by host; nothing is changed.",
+    commandName: "plan", abstract: "Preview a run on each host without changing anything.",
     discussion: """
       reprise plan precheck --inventory runbooks/servers.tsv
       reprise plan hello --json | jq 'select(.verdict == "wouldRun")'
 
-      Every host that has a task is connected to, and asked what only looks: `require`, `unless`, and the checks of steps without an \
-      action. Of a `write` or `upload` it is shown, line by line, what would change in the file as it is now, with secrets masked. What depends on a step that would run first is said to be unknown, never guessed. \
-      For that the code of these checks, and code that makes the content of files, runs on the hosts, and the commands that give secrets run here: \
-      plan only what somebody has read. `reprise check` and `reprise graph` run nothing of a runbook. \
-      Ends with 1 where a run would stop at a check that does not hold now, and with 69 where a host \
-      can't be reached.
+      Connects to every host that has a task and runs only read-only code: `require`, `unless`, \
+      and the checks of steps without an action. For `write` and `upload` it shows a diff, with \
+      secrets masked. Anything that depends on an earlier action is reported as unknown, never \
+      guessed. Checks and code that generates file content do run on the hosts, and secret \
+      commands run locally, so plan only runbooks that have been reviewed. `reprise check` and \
+      `reprise graph` run no runbook code. Exits with 1 if a run would stop at a failing check, or \
+      69 if a host can't be reached.
       """)
 
-  @Flag(help: "One JSON object a task (\(Documents.json)).") var json = false
-  @Flag(help: "Every line of a file that would change, not only the first 40.") var full = false
+  @Flag(help: "One JSON object per task (\(Documents.json)).") var json = false
+  @Flag(help: "Show complete diffs, not only the first 40 lines.") var full = false
   /// For `reprise mcp`.
   @Flag(help: .hidden) var onlyAllowed = false
   @OptionGroup var chosen: ChosenRunbook

@@ -13,20 +13,20 @@ extension ReportWords.Language: ExpressibleByArgument {}
 /// `reprise report RUN`
 struct ReportCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "report", abstract: "A run as a document to file or to send.",
+    commandName: "report", abstract: "Generate a report of a run.",
     discussion: """
       reprise report 7f3c                                       Markdown
-      reprise report 7f3c --format html -o incident.html        one page that fetches nothing
+      reprise report 7f3c --format html -o incident.html        a self-contained page
       reprise report 7f3c --language fr
 
-      reprise report 7f3c --head 9f86d0…                        the head that an earlier report named
+      reprise report 7f3c --head 9f86d0…                        verify an earlier report's head
 
-      The chain of the run's events is followed to its head, which the report names: a journal that \
-      was damaged is refused with 73. Who can write in the state can make a new chain as well: only a \
-      head that was noted elsewhere, and is given with --head, shows that.
+      Verifies the run's hash chain and includes its head in the report. Exits with 73 if the \
+      journal is damaged. Anyone who can write to the state can rebuild the chain; to detect that, \
+      keep the head elsewhere and pass it with --head.
       """)
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String
   @Option(help: ArgumentHelp("markdown, html or json (\(Documents.json)).", valueName: "format"))
   var format: ReportFormat = .markdown
   @Option(
@@ -46,7 +46,7 @@ struct ReportCommand: Command {
     if let head, try await store.event(hash: head.hash)?.run != summary.id {
       throw JournalError.damaged(
         path: common.location.shownState,
-        detail: "run \(summary.id) has no event with the noted head")
+        detail: "run \(summary.id) has no event with the given head")
     }
     let document = try await store.document(of: summary, state: common.location.shownState)
     let declared = try await store.state(of: summary.id).plan.reports.first?.language
@@ -70,7 +70,7 @@ struct ReportCommand: Command {
 /// `--head HASH`: the chain head that a report named, kept where the state's owner can't change it.
 struct NotedHead: ExpressibleByArgument {
   static let help = ArgumentHelp(
-    "A chain head that was noted elsewhere, to compare with.", valueName: "hash")
+    "A previously recorded chain head to verify.", valueName: "hash")
 
   let hash: [UInt8]
 

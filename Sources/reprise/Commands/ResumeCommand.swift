@@ -6,40 +6,40 @@ import RunbookSystem
 /// `reprise resume [RUN]`
 struct ResumeCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "resume", abstract: "Go on with a run exactly where it stopped.",
+    commandName: "resume", abstract: "Resume a run exactly where it stopped.",
     discussion: """
-      reprise resume                          the run that was worked on last
-      reprise resume 7f3c --rerun install     start a task in doubt again
-      reprise resume 7f3c --accept install    take a task in doubt as done
+      reprise resume                          the most recently active run
+      reprise resume 7f3c --rerun install     rerun a task in doubt
+      reprise resume 7f3c --accept install    accept a task in doubt as done
 
-      reprise resume 7f3c --adopt             go on with the runbook as it is edited now
+      reprise resume 7f3c --adopt             continue with the edited runbook
 
-      Without a RUN it goes on with the last one only where that can go on and stopped less than a day \
-      ago; else it lists the runs that can, starts nothing and ends with 64.
+      Without RUN, resumes the most recent run if it is resumable and stopped less than a day ago. \
+      Otherwise it lists the resumable runs, starts nothing and exits with 64.
 
-      The runbook, the inventory and the inputs are those that the run began with, and so are \
-      --identity, --known-hosts and --transport where they are not given. What ended well is not \
-      touched, what still runs on a host is taken up again, and what failed is tried again. \
-      `--adopt` shows what the edited runbook changes, step by step, and asks (`--yes` says yes to that alone). A \
-      step that ran and is changed has to be named: `--rerun STEP` starts it again as it is now, \
-      `--accept STEP` leaves what it did. Ends with 75 and the command that goes on where that is \
-      not decided, and with 65 where the edited runbook can't take the place of the other.
+      A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
+      and --transport unless you override them. Completed tasks are left alone, running actions \
+      are reattached, and failed tasks are retried. `--adopt` shows how the edited runbook differs \
+      and asks for confirmation (`--yes` confirms only that). Each changed step that already ran \
+      needs a decision: `--rerun STEP` runs the edited version, `--accept STEP` keeps its result. \
+      Exits with 75 and prints the next command if a decision is missing, or with 65 if the edited \
+      runbook is incompatible.
 
-      With `--limit` nothing starts on other hosts. What comes after a step waits until all of its hosts \
-      have done it, and a rollback until all can be undone: the run stops with 75 and names those that \
-      are still to come.
+      With `--limit` nothing starts on other hosts. Later steps wait until a step has finished on \
+      all of its hosts, and a rollback waits until it can undo them all: the run exits with 75 and \
+      lists the pending hosts.
       """)
 
   static let isOutputOnly = false
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String?
   @Option(
-    help: ArgumentHelp("A task in doubt to start again; may be repeated.", valueName: "step[@host]")
+    help: ArgumentHelp("A task in doubt to rerun; may be repeated.", valueName: "step[@host]")
   )
   var rerun: [String] = []
   @Option(
     help: ArgumentHelp(
-      "A task in doubt to take as done; may be repeated.", valueName: "step[@host]")
+      "A task in doubt to accept as done; may be repeated.", valueName: "step[@host]")
   )
   var accept: [String] = []
   @Option(
@@ -47,13 +47,13 @@ struct ResumeCommand: Command {
       "A failed rollback to skip, leaving its change in place; may be repeated.",
       valueName: "step[@host]"))
   var skipRollback: [String] = []
-  @Option(help: ArgumentHelp("A step that waits for a yes; may be repeated.", valueName: "step"))
+  @Option(help: ArgumentHelp("A waiting step to approve; may be repeated.", valueName: "step"))
   var approve: [String] = []
-  @Flag(help: "Go on with the runbook as it is edited now, after showing the difference.")
+  @Flag(help: "Continue with the edited runbook, after showing what changed.")
   var adopt = false
-  @Flag(help: "Go on although a lasting check does not hold any more, or a host was set up anew.")
+  @Flag(help: "Continue even if a lasting check no longer passes or a host was reinstalled.")
   var ignoreDrift = false
-  @Flag(help: "One JSON object for each event (\(Documents.json)).") var json = false
+  @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup var limit: LimitOption
   @OptionGroup(title: "With --adopt") var given: InputOptions
   @OptionGroup var hosts: HostOptions
@@ -63,7 +63,7 @@ struct ResumeCommand: Command {
 
   mutating func validate() throws {
     if let task = rerun.first(where: accept.contains) {
-      throw ValidationError("--rerun and --accept both name \(task): decide for one of them")
+      throw ValidationError("--rerun and --accept both name \(task): choose one")
     }
   }
 
@@ -76,14 +76,14 @@ struct ResumeCommand: Command {
     guard let summary = try await chosenRun(store) else { return .usage }
     if !adopt, !given.inputs.isEmpty || given.inventory != nil {
       throw CommandError.usage(
-        "a run keeps the inputs and the inventory that it began with",
-        help: "to go on with others, and with the runbook as it is now: "
+        "a run keeps the inputs and the inventory that it started with",
+        help: "to continue with different ones and the current runbook: "
           + "`\(manner.commands.resume(summary.id, wish))`")
     }
     if case .ended(.succeeded) = summary.state {
       guard run != nil || (rerun + accept + approve + skipRollback).isEmpty else {
         throw CommandError.usage(
-          "no run can go on: the last one, \(summary.id), is done",
+          "no run can be resumed: the last one, \(summary.id), is done",
           help: "what ran, and how it ended: `\(manner.commands.runs())`")
       }
       return alreadyDone(summary, manner)
@@ -115,7 +115,7 @@ struct ResumeCommand: Command {
     {
       let file = state.plan.origin.file
       let line = Line(
-        "\(file), or its inventory, was changed since run \(summary.id) began, which goes on as it was. To see it:  "
+        "\(file) or its inventory has changed; run \(summary.id) continues with the original. To see the changes:  "
       )
       Output.error.write(
         line.ending(with: manner.commands.resume(summary.id, " --adopt"))
@@ -135,20 +135,20 @@ struct ResumeCommand: Command {
     case .failure(.isClosed):
       let state = try await store.state(of: summary.id)
       throw CommandError.usage(
-        "run \(summary.id) was closed for good" + (state.closedBy.map { " by \($0)" } ?? ""),
-        help: "begin anew with `\(manner.commands.beginAnew(state))`")
+        "run \(summary.id) was closed" + (state.closedBy.map { " by \($0)" } ?? ""),
+        help: "start again with `\(manner.commands.beginAnew(state))`")
     case .failure(.isDeadEnd):
       let state = try await store.state(of: summary.id)
       throw CommandError.usage(
-        "run \(summary.id) can't go on: what failed in it is undone, and nothing after it may begin",
-        help: "undo the rest with `\(manner.commands.rollback(summary.id))`, or begin anew with "
+        "run \(summary.id) can't continue: the failed part was rolled back, so later steps can't start",
+        help: "undo the rest with `\(manner.commands.rollback(summary.id))`, or start again with "
           + "`\(manner.commands.beginAnew(state))`")
     case .failure(.noSuchDoubt(let name, let doubts)):
       throw CommandError.nothingToDecide(name, run: summary.id, doubts: doubts)
     case .failure(.ambiguous(let name, let steps)):
       throw CommandError.usage(
         "several steps in doubt of run \(summary.id) are called `\(name)`",
-        help: "say which: " + Words.list(steps, most: 8))
+        help: "specify one: " + Words.list(steps, most: 8))
     case .failure(.cannotSkip(let name, let skippable)):
       throw CommandError.usage(
         "`\(name)` does not identify a failed rollback of run \(summary.id)",
@@ -157,26 +157,26 @@ struct ResumeCommand: Command {
           : "these can be skipped: " + Words.list(skippable.map(\.description), most: 8))
     case .failure(.contradiction(let task)):
       throw CommandError.usage(
-        "--rerun and --accept both name \(task)", help: "decide for one of them")
+        "--rerun and --accept both name \(task)", help: "choose one")
     case .failure(.noOneQuestion(let name, [])):
       let steps = try await store.state(of: summary.id).index.steps
       guard TaskName(name).fitting(steps.map { TaskID($0.path) }).isEmpty else {
         throw CommandError.usage(
-          "`\(name)` of run \(summary.id) asks nobody: it has no `confirm`",
-          help: "what a run waits for: `\(manner.commands.show(summary.id))`")
+          "`\(name)` of run \(summary.id) needs no approval: it has no `confirm`",
+          help: "to see what it is waiting for: `\(manner.commands.show(summary.id))`")
       }
       throw CommandError.noSuchTask(name, run: summary.id, steps: steps.map(\.path))
     case .failure(.noOneQuestion(let name, let steps)):
       throw CommandError.usage(
-        "several steps of run \(summary.id) that ask are called `\(name)`",
-        help: "say which: " + Words.list(steps, most: 8))
+        "several `confirm` steps of run \(summary.id) are called `\(name)`",
+        help: "specify one: " + Words.list(steps, most: 8))
     case .failure(.mayNotAnswer(let step)):
       let state = try await store.state(of: summary.id)
       throw CommandError.mayNotAnswer(step, state)
     case .failure(.cannotAdopt):
       throw CommandError.usage(
-        "run \(summary.id) has gone on since the difference was shown",
-        help: "look at it again: `\(manner.commands.resume(summary.id, " --adopt"))`")
+        "run \(summary.id) has advanced since the changes were shown",
+        help: "review them again: `\(manner.commands.resume(summary.id, " --adopt"))`")
     }
     let earlier = await EarlierRuns.of(summary.runbook, in: store, but: summary.id)
     return try await WatchedRun(
@@ -206,8 +206,8 @@ struct ResumeCommand: Command {
     let state = isRecent ? last.word : "of \(ClockText.local.dateAndMinute(last.lastEvent))"
     let lines =
       [
-        Line("Nothing was started: the run that was worked on last, \(last.id), is \(state)."),
-        Line("Those that can go on:"),
+        Line("Nothing was started: the most recently active run, \(last.id), is \(state)."),
+        Line("Resumable runs:"),
       ]
       + RunsTable.choices(
         open.sorted { $0.lastEvent > $1.lastEvent }, clock: .local,
@@ -239,13 +239,13 @@ struct ResumeCommand: Command {
     if review.difference.isEmpty || consent.confirmsAll { return nil }
     guard manner.isAttended else {
       manner.output.write(
-        "Nothing was changed. To go on with the edited runbook:  "
+        "Nothing was changed. To continue with the edited runbook:  "
           + manner.commands.resume(state.runID, wish + " --yes") + "\n")
       return .stopped
     }
-    if Terminal.isYes(to: "Go on with the edited runbook?", on: manner.output) { return nil }
+    if Terminal.isYes(to: "Continue with the edited runbook?", on: manner.output) { return nil }
     manner.output.write(
-      "Nothing was changed. To go on without it:  "
+      "Nothing was changed. To continue without it:  "
         + manner.commands.resume(state.runID, Commands.limit(limit.words)) + "\n")
     return .stopped
   }
@@ -270,7 +270,7 @@ struct ResumeCommand: Command {
   @MainActor private func alreadyDone(
     _ run: RunSummary, _ manner: WatchedRun.Manner
   ) -> ExitStatus {
-    manner.output.write("Run \(run.id) is done already; there is nothing to resume.\n")
+    manner.output.write("Run \(run.id) is already done; there is nothing to resume.\n")
     return .done
   }
 
@@ -278,12 +278,12 @@ struct ResumeCommand: Command {
   @MainActor private func introduction(_ opening: RunOpening) -> [Line] {
     for step in opening.notAsked {
       var line = Line(step, .strong)
-      line.append(" has not asked yet: your yes does not count for what it will ask")
+      line.append(" has not asked yet: it can't be approved in advance")
       Output.error.write([line].rendered(common.errorStyle))
     }
     let reopened = opening.reopened.filter { !opening.state.isDeferred($0) }
     guard !reopened.isEmpty else { return [] }
-    var line = Line("Tried again, because it failed: ")
+    var line = Line("Retrying what failed: ")
     line.append(Words.list(opening.state.inWords(reopened), most: 8), .strong)
     return [line]
   }

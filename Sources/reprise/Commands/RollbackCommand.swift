@@ -8,25 +8,25 @@ struct RollbackCommand: Command {
   static let configuration = CommandConfiguration(
     commandName: "rollback", abstract: "Undo what a run changed, step by step in reverse.",
     discussion: """
-      reprise rollback 7f3c             take a change back, also of a run that is done
+      reprise rollback 7f3c             undo a run, even a successful one
       reprise rollback restart-app      of the latest run of that runbook
       reprise rollback 7f3c --dry-run   list what would and would not be undone
 
-      It undoes the run on all of its hosts. \
-      What still runs is waited for first (`reprise cancel` ends it); a task in doubt has to be \
-      decided before, and stops this with 75. Steps with `no rollback` are listed first and stay as they are. \
-      Ends with 0 once everything is undone; a rollback that fails stops there with 1, and \
-      `reprise resume` goes on with it, and ends with 0 then. \
-      `reprise resume --skip-rollback STEP` continues without a rollback that keeps failing.
+      Undoes the run on all of its hosts. It waits for running actions first (`reprise cancel` \
+      stops them), and exits with 75 if a task in doubt needs a decision. Steps with `no rollback` \
+      are listed first and left in place. Exits with 0 once everything is undone. If a rollback \
+      fails, it exits with 1; `reprise resume` continues the rollback and exits with 0 when it \
+      completes. `reprise resume --skip-rollback STEP` continues without a rollback that keeps \
+      failing.
       """)
 
   static let isOutputOnly = false
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
-  @Flag(help: "One JSON object for each event (\(Documents.json)).") var json = false
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String?
+  @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @Flag(help: "List what would and would not be undone, without contacting any host.")
   var dryRun: Bool = false
-  @Flag(help: "The copy of the run that went on elsewhere is lost.") var copyIsLost = false
+  @Flag(help: "Close a run that was copied elsewhere, if that copy is lost.") var copyIsLost = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
   @OptionGroup(visibility: .hidden) var consent: ConsentOptions
@@ -41,7 +41,7 @@ struct RollbackCommand: Command {
     guard run != nil else {
       // A rollback never defaults to the last run: the operator must name it.
       throw CommandError.usage(
-        "which run is to be undone?",
+        "specify the run to roll back",
         help: "the last one is of \(summary.runbook) (\(summary.word)): "
           + "`\(manner.commands.rollback(summary.id))`")
     }

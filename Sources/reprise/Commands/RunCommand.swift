@@ -13,21 +13,21 @@ struct RunCommand: Command {
       reprise run precheck --identity ~/.ssh/id_ed25519
       reprise run ./repairs/disk.runbook --input size=20
       reprise run precheck --limit db-1,proxies
-      reprise run precheck --queue                 leave it to a machine that stands by
+      reprise run precheck --queue                 queue it for a standby
 
-      Ctrl-C (or SIGTERM, or a terminal that goes away) detaches: nothing new starts, what runs on \
-      the hosts goes on, and `reprise resume` picks it up. A second Ctrl-C ends this process at \
-      once. A pipe whose reader goes away changes nothing.
+      Ctrl-C, SIGTERM or a closed terminal detaches: nothing new starts, actions on the hosts keep \
+      running, and `reprise resume` reattaches. A second Ctrl-C exits immediately. A closed output \
+      pipe does not affect the run.
       """)
 
   static let isOutputOnly = false
 
-  @Flag(help: "One JSON object for each event (\(Documents.json)).") var json = false
-  @Flag(help: "Leave the run to `reprise standby`, on whichever machine is free.") var queue = false
+  @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
+  @Flag(help: "Queue the run for `reprise standby`, on whichever machine is free.") var queue = false
   @Option(
     name: .customLong("for"),
     help: ArgumentHelp(
-      "With --queue: a place that the machine has to serve.", valueName: "place"))
+      "With --queue: a location that the standby must serve.", valueName: "place"))
   var place: String?
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup var driving: DrivingOptions
@@ -35,7 +35,7 @@ struct RunCommand: Command {
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
-    if place != nil, !queue { throw ValidationError("--for goes with --queue") }
+    if place != nil, !queue { throw ValidationError("--for requires --queue") }
   }
 
   @MainActor func execute() async throws -> ExitStatus {
@@ -47,7 +47,7 @@ struct RunCommand: Command {
     let plan = isTrial ? loaded.plan.withoutPeople : loaded.plan
     if plan.asksAnother, !Person.current.isKnown {
       throw CommandError.usage(
-        "\(loaded.plan.name) wants an answer of somebody else than who starts it, so it has to know you",
+        "\(loaded.plan.name) must be approved by someone other than its starter, so you must identify yourself",
         help: Person.help)
     }
     let store = try await common.location.openStore(forNewRun: true)
@@ -69,7 +69,7 @@ struct RunCommand: Command {
     let shared = common.location.hostsOfState(among: binding.hosts)
     if !shared.isEmpty {
       Output.error.write(
-        "This run works on \(Words.list(shared)), where its state lies. To keep it safe from that:  "
+        "This run works on \(Words.list(shared)), which stores its state. To keep the state elsewhere:  "
           + "reprise run \(loaded.plan.name) --state DIR\n")
     }
     let texts = loaded.sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }
@@ -96,7 +96,7 @@ struct RunCommand: Command {
     let secrets = session.opening.state.plan.secrets
     if let secret = secrets.first(where: { if case .prompt = $0.source { true } else { false } }) {
       throw CommandError.usage(
-        "the secret \(secret.name) is asked for at a terminal: no standby could answer",
+        "the secret \(secret.name) comes from a prompt, which a standby can't answer",
         help: "declare it with from file, from env or from command, or run it here")
     }
     try await session.journal.append(session.opening.facts.map { JournalEntry($0) })
@@ -106,7 +106,7 @@ struct RunCommand: Command {
       return .done
     }
     let lead = Line(
-      "Run \(session.run) waits for a `reprise standby`"
+      "Run \(session.run) is waiting for a `reprise standby`"
         + (place.map { " that serves \($0)" } ?? "") + ". To see it:  ")
     Output.standard.write(
       lead.ending(with: common.commands.show(session.run)).rendered(common.style))

@@ -8,11 +8,11 @@ struct RunsCommand: Command {
   static let configuration = CommandConfiguration(
     commandName: "runs", abstract: "List runs, newest first.",
     discussion: """
-      reprise runs                                        what was run, by whom, and what waits
+      reprise runs                                        what was run, by whom, and what is waiting
       reprise runs --json | jq 'select(.isResumable)'     for a script
       """)
 
-  @Flag(help: "One JSON object a line (\(Documents.json)).") var json = false
+  @Flag(help: "One JSON object per line (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
@@ -23,8 +23,8 @@ struct RunsCommand: Command {
     } catch CommandError.noRuns(let directory) {
       if !json {
         Output.error.write(
-          "There are no runs in \(directory) yet; `reprise run NAME` begins one. Those that began elsewhere "
-            + "are found from their directory, or with \(DefaultPlaces.whereOtherRunsAre(than: directory)).\n"
+          "There are no runs in \(directory) yet; `reprise run NAME` starts one. For runs started elsewhere, "
+            + "change to that directory or pass \(DefaultPlaces.whereOtherRunsAre(than: directory)).\n"
         )
       }
       return .done

@@ -7,32 +7,32 @@ import RunbookWeb
 /// `reprise serve`
 struct ServeCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "serve", abstract: "Show runs in a browser, for all who watch or answer.",
+    commandName: "serve", abstract: "Serve a web page for watching and approving runs.",
     discussion: """
-      reprise serve                      prints the address that lets you in
+      reprise serve                      prints your sign-in link
       reprise invite ada                 the same for somebody else
       ssh -L 7171:localhost:7171 HOST    from your own machine, when it serves on HOST
 
-      It reads what runs write down and leaves answers for them, as `reprise approve` does: it can harm \
-      no run, and may be stopped (Ctrl-C) and started at any time. What goes over the network is not \
-      encrypted: without ssh put a proxy with TLS before it, and say with --url how it is reached.
+      The server reads the state and records answers, like `reprise approve`. You can stop it \
+      (Ctrl-C) and restart it at any time without affecting runs. Traffic is not encrypted: use an \
+      SSH tunnel, or put a TLS proxy in front and pass the public address with --url.
       """)
 
   static let isOutputOnly = false
 
-  @Option(help: ArgumentHelp("Where it listens.", valueName: "address:port"))
+  @Option(help: ArgumentHelp("The address and port to listen on.", valueName: "address:port"))
   var listen = "127.0.0.1:7171"
   @Option(
     help: ArgumentHelp(
-      "How browsers reach it, where that is something else, such as https://runs.example.org.",
+      "The public URL, if different, such as https://runs.example.org.",
       valueName: "address"))
   var url: String?
   @Option(
     help: ArgumentHelp(
-      "A proxy that lets people in, and the header in which it names them: 10.0.0.5=X-Remote-User.",
+      "An authenticating proxy, and the header that carries the user name: 10.0.0.5=X-Remote-User.",
       valueName: "address=header"))
   var userHeader: String?
-  @OptionGroup(title: "For runs that begin in the browser") var hosts: HostOptions
+  @OptionGroup(title: "For runs started in the browser") var hosts: HostOptions
   @OptionGroup var runbooks: RunbookOptions
   @OptionGroup var common: CommonOptions
 
@@ -64,7 +64,7 @@ struct ServeCommand: Command {
     } catch {
       throw CommandError.usage(
         "can't listen on \(listen): \(error.reason)",
-        help: "another `reprise serve` may run already; --listen takes another port")
+        help: "another `reprise serve` may already be running; choose another port with --listen")
     }
     var invitations = try Invitations(state: common.location.state)
     let shown = host.contains(":") ? "[\(host)]" : host.isEmpty ? "127.0.0.1" : host

@@ -6,15 +6,15 @@ import RunbookSystem
 /// `reprise show [RUN]`
 struct ShowCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "show", abstract: "The steps of a run with every task's state.",
+    commandName: "show", abstract: "Show a run's steps and the state of each task.",
     discussion: """
-      reprise show                  where the run stands that was worked on last
+      reprise show                  the most recently active run
       reprise show restart-app      the latest run of that runbook
       reprise show 7f3c --json | jq -r 'select(.state == "failed").host'
       """)
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
-  @Flag(help: "One JSON object a task (\(Documents.json)).") var json = false
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String?
+  @Flag(help: "One JSON object per task (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {

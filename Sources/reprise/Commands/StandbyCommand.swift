@@ -7,26 +7,28 @@ import RunbookSystem
 struct StandbyCommand: Command {
   static let configuration = CommandConfiguration(
     commandName: "standby",
-    abstract: "Go on with runs that lost their machine.",
+    abstract: "Take over runs whose machine has failed.",
     discussion: """
       reprise standby --state postgres://reprise@db/reprise
       reprise standby --serves dc2 --at-most 4      also runs of `run --queue --for dc2`
 
-      Any number of machines may stand by; each run goes on with one of them, exactly where it stopped. \
-      What failed, asks, is in doubt or was stopped by somebody waits for a person. Where this machine \
-      lacks something for a run, such as a secret's file, the run says so and waits for another one.
+      Any number of machines can stand by; one of them resumes each run exactly where it stopped. \
+      Runs that failed, need approval, are in doubt or were stopped deliberately wait for an \
+      operator. If this machine is missing something, such as a secret's file, the run records \
+      that and waits for another standby.
 
-      SIGTERM or Ctrl-C gives the runs back, for other machines; what runs on hosts goes on. With a \
-      state directory in the place of a database it goes on with runs that died on this machine.
+      SIGTERM or Ctrl-C releases the runs to other machines; actions on the hosts keep running. \
+      With a state directory instead of a database, it resumes runs whose process died on this \
+      machine.
       """)
 
   static let isOutputOnly = false
 
-  @Option(help: ArgumentHelp("How many runs it drives at the same time.", valueName: "n"))
+  @Option(help: ArgumentHelp("The maximum number of concurrent runs.", valueName: "n"))
   var atMost = 8
   @Option(
     help: ArgumentHelp(
-      "A place whose runs this machine can drive, as `run --for` names it; may be repeated.",
+      "A location that this machine serves, as passed to `run --for`; may be repeated.",
       valueName: "place"))
   var serves: [String] = []
   @OptionGroup var hosts: HostOptions
@@ -34,7 +36,7 @@ struct StandbyCommand: Command {
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
-    if atMost < 1 { throw ValidationError("--at-most takes a number from 1 on") }
+    if atMost < 1 { throw ValidationError("--at-most must be at least 1") }
   }
 
   @MainActor func execute() async throws -> ExitStatus {
@@ -64,7 +66,7 @@ struct StandbyCommand: Command {
           guard case .journal(.away) = error else { throw error }
           if !isTold {
             let text = ErrorText(commands: common.commands, style: common.errorStyle).text(error)
-            Output.error.write(text + "It is tried again until it answers.\n")
+            Output.error.write(text + "Retrying until it responds.\n")
           }
           isTold = true
         }

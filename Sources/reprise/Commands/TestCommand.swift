@@ -12,24 +12,25 @@ struct TestCommand: Command {
       reprise test switchover migrate
       reprise test --junit results.xml      for a CI that reads JUnit's format
 
-      reprise test app --on test-hosts.tsv  on real hosts that may come to harm
+      reprise test app --on test-hosts.tsv  on real, disposable hosts
 
-      Nothing is connected to and no code is run. tests/NAME.test beside the runbooks says what hosts answer and \
-      what has to come of it (\(Documents.rehearsing)); without it everything works. Each test is then killed and \
-      resumed at its events, rolled back and cancelled at its steps, and the host of each step fails once. \
+      No host is contacted and no code is run. tests/NAME.test beside the runbooks defines host \
+      responses and expected results (\(Documents.rehearsing)); without it, every step succeeds. \
+      Each test is then killed and resumed at its events, rolled back and cancelled at its steps, \
+      and the host of each step fails once. \
 
-      With --on the runbook is run, killed, resumed and rolled back for real, and the files of these hosts are \
-      compared. Only tests in which all goes well are tried so.
+      With --on the runbook is run, killed, resumed and rolled back for real, and the files of \
+      these hosts are compared. That applies only to tests without failures.
 
-      Ends with 1 where a test fails, and with 65 where a runbook or a test has mistakes.
+      Exits with 1 if a test fails, or 65 if a runbook or test has errors.
       """)
 
-  @Argument(help: ArgumentHelp("Runbooks; without any, all.", valueName: "name"))
+  @Argument(help: ArgumentHelp("The runbooks to test (default: all).", valueName: "name"))
   var names: [String] = []
   @Option(
-    help: ArgumentHelp("Also write the results to this file, as JUnit's XML.", valueName: "file"))
+    help: ArgumentHelp("Also write the results to this file, as JUnit XML.", valueName: "file"))
   var junit: String?
-  @Option(help: ArgumentHelp("Instead of the inventory that they declare.", valueName: "file"))
+  @Option(help: ArgumentHelp("Override the declared inventory.", valueName: "file"))
   var inventory: String?
   @Option(
     help: ArgumentHelp("An inventory of test hosts, to run it there for real.", valueName: "file"))
@@ -38,7 +39,7 @@ struct TestCommand: Command {
     help: ArgumentHelp(
       "With --on: a directory whose files are compared; may be repeated.", valueName: "dir"))
   var compare: [String] = ["/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var/www"]
-  @Option(help: ArgumentHelp("With --on: how often reprise is killed.", valueName: "n"))
+  @Option(help: ArgumentHelp("With --on: how many times to kill reprise.", valueName: "n"))
   var kills: Int = 3
   @OptionGroup var consent: ConsentOptions
   @OptionGroup var hosts: HostOptions

@@ -6,8 +6,8 @@ struct CommandList {
   /// The most commands accepted. Nobody would read a longer runbook.
   static let limit: Int = 200
   static let tooMany: CommandError = .usage(
-    "these are too many commands for a runbook: it takes up to \(limit)",
-    help: "take fewer, such as the last 20: `fc -ln -20 | reprise new NAME --from -`")
+    "too many commands for a runbook: the limit is \(limit)",
+    help: "use fewer, such as the last 20: `fc -ln -20 | reprise new NAME --from -`")
 
   let format: HistoryFormat
   private(set) var commands: [String] = []
@@ -53,7 +53,7 @@ struct CommandList {
     if restored == nil {
       doubts[command] = "zsh lists line breaks as \\n, so this is ambiguous; use its history file"
     } else if format == .fishFile || format == .plain && shell == "fish", Self.isOfFish(command) {
-      doubts[command] = "it uses syntax of fish"
+      doubts[command] = "it uses fish syntax"
     } else if command.contains("<<") || command.hasSuffix("\\"), ShellLines.isOpen(command) {
       doubts[command] = "the command is incomplete"
     }

@@ -91,18 +91,18 @@ struct DraftedRunbook {
       }
     }
     if words.needsPerson {
-      step.kind = .byHand("it needs somebody at a terminal")
+      step.kind = .byHand("it is interactive")
     } else if words.endsOneProcess {
-      step.kind = .byHand("the process has another number each time")
+      step.kind = .byHand("the process id differs each time")
     } else if !words.isText {
-      step.kind = .byHand("it has characters that can't stand here")
+      step.kind = .byHand("it contains unsupported characters")
     } else if let before {
       step.before = before
       if words.isReadOnly { step.kind = .looks }
       step.needsBash = words.isOfBash
       if let (user, rest) = words.asUser { (step.user, step.command) = (user, rest) }
     } else {
-      step.kind = .byHand("nobody knows in which directory it was typed")
+      step.kind = .byHand("its working directory is unknown")
     }
     step.name = unused(words.name)
     steps.append(step)
@@ -195,9 +195,9 @@ struct DraftedRunbook {
     if let undo = step.undo {
       text += "    rollback " + code(undo, step)
     } else if step.kind == .looks {
-      text += "    no rollback \"it only looks\"\n"
+      text += "    no rollback \"read-only\"\n"
     } else {
-      text += "    no rollback \"nobody has said yet how this is undone\"\n"
+      text += "    no rollback \"rollback not written yet\"\n"
     }
     if let user = step.user { text += "    as \"\(user)\"\n" }
     return text + "  }\n"

@@ -74,7 +74,7 @@ struct KnownHosts {
     if let unknown = names.first(where: { !hosts.contains($0) }) ?? (names.isEmpty ? "" : nil) {
       let known = hosts.isEmpty ? "there is no inventory" : "there are " + list
       throw .usage(
-        "no group or host is called `\(unknown)`",
+        "no group or host named `\(unknown)`",
         help: Suggestion.help(for: unknown, among: groups + hosts) ?? known)
     }
     let quoted = names.map(Self.literal).joined(separator: ", ")

@@ -19,7 +19,7 @@ enum Transcript {
       guard let prompt = prompt(line) else { continue }
       if let previous, previous.login != prompt.login {
         throw .usage(
-          "the prompt in line \(lines.startIndex) is of another user or host",
+          "the prompt in line \(lines.startIndex) belongs to another user or host",
           help: "draft one runbook for each")
       }
       // The prompt knows the directory better than the commands do: a `cd` may have failed.

@@ -9,7 +9,7 @@ extension EarlierRuns {
     var line = Line("The last run of \(last.runbook), ")
     line.append(last.id, .strong)
     line.append(" (\(last.word), \(ClockText.local.dateAndMinute(last.started))), ")
-    line.append(last.isResumable ? "can be resumed:  " : "is not over:  ")
+    line.append(last.isResumable ? "can be resumed:  " : "has not finished:  ")
     return line.ending(
       with: last.isResumable ? commands.resume(last.id) : commands.show(last.id))
   }
@@ -25,12 +25,12 @@ extension EarlierRuns {
     let place = busyMachineCount == 1 ? "one machine" : "\(busyMachineCount) machines"
     output.write(
       last.owner != nil
-        ? "It is still at work.\n" : "What it began may still be at work on \(place).\n")
+        ? "It is still running.\n" : "Its actions may still be running on \(place).\n")
     let mayGoOn = last.isResumable && isSame
     // A whole word, because a user who types `n` means "no", not "new".
-    let choices = "another: begin one beside it, Enter: do nothing"
+    let choices = "another: start a separate run, Enter: do nothing"
     switch Terminal.answer(
-      to: (mayGoOn ? "r: go on with that run, " : "") + choices, on: output)
+      to: (mayGoOn ? "r: resume that run, " : "") + choices, on: output)
     {
     case "another": return .another
     case "r" where mayGoOn: return .goOn

@@ -14,7 +14,7 @@ import RunbookSystem
     for part in [waiting, runbooks] where !part.isEmpty { lines += part + [""] }
     var table = TextTable()
     if !runbooks.isEmpty { table.add(["  reprise run NAME", "run one of them"]) }
-    table.add(["  reprise new NAME", "write one, also of commands that you have just typed"])
+    table.add(["  reprise new NAME", "create one, optionally from your shell history"])
     table.add(["  reprise help", "all commands"])
     lines += table.lines
     return lines + ["", "Usage: reprise COMMAND"]
@@ -46,7 +46,7 @@ import RunbookSystem
       let place = StateLocation.shown(state)
       return [Line("The runs in \(place) can't be read: `reprise doctor` says why.", .bad)]
     }
-    return table.lines.isEmpty ? [] : ["Runs that wait for somebody:"] + table.lines
+    return table.lines.isEmpty ? [] : ["Runs that need attention:"] + table.lines
   }
 
   private static func runbooks() -> [Line] {
@@ -60,7 +60,7 @@ import RunbookSystem
       ])
     }
     let place = directory.path == BuiltInRunbooks.directory ? "this program" : directory.path
-    let rest = names.count > most ? [Line("  … `reprise list` has all \(names.count)", .quiet)] : []
+    let rest = names.count > most ? [Line("  … `reprise list` shows all \(names.count)", .quiet)] : []
     return [Line("Runbooks in \(place):")] + table.lines + rest
   }
 }

@@ -27,7 +27,7 @@ struct PlainRenderer: Renderer {
       case .reconnecting(let host, let reason, _, _):
         lines += log.failedToConnect(to: host, reason: reason, at: now)
       case .notMet(let host, let reason):
-        let words = "\(Words.host(host)) does not answer: \(reason); tried again where it is needed"
+        let words = "\(Words.host(host)) is not responding: \(reason); will retry when needed"
         lines.append(log.notice(words, at: now))
       case .output(let task, _, let bytes): lines += log.printed(task, bytes, at: now)
       case .asking(let task): lines += log.asking(task, at: now)

@@ -113,7 +113,7 @@ import Synchronization
     let doubts = state.doubts
     guard doubts.allSatisfy({ $0.doubt == .changed }) else { return nil }
     let answer = Terminal.answer(
-      to: "Decide now? b: put back what was there, l: leave it, Enter: later ", on: manner.output)
+      to: "Decide now? b: put back the original, l: leave it, Enter: later ", on: manner.output)
     guard answer == "b" || answer == "l" else { return nil }
     let names = doubts.map { doubt in
       var name = TaskName(doubt.task.step)
@@ -217,7 +217,7 @@ import Synchronization
       text.lines(unrecorded: "When the state can be written again")
     case .notFound, .noSuchRun, .ambiguousRun, .damaged, .newerVersion, .networkFilesystem,
       .foreign, .tracked, .outdated, .forgotten, .copied, .other:
-      text.lines(unrecorded: "When the state is mended")
+      text.lines(unrecorded: "After repairing the state")
     }
   }
 

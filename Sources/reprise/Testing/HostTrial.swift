@@ -196,7 +196,7 @@ import RunbookSystem
   }
 
   private static func word(_ what: String) -> String {
-    what == "new" ? "still there" : what == "gone" ? "still gone" : "not what it was"
+    what == "new" ? "still there" : what == "gone" ? "still missing" : "still modified"
   }
 
   /// Attributes each change to the step that was running when it was made, and collects the findings. Changes
@@ -322,7 +322,7 @@ import RunbookSystem
       RehearsalFinding(
         isError: false, step: step,
         text:
-          "its `check` already holds before the action, so it proves nothing after an interruption",
+          "its `check` already passes before the action, so it proves nothing after an interruption",
         remedy: "make the `check` test what the step changes")
     }
   }

@@ -65,10 +65,10 @@ import Testing
   }
 
   @Test(arguments: [
-    ("Host key verification failed.", "web-1", "`ssh web-1` has to work first"),
+    ("Host key verification failed.", "web-1", "`ssh web-1` must work first"),
     (
       "ada@web-1: Permission denied (publickey).", "web-1,ada@web-2:2200",
-      "`ssh -J web-1 ssh://ada@web-2:2200` has to work first"
+      "`ssh -J web-1 ssh://ada@web-2:2200` must work first"
     ),
     ("ssh: connect to host web-1 port 22: Connection refused", "web-1", nil),
     ("channel 0: open failed: connect failed: Connection refused", "web-1", nil),

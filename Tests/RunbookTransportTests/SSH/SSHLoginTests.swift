@@ -125,7 +125,7 @@ import Testing
 
       options.identities = [servers[0].directory + "/none"]
       let (reason, _) = try await SSHImplementation.libssh2.refusal(servers[0], options)
-      #expect(reason.contains("the agent did not answer in time"))
+      #expect(reason.contains("the agent did not respond in time"))
       #expect(silent.wasAsked)
     }
   }

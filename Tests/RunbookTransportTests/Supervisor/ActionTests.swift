@@ -345,7 +345,7 @@ struct ActionTests {
       #expect(try await station.streams("1").output == Array("awk\n".utf8))
       let none = Exchange.Script(text: "x", interpreter: "/no/such/thing")
       let ended = try await station.exchange("2", [.action(none, timeout: nil)])
-      #expect(ended.end.verdict == .notStarted("its interpreter is not there"))
+      #expect(ended.end.verdict == .notStarted("its interpreter was not found"))
       #expect(try await station.look("2").claim == .absent)
     }
   }

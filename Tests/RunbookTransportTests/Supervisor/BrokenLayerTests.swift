@@ -121,7 +121,7 @@ struct BrokenLayerTests {
     var inquiry = Inquiry(
       Exchange(key: "k", items: [.ask(.check, "true", 2)], environment: [:]), now: now)
     _ = inquiry.take(.notStarted(key: "k", "the disk is full"), now: now)
-    #expect(FailureWords.of(.check(2), inquiry.answers) == "the check can't tell")
+    #expect(FailureWords.of(.check(2), inquiry.answers) == "the check is inconclusive")
     #expect(inquiry.answers.first?.errorText == Array("the disk is full".utf8))
   }
 

@@ -20,7 +20,7 @@ struct HostileLinkTests {
       state.deadline = Deadline(after: .seconds(-60))
     }
     guard case .at(let next) = link.beat() else {
-      Issue.record("it was given up")
+      Issue.record("it was cancelled")
       return
     }
     #expect(!next.hasPassed)

@@ -6,7 +6,7 @@ struct ConfirmAction: ActionKind {
   var name: String { "confirm" }
   var source: String { question.source + (answerers.map { "\n" + $0.source } ?? "") }
   var line: String { question.source }
-  var deed: String? { "asks a person" }
+  var deed: String? { "asks for approval" }
   var templates: [Template] { [question] }
 
   var script: ActionProgram? { nil }

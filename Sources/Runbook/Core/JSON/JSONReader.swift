@@ -44,11 +44,11 @@ package struct JSONReader {
       skipSpace()
       let key = try string()
       skipSpace()
-      guard take(UInt8(ascii: ":")) else { throw error("a colon is missing") }
+      guard take(UInt8(ascii: ":")) else { throw error("expected a colon") }
       members.append(JSON.Member(key: key, value: try value(depth: depth + 1)))
       skipSpace()
     } while take(UInt8(ascii: ","))
-    guard take(UInt8(ascii: "}")) else { throw error("an object does not end") }
+    guard take(UInt8(ascii: "}")) else { throw error("unterminated object") }
     return members
   }
 
@@ -61,18 +61,18 @@ package struct JSONReader {
       elements.append(try value(depth: depth + 1))
       skipSpace()
     } while take(UInt8(ascii: ","))
-    guard take(UInt8(ascii: "]")) else { throw error("an array does not end") }
+    guard take(UInt8(ascii: "]")) else { throw error("unterminated array") }
     return elements
   }
 
   private mutating func string() throws -> String {
-    guard take(UInt8(ascii: "\"")) else { throw error("a string is missing") }
+    guard take(UInt8(ascii: "\"")) else { throw error("expected a string") }
     let start = position
     while let byte = peek, byte != UInt8(ascii: "\""), byte != UInt8(ascii: "\\") {
-      guard byte >= 0x20 else { throw error("a bare control character") }
+      guard byte >= 0x20 else { throw error("unescaped control character") }
       position += 1
     }
-    guard peek != nil else { throw error("a string does not end") }
+    guard peek != nil else { throw error("unterminated string") }
     if take(UInt8(ascii: "\"")) { return try text(bytes[start..<position - 1]) }
     return try escapedString(from: start)
   }
@@ -84,15 +84,15 @@ package struct JSONReader {
       switch byte {
       case UInt8(ascii: "\""): return try text(content)
       case UInt8(ascii: "\\"): content.append(contentsOf: try escape())
-      case 0..<0x20: throw error("a bare control character")
+      case 0..<0x20: throw error("unescaped control character")
       default: content.append(byte)
       }
     }
-    throw error("a string does not end")
+    throw error("unterminated string")
   }
 
   private mutating func escape() throws -> [UInt8] {
-    guard let byte = peek else { throw error("an escape does not end") }
+    guard let byte = peek else { throw error("incomplete escape sequence") }
     position += 1
     switch byte {
     case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): return [byte]
@@ -102,7 +102,7 @@ package struct JSONReader {
     case UInt8(ascii: "b"): return [0x08]
     case UInt8(ascii: "f"): return [0x0C]
     case UInt8(ascii: "u"): return try unicodeEscape()
-    default: throw error("an unknown escape")
+    default: throw error("unknown escape sequence")
     }
   }
 
@@ -110,10 +110,10 @@ package struct JSONReader {
     var code = try fourHexDigits()
     if (0xD800..<0xDC00).contains(code), take(UInt8(ascii: "\\")), take(UInt8(ascii: "u")) {
       let low = try fourHexDigits()
-      guard (0xDC00..<0xE000).contains(low) else { throw error("half a surrogate pair") }
+      guard (0xDC00..<0xE000).contains(low) else { throw error("unpaired surrogate") }
       code = 0x10000 + (code - 0xD800) << 10 + (low - 0xDC00)
     }
-    guard let scalar = Unicode.Scalar(code) else { throw error("half a surrogate pair") }
+    guard let scalar = Unicode.Scalar(code) else { throw error("unpaired surrogate") }
     return Array(UTF8.encode(scalar)!)
   }
 
@@ -121,7 +121,7 @@ package struct JSONReader {
     var code: UInt32 = 0
     for _ in 0..<4 {
       guard let byte = peek, let digit = Character(Unicode.Scalar(byte)).hexDigitValue else {
-        throw error("an escape does not end")
+        throw error("incomplete escape sequence")
       }
       code = code << 4 + UInt32(digit)
       position += 1
@@ -135,7 +135,7 @@ package struct JSONReader {
     let text = String(decoding: bytes[start..<position], as: UTF8.self)
     if let number = Int(text), text.first != "+" { return .int(number) }
     position = start
-    guard text.first != "+", Double(text) != nil else { throw error("a value is missing") }
+    guard text.first != "+", Double(text) != nil else { throw error("expected a value") }
     position += text.utf8.count
     return .number(text)
   }
@@ -144,7 +144,7 @@ package struct JSONReader {
 
   private mutating func word(_ word: StaticString, _ value: JSON) throws -> JSON {
     let matches = word.withUTF8Buffer { bytes[position...].starts(with: $0) }
-    guard matches else { throw error("a value is missing") }
+    guard matches else { throw error("expected a value") }
     position += word.utf8CodeUnitCount
     return value
   }

@@ -18,9 +18,9 @@ extension Value {
   /// Parses printed bytes as a value, ignoring surrounding whitespace. They must be UTF-8 without NUL.
   package init(output bytes: [UInt8], as type: ValueType) throws(OutputProblem) {
     if bytes.count > Self.longestOutput { throw .tooLong }
-    if bytes.contains(0) { throw OutputProblem(text: "what was printed has a NUL byte") }
+    if bytes.contains(0) { throw OutputProblem(text: "the value contains a NUL byte") }
     guard let printed = String(validating: bytes, as: UTF8.self) else {
-      throw OutputProblem(text: "what was printed is not UTF-8 text")
+      throw OutputProblem(text: "the value is not UTF-8 text")
     }
     let text = printed.trimmed
     switch type {

@@ -221,6 +221,6 @@ package struct HostState: Hashable, Sendable {
   package var lackOfSpace: String? {
     guard let freeBytes, freeBytes < Self.leastFree else { return nil }
     return "only \(freeBytes >> 10) KiB are free where its state is kept ($XDG_STATE_HOME or "
-      + "~/.local/state): make room there, at least \(Self.leastFree >> 20) MiB"
+      + "~/.local/state): free up at least \(Self.leastFree >> 20) MiB"
   }
 }

@@ -203,7 +203,7 @@ struct BlockScheduler {
       }
     }
     if !hasTried {
-      pass.record(.stepFailed(block, .notStarted("the `when` of none of its alternatives holds")))
+      pass.record(.stepFailed(block, .notStarted("the `when` of every alternative is false")))
     }
     return .failed
   }

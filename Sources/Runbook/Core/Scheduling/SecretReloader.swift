@@ -29,7 +29,7 @@ struct SecretReloader {
       if case .failed(.output(let name, _)) = reload(slot, of: writer, readers: [], &pass),
         pass.state.owner.outputsToReload[slot] != nil
       {
-        pass.record(.outputLost(writer, name: slot.name, problem: "\(name) is not known any more"))
+        pass.record(.outputLost(writer, name: slot.name, problem: "\(name) is no longer known"))
       }
     }
     isReloading = !wanted.isEmpty
@@ -61,7 +61,7 @@ struct SecretReloader {
     _ slot: OutputSlot, of writer: TaskID, readers: Set<TaskID>, _ pass: inout SchedulingPass
   ) -> Reload {
     if let problem = pass.state.owner.lostOutputs[slot] {
-      return .failed(.output(slot.name, "it can't be asked again: \(problem)"))
+      return .failed(.output(slot.name, "it can't be read again: \(problem)"))
     }
     let mentioned = reload(readBy: writer, readers: readers, &pass)
     guard mentioned == .done else { return mentioned }

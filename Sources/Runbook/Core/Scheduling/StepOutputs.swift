@@ -84,7 +84,7 @@ struct StepOutputs {
     else { return .output(name, end.outputProblem) }
     return .output(
       name,
-      answer.timedOut ? "its code timed out" : "its code ended with exit status \(answer.status)")
+      answer.timedOut ? "its code timed out" : "its code exited with status \(answer.status)")
   }
 
   /// A value from an earlier attempt counts as missing.

@@ -41,9 +41,9 @@ reprise_foresee_rights() {
 # Prints how standard input differs from the file $1. Fails if they differ.
 reprise_differ() {
   if [ "$(($(wc -c < "$1")))" -gt 4000000 ]; then
-    echo '\ It is too long to compare its lines.'
+    echo '\ Too large to diff.'
   elif ! command -v diff > /dev/null; then
-    echo '\ There is no diff on this host to compare its lines.'
+    echo '\ diff is not installed on this host.'
   else
     head -c 4000001 | LC_ALL=C diff -U "$reprise_context" -- "$1" -
     return
@@ -83,7 +83,7 @@ reprise_foresee() {
   case $_ends in
     *whole*) ;;
     *)
-      echo "its content can't be made now" >&2
+      echo "its content can't be generated now" >&2
       exit 65
       ;;
   esac
@@ -92,7 +92,7 @@ reprise_foresee() {
     reprise_find_note "$reprise_path"
     set -- "$_note".*
     if [ ! -e "$1" ]; then exit 0; fi
-    echo "\\ It is as it should be. Run ${1##*.} changed it, and that was not applied: a run now does it."
+    echo "\\ Up to date, but run ${1##*.} changed it without applying it: the next run applies it."
     exit 1
   fi
   if [ ! -w "${_directory:-/}" ]; then
@@ -123,7 +123,7 @@ reprise_foresee_bytes() {
   content() { :; }
   reprise_differ() {
     if reprise_is_it "$1"; then return 0; fi
-    echo '\ It is too long, or no text: only its checksum was compared.'
+    echo '\ Too large or binary: only its checksum was compared.'
     return 1
   }
   reprise_foresee

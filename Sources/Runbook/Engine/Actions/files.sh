@@ -19,7 +19,7 @@ for reprise_summer in cksum md5sum ''; do
   if command -v "$reprise_summer" > /dev/null; then break; fi
 done
 if [ -z "$reprise_summer" ]; then
-  echo "neither cksum nor md5sum is here: install coreutils" >&2
+  echo "neither cksum nor md5sum is installed: install coreutils" >&2
   exit 69
 fi
 
@@ -50,7 +50,7 @@ reprise_has_gnu_cp() {
 # Requires that $1, which is the file _path or a copy of it, is a regular file.
 reprise_regular() {
   if [ -L "$1" ] || [ ! -f "$1" ]; then
-    echo "$_path is no regular file" >&2
+    echo "$_path is not a regular file" >&2
     exit 66
   fi
 }
@@ -80,7 +80,7 @@ reprise_refuse() {
 
 # Refuses the link $2 in the directory $1.
 reprise_refuse_link() {
-  echo "refused: another user can put something else in the place of $1/$2, and it is a symbolic link" >&2
+  echo "refused: another user can replace $1/$2, and it is a symbolic link" >&2
   _user=$(reprise_owner_of "$1/.")
   if [ "$_user" = root ]; then
     echo "use the path that it points to" >&2
@@ -185,8 +185,8 @@ reprise_no_strangers() {
   esac
   reprise_look "$_real"
   if [ "$_owner" -eq 0 ]; then return 0; fi
-  echo "refused: $_real is there already and belongs to $(reprise_owner_of "$_real"), in a directory of" \
-    "everybody's: remove it, or say whose it is to be with \`owner\`" >&2
+  echo "refused: $_real already exists and belongs to $(reprise_owner_of "$_real"), in a world-writable" \
+    "directory: remove it, or set its owner with \`owner\`" >&2
   exit 77
 }
 
@@ -200,7 +200,7 @@ reprise_enter_closed() {
     echo "$(id -un) may not write in $_outside" >&2
     reprise_look .
     if [ "$_owner" -ne "$reprise_uid" ]; then
-      echo "write into the step:  as \"$(reprise_owner_of .)\"" >&2
+      echo "add to the step:  as \"$(reprise_owner_of .)\"" >&2
     fi
     exit 1
   fi
@@ -215,7 +215,7 @@ reprise_enter_closed() {
   case $_owner$_mode in
     "$reprise_uid"drwx--[-S]---*) ;;
     *)
-      echo "somebody else has put something in the place of $_closed in $_outside" >&2
+      echo "another user has replaced $_closed in $_outside" >&2
       exit 77
       ;;
   esac
@@ -417,7 +417,7 @@ reprise_owe() {
         reprise_sync "$_kept"
         case ${2-}${_note##*.} in
           changed* | "$reprise_run") ;;
-          *) echo "run ${_note##*.} changed it, and that was not applied: this run does it" ;;
+          *) echo "run ${_note##*.} changed it without applying it: applying it now" ;;
         esac
       done
     done
@@ -446,11 +446,11 @@ reprise_apply() {
 reprise_is_lost() {
   reprise_find_kept "$1" make
   if [ -e "$_kept/leave" ]; then
-    echo "$1 is left as it is: what was there before is not kept any more"
+    echo "$1 was left unchanged: its backup no longer exists"
     reprise_forget
     return 0
   fi
-  echo "$2: it can't be put back. To leave $1 as it is, and go on:  touch $_kept/leave" >&2
+  echo "$2: it can't be restored. To leave $1 unchanged and continue:  touch $_kept/leave" >&2
   exit 1
 }
 

@@ -44,11 +44,11 @@ reprise_is_free() {
     if [ "$holder" = "$reprise_holder" ]; then return 0; fi
     printf 'the lock "%s" is held by %s (%s, of %s)\n' "$held" "$who" "$1" "$(reprise_owner_of "$1")"
   else
-    printf 'nobody can tell who holds the lock "%s": its file, of %s, is not whole or no lock. ' \
+    printf 'cannot tell who holds the lock "%s": its file, owned by %s, is incomplete or invalid. ' \
       "$lock" "$(reprise_owner_of "$1")"
     _options=
     if [ -d "$1" ] && [ ! -L "$1" ]; then _options=' -r'; fi
-    printf 'Where no other run needs it any more, remove it: rm%s %s\n' "$_options" "$1"
+    printf 'If no other run needs it, remove it: rm%s %s\n' "$_options" "$1"
   fi
   exit 1
 }
@@ -65,7 +65,7 @@ reprise_lock_one() {
   else
     reprise_is_free "$file"
     if [ ! -e "$file" ]; then
-      printf 'the lock "%s" can not be taken: %s can not be made\n' "$lock" "$file"
+      printf 'the lock "%s" cannot be acquired: %s cannot be created\n' "$lock" "$file"
       exit 1
     fi
   fi

@@ -74,7 +74,7 @@ reprise_place() {
   esac
   case ${1%/*} in
     '' | *'*'* | *'?'* | *'['*)
-      echo "refused: $1 (its directory has to be written out, and must not be /)" >&2
+      echo "refused: $1 (its directory must be literal, and must not be /)" >&2
       exit 64
       ;;
   esac
@@ -85,7 +85,7 @@ reprise_place() {
   case $directory/ in
     / | /bin/* | /boot/* | /dev/* | /etc/* | /lib/* | /lib32/* | /lib64/* | /libx32/* | /proc/* | \
       /run/* | /sbin/* | /sys/* | /usr/* | /var/)
-      echo "refused: $1 lies in the system directory $directory" >&2
+      echo "refused: $1 is in the system directory $directory" >&2
       exit 64
       ;;
     /home/ | /root/ | /opt/ | /srv/ | /var/lib/ | /var/tmp/ | /tmp/ | /mnt/ | /media/)
@@ -96,7 +96,7 @@ reprise_place() {
       esac
       case $pattern in
         '['*)
-          echo "refused: $1 is all of the system directory $directory" >&2
+          echo "refused: $1 matches the entire system directory $directory" >&2
           exit 64
           ;;
       esac
@@ -126,17 +126,17 @@ reprise_check() {
   there=$(reprise_device "$place")
   case $place/ in
     "$directory"/*)
-      echo "refused: the stash $place would lie inside $directory" >&2
+      echo "refused: the stash $place would be inside $directory" >&2
       exit 64
       ;;
   esac
   if [ "${here##* }" = "$directory" ]; then
     if [ -z "$reprise_to" ]; then
-      echo "refused: $directory is the root of a mount; say where to with: to \"DIR\"" >&2
+      echo "refused: $directory is a mount point; set a destination with: to \"DIR\"" >&2
       exit 64
     fi
     if [ "$here" = "$there" ]; then
-      echo "refused: $reprise_to lies on the mount $directory itself" >&2
+      echo "refused: $reprise_to is on the mount $directory itself" >&2
       exit 64
     fi
   fi
@@ -326,7 +326,7 @@ reprise_stash_one() {
 }
 
 reprise_say_stays() {
-  if [ -n "$stays" ]; then echo "$stays stays there: Reprise keeps the state of runs in it"; fi
+  if [ -n "$stays" ]; then echo "$stays was not moved: it contains Reprise's run state"; fi
 }
 
 # Notes that something may be moved from now on.

@@ -29,7 +29,7 @@ reprise_look() {
       awk '{ print "has\t" substr($0, 67) "\t" substr($0, 1, 64) "\t" }'
   } >"$list"
   set +f
-  test -s "$list" || { echo "nothing is at $reprise_places, or its find knows no -printf"; return 1; }
+  test -s "$list" || { echo "nothing is at $reprise_places, or find does not support -printf"; return 1; }
   date +%s%3N
 }
 

@@ -39,7 +39,7 @@ content() { if [ -n "$reprise_is_here" ]; then cat -- "$_file"; else cat; fi; }
 
 reprise_verify() {
   if ! reprise_is_it "./$_name"; then
-    echo "what arrived are not the bytes that $reprise_local had when its upload began" \
+    echo "the received file differs from $reprise_local as it was when the upload started" \
       "($(($(wc -c < "./$_name"))) bytes of $reprise_size); $_path was not changed" >&2
     exit 74
   fi

@@ -67,7 +67,7 @@ reprise_verify() { :; }
 # Requires the directory and does not create it: a missing directory usually means a wrong path.
 reprise_directory() {
   if [ ! -d "$_parent" ]; then
-    echo "$_directory is no directory" >&2
+    echo "$_directory is not a directory" >&2
     exit 66
   fi
 }
@@ -193,9 +193,9 @@ reprise_write() {
     reprise_look "./$_name"
     if [ "$_mode" != "$_wider" ]; then
       if [ -n "${reprise_local-}" ]; then
-        echo "nobody reads $_path who can't read $reprise_local: \`mode\` would say otherwise"
+        echo "$_path is no more widely readable than $reprise_local: \`mode\` overrides this"
       else
-        echo "a secret is in $_path: its mode is now $_mode; \`mode\` would say otherwise"
+        echo "$_path contains a secret: its mode is now $_mode; \`mode\` overrides this"
       fi
     fi
   fi
@@ -326,7 +326,7 @@ reprise_undo_write() {
     (umask 077 && mkdir -- "$_replaced")
     cp -a -- "$_file" "$_replaced/"
     reprise_sync -f "$_replaced"
-    echo "what stood in the place of $_path is kept: $_replaced/$_name"
+    echo "the replaced version of $_path is kept: $_replaced/$_name"
   fi
   reprise_owe "$reprise_path" changed
   if reprise_is_original; then
@@ -337,11 +337,11 @@ reprise_undo_write() {
     reprise_begin
     reprise_rebuild
     reprise_finish
-    echo "put the old $_path back"
+    echo "restored the old $_path"
   else
     rm -f -- "$_file"
     reprise_sync "$_parent"
-    echo "removed $_path: there was none before"
+    echo "removed $_path: it did not exist before"
   fi
   reprise_forget
 }

@@ -25,7 +25,7 @@ final class HostConnections {
   private static let mostOffences: Int = 3
   /// Discard after this many exchanges, so that checks polled for hours do not fill the host's disk.
   private static let mostFinished: Int = 100
-  static let floods: String = "it answers more than it was asked"
+  static let floods: String = "unexpected response from the host"
 
   /// Called when a link is gone, along with all exchanges on it.
   var onLoss: (String?) -> Void = { _ in }
@@ -153,7 +153,7 @@ final class HostConnections {
     if !unknown.isEmpty {
       return run.stopAsOutdated(
         host,
-        "has claims that the journal does not know: " + unknown.sorted().joined(separator: ", "))
+        "has claims that are not in the journal: " + unknown.sorted().joined(separator: ", "))
     }
     if hasForgotten(host, facts) {
       return run.stop(

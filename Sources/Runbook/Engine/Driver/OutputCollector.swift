@@ -179,7 +179,7 @@ final class OutputCollector {
       do throws(OutputProblem) {
         if !attempt.output.isCut, attempt.output.skipped > 0 {
           throw OutputProblem(
-            text: "\(attempt.output.skipped) bytes of what was printed were not kept")
+            text: "\(attempt.output.skipped) bytes of output were not kept")
         }
         let value = try Value(output: bytes, as: output.type)
         run.record(.outputSet(id, name: output.name, value: value))

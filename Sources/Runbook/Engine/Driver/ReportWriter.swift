@@ -100,12 +100,12 @@ final class ReportWriter {
 
   private func reason(_ verdict: ExchangeEnd.Verdict?, _ answer: ProbeAnswer?) -> String {
     switch verdict {
-    case nil: "no answer"
+    case nil: "no response"
     case .notStarted(let reason)?: reason
     case _?:
       answer?.errorText.split(separator: UInt8(ascii: "\n")).first
         .map { secrets.vault.redactor.redact(String(decoding: $0, as: UTF8.self)) }
-        ?? "nothing can be written there"
+        ?? "the location is not writable"
     }
   }
 

@@ -145,7 +145,7 @@ package actor RunDriver {
     case .pong: break
     case .lost(let error): hosts.lost(host, error)
     case .stale(let known):
-      run.stopAsOutdated(host, "knows a newer owner of it")
+      run.stopAsOutdated(host, "has seen a newer owner of it")
       hosts.lost(host, .stale(knownEpoch: known))
     case .notStarted(let key, let reason):
       attempts.ended(key, ExchangeEnd(verdict: .notStarted(reason)), isRead: true)
@@ -229,6 +229,6 @@ package actor RunDriver {
   private func dropSilentHosts(at now: Timestamp) {
     guard now >= timer.awakeSince + Follower.patience else { return }
     let silent = attempts.silentHosts(at: now).union(inquiries.silentHosts(at: now))
-    for host in silent { hosts.misbehaved(host, "it answers pings and nothing else") }
+    for host in silent { hosts.misbehaved(host, "it responds only to pings") }
   }
 }

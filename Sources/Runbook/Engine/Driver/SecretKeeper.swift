@@ -4,7 +4,7 @@
 /// an earlier attempt is fetched, to mask them in it.
 final class SecretKeeper {
   static let masked: String =
-    "it holds the text of a secret, so it can't be stored; what is no secret can be an `input`"
+    "it contains a secret, so it can't be stored; use an `input` for values that aren't secret"
 
   private(set) var vault: SecretVault
   private let context: DriverContext
@@ -56,7 +56,7 @@ final class SecretKeeper {
     for name in vault.changed(since: run.state.attempts.values.lazy.compactMap(\.seal)) {
       context.observe(
         .notice(
-          "the secret \(name) was changed since this run began: its old value is not masked where a host "
+          "the secret \(name) has changed since this run started: its old value is not masked if a host "
             + "still prints it"))
     }
   }
@@ -107,8 +107,8 @@ final class SecretKeeper {
     let value = Array(try Value(answer: answer, as: .string).environmentText.utf8)
     guard value.count >= Redactor.shortestSecret else {
       throw OutputProblem(
-        text: "it took from a secret and has fewer than \(Redactor.shortestSecret) bytes, so it "
-          + "can't be kept out of logs; ask for it in a step whose code mentions no secret")
+        text: "it is derived from a secret and has fewer than \(Redactor.shortestSecret) bytes, so it "
+          + "can't be kept out of logs; read it in a step whose code uses no secret")
     }
     let slot = run.state.slot(of: output.name, by: id)
     vault.keep([slot.secretID: value])
@@ -128,7 +128,7 @@ final class SecretKeeper {
       let slot = run.state.slot(of: output.name, by: id)
       guard !run.state.owner.heldOutputs.contains(slot) else { continue }
       let problem =
-        end.verdict == .complete ? "what it printed is no value" : end.outputProblem
+        end.verdict == .complete ? "it printed an invalid value" : end.outputProblem
       run.record(.outputLost(id, name: output.name, problem: problem))
     }
   }

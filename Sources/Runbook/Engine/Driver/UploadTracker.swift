@@ -79,12 +79,12 @@ final class UploadTracker {
         let slot = FileSlot(step: upload.task.step, path: path)
         if let fixed = run.state.files[slot], !fixed.hasContent(of: digest) {
           guard !context.options.isStandby else {
-            return run.leave(.lacking("\(path) as it was when the run began to upload it"))
+            return run.leave(.lacking("\(path) as it was when the upload started"))
           }
           giveUp(
             key,
-            "\(path) is not the file any more that this run began to upload (\(fixed.size) bytes, "
-              + "sha256 \(fixed.sha256.prefix(12))…): put that one back and resume, or roll back")
+            "\(path) has changed since this run started uploading it (\(fixed.size) bytes, "
+              + "sha256 \(fixed.sha256.prefix(12))…): restore the original and resume, or roll back")
           continue
         }
         if run.state.files[slot] == nil { run.record(.fileFixed(slot.step, path: path, digest)) }
@@ -153,7 +153,7 @@ final class UploadTracker {
     switch problem {
     case nil: onEnd(key, .ready)
     case .local(let problem)?: giveUp(key, problem.text)
-    case .refused(let reason)?: giveUp(key, "the host can't take the file: \(reason)")
+    case .refused(let reason)?: giveUp(key, "the host can't store the file: \(reason)")
     case .interrupted(let reason)?:
       // Sent bytes may be stuck in a buffer, so only growth that the host reports counts as progress. The
       // host reports this try's progress at the start of the next try.
@@ -163,10 +163,10 @@ final class UploadTracker {
         upload.tries = 1
       }
       guard upload.triedAt < upload.movedAt + context.options.reconnectFor else {
-        return giveUp(key, "the file could not be brought to the host: \(reason)")
+        return giveUp(key, "the file could not be copied to the host: \(reason)")
       }
       if upload.tries == 1 {
-        context.observe(.notice("\(upload.task): copying was interrupted (\(reason)); it goes on"))
+        context.observe(.notice("\(upload.task): copying was interrupted (\(reason)); resuming"))
       }
       upload.stage = .toBring(at: now + min(10_000, 250 << min(upload.tries, 6)))
       uploads[key] = upload

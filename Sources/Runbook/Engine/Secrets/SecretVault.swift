@@ -44,13 +44,13 @@ package struct SecretVault: Sendable {
         throw SecretProblem(
           name: declaration.name,
           reason: "it has fewer than \(Redactor.shortestSecret) bytes",
-          remedy: "so short a value can't be kept out of logs: choose a longer one")
+          remedy: "such a short value can't be kept out of logs: choose a longer one")
       }
       if value.contains(0) || value.count > 96 << 10 {
         throw SecretProblem(
           name: declaration.name,
-          reason: value.contains(0) ? "it has a NUL byte" : "it has more than 96 KiB",
-          remedy: "a value of the environment can't be so: put it into a file of the host")
+          reason: value.contains(0) ? "it has a NUL byte" : "it is larger than 96 KiB",
+          remedy: "an environment variable can't hold this value: put it in a file on the host")
       }
       found[id] = value
     }

@@ -70,7 +70,7 @@ struct ReportPage {
     if !kept.isEmpty {
       blocks.append(
         .paragraph(
-          words("Not undone, as the runbook says", "Non défait, comme le dit le runbook")
+          words("Not undone, as declared in the runbook", "Non défait, comme le dit le runbook")
             + words.colon))
       blocks.append(.items(kept))
     }
@@ -83,7 +83,7 @@ struct ReportPage {
       words("Inputs", "Paramètres"),
       .items(document.inputs.map { ReportBlock.Item(name: $0.name, value: $0.value, isCode: true) })
     )
-    add(words("Decisions of people", "Décisions"), .items(decisions))
+    add(words("Operator decisions", "Décisions"), .items(decisions))
     let evidence = outputs.filter(Self.isEvidence)
     if !evidence.isEmpty { blocks.append(.heading(words("Evidence", "Pièces"))) }
     for output in evidence {
@@ -191,13 +191,13 @@ struct ReportPage {
       case .satisfied:
         return [
           .init("✅", .good), name, hosts(tasks.map(\.task)),
-          .init(words("was so already", "déjà le cas")),
+          .init(words("already satisfied", "déjà le cas")),
         ]
       case .done, .byCheck, .accepted:
         return [.init("✅", .good), name, hosts(tasks.map(\.task)), .init("")]
       case .toCome, .notReached, .running, .waiting, .doubt, .failed, .leftOut:
         return [
-          .init("·", .quiet), name, hosts([]), .init(words("not carried out", "non exécuté")),
+          .init("·", .quiet), name, hosts([]), .init(words("not run", "non exécuté")),
         ]
       }
     }

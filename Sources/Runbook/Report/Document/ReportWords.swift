@@ -19,17 +19,17 @@ package struct ReportWords: Sendable {
 
   func state(_ state: RunDocument.RowState) -> String {
     switch state {
-    case .toCome: self("· to come", "· à venir")
-    case .notReached: self("· not carried out", "· non exécuté")
+    case .toCome: self("· pending", "· à venir")
+    case .notReached: self("· not run", "· non exécuté")
     case .running: self("▶ running", "▶ en cours")
     case .waiting: self("? waiting for a person", "? attend une personne")
     case .doubt(let doubt): "! " + self("in doubt: ", "en doute : ") + self.doubt(doubt)
     case .done: self("✅ done", "✅ fait")
-    case .satisfied: self("✅ already so", "✅ déjà fait")
-    case .byCheck: self("✅ done, its check says", "✅ fait, d'après sa vérification")
-    case .accepted(let by): self("✅ taken as done by \(by)", "✅ considéré comme fait par \(by)")
+    case .satisfied: self("✅ already satisfied", "✅ déjà fait")
+    case .byCheck: self("✅ done, confirmed by its check", "✅ fait, d'après sa vérification")
+    case .accepted(let by): self("✅ accepted as done by \(by)", "✅ considéré comme fait par \(by)")
     case .failed(let failure, let isUnknown): "❌ " + self.failure(failure, isUnknown)
-    case .leftOut: self("- left out", "- non concerné")
+    case .leftOut: self("- skipped", "- non concerné")
     }
   }
 
@@ -42,7 +42,7 @@ package struct ReportWords: Sendable {
       text +=
         undo == .done || undo == .byCheck
         ? self(", then undone ↩", ", puis défait ↩")
-        : "; " + self("undoing it: ", "retour arrière : ") + state(undo)
+        : "; " + self("rollback: ", "retour arrière : ") + state(undo)
     }
     if row.outputNotKept > 0 {
       let size = Words.size(row.outputNotKept)
@@ -80,19 +80,19 @@ package struct ReportWords: Sendable {
   package func failure(_ failure: Failure, _ isUnknown: Bool) -> String {
     switch failure {
     case .require(let n) where isUnknown:
-      self("requirement \(n + 1) cannot tell", "le prérequis \(n + 1) ne peut pas répondre")
+      self("requirement \(n + 1) is inconclusive", "le prérequis \(n + 1) ne peut pas répondre")
     case .require(let n):
-      self("requirement \(n + 1) does not hold", "le prérequis \(n + 1) n'est pas rempli")
+      self("requirement \(n + 1) is not met", "le prérequis \(n + 1) n'est pas rempli")
     case .unlessCannotTell(let n):
-      self("guard \(n + 1) cannot tell", "la garde \(n + 1) ne peut pas répondre")
+      self("guard \(n + 1) is inconclusive", "la garde \(n + 1) ne peut pas répondre")
     case .action(let status, let timedOut):
       timedOut
-        ? self("ended by its timeout", "interrompu par son délai")
-        : self("ended with status \(status)", "terminé avec le code \(status)")
+        ? self("timed out", "interrompu par son délai")
+        : self("exited with status \(status)", "terminé avec le code \(status)")
     case .check(let n) where isUnknown:
-      self("check \(n + 1) cannot tell", "la vérification \(n + 1) ne peut pas répondre")
+      self("check \(n + 1) is inconclusive", "la vérification \(n + 1) ne peut pas répondre")
     case .check(let n):
-      self("check \(n + 1) does not hold", "la vérification \(n + 1) n'est pas remplie")
+      self("check \(n + 1) failed", "la vérification \(n + 1) n'est pas remplie")
     case .output(let name, let why):
       self("output \(name): \(why)", "résultat \(name) : \(why)")
     case .notStarted(let why): self("not started: \(why)", "non démarré : \(why)")
@@ -107,26 +107,26 @@ package struct ReportWords: Sendable {
     case .rebooted: self("the host rebooted while it ran", "l'hôte a redémarré pendant l'action")
     case .rebootedBeforeClaim:
       self(
-        "the host rebooted, and whether it began is not known",
+        "the host rebooted, and the action may or may not have started",
         "l'hôte a redémarré avant que le début soit connu")
     case .directoryReplaced:
       self(
-        "the state directory is another one, or it began on another machine",
+        "the state directory was replaced, or it started on another machine",
         "le répertoire d'état a changé, ou l'action a commencé sur une autre machine")
     case .wrapperDied:
-      self("its supervisor was ended from outside", "son superviseur a été tué de l'extérieur")
-    case .claimTorn: self("its claim is not whole", "sa revendication est incomplète")
+      self("its supervisor was killed", "son superviseur a été tué de l'extérieur")
+    case .claimTorn: self("its claim is incomplete", "sa revendication est incomplète")
     case .overdue:
-      self("its host does not end it in time", "son hôte ne la termine pas dans les temps")
+      self("it is overdue on its host", "son hôte ne la termine pas dans les temps")
     case .outputLost:
-      self("some of what it printed is lost", "une partie de ce qu'elle a affiché est perdue")
+      self("part of its output is lost", "une partie de ce qu'elle a affiché est perdue")
     case .unreachable:
       self("its host can't be reached", "son hôte est injoignable")
     case .valueLost:
       self(
         "its rollback needs a value that is lost", "son retour arrière dépend d'une valeur perdue")
     case .changed:
-      self("what it left was changed since", "ce qu'elle a laissé a été modifié depuis")
+      self("its files have been modified since", "ce qu'elle a laissé a été modifié depuis")
     }
   }
 
@@ -144,7 +144,7 @@ package struct ReportWords: Sendable {
     case (.succeeded?, _): self("✅ done", "✅ TERMINÉ AVEC SUCCÈS")
     case (.failed?, _): self("❌ failed", "❌ ÉCHEC")
     case (.cancelled?, _): self("❌ cancelled", "❌ ANNULÉ")
-    case (.closed?, _): self("❌ closed before its end", "❌ CLOS AVANT LA FIN")
+    case (.closed?, _): self("❌ closed unfinished", "❌ CLOS AVANT LA FIN")
     case (.rolledBack?, _) where !hasFailed:
       self("↩ rolled back", "↩ RETOUR ARRIÈRE EFFECTUÉ")
     case (.rolledBack?, _): self("↩ rolled back", "↩ ÉCHEC, RETOUR ARRIÈRE EFFECTUÉ")
@@ -163,14 +163,14 @@ package struct ReportWords: Sendable {
     case .inDoubt: self("an outcome is in doubt", "un résultat est en doute")
     case .waitingForPerson: self("waiting for a person", "attend une personne")
     case .denied: self("a confirmation was denied", "une confirmation a été refusée")
-    case .drifted: self("what was done does not hold any more", "ce qui était fait ne tient plus")
+    case .drifted: self("a completed step has drifted", "ce qui était fait ne tient plus")
     case .hostUnreachable(let hosts):
       self("unreachable: ", "injoignable : ") + hosts.map { $0 ?? "local" }.joined(separator: ", ")
     case .stateUnusable(let why): why
     case .lockHeld(_, let holder): holder
     case .superseded: self("another process took over", "un autre processus a pris le relais")
     case .queued: self("waiting for a standby", "attend une machine de secours")
-    case .copied(let place): self("goes on in \(place)", "continue dans \(place)")
+    case .copied(let place): self("continues in \(place)", "continue dans \(place)")
     case .lacking(let what): self("its standby lacks: ", "il manque à la machine : ") + what
     }
   }
@@ -179,16 +179,16 @@ package struct ReportWords: Sendable {
     switch kind {
     case .confirmed: self("confirmed", "confirmé")
     case .denied: self("denied", "refusé")
-    case .accepted: self("took as done", "considéré comme fait")
-    case .rerun: self("started again", "relancé")
+    case .accepted: self("accepted as done", "considéré comme fait")
+    case .rerun: self("reran", "relancé")
     case .rollbackSkipped: self("skipped the rollback of", "ignoré le retour arrière de")
-    case .reopened: self("tried again", "réessayé")
+    case .reopened: self("retried", "réessayé")
     case .cancelled: self("cancelled the run", "annulé l'exécution")
-    case .closed: self("closed the run for good", "clos l'exécution définitivement")
+    case .closed: self("closed the run", "clos l'exécution définitivement")
     case .adopted: self("adopted the edited runbook", "adopté la procédure modifiée")
     case .driftIgnored:
-      self("ignored what does not hold any more", "ignoré ce qui ne tient plus")
-    case .rolledBack: self("asked for the rollback", "demandé le retour arrière")
+      self("ignored drift", "ignoré ce qui ne tient plus")
+    case .rolledBack: self("requested a rollback", "demandé le retour arrière")
     }
   }
 }

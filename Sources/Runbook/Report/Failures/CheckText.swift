@@ -70,7 +70,7 @@ struct CheckText {
   }
 
   private func found(_ answer: ProbeAnswer, _ step: Step) -> String {
-    if step.keepsNothing ?? false { return "not kept, as the runbook says" }
+    if step.keepsNothing ?? false { return "not kept (`keep nothing`)" }
     for bytes in [answer.text, answer.errorText] {
       let (line, hasMore) = Printable.firstLine(bytes)
       if !line.isEmpty { return Printable.head(of: line, width: 300) + (hasMore ? " …" : "") }
@@ -81,7 +81,7 @@ struct CheckText {
   /// `exit status 0, 0.1s, asked 3 times in 10s`
   private func remarks(_ check: Check, _ answer: ProbeAnswer, _ task: TaskState) -> String {
     var parts = [
-      answer.timedOut ? "no answer in time" : FailureWords.statusText(answer.status)
+      answer.timedOut ? "timed out" : FailureWords.statusText(answer.status)
     ]
     // The HTTP status was as expected, so the body decided.
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
@@ -90,7 +90,7 @@ struct CheckText {
       let began = state.forwardAttempts(of: task).last?.endedAt
     {
       let span = last.milliseconds - began.milliseconds
-      parts.append("asked \(task.pollCount + 1) times in \(DurationText.elapsed(span + 500))")
+      parts.append("tried \(task.pollCount + 1) times in \(DurationText.elapsed(span + 500))")
     }
     return parts.joined(separator: ", ")
   }

@@ -49,44 +49,44 @@ package struct ClosingText {
     switch outcome {
     case .succeeded: return results + notUndone + [success]
     case .failed where state.isDeadEnd:
-      let anew = Line("To begin anew:  ").ending(with: commands.beginAnew(state))
+      let anew = Line("To start again:  ").ending(with: commands.beginAnew(state))
       guard state.hasSomethingToUndo else {
         let what =
           RollbackPreview(state).isComplete
-          ? "; what it changed is undone." : "; some of its changes cannot be undone."
+          ? "; its changes were rolled back." : "; some of its changes cannot be undone."
         return failures + notUndone + owed + last("failed", what, "") + anew
       }
       return failures + notUndone + owed
         + last(
-          "failed", "; what failed is undone, and nothing after it may begin. To undo the rest:  ",
+          "failed", "; the failed part was rolled back, so later steps can't start. To undo the rest:  ",
           commands.rollback(run)) + anew
     case .failed:
       let lead =
         RollbackPreview(state).isComplete
-        ? "To put everything back:  " : "To undo the steps that can be undone:  "
+        ? "To roll back:  " : "To undo the steps that can be undone:  "
       let back = Line(lead).ending(with: commands.rollback(run))
       return failures + notUndone + owed + (state.hasSomethingToUndo ? back : []) + skipHint
-        + last("stopped", ". When it is mended:  ", resume)
+        + last("stopped", ". After fixing it:  ", resume)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
       guard state.rollbacks[Instance("")] == .underway else {
-        return notUndone + owed + last("was cancelled\(by)", ". To go on:  ", resume)
+        return notUndone + owed + last("was cancelled\(by)", ". To continue:  ", resume)
       }
       // Suggest `rollback`, not `resume`: the operator must not continue a mistaken rollback unknowingly.
       return notUndone + owed
         + last(
-          "was cancelled\(by) in its rollback", ". To undo the rest:  ", commands.rollback(run))
+          "was cancelled\(by) during rollback", ". To undo the rest:  ", commands.rollback(run))
     case .rolledBack:
       var what = skipped.isEmpty ? "is rolled back" : "is partly rolled back"
       if state.tasks.values.contains(where: { $0.hasFailed && !$0.wasCancelled }) {
-        what = "failed, and " + (notUndone.isEmpty ? "what it had changed " : "") + what
+        what = "failed, and " + (notUndone.isEmpty ? "everything it changed " : "") + what
       }
       return (hasFailedNow ? failures : []) + notUndone
-        + last(what, ". To begin anew:  ", commands.beginAnew(state))
+        + last(what, ". To start again:  ", commands.beginAnew(state))
     case .closed: return owed + closed
     case .rollbackFailed:
       return failures + notUndone + skipHint
-        + last("stopped in its rollback", ". When it is mended:  ", resume)
+        + last("stopped during rollback", ". After fixing it:  ", resume)
     }
   }
 
@@ -103,17 +103,17 @@ package struct ClosingText {
       line.append(ShownState.failed.glyph)
       line.append(" " + Words.host(host), .strong)
       line.append(
-        " did not answer: what the run keeps there stays"
-          + (isAtWork ? ", and what it had at work there may go on" : ""))
+        " did not respond: the run's files remain there"
+          + (isAtWork ? ", and its actions may still be running" : ""))
       return line
     }
     let by = state.closedBy.map { " by \($0)" } ?? ""
-    let head = "Run \(run) is closed for good\(by)."
+    let head = "Run \(run) is closed\(by)."
     if !left.isEmpty {
-      return lines + Line(head + " To clean up when they answer:  ").ending(with: commands.gc())
+      return lines + Line(head + " To clean up once they are reachable:  ").ending(with: commands.gc())
     }
     guard state.hasSomethingToUndo else { return [Line(head)] }
-    return Line(head + " What it changed stays. To undo it, before `reprise gc`:  ").ending(
+    return Line(head + " Its changes remain. To undo them, before `reprise gc`:  ").ending(
       with: commands.rollback(run))
   }
 
@@ -140,7 +140,7 @@ package struct ClosingText {
     let kept = state.notUndone
     if kept.isEmpty { return skipped }
     let column = 4 + (kept.map { Printable.width($0.step) }.max() ?? 0)
-    return skipped + ["Not undone, as the runbook says:"]
+    return skipped + ["Not undone, as declared in the runbook:"]
       + kept.map { step, reason in
         var line = Line("    ")
         line.append(step, .strong)
@@ -154,12 +154,12 @@ package struct ClosingText {
   /// changed files whose `apply` has not run.
   private var owed: [Line] {
     let isClosed = state.closedBy != nil
-    let why = isClosed ? "the run was closed before" : "the block around it has not ended"
+    let why = isClosed ? "the run was closed first" : "the enclosing block has not finished"
     return list(state.owedAtEnd, under: "Not undone yet, as \(why):") { $0.rollbackCodes.first }
       + list(
         state.unapplied,
-        under: "Not applied yet, where files have changed"
-          + (isClosed ? "; the next run of \(state.plan.name) does it:" : ":")
+        under: "Files changed, but not applied yet"
+          + (isClosed ? "; the next run of \(state.plan.name) applies them:" : ":")
       ) { $0.apply ?? $0.action?.code }
   }
 
@@ -186,20 +186,20 @@ package struct ClosingText {
       if !later.isEmpty {
         return failures
           + last(
-            "stopped", ". Still to come: \(Words.list(later)). To go on there too:  ",
+            "stopped", ". Still pending: \(Words.list(later)). To continue on those hosts:  ",
             commands.resume(run))
       }
-      let words = running == 0 ? "" : "; \(Words.count(running, "action")) goes on without it"
+      let words = running == 0 ? "" : "; \(Words.count(running, "action")) still running"
       return failures
         + last(
-          "detached", (running > 1 ? words.replacing("goes", with: "go") : words) + ". To go on:  ",
+          "detached", words + ". To continue:  ",
           resume)
     case .inDoubt:
       let count = state.doubts.count
-      let place = state.isRollingBack ? " in its rollback" : ""
+      let place = state.isRollingBack ? " during rollback" : ""
       var head = Line("Run \(run) stopped\(place) after \(length): ")
       if state.doubts.allSatisfy({ $0.doubt == .changed }) {
-        head.append("what it left was changed since.")
+        head.append("its files have been modified since.")
       } else {
         head.append(count == 1 ? "one task is in doubt." : "\(count) tasks are in doubt.")
       }
@@ -227,17 +227,17 @@ package struct ClosingText {
           "stopped", goingOn(without: hosts),
           state.cancelledBy == nil ? resume : commands.cancel(run))
     case .stateUnusable(let reason):
-      return last("stopped", ": \(reason). To go on:  ", resume)
+      return last("stopped", ": \(reason). To continue:  ", resume)
     case .lockHeld(let host, let holder): return lines(lockedOn: host, holder: holder)
     case .superseded:
-      return last("goes on in another process", ". To see it:  ", commands.show(run))
+      return last("continues in another process", ". To see it:  ", commands.show(run))
     case .queued:
-      return Line("Run \(run) waits for a standby. To see it:  ").ending(with: commands.show(run))
+      return Line("Run \(run) is waiting for a standby. To see it:  ").ending(with: commands.show(run))
     case .copied(let place):
-      return Line("Run \(run) was copied, and goes on there:  ").ending(
+      return Line("Run \(run) was copied and continues there:  ").ending(
         with: Commands(stateFlags: ["--state", place]).resume(run))
     case .lacking(let what):
-      return last("stopped", ": its standby lacks something: \(what). To go on here:  ", resume)
+      return last("stopped", ": its standby is missing something: \(what). To continue here:  ", resume)
     }
   }
 
@@ -247,7 +247,7 @@ package struct ClosingText {
     line.append(ShownState.failed.glyph)
     line.append(" a lock of this run is held on \(host)", .strong)
     line.append(": " + holder)
-    return [line] + last("stopped", ". When that has ended:  ", resume) + LockText(state).lines
+    return [line] + last("stopped", ". Once it is released:  ", resume) + LockText(state).lines
   }
 
   /// For a run that stopped because the journal can't be written; all earlier events are safe.
@@ -257,7 +257,7 @@ package struct ClosingText {
 
   /// For a run whose owner died without recording a reason.
   package var interrupted: [Line] {
-    failures + last("was interrupted", ": its process died. To go on:  ", resume)
+    failures + last("was interrupted", ": its process died. To continue:  ", resume)
   }
 
   /// `✓ Option A : réinstallation complète · run 7f3c done in 41s: 12 steps on 3 hosts`
@@ -313,7 +313,7 @@ package struct ClosingText {
       line.append(ShownState.leftOut.glyph)
       line.append(" rolling \(state.plan.group(group)?.name ?? group)", .strong)
       line.append(
-        " went no further: \(Words.count(count, "host")) dropped out, and up to \(most) may")
+        " stopped: \(Words.count(count, "host")) dropped out, and the limit is \(most)")
       return line
     }
   }
@@ -381,7 +381,7 @@ package struct ClosingText {
         CheckText.line("no", commands.deny(run, state.commandName(of: TaskID(ids[0].step))))
       ]
     }
-      + last("waits for a person", ". To say yes:  ", commands.resume(state, name))
+      + last("paused for approval", ". To approve:  ", commands.resume(state, name))
   }
 
   private var drifted: [Line] {
@@ -394,22 +394,22 @@ package struct ClosingText {
       line.append(" " + id.step + state.place([id]), .strong)
       line.append(
         answers.isEmpty
-          ? ": it was done, and its check could not be asked"
-          : ": it was done, and does not hold any more")
+          ? ": it completed, but its check could not be run"
+          : ": it completed, but its check no longer passes")
       lines.append(line)
       for answer in answers
       where answer.stage == .check && answer.answer != .holds && answer.index < step.checks.count {
         lines += CheckText(state: state).lines(step.checks[answer.index], answer, of: task)
       }
     }
-    return lines + last("stopped", ". When it is mended:  ", resume)
+    return lines + last("stopped", ". After fixing it:  ", resume)
       + last(
-        "goes on all the same with", ":  ", commands.resume(state, " --ignore-drift"),
+        "can continue anyway with", ":  ", commands.resume(state, " --ignore-drift"),
         isTimed: false)
   }
 
   private func entry(_ host: String?) -> UnreachableText.Entry {
-    var reason = "no answer"
+    var reason = "no response"
     if case .givenUp(let known, _)? = state.owner.connections[host] { reason = known }
     return UnreachableText.Entry(host: host, reason: reason, remedy: state.owner.remedy(for: host))
   }
@@ -417,9 +417,9 @@ package struct ClosingText {
   /// If a host has a remedy, as after a refused login, waiting will not help.
   private func goingOn(without hosts: [String?]) -> String {
     if hosts.contains(where: { state.owner.remedy(for: $0) != nil }) {
-      return ". When that is mended:  "
+      return ". After fixing that:  "
     }
-    return hosts.count == 1 ? ". When it answers:  " : ". When they answer:  "
+    return hosts.count == 1 ? ". Once it is reachable:  " : ". Once they are reachable:  "
   }
 
   /// Suggests a new run on the other hosts, for an operator who can't wait for an unreachable one. Not
@@ -436,7 +436,7 @@ package struct ClosingText {
       groups.allSatisfy({ state.members(of: $0, at: nil).contains(where: others.contains) }),
       !hosts.contains(where: { state.owner.remedy(for: $0) != nil })
     else { return [] }
-    return Line("To begin anew without \(hosts.count == 1 ? "it" : "them"):  ").ending(
+    return Line("To start again without \(hosts.count == 1 ? "it" : "them"):  ").ending(
       with: commands.beginAnew(state, on: others))
   }
 
@@ -447,7 +447,7 @@ package struct ClosingText {
       DurationText.of(max(0, end.milliseconds - (start ?? now).milliseconds - idle))
     }
     let whole = since(state.startedAt ?? state.owner.since, but: state.idle)
-    return state.owner.epoch > 1 ? whole + " (\(since(state.owner.since)) of it now)" : whole
+    return state.owner.epoch > 1 ? whole + " (\(since(state.owner.since)) since resuming)" : whole
   }
 
   /// `Run 7f3c stopped after 2s. When it is mended:  reprise resume 7f3c`; the command on a line of

@@ -31,7 +31,7 @@ package struct DoubtText {
     }
     let names = Set(ids.map { state.commandName(of: TaskID($0.step)) }).sorted()
     let choices = [
-      (" --rerun ", "put back what was there before; what is there now is kept"),
+      (" --rerun ", "restore the original and keep a copy of the current version"),
       (" --accept ", "leave it as it is now, and undo the rest"),
     ].map { flag, meaning in
       (commands.resume(state, names.map { flag + $0 }.joined()), meaning)
@@ -53,7 +53,7 @@ package struct DoubtText {
       head.append(": not started, because it needs a value that is lost")
       return [head] + lostValues(id)
     }
-    head.append(": can't know whether it ran to its end")
+    head.append(": unknown whether it completed")
     var lines = [head, CheckText.line("known", known(task, doubt))]
     if !isRollback, let asked = asked(task, step) { lines.append(CheckText.line("asked", asked)) }
     return lines
@@ -99,17 +99,17 @@ package struct DoubtText {
   ) -> [(flags: String, meaning: String)] {
     let name = Commands.quoted(state.commandName(of: id))
     var rerun = "start it again"
-    var accept = "take it as done"
+    var accept = "accept it as done"
     if isRollback {
-      (rerun, accept) = ("undo it again", "take it as undone")
+      (rerun, accept) = ("undo it again", "accept it as undone")
     } else if state.isRollingBack(id) {
       // During a rollback the action is not restarted: either choice undoes it.
-      (rerun, accept) = ("undo it, whether it ended or not", "take it as done, and undo it")
+      (rerun, accept) = ("undo it, whether or not it completed", "accept it as done, and undo it")
     }
     // If the action may still be running, suggest asking the host again instead of a rerun.
     let again =
       doubt.mayBeRunning
-      ? ("", "look there again: best, when it answers") : (" --rerun \(name)", rerun)
+      ? ("", "check again once it is reachable (recommended)") : (" --rerun \(name)", rerun)
     return [again, (" --accept \(name)", accept)]
   }
 
@@ -137,11 +137,11 @@ package struct DoubtText {
     guard let answer = task.lastAnswers.last(where: { $0.stage == .check && $0.answer != .holds }),
       answer.index < step.checks.count
     else {
-      return step.checks.isEmpty ? "it has no check that could tell" : unknownOutput(task, step)
+      return step.checks.isEmpty ? "it has no check to verify it" : unknownOutput(task, step)
     }
     let text = step.checks[answer.index].text.filter { $0 != "`" }
     return "its check (\(text)): "
-      + (answer.answer == .cannotTell ? "can't tell" : "does not hold")
+      + (answer.answer == .cannotTell ? "inconclusive" : "fails")
   }
 
   /// Explains a doubt that remains although the checks hold: an output printed by the action is unknown.
@@ -150,6 +150,6 @@ package struct DoubtText {
       !task.outputsSet.contains($0.name)
     }
     guard let unknown, task.lastAnswers.contains(where: { $0.stage == .check }) else { return nil }
-    return "its check holds, but its output \(unknown.name) may be incomplete"
+    return "its check passes, but its output \(unknown.name) may be incomplete"
   }
 }

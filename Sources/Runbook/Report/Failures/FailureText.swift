@@ -133,7 +133,7 @@ package struct FailureText {
           host,
           default: UnreachableText.Entry(
             host: host, reason: reason,
-            remedy: state.owner.remedy(for: host) ?? "see to it; resume tries it again"
+            remedy: state.owner.remedy(for: host) ?? "fix the cause; resume retries it"
           )
         ].missed.append(step.path)
       }

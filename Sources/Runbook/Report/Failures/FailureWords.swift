@@ -5,13 +5,13 @@ package enum FailureWords {
     let cannotTell = failure.answer(among: answers)?.answer == .cannotTell
     switch failure {
     case .require:
-      return cannotTell ? "its requirement can't tell" : "its requirement does not hold"
-    case .unlessCannotTell: return "`unless` can't tell whether it is done already"
+      return cannotTell ? "its requirement is inconclusive" : "its requirement is not met"
+    case .unlessCannotTell: return "`unless` can't tell whether it is already done"
     case .action(let status, let timedOut):
       return timedOut
-        ? "the action did not end within its timeout"
-        : "the action ended with \(statusText(status))"
-    case .check: return cannotTell ? "the check can't tell" : "the check does not hold"
+        ? "the action timed out"
+        : "the action failed with \(statusText(status))"
+    case .check: return cannotTell ? "the check is inconclusive" : "the check failed"
     case .output(let name, let problem): return "the output \(name): \(problem)"
     case .notStarted(let reason): return "the action was not started: \(reason)"
     case .group(let group, let reason): return "the hosts of \(group) can't be found: \(reason)"
@@ -38,16 +38,16 @@ package enum FailureWords {
     case .rebootedBeforeClaim: return "\(place) rebooted before it was known to have started"
     case .directoryReplaced:
       return host == nil
-        ? "it began on another machine, or the state directory of this one was replaced"
+        ? "it started on another machine, or the state directory of this one was replaced"
         : "the state directory of \(place) is not the one it started with"
-    case .wrapperDied: return "its supervisor was killed before it wrote down how the action ended"
-    case .claimTorn: return "what its supervisor wrote down on \(place) is not whole"
-    case .overdue: return "its time is long over, and \(place) does not say how it ended"
+    case .wrapperDied: return "its supervisor was killed before it recorded the result"
+    case .claimTorn: return "its supervisor's record on \(place) is incomplete"
+    case .overdue: return "it is long overdue, and \(place) has not reported a result"
     case .outputLost:
-      return "\(place) has lost some of what it printed, and an output is made of it"
-    case .unreachable: return "\(place) can't be asked, and it may still be at work there"
+      return "\(place) lost part of the text that an output is read from"
+    case .unreachable: return "\(place) can't be reached, and the action may still be running there"
     case .valueLost: return "its rollback needs a value that is lost"
-    case .changed: return "what it left was changed since"
+    case .changed: return "its files have been modified since"
     }
   }
 
@@ -82,7 +82,7 @@ package enum FailureWords {
     case .superseded: "taken over"
     case .queued: "waits for a standby"
     case .lacking(let what): "its standby lacks " + what
-    case .copied(let place): "goes on in \(place)"
+    case .copied(let place): "continues in \(place)"
     }
   }
 }

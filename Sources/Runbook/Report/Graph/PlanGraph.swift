@@ -42,7 +42,7 @@ package struct PlanGraph: Sendable {
       box.detail = detail(step)
     case .sequence(let policy, let when, _):
       var parts = node.title.map { [$0] } ?? []
-      if when != nil { parts.append("when a condition holds") }
+      if when != nil { parts.append("conditional") }
       switch policy {
       case .stop: break
       case .rollback: parts.append("on failure rollback")
@@ -75,13 +75,13 @@ package struct PlanGraph: Sendable {
       parts.append("on " + name(of: group) + (step.condition.map { " where " + $0.text } ?? ""))
     }
     if let title = step.title { parts.append(title) }
-    if step.when != nil { parts.append("when a condition holds") }
+    if step.when != nil { parts.append("conditional") }
     if let action = step.action {
       parts += [action.deed].compactMap(\.self)
     } else if case .code = step.rollback {
-      parts.append("only rolls back")
+      parts.append("rollback only")
     } else {
-      parts.append("only looks")
+      parts.append("read-only")
     }
     return parts.joined(separator: " · ")
   }

@@ -51,7 +51,7 @@ struct LiveTree {
   /// `· clean     · install`, on as many lines as it takes; only a count where room is short.
   private func pending(_ ids: [Int], indent: Int) -> [Line] {
     if detail == .folded, ids.count > 3 {
-      return [Line(blanks(indent) + "· \(Words.count(ids.count, "step")) to come", .quiet)]
+      return [Line(blanks(indent) + "· \(Words.count(ids.count, "step")) pending", .quiet)]
     }
     var lines: [Line] = []
     var line = Line(blanks(indent))
@@ -111,7 +111,7 @@ struct LiveTree {
       return [line] + details([first], step, text, indent: indent + 4, isNamed: false)
     }
     var pieces = HostGroups(state: state, now: now).pieces(of: own.tasks)
-    if toCome > 0 { pieces.append(Line("· \(toCome) to come", .quiet)) }
+    if toCome > 0 { pieces.append(Line("· \(toCome) pending", .quiet)) }
     var lines = [line]
     for piece in pieces {
       let last = lines.count - 1

@@ -64,14 +64,14 @@ package struct LiveView: Sendable {
     guard state.outcome == nil else { return lines }
     let command = commands.resume(state)
     if isDetaching {
-      lines.append(Line("Detaching; `\(command)` picks it up. Ctrl-C again: at once.", .quiet))
+      lines.append(Line("Detaching; `\(command)` continues. Press Ctrl-C again to exit now.", .quiet))
     } else if let question = waitingQuestion(width: width) {
       let room = min(height / 3, height - 2 - lines.count - question.count)
       if room > 0 { lines += RunInput.lines(of: state, width: width, maxLines: room) }
       lines += question
     } else {
       let hints = [
-        "Ctrl-C detaches; what runs on the hosts goes on, `\(command)` picks it up.",
+        "Ctrl-C detaches; actions keep running, and `\(command)` picks it up.",
         "Ctrl-C detaches; `\(command)` picks it up.", "Ctrl-C, then `\(command)`",
       ]
       let fitting = hints.first { $0.count <= width } ?? "Ctrl-C detaches"

@@ -27,10 +27,10 @@ package struct TaskText {
       if let by = task.confirmedBy { return "by " + by }
       return state.length(of: task, now: now).map(DurationText.of) ?? ""
     case .failed: return state.length(of: task, now: now).map(DurationText.of) ?? ""
-    case .satisfied: return "was so already"
+    case .satisfied: return "already satisfied"
     case .inDoubt where task.doubt == .valueLost: return words.doubt(.valueLost)
-    case .inDoubt: return "can't know whether it ran to its end"
-    case .unwatched: return "begun; nobody watches it now"
+    case .inDoubt: return "unknown whether it completed"
+    case .unwatched: return "started; no process is monitoring it"
     case .waiting, .rolledBack, .leftOut, .toCome: return ""
     }
   }
@@ -39,12 +39,12 @@ package struct TaskText {
   package func detail(of task: TaskState, _ step: Step) -> String? {
     guard state.shown(task) == .running else { return nil }
     switch task.phase {
-    case .polling(_, .accepted): return words("asks its outputs", "demande ses résultats")
+    case .polling(_, .accepted): return words("reading outputs", "demande ses résultats")
     case .polling(let since, let polling): return asking(task, step, since: since, polling)
     case .pausing(let until, _):
       let wait = DurationText.elapsed(until.milliseconds - now.milliseconds + 999)
       return words(
-        "attempt \(task.attemptsInSeries) failed; the next one in \(wait)",
+        "attempt \(task.attemptsInSeries) failed; retrying in \(wait)",
         "tentative \(task.attemptsInSeries) échouée ; la suivante dans \(wait)")
     case .toCome, .inFlight, .inDoubt, .ended:
       if let line = liveProgress.lastLines[task.id] { return line }
@@ -60,14 +60,14 @@ package struct TaskText {
     if let (check, until) = state.holding(task).max(by: { $0.until < $1.until }) {
       let left = DurationText.elapsed(until.milliseconds - now.milliseconds + 999)
       return words(
-        "holds: \(check.text), and has to for \(left) more",
+        "passing: \(check.text), must keep passing for \(left) more",
         "tient : \(check.text), et doit tenir encore \(left)")
     }
     var position = 0
     if case .afterAction(let check) = polling { position = check }
     if case .checkFailed(let check)? = task.lastPoll?.verdict { position = check }
     guard position < step.checks.count else {
-      return words("asks its checks", "fait ses vérifications")
+      return words("running checks", "fait ses vérifications")
     }
     let check = step.checks[position]
     let within = state.amount(check.within, environment: step.environment) ?? 0
@@ -115,10 +115,10 @@ struct ConnectionLines {
       // The countdowns come first, so that a narrow screen cuts only the reason.
       var line = Line("no connection to \(names): ", .attention)
       line.append(
-        left(hosts.compactMap(\.known.nextTry).min()).map { "next try in " + $0 } ?? "trying",
+        left(hosts.compactMap(\.known.nextTry).min()).map { "retrying in " + $0 } ?? "trying",
         .quiet)
       if let left = left(hosts.compactMap(\.known.until).min()) {
-        line.append(", given up in " + left, .quiet)
+        line.append(", giving up in " + left, .quiet)
       }
       line.append("; " + reason)
       lines.append(line)

@@ -1,7 +1,7 @@
 extension RunState {
   /// Why a step started without hosts: its group's hosts are outside this batch, or outside `--limit`.
   package func reasonForNoHosts(_ instance: Instance) -> String {
-    let limited = "--limit leaves it no host"
+    let limited = "--limit excludes all of its hosts"
     guard !instance.batch.isEmpty, let id = index.step(instance.path)?.group,
       let group = plan.group(id), case .found(_, let output) = group.selection
     else { return limited }

@@ -8,8 +8,7 @@ extension RunState {
     case .ended(let outcome):
       guard outcome.isGood else { return .failed }
       // A step that is undone at the end of its block by design shows as done, not as rolled back.
-      let isOver = index.step(task.id.step)?.isUndoneAtEnd ?? false && !isUndone(task.id)
-      if !isOver, task.rollbackSkippedBy == nil { return .rolledBack }
+      if !isCleanup(task.id), task.rollbackSkippedBy == nil { return .rolledBack }
     }
     if asks(task) { return .waiting }
     switch task.phase {
@@ -20,6 +19,11 @@ extension RunState {
     case .ended(.satisfied): return .satisfied
     case .ended(.failed): return .failed
     }
+  }
+
+  /// Whether the task is undone because its block ends (`rollback at end`), not by a rollback.
+  func isCleanup(_ id: TaskID) -> Bool {
+    index.step(id.step)?.isUndoneAtEnd ?? false && !isUndone(id)
   }
 
   /// A process is driving the run.
@@ -54,7 +58,7 @@ extension RunState {
     let names = answerers.names.filter { !answerers.isAnother || $0 != starter }
     if names.isEmpty {
       return words(
-        "somebody else than \(starter) has to answer",
+        "someone other than \(starter) must answer",
         "une autre personne que \(starter) doit répondre")
     }
     return words(

@@ -16,8 +16,8 @@ package enum ShownState: String, CaseIterable, Hashable, Sendable {
     case .inDoubt: "in doubt"
     case .failed: "failed"
     case .rolledBack: "rolled back"
-    case .leftOut: "left out"
-    case .toCome: "to come"
+    case .leftOut: "skipped"
+    case .toCome: "pending"
     }
   }
 

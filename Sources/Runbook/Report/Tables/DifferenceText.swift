@@ -19,12 +19,12 @@ package struct DifferenceText {
 
   package var lines: [Line] {
     guard !difference.isEmpty else {
-      return [Line("The runbook is the one that run \(state.runID) goes by: nothing to adopt.")]
+      return [Line("The runbook is the same one that run \(state.runID) uses: nothing to adopt.")]
     }
-    var lines = [Line("The edited runbook, compared with the one that run \(state.runID) goes by:")]
+    var lines = [Line("The edited runbook, compared with the one that run \(state.runID) uses:")]
     for step in difference.added {
       lines.append(
-        head("+ added", step, isEarly(step) ? "steps after it have run: it is next" : ""))
+        head("+ added", step, isEarly(step) ? "later steps have already run: it runs next" : ""))
     }
     for step in difference.removed { lines.append(head("- removed", step, standing(step))) }
     for names in difference.renamed {
@@ -50,14 +50,14 @@ package struct DifferenceText {
     var line = Line()
     line.append(ShownState.inDoubt.glyph)
     line.append(" " + step + Words.place(tasks.map(\.host)), .strong)
-    line.append(isGone ? " ran, and the edited runbook lacks it" : " ran before it was changed")
+    line.append(isGone ? " ran, but is not in the edited runbook" : " ran before it was changed")
     var lines = [line]
     let name = state.commandName(of: TaskID(step))
     var choices = [
-      ("--rerun", "start it again, as it is now"),
-      ("--accept", "leave what it did; a rollback goes by the edited step"),
+      ("--rerun", "rerun it as edited"),
+      ("--accept", "keep its result; a rollback uses the edited step"),
     ]
-    if isGone { choices = [("--accept", "leave what it did; nothing will undo it")] }
+    if isGone { choices = [("--accept", "keep its result; nothing will undo it")] }
     for (position, (flag, meaning)) in choices.enumerated() {
       var line = CheckText.line(
         position == 0 ? "decide" : "", commands.resume(state.runID, "\(wish) \(flag) \(name)"))
@@ -99,13 +99,13 @@ package struct DifferenceText {
     switch shown {
     case .done: "done"
     case .satisfied: "satisfied"
-    case .running, .unwatched: "at work"
-    case .waiting: "waits for a person"
+    case .running, .unwatched: "running"
+    case .waiting: "waiting for approval"
     case .inDoubt: "in doubt"
     case .failed: "failed"
     case .rolledBack: "rolled back"
-    case .leftOut: "left out"
-    case .toCome: "to come"
+    case .leftOut: "skipped"
+    case .toCome: "pending"
     }
   }
 
@@ -125,7 +125,7 @@ package struct DifferenceText {
     let changes = new.difference(from: old)
     for change in changes.removals + changes.insertions {
       guard lines.count <= Self.mostLines else {
-        lines.append(Line("        … \(changes.count) lines in all", .quiet))
+        lines.append(Line("        … \(changes.count) lines in total", .quiet))
         break
       }
       switch change {

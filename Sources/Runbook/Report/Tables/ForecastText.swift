@@ -29,7 +29,7 @@ package struct ForecastText {
 
   package var lines: [Line] {
     var head = Line(plan.title ?? plan.name, .strong)
-    head.append(" · a run now, " + Words.count(hosts.count, "host") + "; nothing is changed")
+    head.append(" · dry run, " + Words.count(hosts.count, "host") + "; nothing is changed")
     var lines = [head] + LimitText.lines(plan, binding)
     var step: Instance?
     for group in groups {
@@ -62,7 +62,7 @@ package struct ForecastText {
           .compactMap { $0[0].change }
         if others.count >= Self.mostChanges, !others.contains(change) {
           row.change = FileChange(lines: [
-            "\\ Each of them differs in its own way; --full shows it."
+            "\\ The diff varies by host; --full shows each one."
           ])
         }
       }
@@ -188,12 +188,12 @@ package struct ForecastText {
     case .wouldAsk: return "would ask: " + (question(row.task) ?? "a person")
     case .holds:
       return isOnlyUndone(row.task)
-        ? "does nothing, but in a rollback" : "only looks, and holds now"
-    case .leftOut: return "left out: its condition is false"
+        ? "runs only during rollback" : "read-only, currently passes"
+    case .leftOut: return "skipped: its condition is false"
     case .satisfied(let position):
       guard let check = check(row.task, .unless, position) else {
         return index.step(row.task.step)?.isApply ?? false
-          ? "nothing to do: no file changes" : "nothing to do: the file is as it should be"
+          ? "nothing to do: no file changes" : "nothing to do: the file is up to date"
       }
       return "satisfied: \(check.text)"
     case .cannot(let reason): return "would stop: \(reason)"
@@ -207,12 +207,12 @@ package struct ForecastText {
         case .check: "a check"
         case .output: "an output"
         }
-      let now = answer == .cannotTell ? "cannot tell now" : "does not hold now"
+      let now = answer == .cannotTell ? "is currently inconclusive" : "currently fails"
       let text = check(row.task, stage, position).map { ": \($0.text)" } ?? ""
       return stage == .output ? "an output can't be read now" : "\(what) \(now)\(text)"
-    case .unknown(let why): return "can't be known \(why.text)"
+    case .unknown(let why): return "unknown \(why.text)"
     case .noAnswer(let reason):
-      return isAway(row) ? "can't be reached" : "gave no answer: \(reason)"
+      return isAway(row) ? "can't be reached" : "did not respond: \(reason)"
     }
   }
 
@@ -249,8 +249,8 @@ package struct ForecastText {
   /// Each task is counted once: the numbers add up.
   private var summary: Line {
     var counts: [(what: String, count: Int)] = [
-      "would run", "would ask", "as they should be", "left out", "can't be known yet",
-      "gave no answer", "would fail",
+      "would run", "would ask", "up to date", "skipped", "unknown",
+      "did not respond", "would fail",
     ].map { ($0, 0) }
     for row in rows {
       let place =
@@ -268,7 +268,7 @@ package struct ForecastText {
     if let stop = rows.first(where: stops)?.task.step {
       counts[6].what += ", first at \(stop)"
     } else {
-      counts[6].what = "would fail, and the next alternative be tried"
+      counts[6].what = "would fail, so the next alternative would be tried"
     }
     let parts = counts.enumerated().filter { $0.offset == 0 || $0.element.count > 0 }
       .map { "\($0.element.count) \($0.element.what)" }
@@ -317,7 +317,7 @@ extension ForecastRow.Reason {
     case .after(let step): "before \(step) has run"
     case .concurrent(let step): "because \(step) runs at the same time"
     case .timing: "because it depends on which parallel branch finishes first"
-    case .output(let name, let step): "before \(step) has run, which gives \(name)"
+    case .output(let name, let step): "before \(step) has run, which provides \(name)"
     case .blocked(let step): "as the run would stop at \(step) first"
     case .alternative: "unless the alternatives before it fail"
     case .secret(let name): "without the secret \(name), which can't be read here"

@@ -25,7 +25,7 @@ extension RunSummary {
     case .running where owner?.isStopped ?? false:
       "running, but process \(owner?.process ?? 0) is stopped"
     case .running:
-      (isWaiting ? "waits for a person" : isRollingBack ? "rolling back" : "running")
+      (isWaiting ? "waiting for approval" : isRollingBack ? "rolling back" : "running")
         + " (process \(owner?.process ?? 0)"
         + (owner?.machine.map { " on \($0))" } ?? ")")
     case .interrupted: isRollingBack ? "rollback interrupted" : "interrupted"

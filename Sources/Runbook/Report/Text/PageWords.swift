@@ -5,15 +5,15 @@ extension ReportWords {
   package func shown(_ state: ShownState) -> String {
     switch state {
     case .done: self("done", "fait")
-    case .satisfied: self("was so already", "déjà le cas")
+    case .satisfied: self("already satisfied", "déjà le cas")
     case .running: self("running", "en cours")
-    case .unwatched: self("begun; nobody watches it now", "commencé ; plus personne ne l'observe")
-    case .waiting: self("waits for a person", "attend une personne")
+    case .unwatched: self("started; no process is monitoring it", "commencé ; plus personne ne l'observe")
+    case .waiting: self("waiting for approval", "attend une personne")
     case .inDoubt: self("in doubt", "en doute")
     case .failed: self("failed", "échec")
     case .rolledBack: self("rolled back", "défait")
-    case .leftOut: self("left out", "non concerné")
-    case .toCome: self("to come", "à venir")
+    case .leftOut: self("skipped", "non concerné")
+    case .toCome: self("pending", "à venir")
     }
   }
 
@@ -77,22 +77,22 @@ extension ReportWords {
   package func meaning(of command: String) -> String {
     let meanings = [
       (" --rerun ", self("start it again", "le relancer")),
-      (" --accept ", self("take it as done", "le considérer comme fait")),
-      (" --ignore-drift", self("go on all the same", "continuer malgré tout")),
+      (" --accept ", self("accept it as done", "le considérer comme fait")),
+      (" --ignore-drift", self("continue anyway", "continuer malgré tout")),
       (
         " --accept-new-host-keys",
-        self("go on, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")
+        self("continue, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")
       ),
-      (" --deny", self("say no", "répondre non")),
-      (" --approve ", self("say yes, and go on", "répondre oui et reprendre")),
-      ("reprise approve", self("say yes", "répondre oui")),
-      ("reprise resume", self("go on where it stopped", "reprendre là où il s'est arrêté")),
+      (" --deny", self("deny", "répondre non")),
+      (" --approve ", self("approve and continue", "répondre oui et reprendre")),
+      ("reprise approve", self("approve", "répondre oui")),
+      ("reprise resume", self("resume where it stopped", "reprendre là où il s'est arrêté")),
       ("reprise rollback", self("undo what it changed", "annuler ce qu'il a changé")),
-      ("reprise run", self("begin anew", "recommencer")),
-      ("reprise cancel", self("end what it has at work", "arrêter ce qu'il exécute")),
+      ("reprise run", self("start again", "recommencer")),
+      ("reprise cancel", self("stop its running actions", "arrêter ce qu'il exécute")),
       ("reprise gc", self("clean up on the hosts", "nettoyer les hôtes")),
       ("reprise logs", self("see the output", "voir la sortie")),
-      ("reprise show", self("see how it stands", "voir où il en est")),
+      ("reprise show", self("see its status", "voir où il en est")),
     ]
     return meanings.first { command.contains($0.0) }?.1 ?? ""
   }

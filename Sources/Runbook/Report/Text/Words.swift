@@ -47,13 +47,13 @@ package enum Words {
   package static func skipped(_ length: Int, _ reason: SkipReason) -> String {
     switch reason {
     case .limit: "\(size(length)) of its output not kept (--output-limit)"
-    case .unwanted: "\(size(length)) of its output not kept, as the runbook says"
+    case .unwanted: "\(size(length)) of its output not kept (`keep nothing`)"
     case .secretChanged: "\(size(length)) of its output withheld: a secret has changed since"
     case .lost where length == 0:
-      "some of its output is lost: the disk of its host was full, or what it prints into was removed"
+      "some of its output is lost: the host's disk was full, or the output file was removed"
     case .lost: "\(size(length)) of its output lost on its host"
     case .stillWritten:
-      "something that it started still holds its output open; what comes now is not kept"
+      "a background process still holds its output open; further output is not kept"
     }
   }
 
