@@ -29,7 +29,13 @@ final class OpenSSHConfigurationReader: Sendable {
     -> OpenSSHConfiguration
   {
     var common = options.configurationFile.map { ["-F", $0] } ?? []
-    if isUniform { return try read(common + ["--", HostBlocks.anyHost], for: host, by: deadline) }
+    var own = (host.sshOptions ?? []).flatMap { ["-o", $0] }
+    if isUniform, own.isEmpty {
+      return try read(common + ["--", HostBlocks.anyHost], for: host, by: deadline)
+    }
+    // An open master for this address may have taken another route, to another machine.
+    if host.proxy != nil { own += ["-o", "ControlPath=none"] }
+    common += own
     // The inventory's user and port go on ssh's command line. There they override the configuration, and
     // `Match user` and the tokens in file names see them.
     if let user = host.user { common += ["-l", user] }
@@ -37,7 +43,11 @@ final class OpenSSHConfigurationReader: Sendable {
     let blocks = HostBlocks(host: host, deadline: deadline) { destination throws(TransportError) in
       try self.read(common + destination, for: host, by: deadline)
     }
-    return try blocks.configuration()
+    var configuration = try blocks.configuration()
+    if !own.isEmpty {
+      configuration.destination = own + (configuration.destination ?? ["--", host.address])
+    }
+    return configuration
   }
 
   private func read(

@@ -27,7 +27,7 @@ package final class SudoPasswords: Sendable {
   }
 
   private static func login(_ host: Host?) -> String {
-    host.map { "\($0.user ?? "")@\($0.address):\($0.port ?? 22)" } ?? ""
+    host?.account ?? ""
   }
 }
 

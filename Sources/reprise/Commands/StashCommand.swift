@@ -75,8 +75,11 @@ struct StashCommand: Command {
     var address: String?
     var user: String?
     var port: Int?
+    var proxy: String?
 
-    init(_ place: Host?) { (address, user, port) = (place?.address, place?.user, place?.port) }
+    init(_ place: Host?) {
+      (address, user, port, proxy) = (place?.address, place?.user, place?.port, place?.proxy)
+    }
   }
 
   private struct Visit {

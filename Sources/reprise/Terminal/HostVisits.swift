@@ -52,7 +52,7 @@ import RunbookSystem
   static func places(of bindings: [Binding]) -> [Runbook.Host?] {
     var seen: Set<String> = []
     let all = bindings.flatMap(\.hosts).filter {
-      seen.insert("\($0.user ?? "")@\($0.address):\($0.port ?? 22)").inserted
+      seen.insert($0.account).inserted
     }
     return [nil] + all
   }

@@ -66,7 +66,8 @@ import Testing
 
   private func compare(_ setup: SSHSetup, _ server: LoopbackSSHD) async throws {
     let identities = setup.identities.map { $0.replacing("DIR", with: server.directory) }
-    let flags = identities.map { "-i " + $0 }.joined(separator: " ")
+    let settings = (setup.options ?? []).map { "-o " + $0 }
+    let flags = (identities.map { "-i " + $0 } + settings).joined(separator: " ")
     _ = try takeLogins(server)
     let expected = try await shell(
       "ssh -F config \(flags) \(setup.destination) \"$COMMAND\"", server)
@@ -90,7 +91,8 @@ import Testing
     for _ in 0...setup.prompts {
       let recorder = ChannelRecorder()
       _ = try await dialer.dial(
-        Host(name: "db", address: "127.0.0.1"), command: Self.describeSession,
+        Host(name: "db", address: "127.0.0.1", sshOptions: setup.options),
+        command: Self.describeSession,
         receive: recorder.receive)
       #expect(await recorder.waitForClose())
       #expect(String(decoding: recorder.record.output, as: UTF8.self) == expected)

@@ -12,6 +12,8 @@ struct SSHSetup: CustomTestStringConvertible {
   /// Shell code. `key NAME [OPTION…]` makes a key, `allow NAME` authorizes it; `$SECRET` is what gets typed.
   var prepare = ""
   var identities: [String] = []
+  /// Options from the inventory.
+  var options: [String]?
   /// What plain `ssh` is given.
   var destination = "127.0.0.1"
   /// Part of the reason for using OpenSSH; nil if libssh2 must do it.
@@ -28,6 +30,12 @@ struct SSHSetup: CustomTestStringConvertible {
 
   static let withKeys: [SSHSetup] = [
     .init(name: "one key"),
+    .init(
+      name: "the inventory's ProxyJump", client: "Host gate; HostName 127.0.0.1",
+      options: ["proxyjump=gate"], fallback: "ProxyJump"),
+    .init(
+      name: "the inventory's option over a block", client: "Host db; SetEnv A=name",
+      server: "AcceptEnv A", options: ["setenv=A=inventory"], shows: "A=inventory"),
     .init(
       name: "a master opened by DNS name",
       client: "ControlPath DIR/master-%h; Host db; HostName localhost",

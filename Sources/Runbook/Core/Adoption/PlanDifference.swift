@@ -67,7 +67,7 @@ package struct PlanDifference: Hashable, Sendable {
   private static func hosts(_ before: Binding, _ after: Binding) -> [Part] {
     func text(_ host: Host) -> String {
       "\(host.name): " + (host.user.map { $0 + "@" } ?? "") + host.address
-        + (host.port.map { " port \($0)" } ?? "")
+        + (host.port.map { " port \($0)" } ?? "") + (host.proxy.map { " \($0)" } ?? "")
     }
     let changed = before.hosts.compactMap { old in
       after.host(old.name).map { (text(old), text($0)) }

@@ -8,6 +8,14 @@ package struct Host: Codable, Hashable, Sendable {
   package var columns: [String: String] = [:]
   /// The private key that the inventory names for it, if any.
   package var identityFile: String?
+  /// The inventory's options for `ssh -o`, as `name=value` with the name in lower case.
+  package var sshOptions: [String]?
+
+  /// The option with which the inventory routes the connection, if any.
+  package var proxy: String? { sshOptions?.first { $0.hasPrefix("proxy") } }
+
+  /// Identifies an account on a machine. Behind different jump hosts, one address is several machines.
+  package var account: String { "\(user ?? "")@\(address):\(port ?? 22) \(proxy ?? "")" }
 }
 
 /// The hosts and inputs that a plan was bound to when its run began. Never holds a secret.

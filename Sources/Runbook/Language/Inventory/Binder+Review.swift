@@ -104,13 +104,14 @@ extension Binder {
       let filter = review(inventory, step.environment)
       warn(filter.nearMisses(in: condition, findsTypos: true), at: step.origin)
     }
-    guard inventory.ansibleGroups != nil, !diagnostics.hasErrors else { return }
+    guard !diagnostics.hasErrors else { return }
     for case .column(let column, let origin) in plan.questions
     where AnsibleVariables.looksSecret(column) {
       report(
         .unusableVariable, "`\(column)` looks like a credential, and is stored with the run",
         at: origin, help: "declare it as a `secret` instead", severity: .warning)
     }
+    guard inventory.ansibleGroups != nil else { return }
     diagnostics.report(
       contentsOf: AnsibleInventory.ignoredSettings(
         of: selected.sorted().map { inventory.rows[$0].host }, in: inventory.file))

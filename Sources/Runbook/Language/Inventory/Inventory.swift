@@ -88,6 +88,12 @@ package struct Inventory: Sendable {
       })
   }
 
+  /// Whether a cleaned column name mentions a credential, as `password__root_` does.
+  static func mayHoldCredentials(_ column: String) -> Bool {
+    AnsibleVariables.looksSecret(column)
+      || ["passw", "mot_de_passe", "kennwort"].contains { column.contains($0) }
+  }
+
   private static func firstInvalidByte(_ bytes: [UInt8]) -> Int? {
     if String(validating: bytes, as: UTF8.self) != nil { return nil }
     // Binary search for the longest valid prefix.

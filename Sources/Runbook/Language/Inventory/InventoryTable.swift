@@ -18,6 +18,28 @@ struct InventoryTable {
   }
 
   mutating func parse() -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
+    var inventory = read()
+    let credentials = Set(header.columns.filter(Inventory.mayHoldCredentials))
+    if credentials.isEmpty { return (inventory, diagnostics) }
+    inventory.privateColumns = credentials
+    for index in inventory.rows.indices {
+      inventory.rows[index].problem = inventory.rows[index].problem.map(withoutRows)
+    }
+    return (inventory, diagnostics.map(withoutRows))
+  }
+
+  /// The diagnostic with its line numbers, but without the text of the table.
+  private func withoutRows(_ diagnostic: Diagnostic) -> Diagnostic {
+    guard let place = diagnostic.place, place.file === file else { return diagnostic }
+    var result = diagnostic
+    result.place = Place(file, place.range, isQuoted: false)
+    result.notes = diagnostic.notes.map {
+      .init(text: $0.text, place: Place(file, $0.place.range, isQuoted: false))
+    }
+    return result
+  }
+
+  private mutating func read() -> Inventory {
     if let problem = header.record.quoteProblem { diagnostics.append(problem) }
     let (columns, headings) = (header.columns, header.record.fields)
     let name = column(declaration.nameColumn, or: "name", columns, headings)
@@ -32,7 +54,7 @@ struct InventoryTable {
       let records = records(name: name, startsWithHost: name == 0 || address == 0)
     else {
       inventory.knowsHosts = false
-      return (inventory, diagnostics)
+      return inventory
     }
 
     var rules = HostRules(file)
@@ -54,7 +76,7 @@ struct InventoryTable {
         ?? rules.problem(host, port: value(port), at: record.range)
       inventory.rows.append(.init(host: host, range: record.range, problem: problem))
     }
-    return (inventory, diagnostics)
+    return inventory
   }
 
   /// The rows without comments, empty rows and repeated headers. Nil if an unclosed quote has

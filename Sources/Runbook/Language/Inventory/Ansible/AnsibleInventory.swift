@@ -32,18 +32,12 @@ enum AnsibleInventory {
 
   /// Warnings about connection variables that have no effect here.
   static func ignoredSettings(of hosts: [Host], in file: SourceFile) -> [Diagnostic] {
-    let settings = [
-      "ansible_connection", "ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args",
-    ]
-    let harmless = ["", "ssh", "smart", "paramiko", "ansible.builtin.ssh"]
-    return settings.compactMap { setting in
-      hosts.first { !harmless.contains($0.columns[setting] ?? "") }.map { host in
-        Diagnostic(
-          .unusableVariable, "`\(setting)` of host `\(host.name)` is ignored",
-          at: Place(file, SourceRange(0, 0), isQuoted: false),
-          help: "hosts are reached over SSH, with the settings of ~/.ssh/config", severity: .warning
-        )
-      }
+    let ssh = ["", "ssh", "smart", "paramiko", "ansible.builtin.ssh"]
+    return hosts.filter { !ssh.contains($0.columns["ansible_connection"] ?? "") }.prefix(1).map {
+      Diagnostic(
+        .unusableVariable, "`ansible_connection` of host `\($0.name)` is ignored",
+        at: Place(file, SourceRange(0, 0), isQuoted: false),
+        help: "hosts are reached over SSH, with the settings of ~/.ssh/config", severity: .warning)
     }
   }
 
@@ -75,7 +69,8 @@ enum AnsibleInventory {
     }
     if inventory.rows.isEmpty { return (nil, [unreadable(file, "this inventory lists no hosts")]) }
     inventory.privateColumns = columns.filter {
-      AnsibleVariables.looksSecret($0) || $0.hasPrefix("vault_")
+      Inventory.mayHoldCredentials($0) || $0.hasPrefix("vault_")
+        || $0.hasPrefix("ansible_ssh_") && $0.hasSuffix("_args")
     }
     inventory.columns = columns.sorted()
     let declared = [
@@ -115,15 +110,26 @@ enum AnsibleInventory {
     let address = declaration.addressColumn ?? column("host")
     let user = declaration.userColumn ?? column("user")
     let port = declaration.portColumn ?? column("port")
-    let portText = port.flatMap { values[$0] } ?? ""
+    let target = HostAddress.withoutPrefixLength(address.map { values[$0] ?? "" } ?? name)
+    let login = AnsibleLogin(
+      variables, address: target, user: user.flatMap { values[$0] },
+      port: port.flatMap { values[$0] })
+    let portText = login.port ?? ""
     let host = Host(
       name: declaration.nameColumn.map { values[$0] ?? "" } ?? name,
-      address: HostAddress.withoutPrefixLength(address.map { values[$0] ?? "" } ?? name),
-      user: user.flatMap { values[$0] }, port: HostRules.port(portText), columns: values,
-      identityFile: column("private_key_file").flatMap { values[$0] })
+      address: target, user: login.user, port: HostRules.port(portText), columns: values,
+      identityFile: column("private_key_file").flatMap { values[$0] },
+      sshOptions: login.options.isEmpty ? nil : login.options)
     // The JSON has no line per host, so diagnostics point to the start of the file.
     let range = SourceRange(0, 0)
     var problem = rules.problem(host, port: portText, at: range)
+    if let (variable, reason) = login.problem {
+      problem = Diagnostic(
+        .unusableVariable, "`\(variable)` of host `\(name)` \(reason)",
+        at: Place(rules.file, range, isQuoted: false),
+        help: "configure the host in ~/.ssh/config, then remove the variable or override it with "
+          + "`\(AnsibleLogin.replacement)=\"\"`")
+    }
     for case let column? in [declaration.nameColumn, address, user, port] {
       guard let obstacle = obstacles[column] else { continue }
       problem = Diagnostic(
