@@ -1,0 +1,10 @@
+name: "@NAME@"
+data-dir: /var/lib/etcd/data
+listen-client-urls: http://0.0.0.0:2379
+listen-peer-urls: http://0.0.0.0:2380
+advertise-client-urls: http://@ADDRESS@:2379
+initial-advertise-peer-urls: http://@ADDRESS@:2380
+initial-cluster: pg1=http://192.0.2.11:2380,pg2=http://192.0.2.12:2380,pg3=http://192.0.2.13:2380
+enable-grpc-gateway: true
+heartbeat-interval: 400
+election-timeout: 2000
