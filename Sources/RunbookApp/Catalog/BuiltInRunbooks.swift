@@ -20,13 +20,23 @@ package enum BuiltInRunbooks {
 
   /// The content of an embedded file; nil for any other path.
   package static func file(_ path: String) -> [UInt8]? {
-    path.hasPrefix(directory + "/") ? files[String(path.dropFirst(directory.count + 1))] : nil
+    guard path.hasPrefix(directory + "/") else { return nil }
+    var components: [Substring] = []
+    for component in path.split(separator: "/").dropFirst() where component != "." {
+      if component != ".." {
+        components.append(component)
+      } else if components.popLast() == nil {
+        return nil
+      }
+    }
+    return files[components.joined(separator: "/")]
   }
 
-  /// The file names in an embedded directory; nil for any other directory.
+  /// The files and subdirectories of an embedded directory; nil for any other directory.
   package static func names(in path: String) -> [String]? {
     guard path == directory || path.hasPrefix(directory + "/") else { return nil }
-    return files.keys.filter { Path.directory(of: "\(directory)/\($0)") == path }.map(Path.name)
+    let below = files.keys.map { "\(directory)/\($0)" }.filter { $0.hasPrefix(path + "/") }
+    return Set(below.map { String($0.dropFirst(path.count + 1).prefix { $0 != "/" }) }).sorted()
   }
 
   /// Writes all of them to a new directory, to be read and changed there.

@@ -17,7 +17,18 @@ package struct RunbookDirectory {
 
   package var names: [String] { TextFile.runbooks(in: path).filter { $0 != "site" } }
 
-  /// Resolves a runbook argument, which is a name or a path that ends in `.runbook`.
+  /// `names`, then `DIR/NAME` for each subdirectory that has its own site file.
+  package var allNames: [String] {
+    let nested = TextFile.names(in: path).sorted().flatMap { name -> [String] in
+      let below = RunbookDirectory(path: Path.join(path, name))
+      return below.hasSite && !name.hasPrefix(".") ? below.names.map { "\(name)/\($0)" } : []
+    }
+    return names + nested
+  }
+
+  private var hasSite: Bool { TextFile.exists(Path.join(path, "site.runbook")) }
+
+  /// Resolves a runbook argument, which is `NAME`, `DIR/NAME` or a path that ends in `.runbook`.
   package static func find(
     _ runbook: String, in directory: String
   ) throws(CommandError) -> (directory: RunbookDirectory, file: String) {
@@ -31,15 +42,17 @@ package struct RunbookDirectory {
     let own = RunbookDirectory(path: directory)
     let file = Path.join(directory, runbook + ".runbook")
     guard TextFile.exists(file) else {
-      // The documentation's first example must work even with a runbooks directory of one's own. Other
-      // embedded runbooks are no fallback: they may be meant for another site.
-      let brought = Path.join(BuiltInRunbooks.directory, "hello.runbook")
-      if runbook == "hello", TextFile.exists(brought) {
+      // These work anywhere, even beside a runbooks directory of one's own. Other embedded runbooks
+      // are no fallback: they may be meant for another site.
+      let brought = Path.join(BuiltInRunbooks.directory, runbook + ".runbook")
+      if runbook == "hello" || Path.directory(of: runbook) == "patroni", TextFile.exists(brought) {
         return (RunbookDirectory(of: brought), brought)
       }
-      throw .noSuchRunbook(runbook, directory: directory, known: own.names)
+      let known = runbook.contains("/") ? own.allNames : own.names
+      throw .noSuchRunbook(runbook, directory: directory, known: known)
     }
-    return (own, file)
+    let nested = RunbookDirectory(of: file)
+    return (runbook.contains("/") && nested.hasSite ? nested : own, file)
   }
 
   package init(path: String) { self.path = path }

@@ -165,7 +165,7 @@ struct CompletionCommand: Command {
     let directory = RunbookDirectory(path: options["runbooks"] ?? DefaultPlaces.runbooks)
     switch argument["valueName"]?.text {
     case "name" where words[0] != "new", "file" where words[0] == "check":
-      return directory.names.map {
+      return directory.allNames.map {
         ($0, directory.title(of: $0))
       }
     case "name=value":

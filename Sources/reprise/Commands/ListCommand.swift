@@ -39,14 +39,14 @@ struct ListCommand: Command {
       tell(name, file, try directory.compile(file), column: name.count)
       return .done
     }
-    let directory = RunbookDirectory(path: place.directory)
-    let names = directory.names
+    let names = RunbookDirectory(path: place.directory).allNames
     if names.isEmpty, !json {
       Output.error.write(
         "There are no runbooks in \(place.directory); --runbooks DIR says where they are.\n")
     }
     for name in names where Output.standard.isOpen {
       let file = Path.join(place.directory, name + ".runbook")
+      let directory = RunbookDirectory(path: Path.directory(of: file))
       tell(name, file, try directory.compile(file), column: names.map(\.count).max() ?? 0)
     }
     if !names.isEmpty, !json {
