@@ -11,9 +11,11 @@ struct StuckRollbackTests {
     return options
   }
 
-  @Test func aHostThatIsGoneCanBeSkipped() async throws {
+  @Test(arguments: ["", #"lock "cluster" on db "#])
+  func aHostThatIsGoneCanBeSkipped(_ lock: String) async throws {
     let simulation = try Simulation(
-      "step a { run `a` rollback `undo a` } step b on db { run `b` rollback `undo b` }", hosts: 2)
+      lock + "step a { run `a` rollback `undo a` } step b on db { run `b` rollback `undo b` }",
+      hosts: 2)
     #expect(try await simulation.drive() == .ended(.succeeded))
     simulation.fleet.setReachable("db2", false)
     #expect(try await simulation.rollBack() == .stopped(.hostUnreachable(["db2"])))

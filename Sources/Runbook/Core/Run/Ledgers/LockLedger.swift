@@ -44,9 +44,16 @@ extension RunState {
       !owner.lockedHosts.contains($0) && !owner.unlockedHosts.contains($0)
         && owner.refusedLocks[$0] == nil
         && (owner.refusedLocks.isEmpty && cancelledBy == nil || unreleasedHosts.contains($0))
-        // Skip an unreachable host that still has the locks of an earlier owner.
-        && !(owner.hasGivenUp($0) && unreleasedHosts.contains($0))
+        && !(owner.hasGivenUp($0) && mayProceedWithoutLocking($0))
     }
+  }
+
+  /// An unreachable host may still have the locks of an earlier owner. Or an operator has chosen to roll back
+  /// the run without it.
+  private func mayProceedWithoutLocking(_ host: String) -> Bool {
+    unreleasedHosts.contains(host)
+      || rollbacks[Instance("")] != nil
+        && tasks.values.contains { $0.id.host == host && $0.rollbackSkippedBy != nil }
   }
 
   private func name(of lock: LockDeclaration) -> String {
