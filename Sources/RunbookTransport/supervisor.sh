@@ -82,6 +82,12 @@ _read_boot() {
   case $_boot in *[!0-9A-Za-z-]* | '') _boot=unknown ;; esac
 }
 
+# Asks systemd, then SysV init. The engine does the waiting: a wrapper that stayed would delay the shutdown.
+_is_shutting_down() {
+  [ "$(systemctl is-system-running)" != stopping ] || return 0
+  case $(PATH=$PATH:/sbin runlevel) in *' '[06]) ;; *) return 1 ;; esac
+} 2>/dev/null
+
 # _signal NAME PGID. No `--`: BusyBox refuses it after -s, dash after -0; this form is the one that all take.
 _signal() {
   if [ "$_user" ]; then
@@ -453,6 +459,9 @@ _end() {
     _record="$1 0 $_exit $_timed_out $_cancelled 0! 0 0"
   elif [ "$_owns" ]; then
     [ ! -e "$_key.x" ] || _cancelled=1
+    case $1$_timed_out$_cancelled.${_code-} in
+      [ak]00.129 | [ak]00.137 | [ak]00.143) ! _is_shutting_down || set -- "$1" "${2-}" shutdown ;;
+    esac
     if [ "$_unmeasured" ]; then
       _record='- - -'
     else

@@ -220,6 +220,8 @@ extension ExchangeEnd: JSONPart {
       verdict: Verdict(json), status: json("status"), timedOut: json("timedOut"),
       cancelled: json("cancelled"), outputSize: json.count("outputSize"),
       errorSize: json.count("errorSize"), logSize: json.count("logSize"))
+    let flag: Bool? = try json("shuttingDown")
+    isShuttingDown = flag ?? false
   }
   package func write(to json: inout JSONWriter) {
     json.object {
@@ -227,6 +229,7 @@ extension ExchangeEnd: JSONPart {
       $0.fields(
         ("status", status), ("timedOut", timedOut), ("cancelled", cancelled),
         ("outputSize", outputSize), ("errorSize", errorSize), ("logSize", logSize))
+      if isShuttingDown { $0.fields(("shuttingDown", true)) }
     }
   }
 }

@@ -47,6 +47,7 @@ struct EndRecord {
       verdict: verdict, status: status, timedOut: timedOut, cancelled: cancelled,
       outputSize: output ?? 0, errorSize: error ?? 0, logSize: log ?? 0)
     end.outputEnd = mark ?? .whole
+    end.isShuttingDown = ["a", "k"].contains(words[0]) && reason == "shutdown"
   }
 
   var mayHaveOutput: Bool { (outputSize ?? 1) > 0 || (errorSize ?? 1) > 0 }

@@ -83,6 +83,8 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
   package var logSize = 0
   /// Whether the output is complete. The journal records this as `outputSkipped`.
   package var outputEnd = OutputEnd.whole
+  /// A signal ended the action or a check, and the host's init system reported a shutdown.
+  package var isShuttingDown: Bool = false
 
   package init(
     verdict: Verdict, status: Int? = nil, timedOut: Bool = false, cancelled: Bool = false,

@@ -3,6 +3,8 @@
 enum RebootRule {
   /// Milliseconds to wait for the connection to drop after a signal that a shutdown sends.
   private static let gracePeriod: Int = 2000
+  /// The same, for a host that has reported a shutdown. Stopping a database can take minutes.
+  private static let shutdownPeriod: Int = 600_000
   /// The exit statuses for HUP, KILL and TERM.
   private static let shutdownStatuses: Set<Int> = [129, 137, 143]
 
@@ -10,12 +12,18 @@ enum RebootRule {
   static func defersFailure(of attempt: AttemptState, _ pass: inout SchedulingPass) -> Bool {
     guard endedBySignal(attempt), pass.state.cancelledBy == nil else { return false }
     let id = attempt.task
-    guard pass.isUp(id.host) else { return !pass.state.owner.hasGivenUp(id.host) }
+    let isShuttingDown = attempt.end?.isShuttingDown ?? false
+    guard pass.isUp(id.host) else {
+      // A slow reboot stops the run like any unreachable host.
+      return !pass.state.owner.hasGivenUp(id.host)
+        || isShuttingDown && !pass.state.goesOn(without: id)
+    }
     if raisesDoubt(id, attempt.attempt.purpose, &pass) { return true }
-    guard let status = attempt.end?.status, shutdownStatuses.contains(status),
-      let endedAt = attempt.endedAt, pass.now < endedAt + gracePeriod
+    let period = isShuttingDown ? shutdownPeriod : gracePeriod
+    guard isShuttingDown || shutdownStatuses.contains(attempt.end?.status ?? 0),
+      let endedAt = attempt.endedAt, pass.now < endedAt + period
     else { return false }
-    pass.request(.wake(endedAt + gracePeriod))
+    pass.request(.wake(endedAt + period))
     return true
   }
 
