@@ -198,7 +198,8 @@ enum EventSamples {
   private static let people: [Event] = [
     .confirmed(task, by: "root"), .denied(local, by: "root"),
     .confirmed(task, by: "ada", comment: "é\n"), .denied(local, by: "ada", comment: "not now"),
-    .doubtSettled(task, .accept, by: "root"), .doubtSettled(task, .rerun, by: "root"),
+    .doubtSettled(task, .accept, by: .person("root")),
+    .doubtSettled(task, .rerun, by: .person("root")),
     .taskReopened(task, by: "root"), .conditionReopened(instance), .driftIgnored(by: "root"),
     .adopted(
       Adoption(

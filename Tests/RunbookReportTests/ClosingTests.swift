@@ -221,7 +221,7 @@ import Testing
     story.tell(.doubtRaised(doubt, .rebooted))
     let asked = closing(story).lines(stopped: .inDoubt).golden
     #expect(asked.contains("--rerun install@web-1 --limit web-1,web-2 "), "\(asked)")
-    story.tell(.doubtSettled(doubt, .accept, by: "root"))
+    story.tell(.doubtSettled(doubt, .accept, by: .person("root")))
     story.tell(.taskEnded(doubt, .accepted(by: "root")))
     let others = closing(story).lines(stopped: .detached).golden
     #expect(others.contains("Still to come: web-3") && others.hasSuffix("7f3c"), "\(others)")

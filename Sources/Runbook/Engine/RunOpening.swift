@@ -101,7 +101,7 @@ package struct RunOpening: Sendable {
       {
         continue
       }
-      record(.doubtSettled(id, decision, by: opener.operator), opener)
+      record(.doubtSettled(id, decision, by: .person(opener.operator)), opener)
     }
     var looks: Set<TaskID> = []
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {

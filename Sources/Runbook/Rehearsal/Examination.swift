@@ -168,8 +168,8 @@ package struct Examination: Sendable {
       switch fact.event {
       case .retryScheduled(let id, _, _) where once.contains(id.step):
         add(.startsAgain(id.step, "retry"))
-      case .doubtSettled(let id, .rerun, by: DoubtDecision.runbook) where once.contains(id.step):
-        add(.startsAgain(id.step, DoubtDecision.runbook))
+      case .doubtSettled(let id, .rerun, by: .runbook) where once.contains(id.step):
+        add(.startsAgain(id.step, Decider.runbook.rawValue))
       default: break
       }
     }

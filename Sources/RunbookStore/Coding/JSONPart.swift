@@ -113,6 +113,7 @@ extension OutputStream: JSONPart {}
 extension SkipReason: JSONPart {}
 extension Doubt: JSONPart {}
 extension DoubtDecision: JSONPart {}
+extension Decider: JSONPart {}
 extension ProbeStage: JSONPart {}
 extension Answer: JSONPart {}
 extension ValueType: JSONPart {}

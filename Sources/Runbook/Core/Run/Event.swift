@@ -84,7 +84,7 @@ package enum Event: Codable, Hashable, Sendable {
   /// - Parameter comment: the person's remark on the answer.
   case confirmed(TaskID, by: String, comment: String? = nil)
   case denied(TaskID, by: String, comment: String? = nil)
-  case doubtSettled(TaskID, DoubtDecision, by: String)
+  case doubtSettled(TaskID, DoubtDecision, by: Decider)
   /// An operator gave up on the task's rollback. Its change stays, and earlier steps are undone regardless.
   case rollbackSkipped(TaskID, by: String)
   /// The task will run again: a resume retries it, or it was undone by `rollback at end` and another task of
@@ -321,9 +321,6 @@ package enum Doubt: String, Codable, Hashable, Sendable {
 /// What a person decided about a doubt.
 package enum DoubtDecision: String, Codable, Hashable, Sendable {
   case accept, rerun
-
-  /// Recorded in place of a person's name when the runbook made the decision.
-  package static let runbook = "if interrupted rerun"
 }
 
 /// An event with its time.

@@ -39,7 +39,7 @@ struct TaskScheduler {
       return AttemptStarter.start(id, .forward, &pass)
     case .inDoubt:
       guard pass.state.isRerunByItself(id), !pass.gate.isBarred, !isUndoing else { return .active }
-      pass.record(.doubtSettled(id, .rerun, by: DoubtDecision.runbook))
+      pass.record(.doubtSettled(id, .rerun, by: .runbook))
       return AttemptStarter.start(id, .forward, &pass)
     }
   }

@@ -240,7 +240,7 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step): denied by \(by)" + (comment.map { ": " + $0 } ?? ""))
     case .doubtSettled(let id, let decision, let by):
       let words = decision == .accept ? "taken as done" : "to be started again"
-      line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by)")
+      line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by.rawValue)")
     case .rollbackSkipped(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
     case .taskReopened(let id, let by):

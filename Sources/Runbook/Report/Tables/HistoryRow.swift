@@ -147,7 +147,7 @@ package struct HistoryRows {
         decision == .accept
         ? words("taken as done", "considéré comme fait")
         : words("to be started again", "à relancer")
-      decide(id, time, .decision, what, by: by)
+      decide(id, time, .decision, what, by: by.rawValue)
     case .rollbackSkipped(let id, let by):
       flights[id] = nil
       decide(id, time, .decision, words("rollback skipped", "retour arrière ignoré"), by: by)

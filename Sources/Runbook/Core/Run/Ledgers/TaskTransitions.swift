@@ -128,8 +128,10 @@ extension TaskState {
 
   /// - Parameter isOverdue: an owner has given up waiting for the task's last attempt.
   mutating func settle(
-    _ decision: DoubtDecision, by: String, isOverdue: Bool, of step: Step?, at time: Timestamp
+    _ decision: DoubtDecision, by decider: Decider, isOverdue: Bool, of step: Step?,
+    at time: Timestamp
   ) {
+    let by = decider.rawValue
     let doubt = isOverdue ? Doubt.overdue : .unreachable
     let printed = step?.outputs.filter { $0.source == nil }.map(\.name) ?? []
     switch undo {
@@ -149,7 +151,7 @@ extension TaskState {
     case (.rerun, _):
       phase = .toCome
       // A rerun by `if interrupted rerun` counts towards `retry`; a person's rerun resets the count.
-      if by != DoubtDecision.runbook { attemptsInSeries = 0 }
+      if case .person = decider { attemptsInSeries = 0 }
     case (.accept, .inDoubt(let doubt)), (.accept, .polling(_, .settling(let doubt))):
       phase = .polling(since: time, .accepted(by: by, doubt))
       // Keep the failure of a printed output, since that text won't change. Other outputs are
