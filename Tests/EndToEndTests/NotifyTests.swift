@@ -19,7 +19,8 @@ struct NotifyTests {
   func tellWhatBecomesOfARunAndNothingOfTheirAddress() async throws {
     let place = try place(
       """
-        step go { confirm "Go on?" }
+        input target = "postgres://app:hunter2@staging"
+        step go when target != "" { confirm "Go on?" }
         step work { run `false` no rollback "a test" }
       """)
     let chat = try await MessageReceiver()
@@ -33,7 +34,8 @@ struct NotifyTests {
     #expect(messages.map { $0["event"] } == ["begins", "asks", "fails"], "\(messages)")
     #expect(messages.allSatisfy { $0.path == "/" + Self.address })
     #expect(Set(messages.map { $0["id"] }).count == 3)
-    #expect(messages.dropFirst().first?["text"].hasSuffix(" · ❓ Go on?") ?? false)
+    let question = " · ❓ Go on? · Inputs: target=postgres://app:***@staging"
+    #expect(messages.dropFirst().first?["text"].hasSuffix(question) ?? false)
     #expect(messages.last?["text"].hasSuffix(": work: ended with status 1") ?? false, "\(messages)")
     #expect(chat.arguments.contains("curl") && !chat.arguments.contains(Self.address))
     let (_, journal) = try await place.shell(

@@ -101,7 +101,16 @@ package struct Notices: Sendable {
     guard let first = new.first else { return }
     asked.formUnion(new)
     let who = state.answerersText(path).map { " (\($0))" } ?? ""
-    tell(.asks, "❓ " + (state.questionText(first) ?? "") + who, fact)
+    tell(.asks, "❓ " + (state.questionText(first) ?? "") + who + inputs, fact)
+  }
+
+  /// ` · Inputs: target=staging`, shortened to suit a chat.
+  private var inputs: String {
+    let all = RunInput.all(of: state).filter { $0.source != .secret }.map(\.assignment)
+    if all.isEmpty { return "" }
+    let shown = all.prefix(10).map { $0.count > 100 ? "\($0.prefix(99))…" : $0 }
+    let rest = all.count > shown.count ? " and \(all.count - shown.count) more" : ""
+    return " · Inputs: " + shown.joined(separator: ", ") + rest
   }
 
   /// Drops the question repeated at a takeover if the new owner answers, cancels, closes or rolls back.

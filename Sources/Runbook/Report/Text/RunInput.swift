@@ -8,6 +8,8 @@ package struct RunInput: Hashable, Sendable {
   package let value: String
   package let source: Source
 
+  var assignment: String { "\(name)=\(value.contains(" ") ? Commands.quoted(value) : value)" }
+
   /// What the operator gave, then the runbook's defaults, the site's defaults, and the secrets.
   package static func all(of state: RunState) -> [RunInput] {
     let (plan, binding) = (state.plan, state.binding)
@@ -34,8 +36,7 @@ package struct RunInput: Hashable, Sendable {
   package static func lines(of state: RunState, width: Int = 79, maxLines: Int = .max) -> [Line] {
     var lines: [Line] = []
     for input in all(of: state) {
-      let value = input.value.contains(" ") ? Commands.quoted(input.value) : input.value
-      let item = Line("\(input.name)=\(value)", input.source == .given ? .strong : nil)
+      let item = Line(input.assignment, input.source == .given ? .strong : nil)
       if let last = lines.last, last.width + 2 + item.width <= width {
         lines[lines.count - 1].append("  ")
       } else {
