@@ -68,6 +68,12 @@ import Testing
         == [1, 0, 1])
   }
 
+  @Test(arguments: ["$typo", "${typo}", "${#typo}"])
+  func anErrorMarksTheWholeVariable(_ variable: String) {
+    let result = compile(#"step s { check file "a.sh" }"#, ["a.sh": "echo ${#} \(variable) x"])
+    #expect(result.diagnostics.compactMap(\.place).map { $0.file.text($0.range) } == [variable])
+  }
+
   @Test func aTextVariableCannotHideAnInput() {
     let body = #"input p = 1 shell p from file "p" step s { check `echo "$p"` }"#
     #expect(compile(body, ["p": "x"]).diagnostics.map(\.code) == [.twoMeanings])

@@ -91,9 +91,12 @@ struct VariableRules: FilePass {
   /// The source range of a variable, including its `$`. Inside `$((…))` there may be no `$`.
   func range(of read: ShellCode.Read, in code: CodeSyntax) -> SourceRange {
     let start = CodeText.sourceOffset(scope.file, code: code.range, of: read.offset)
-    let signs = scope.file.bytes[min(start, scope.file.bytes.count)...].prefix(2)
-    let length = !signs.starts(with: "$".utf8) ? 0 : signs.elementsEqual("${".utf8) ? 3 : 1
-    let end = start + length + read.name.utf8.count
+    let text = scope.file.bytes.dropFirst(start)
+    var end = start + read.name.utf8.count
+    if text.first == UInt8(ascii: "$") {
+      let reference = VariableReference(text)
+      end = reference.name.end + (reference.isBraced ? 1 : 0)
+    }
     return SourceRange(start, min(end, code.range.end))
   }
 

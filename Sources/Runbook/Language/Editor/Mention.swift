@@ -281,6 +281,8 @@ struct MentionFinder {
     }
     let isShell = ShellCode.interpreter(of: code.text).isShell
     let bytes = file.bytes
+    let references = VariableReference.all(in: bytes[code.range.start..<code.range.end])
+    let variables = Set(references.map(\.reference.name.start))
     var offset = code.range.start
     while offset < code.range.end {
       guard isNameStart(bytes[offset]) else {
@@ -290,14 +292,8 @@ struct MentionFinder {
       let start = offset
       while offset < code.range.end, isWordByte(bytes[offset]) { offset += 1 }
       let before = bytes[start - 1]
-      let isVariable =
-        before == UInt8(ascii: "$")
-        || start - 2 >= code.range.start && bytes[start - 2] == UInt8(ascii: "$")
-          && before == UInt8(ascii: "{")
-        || start - 3 >= code.range.start && bytes[start - 3] == UInt8(ascii: "$")
-          && bytes[start - 2] == UInt8(ascii: "{") && before == UInt8(ascii: "#")
       let isRead =
-        isShell && isVariable
+        isShell && variables.contains(start)
         || (before == UInt8(ascii: "\"") || before == UInt8(ascii: "'"))
           && bytes[offset...].first == before
           && Self.readers.contains {

@@ -51,8 +51,8 @@ struct TypingPlace {
     {
       word.start -= 1
     }
-    let before = bytes[max(0, word.start - 2)..<word.start]
-    isVariable = before.last == UInt8(ascii: "$") || before.elementsEqual("${".utf8)
+    let before = bytes[max(0, word.start - 3)..<word.start]
+    isVariable = VariableReference.all(in: before).last?.reference.name.start == word.start
 
     var levels: [Level] = []
     var level: Level? = file.isSite ? Level(block: .site) : nil

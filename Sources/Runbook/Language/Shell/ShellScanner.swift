@@ -502,6 +502,7 @@ extension ShellScanner {
     let start = index
     index += 1
     guard let byte = peek() else { return }
+    let reference = VariableReference(bytes[start..<limit])
     switch byte {
     case UInt8(ascii: "("):
       index += 1
@@ -511,16 +512,15 @@ extension ShellScanner {
       } else {
         enclosedCommands(until: .parenthesis)
       }
-    case UInt8(ascii: "{"):
-      index += 1
-      braces(from: start, isQuoted: isQuoted)
+    case _ where reference.isBraced: braces(reference, from: start, isQuoted: isQuoted)
     case UInt8(ascii: "'") where !isQuoted:
       index += 1
       while let next = peek(), next != UInt8(ascii: "'") {
         index = min(index + (next == UInt8(ascii: "\\") ? 2 : 1), limit)
       }
       index = min(index + 1, limit)
-    case _ where isNameStart(byte): found.reads.append(.init(name: name(), offset: start))
+    case _ where !reference.name.isEmpty:
+      found.reads.append(.init(name: takeName(of: reference), offset: start))
     case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "@"), UInt8(ascii: "*"),
       UInt8(ascii: "#"), UInt8(ascii: "?"), UInt8(ascii: "-"), UInt8(ascii: "$"),
       UInt8(ascii: "!"):
@@ -535,20 +535,24 @@ extension ShellScanner {
     return String(decoding: bytes[start..<index], as: UTF8.self)
   }
 
-  /// Scans `${…}`, starting after the brace. With `-`, `=`, `?` or `+` the code handles an unset variable, so
+  private mutating func takeName(of reference: VariableReference) -> String {
+    index = reference.name.end
+    return String(decoding: bytes[reference.name.start..<index], as: UTF8.self)
+  }
+
+  /// Scans `${…}`. With `-`, `=`, `?` or `+` the code handles an unset variable, so
   /// it does not count as a read.
-  private mutating func braces(from start: Int, isQuoted: Bool) {
+  private mutating func braces(_ reference: VariableReference, from start: Int, isQuoted: Bool) {
     guard depth < Self.depthLimit else {
       index = limit
       return
     }
     depth += 1
     defer { depth -= 1 }
-    if peek() == UInt8(ascii: "#"), peek(1) != UInt8(ascii: "}") { index += 1 }
+    let name = takeName(of: reference)
     let before = found.reads.count
     var set: String?
-    if let byte = peek(), isNameStart(byte) {
-      let name = name()
+    if !name.isEmpty {
       var operation = peek()
       if operation == UInt8(ascii: ":") { operation = peek(1) }
       switch operation {
