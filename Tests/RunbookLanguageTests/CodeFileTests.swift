@@ -74,6 +74,14 @@ import Testing
     #expect(result.diagnostics.compactMap(\.place).map { $0.file.text($0.range) } == [variable])
   }
 
+  @Test(arguments: [("bash", "sh", 1), ("bash", "bash", 0), ("sh", "bash", 0), ("bash", "awk", 0)])
+  func aLibraryForAnotherShellIsOneWarning(_ library: String, _ caller: String, _ count: Int) {
+    let result = compile(
+      #"shell from file "lib.sh" step s { require file "a" check file "a" }"#,
+      ["lib.sh": "#!/bin/\(library)\nup() { true; }", "a": "#!/bin/\(caller)\nup"])
+    #expect(result.plan != nil && result.diagnostics.count == count)
+  }
+
   @Test func aTextVariableCannotHideAnInput() {
     let body = #"input p = 1 shell p from file "p" step s { check `echo "$p"` }"#
     #expect(compile(body, ["p": "x"]).diagnostics.map(\.code) == [.twoMeanings])

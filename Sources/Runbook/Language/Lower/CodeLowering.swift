@@ -28,6 +28,7 @@ struct CodeLowering: FilePass {
       variableRules.checkAlone(code, syntax)
       return code
     }
+    if context.role != .shell { checkDialect(of: syntax) }
     useWords(of: syntax.text, isShell: isShell, context.role)
     let wantsCommands = !library.reach.isEmpty && context.role != .shell
     guard isShell, wantsCommands || ShellCode.needsScan(syntax.text) else { return code }
@@ -36,6 +37,18 @@ struct CodeLowering: FilePass {
     guardRules.checkGuard(shell, syntax, context.role)
     if wantsCommands { guardRules.checkCalls(shell, syntax, context) }
     return code
+  }
+
+  /// A library runs in the shell of the code that it is prepended to, whatever its own `#!` line says.
+  private func checkDialect(of code: CodeSyntax) {
+    for (shell, place) in library.takeDialects(otherThan: ShellCode.shell(of: code.text)) {
+      loader.report(
+        Diagnostic(
+          .fenceLine, "this file is written for \(shell), but another shell will run it", at: place,
+          help: "write it for `#!/bin/sh`, or start all shell code with `#!/usr/bin/env \(shell)`",
+          notes: [.init(text: "it is prepended here", place: Place(scope.file, code.range))],
+          severity: .warning))
+    }
   }
 
   /// Marks every declared name that appears in the code as a word as used.

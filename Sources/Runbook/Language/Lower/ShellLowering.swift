@@ -5,8 +5,12 @@ struct ShellLowering: FilePass {
   /// Adds a `shell` declaration. It may read any input or group, but only outputs that have a default.
   func addShell(_ code: CodeSyntax) {
     guard let path = code.path else { return add(code) }
+    let place = Place(scope.file, path.range)
     let isShell = codeFiles.withCode(at: path) { code in
       guard ShellCode.interpreter(of: code.text).isShell else { return false }
+      if let shell = ShellCode.shell(of: code.text), !["sh", "dash", "ash"].contains(shell) {
+        library.noteDialect(shell, at: place)
+      }
       add(code)
       return true
     }

@@ -13,12 +13,15 @@ final class ShellLibrary {
   /// Whether the code may set any variable, through `eval`, `source` or `.`.
   private(set) var setsAnything: Bool = false
   private(set) var takesSecret: Bool = false
+  /// The files whose `#!` line names a richer shell than `sh`, until `takeDialects` returns them.
+  private var dialects: [(shell: String, place: Place)] = []
   /// The functions that `takeColumns` has already visited.
   private var visited: Set<String> = []
 
   init(inheriting site: ShellLibrary?) {
     guard let site else { return }
     text = site.text
+    dialects = site.dialects
     textNames = site.textNames
     assigned = site.assigned
     functions = site.functions
@@ -51,6 +54,16 @@ final class ShellLibrary {
   func define(_ name: String, _ function: ShellFunction) { functions[name] = function }
 
   func noteSecret() { takesSecret = true }
+
+  func noteDialect(_ shell: String, at place: Place) { dialects.append((shell, place)) }
+
+  /// The files that are written for another shell than this one. Returns each only once.
+  func takeDialects(otherThan shell: @autoclosure () -> String?) -> [(shell: String, place: Place)]
+  {
+    guard !dialects.isEmpty, let shell = shell() else { return [] }
+    defer { dialects.removeAll { $0.shell != shell } }
+    return dialects.filter { $0.shell != shell }
+  }
 
   /// Computes `reach`, once all functions are defined.
   func resolveCalls() { reach = ShellFunction.reach(of: functions) }
