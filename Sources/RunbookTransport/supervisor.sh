@@ -680,10 +680,10 @@ _a() {
 _explain_prologue() {
   case $_code in
     95) _reason="the directory of the runbook is gone: ${_cd%%"$_n"*}" ;;
-    96) _reason='its interpreter is not there' ;;
+    96) _reason='its interpreter was not found' ;;
     9[89]) _reason=$(_why) ;;
-    [12]) _reason=$(_why "it ended with status $_code before it made its claim") ;;
-    *) _reason="it ended with status $_code before it made its claim" ;;
+    [12]) _reason=$(_why "it exited with status $_code before it made its claim") ;;
+    *) _reason="it exited with status $_code before it made its claim" ;;
   esac
 }
 

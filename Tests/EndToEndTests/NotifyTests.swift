@@ -36,7 +36,7 @@ struct NotifyTests {
     #expect(Set(messages.map { $0["id"] }).count == 3)
     let question = " · ❓ Go on? · Inputs: target=postgres://app:***@staging"
     #expect(messages.dropFirst().first?["text"].hasSuffix(question) ?? false)
-    #expect(messages.last?["text"].hasSuffix(": work: ended with status 1") ?? false, "\(messages)")
+    #expect(messages.last?["text"].hasSuffix(": work: exited with status 1") ?? false, "\(messages)")
     #expect(chat.arguments.contains("curl") && !chat.arguments.contains(Self.address))
     let (_, journal) = try await place.shell(
       "cat state/reprise.sqlite* | grep -c '\(Self.address)'")
@@ -54,7 +54,7 @@ struct NotifyTests {
     try place.write("runbooks/chat", "http://127.0.0.1:\(port)/\(Self.address)\n")
     let run = try await place.reprise("run", "work")
     #expect(run.status == 0)
-    #expect((run.text + run.errorText).contains("answers with status 500"), "\(run.text)")
+    #expect((run.text + run.errorText).contains("responded with status 500"), "\(run.text)")
     #expect(Set(first.messages.map { $0["event"] }) == ["begins"], "one after the other")
     await first.stop()
 

@@ -40,10 +40,10 @@ import Testing
   @Test func saysWhatFailedAlsoOnceItIsUndone() {
     #expect(
       closing(rolledBack()).lines(ended: .rolledBack).golden == """
-        ✗ install on web-1, web-2 and web-3: the action ended with exit status 3
+        ✗ install on web-1, web-2 and web-3: the action failed with exit status 3
             ran     install                                         test.runbook:1
             all     reprise logs 7f3c install@web-1
-        Run 7f3c failed, and what it had changed is rolled back after 6.0s. To begin anew:
+        Run 7f3c failed, and everything it changed is rolled back after 6.0s. To start again:
           reprise run test
         """)
   }
@@ -60,13 +60,13 @@ import Testing
     evidence.written = [id]
     #expect(
       closing(story, evidence).lines(ended: .failed).golden == """
-        ✗ conf on web-1: the file is written, but its `apply` ended with exit status 1
+        ✗ conf on web-1: the file is written, but its `apply` failed with exit status 1
             ran     nginx -t                                        test.runbook:1
             all     reprise logs 7f3c conf
-        Not applied yet, where files have changed:
+        Files changed, but not applied yet:
             conf on web-1  `nginx -t`
-        To put everything back:  reprise rollback 7f3c
-        Run 7f3c stopped after 0ms. When it is mended:  reprise resume 7f3c
+        To roll back:  reprise rollback 7f3c
+        Run 7f3c stopped after 0ms. After fixing it:  reprise resume 7f3c
         """)
   }
 
@@ -76,8 +76,8 @@ import Testing
     #expect(
       closing(story).lines(stopped: .hostUnreachable(["web-2"])).golden == """
         ✗ web-2 can't be reached: connection refused
-        To begin anew without it:  reprise run test --limit web-1,web-3
-        Run 7f3c stopped after 0ms. When it answers:  reprise resume 7f3c
+        To start again without it:  reprise run test --limit web-1,web-3
+        Run 7f3c stopped after 0ms. Once it is reachable:  reprise resume 7f3c
         """)
     let without = { (story: Story) in
       closing(story).lines(stopped: .hostUnreachable(["web-2"])).golden
@@ -88,15 +88,15 @@ import Testing
       step look on lone { run `look` no rollback "a test" }
       step other on db { run `other` no rollback "a test" }
       """, hosts: hosts)
-    #expect(!without(lone).contains("anew"), "it would pass the step over")
+    #expect(!without(lone).contains("start again"), "it would pass the step over")
     story.start("look", on: hosts)
-    #expect(!without(story).contains("anew"), "it would do again what has begun")
+    #expect(!without(story).contains("start again"), "it would do again what has begun")
   }
 
   @Test func saysNothingAgainOfWhatFailedBefore() {
     #expect(
       closing(rolledBack(isLater: true)).lines(ended: .rolledBack).golden == """
-        Run 7f3c failed, and what it had changed is rolled back after 6.0s (3.0s of it now). To begin anew:
+        Run 7f3c failed, and everything it changed is rolled back after 6.0s (3.0s this time). To start again:
           reprise run test
         """)
   }
@@ -128,7 +128,7 @@ import Testing
     story.tell(.taskEnded(TaskID("tls/apply", host: "web-1"), failure))
     let failed = closing(story).lines(ended: .failed).golden
     let named = "    tls/apply on web-1  `nginx -t`\n"
-    #expect(failed.contains("Not applied yet, where files have changed:\n" + named), "\(failed)")
+    #expect(failed.contains("Files changed, but not applied yet:\n" + named), "\(failed)")
     story.start("limits", on: ["web-2"])
     story.end(TaskID("limits", host: "web-2"), .actionFailed, status: 1)
     story.tell(.taskEnded(TaskID("limits", host: "web-2"), failure))
@@ -136,7 +136,7 @@ import Testing
     let closed = closing(story).lines(ended: .closed).golden
     #expect(
       closed.hasPrefix(
-        "Not applied yet, where files have changed; the next run of test does it:\n"
+        "Files changed, but not applied yet; the next run of test applies them:\n"
           + "    limits on web-2  `reload limits`\n" + named), "\(closed)")
   }
 
@@ -148,7 +148,7 @@ import Testing
       closing(story).lines(stopped: .waitingForPerson).golden == """
         ? go: Go on?
             no      reprise approve 7f3c go --deny
-        Run 7f3c waits for a person after 0ms. To say yes:
+        Run 7f3c paused for approval after 0ms. To approve:
           reprise resume 7f3c --approve go
         """)
   }
@@ -197,12 +197,12 @@ import Testing
     story.tell(.doubtRaised(id, .rebooted), after: 2000)
     #expect(
       closing(story).lines(stopped: .inDoubt).golden == """
-        Run 7f3c stopped in its rollback after 2.0s: one task is in doubt.
-        ! install on web-1: can't know whether it ran to its end
+        Run 7f3c stopped during rollback after 2.0s: one task is in doubt.
+        ! install on web-1: unknown whether it completed
             known   started 22:13:20, web-1 rebooted while it ran, no output
-            asked   it has no check that could tell
-            decide  reprise resume 7f3c --rerun install             undo it, whether it ended or not
-                    reprise resume 7f3c --accept install            take it as done, and undo it
+            asked   it has no check to verify it
+            decide  reprise resume 7f3c --rerun install             undo it, whether or not it completed
+                    reprise resume 7f3c --accept install            accept it as done, and undo it
         """)
   }
 
@@ -216,7 +216,7 @@ import Testing
     let limited = "reprise resume 7f3c --limit web-1,web-2"
     let atWork = closing(story).lines(stopped: .detached).golden
     #expect(
-      atWork.contains("1 action goes on without it") && atWork.hasSuffix(limited), "\(atWork)")
+      atWork.contains("1 action still running") && atWork.hasSuffix(limited), "\(atWork)")
     let doubt = TaskID("install", host: "web-1")
     story.tell(.doubtRaised(doubt, .rebooted))
     let asked = closing(story).lines(stopped: .inDoubt).golden
@@ -224,7 +224,7 @@ import Testing
     story.tell(.doubtSettled(doubt, .accept, by: .person("root")))
     story.tell(.taskEnded(doubt, .accepted(by: "root")))
     let others = closing(story).lines(stopped: .detached).golden
-    #expect(others.contains("Still to come: web-3") && others.hasSuffix("7f3c"), "\(others)")
+    #expect(others.contains("Still pending: web-3") && others.hasSuffix("7f3c"), "\(others)")
     #expect(closing(story).lines(ended: .failed).golden.hasSuffix(limited))
     story.tell(.ownerTook(epoch: 3, process: 4713, operator: "root@install-01", only: hosts))
     let whole = closing(story).lines(ended: .failed).golden
@@ -239,10 +239,10 @@ import Testing
     story.tell(.cancelRequested(by: "ada@desk"))
     story.tell(.hostGivenUp(host: "web-1", reason: "connection refused"))
     let stopped = closing(story).lines(stopped: .hostUnreachable(["web-1"])).golden
-    #expect(stopped.hasSuffix("When it answers:  reprise cancel 7f3c"), "\(stopped)")
+    #expect(stopped.hasSuffix("Once it is reachable:  reprise cancel 7f3c"), "\(stopped)")
     #expect(
       closing(story).lines(ended: .cancelled).golden == """
-        Run 7f3c was cancelled by ada@desk in its rollback after 0ms. To undo the rest:
+        Run 7f3c was cancelled by ada@desk during rollback after 0ms. To undo the rest:
           reprise rollback 7f3c
         """)
   }
@@ -256,7 +256,7 @@ import Testing
       line.firstRange(of: "start it").map {
         line.distance(from: line.startIndex, to: $0.lowerBound)
       }
-        ?? line.firstRange(of: "take it").map {
+        ?? line.firstRange(of: "accept it").map {
           line.distance(from: line.startIndex, to: $0.lowerBound)
         }
     }
@@ -277,9 +277,9 @@ import Testing
       closing(story).lines(ended: .failed).golden == """
         ✗ web-2 and web-3 can't be reached: connection refused
             missed  look and list
-            do      see to it; resume tries it again
+            do      fix the cause; resume retries it
         ✓ the other host
-        Run 7f3c stopped after 0.2s. When it is mended:  reprise resume 7f3c
+        Run 7f3c stopped after 0.2s. After fixing it:  reprise resume 7f3c
         """)
   }
 
@@ -295,7 +295,7 @@ import Testing
       closing(story).lines(stopped: .hostUnreachable(["web-1", "web-3"])).golden == """
         ✗ web-1 and web-3 can't be reached: the host refused /root/id (ed25519)
             do      add the public key to authorized_keys on each of them
-        Run 7f3c stopped after 0ms. When that is mended:  reprise resume 7f3c
+        Run 7f3c stopped after 0ms. After fixing that:  reprise resume 7f3c
         """)
   }
 
@@ -324,7 +324,7 @@ import Testing
     ).lines(stopped: .detached)
     #expect(
       lines.golden == """
-        Run 7f3c detached after 0ms. To go on:
+        Run 7f3c detached after 0ms. To continue:
           reprise resume 7f3c --state /srv/a/rather/long/path/of/a/state/directory
         """)
   }
@@ -344,7 +344,7 @@ import Testing
     story.tell(.runEnded(.succeeded))
     #expect(
       closing(story).lines(ended: .succeeded).golden
-        == "✓ Looks · run 7f3c done in 8.6s (4.1s of it now): 2 steps on 1 host")
+        == "✓ Looks · run 7f3c done in 8.6s (4.1s this time): 2 steps on 1 host")
   }
 
   @Test func tellsWhoIsAskedWhatAndHowToAnswer() throws {

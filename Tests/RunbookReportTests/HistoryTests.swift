@@ -69,7 +69,7 @@ import Testing
     #expect(
       HistoryRows(story.facts).all.filter { $0.host != nil }.map { "\($0.host ?? "") \($0.note)" }
         == [
-          "a the check is inconclusive; tried again", "a the check is inconclusive",
+          "a the check is inconclusive; retried", "a the check is inconclusive",
           "a drifted: its check is inconclusive", "b the check failed",
           "b drifted: its check failed",
         ])

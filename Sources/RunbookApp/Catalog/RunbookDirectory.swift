@@ -161,8 +161,8 @@ package struct RunbookDirectory {
     // Check the bytes already loaded: the files may change before a second read.
     if onlyAllowed, !AllowedRunbooks.contains(loaded.sources, inventory) {
       throw .usage(
-        "nobody has allowed \(loaded.plan.name) as its files are now",
-        help: "a person reads them and types:  reprise allow "
+        "the current version of \(loaded.plan.name) has not been allowed",
+        help: "a person must review its files and run:  reprise allow "
           + Commands.quoted(loaded.plan.origin.file))
     }
     if mistakes.contains(where: \.isError) { throw .mistakes(mistakes) }

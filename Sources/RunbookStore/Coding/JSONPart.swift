@@ -33,7 +33,7 @@ struct Fields {
       throw .malformed("\(owner) lacks \(key)")
     }
     guard let part = try Part(member.value, of: key) else {
-      throw .malformed("\(key) of \(owner) has another type")
+      throw .malformed("\(key) of \(owner) has the wrong type")
     }
     return part
   }

@@ -81,7 +81,7 @@ final class OpenSSHConfigurationReader: Sendable {
       .unsuitable(
         "\(program) is not installed on this machine",
         remedy: "install OpenSSH's client (Debian, Ubuntu: apt-get install openssh-client)")
-    case .late: .unreachable("\(program) did not end in time")
+    case .late: .unreachable("\(program) timed out")
     case .reason(let reason): .unreachable(reason)
     }
   }

@@ -8,13 +8,14 @@ struct CompletionCommand: Command {
   enum Shell: String, ExpressibleByArgument, CaseIterable { case bash, zsh, fish }
 
   static let configuration = CommandConfiguration(
-    commandName: "completion", abstract: "Let the Tab key complete commands, runbooks and runs.",
+    commandName: "completion", abstract: "Print a shell completion script.",
     discussion: """
       source <(reprise completion bash)       a line for ~/.bashrc
-      source <(reprise completion zsh)        a line for ~/.zshrc, behind compinit
+      source <(reprise completion zsh)        a line for ~/.zshrc, after compinit
       reprise completion fish | source        a line for ~/.config/fish/config.fish
 
-      The Debian package has done it already. It knows runbooks and their inputs, runs, steps and hosts.
+      The Debian package installs completion for you. It covers runbooks and their inputs, runs, \
+      steps and hosts.
       """)
 
   @Argument(help: "bash, zsh or fish.") var shell: Shell
@@ -42,7 +43,7 @@ struct CompletionCommand: Command {
         local -a words
         read -ra words <<<"${COMP_LINE:0:COMP_POINT}"
         [[ ${COMP_LINE:COMP_POINT-1:1} != [[:blank:]] ]] || words+=('')
-        # Bash takes `@`, `=` and `:` for ends of words: what stands before them is there already.
+        # Bash takes `@`, `=` and `:` for ends of words: what stands before them already exists.
         local word=${words[-1]} found
         COMPREPLY=()
         while IFS=$'\t' read -r found _; do

@@ -11,15 +11,15 @@ struct ListCommand: Command {
       reprise list
       reprise list correct                       with every input that it takes
       reprise list --runbooks /opt/runbooks
-      reprise list --copy runbooks               make them your own, to read and change
+      reprise list --copy runbooks               extract the built-in runbooks
 
-      Runbooks are looked for in runbooks/, in this directory or above it. Where there is none, those \
-      count that `make release` put into this program.
+      Looks for runbooks/ in the current directory and its parents. If there is none, the runbooks \
+      built in by `make release` are used.
       """)
 
-  @Argument(help: "Only this one, with the inputs of the site too.") var name: String?
-  @Flag(help: "One JSON object a line (\(Documents.json)).") var json = false
-  @Option(help: ArgumentHelp("Write this program's runbooks to a new directory.", valueName: "dir"))
+  @Argument(help: "Show only this runbook, including site-wide inputs.") var name: String?
+  @Flag(help: "One JSON object per line (\(Documents.json)).") var json = false
+  @Option(help: ArgumentHelp("Write the built-in runbooks to a new directory.", valueName: "dir"))
   var copy: String?
   @OptionGroup var place: RunbookOptions
   @OptionGroup var common: CommonOptions
@@ -42,7 +42,7 @@ struct ListCommand: Command {
     let names = RunbookDirectory(path: place.directory).allNames
     if names.isEmpty, !json {
       Output.error.write(
-        "There are no runbooks in \(place.directory); --runbooks DIR says where they are.\n")
+        "There are no runbooks in \(place.directory); pass their directory with --runbooks DIR.\n")
     }
     for name in names where Output.standard.isOpen {
       let file = Path.join(place.directory, name + ".runbook")
@@ -54,7 +54,7 @@ struct ListCommand: Command {
         [
           "",
           Line(
-            "`reprise list NAME` has all inputs of one, `reprise plan NAME` what it would do.",
+            "`reprise list NAME` shows all of a runbook's inputs, `reprise plan NAME` what it would do.",
             .quiet),
         ].rendered(common.style))
     }
@@ -80,7 +80,7 @@ private enum RunbookList {
     guard let plan = result.plan else {
       let count = result.diagnostics.count(where: \.isError)
       head.append(
-        "has \(Words.count(count, "mistake")): reprise check \(Commands.quoted(file))", .bad)
+        "has \(Words.count(count, "error")): reprise check \(Commands.quoted(file))", .bad)
       return [head]
     }
     head.append(plan.title ?? firstLine(plan.documentation))
@@ -95,7 +95,7 @@ private enum RunbookList {
     var line = Line(String(repeating: " ", count: column))
     let value = input.defaultValue.map(\.inputText) ?? input.type.rawValue.uppercased()
     line.append("--input \(input.name)=" + Commands.quoted(value), .active)
-    if input.defaultValue == nil { line.append("  must be given", .attention) }
+    if input.defaultValue == nil { line.append("  required", .attention) }
     let words = firstLine(input.documentation)
     if !words.isEmpty { line.append("  " + words, .quiet) }
     return line

@@ -6,23 +6,22 @@ import RunbookSystem
 /// `reprise stash [RUN]`
 struct StashCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "stash", abstract: "What runs moved aside or replaced, and where.",
+    commandName: "stash", abstract: "List or purge files that runs moved or replaced.",
     discussion: """
       reprise stash                   of every run
       reprise stash 7f3c
-      reprise stash 7f3c --purge      remove them for good; `rollback` can't bring them back then
+      reprise stash 7f3c --purge      delete them; `rollback` can no longer restore them
 
-      What `stash` moved aside, the old versions of what `write` and `upload` replaced, and what a \
-      rollback found in the place of those. `reprise rollback RUN` puts them back where they came \
-      from. `--purge` asks first; without a terminal it takes `--yes`. `reprise gc` removes the old \
-      versions of files by their age.
+      Lists files moved by `stash`, backups made by `write` and `upload`, and files displaced by a \
+      rollback. `reprise rollback RUN` restores the originals. `--purge` asks for confirmation, \
+      and requires `--yes` without a terminal. `reprise gc` removes backups by age.
       """)
 
   static let isOutputOnly = false
 
-  @Argument(help: "A run's id, the beginning of one, or a runbook's name.") var run: String?
-  @Flag(help: "Remove the files of that run for good.") var purge = false
-  @Flag(help: "One JSON object a place (\(Documents.json)).") var json = false
+  @Argument(help: "A run id, id prefix or runbook name.") var run: String?
+  @Flag(help: "Permanently delete that run's files.") var purge = false
+  @Flag(help: "One JSON object per place (\(Documents.json)).") var json = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup(visibility: .hidden) var driving: DrivingOptions
   @OptionGroup var consent: ConsentOptions
@@ -141,12 +140,12 @@ struct StashCommand: Command {
   /// Purging is irreversible, so the run must be named explicitly, be over and have no owner.
   private func mayPurge(_ chosen: [RunSummary]) throws(CommandError) {
     guard run != nil, let summary = chosen.first else {
-      throw .usage("--purge takes a run", help: "name one: `reprise stash RUN --purge`")
+      throw .usage("--purge requires a run", help: "name one: `reprise stash RUN --purge`")
     }
     if let owner = summary.owner { throw .journal(summary.isOwned(by: owner)) }
     guard summary.isOver else {
       throw .usage(
-        "run \(summary.id) is not over: it may need the files again",
+        "run \(summary.id) has not finished: it may need the files again",
         help: "end it with `\(common.commands.resume(summary.id))` or "
           + "`\(common.commands.rollback(summary.id))` first")
     }
@@ -157,13 +156,13 @@ struct StashCommand: Command {
     if consent.confirmsAll { return nil }
     guard Terminal.isAttended else {
       let command = common.commands.purge(run)
-      let lines = Line("Nothing was removed. To remove them for good:  ").ending(with: command)
+      let lines = Line("Nothing was removed. To remove them permanently:  ").ending(with: command)
       let (output, style): (Output, Style) =
         json ? (.error, common.errorStyle) : (.standard, common.style)
       output.write(lines.rendered(style))
       return .stopped
     }
-    if Terminal.isYes(to: "Remove what run \(run) moved aside, for good?") { return nil }
+    if Terminal.isYes(to: "Permanently remove what run \(run) moved aside?") { return nil }
     Output.standard.write("Nothing was removed.\n")
     return .stopped
   }

@@ -24,7 +24,7 @@ import RunbookSystem
     var status = ExitStatus.done
     defer { patience.end() }
     for (index, place) in places.enumerated() {
-      patience.begins("asking \(Words.host(place?.name)), \(index + 1) of \(places.count)")
+      patience.begins("querying \(Words.host(place?.name)), \(index + 1) of \(places.count)")
       do throws(TransportError) {
         let host = try await HostInquiry.open(transport, to: place, name: name, clock: clock)
         do throws(TransportError) {

@@ -447,7 +447,7 @@ package struct ClosingText {
       DurationText.of(max(0, end.milliseconds - (start ?? now).milliseconds - idle))
     }
     let whole = since(state.startedAt ?? state.owner.since, but: state.idle)
-    return state.owner.epoch > 1 ? whole + " (\(since(state.owner.since)) since resuming)" : whole
+    return state.owner.epoch > 1 ? whole + " (\(since(state.owner.since)) this time)" : whole
   }
 
   /// `Run 7f3c stopped after 2s. When it is mended:  reprise resume 7f3c`; the command on a line of

@@ -124,7 +124,7 @@ package struct PlainLog: Sendable {
     to host: String?, reason: String, at now: Timestamp
   ) -> [Line] {
     guard lastReason.updateValue(reason, forKey: host) != reason else { return [] }
-    return [stamped(Line("no connection to \(Words.host(host)): \(reason); trying again"), now)]
+    return [stamped(Line("no connection to \(Words.host(host)): \(reason); retrying"), now)]
   }
 
   /// The prompt for a question, when the operator can type the answer here.
@@ -161,7 +161,7 @@ package struct PlainLog: Sendable {
     } else if case .failed(let failure)? = tasks.first?.outcome {
       line.append(": " + FailureWords.of(failure, tasks.first?.lastAnswers ?? []))
     } else if group.shown == .satisfied {
-      line.append(", was so already", .quiet)
+      line.append(", already satisfied", .quiet)
     }
     return stamped(line, group.time)
   }
@@ -174,15 +174,15 @@ package struct PlainLog: Sendable {
     }
     switch fact.event {
     case .runStarted(let run):
-      line.append("run \(run.id) of \(run.runbook) begins" + LimitText.only(run.limit))
+      line.append("run \(run.id) of \(run.runbook) started" + LimitText.only(run.limit))
       line.append(", by \(run.operator)@\(run.machine)")
     case .ownerTook(let epoch, _, let name, let only, _):
       guard epoch > 1 else { return nil }
-      line.append("run \(self.state.runID) goes on" + LimitText.only(only ?? []) + ", by \(name)")
+      line.append("run \(self.state.runID) resumed" + LimitText.only(only ?? []) + ", by \(name)")
     case .cancelRequested(let by): line.append("cancelled by \(by)")
-    case .closeRequested(let by): line.append("closed for good by \(by)")
+    case .closeRequested(let by): line.append("closed by \(by)")
     case .hostLost(let host, let reason):
-      line.append("\(Words.host(host)): \(FailureWords.lost(reason)); what runs there goes on")
+      line.append("\(Words.host(host)): \(FailureWords.lost(reason)); its actions keep running")
     case .hostGivenUp(let host, let reason, _, let cause):
       state(
         .failed, Words.host(host) + (cause == .distrusted ? ": " : " can't be reached: ") + reason)
@@ -191,9 +191,9 @@ package struct PlainLog: Sendable {
       line.append("connected to \(Words.host(host))")
     case .scopeLeftOut(let instance), .stepLeftOut(let instance):
       let place = self.state.place([TaskID(instance.path, batch: instance.batch)])
-      state(.leftOut, "\(instance.path)\(place) is left out: its condition is false")
+      state(.leftOut, "\(instance.path)\(place) skipped: its condition is false")
     case .stepStarted(let instance, let hosts) where hosts.isEmpty:
-      state(.leftOut, "\(instance.path) is left out: \(self.state.reasonForNoHosts(instance))")
+      state(.leftOut, "\(instance.path) skipped: \(self.state.reasonForNoHosts(instance))")
     case .stepStarted(let instance, let hosts):
       let ids = hosts.map { TaskID(instance.path, host: $0, batch: instance.batch) }
         .filter { !self.state.isDeferred($0) }
@@ -201,7 +201,7 @@ package struct PlainLog: Sendable {
       state(.running, instance.path + self.state.place(ids))
     case .stepFailed(let instance, let failure):
       state(.failed, "\(instance.path): \(FailureWords.of(failure))")
-    case .rollbackStarted(let scope): state(.running, "rollback of \(name(scope)) begins")
+    case .rollbackStarted(let scope): state(.running, "rollback of \(name(scope)) started")
     case .rollbackEnded(let scope, let succeeded):
       state(
         succeeded ? .rolledBack : .failed,
@@ -211,13 +211,15 @@ package struct PlainLog: Sendable {
       line.append(
         "  \(id.step)\(self.state.place([id])): "
           + FailureWords.of(failure, self.state.tasks[id]?.lastAnswers ?? [])
-          + "; tried again in \(wait)"
+          + "; retrying in \(wait)"
       )
     case .rollbackTaskEnded(let id, let outcome):
       let place = id.step + self.state.place([id])
       if case .failed(let failure) = outcome {
         let answers = self.state.tasks[id]?.undoAnswers ?? []
         state(.failed, "the rollback of \(place) failed: \(FailureWords.of(failure, answers))")
+      } else if self.state.isCleanup(id) {
+        state(.done, "cleanup: \(place) reverted")
       } else {
         state(.rolledBack, "\(place) undone")
       }
@@ -228,7 +230,7 @@ package struct PlainLog: Sendable {
         "\(id.step)\(self.state.place([id])) is in doubt: \(FailureWords.of(doubt, host: id.host))")
     case .rechecked(let id, let end, _):
       guard end.verdict != .complete else { return nil }
-      state(.failed, "\(id.step)\(self.state.place([id])) was done and does not hold any more")
+      state(.failed, "\(id.step)\(self.state.place([id])) completed, but its check no longer passes")
     case .compared(let id, _, _):
       guard self.state.tasks[id]?.undo == .inDoubt(.changed) else { return nil }
       state(
@@ -239,14 +241,14 @@ package struct PlainLog: Sendable {
     case .denied(let id, let by, let comment):
       line.append("  \(id.step): denied by \(by)" + (comment.map { ": " + $0 } ?? ""))
     case .doubtSettled(let id, let decision, let by):
-      let words = decision == .accept ? "taken as done" : "to be started again"
+      let words = decision == .accept ? "accepted as done" : "marked for rerun"
       line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by.rawValue)")
     case .rollbackSkipped(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
     case .taskReopened(let id, let by):
-      line.append("  \(id.step)\(self.state.place([id])): tried again, by \(by)")
+      line.append("  \(id.step)\(self.state.place([id])): retried by \(by)")
     case .driftIgnored(let by): line.append("drift ignored by \(by)")
-    case .adopted(let adoption): line.append("the edited runbook is adopted by \(adoption.by)")
+    case .adopted(let adoption): line.append("edited runbook adopted by \(adoption.by)")
     case .outputSkipped(let key, _, _, _, _, let reason):
       // Log runaway output only each time its size has doubled.
       return skipped(key, reason, atLeast: 2 * (toldSkips[key]?.length ?? 0), fact.time)

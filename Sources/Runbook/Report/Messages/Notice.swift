@@ -63,12 +63,12 @@ package struct Notices: Sendable {
     case .locksTaken: hasJustOpened = isWish
     case .runStarted(let run):
       let place = state.hostCount > 0 ? " on " + Words.count(state.hostCount, "host") : ""
-      tell(.begins, "▶ begins\(place), by \(run.operator)@\(run.machine)", fact)
+      tell(.begins, "▶ started\(place), by \(run.operator)@\(run.machine)", fact)
     case .rollbackStarted(Instance("")):
       if isWish {
         withdrawQuestion(fact)
       } else {
-        tell(.fails, "❌ failed, and is rolled back" + failure, fact)
+        tell(.fails, "❌ failed and rolled back" + failure, fact)
       }
     case .ownerLeft(let reason):
       switch reason {

@@ -249,7 +249,7 @@ package struct ForecastText {
   /// Each task is counted once: the numbers add up.
   private var summary: Line {
     var counts: [(what: String, count: Int)] = [
-      "would run", "would ask", "up to date", "skipped", "unknown",
+      "would run", "would ask", "satisfied", "skipped", "unknown",
       "did not respond", "would fail",
     ].map { ($0, 0) }
     for row in rows {

@@ -72,7 +72,7 @@ package struct HistoryRows {
     switch fact.event {
     case .runStarted(let run):
       add(
-        time, .event, words("run begins", "début de l'exécution") + only(run.limit),
+        time, .event, words("run started", "début de l'exécution") + only(run.limit),
         by: "\(run.operator)@\(run.machine)")
     case .ownerTook(let epoch, let process, let name, let only, _):
       guard epoch > 1 else { break }
@@ -85,7 +85,7 @@ package struct HistoryRows {
     case .runEnded(let outcome): add(time, .event, words.ended(outcome))
     case .cancelRequested(let by): add(time, .decision, words("cancelled", "annulé"), by: by)
     case .closeRequested(let by):
-      add(time, .decision, words("closed for good", "clos définitivement"), by: by)
+      add(time, .decision, words("closed", "clos définitivement"), by: by)
     case .hostLost(let host, let reason):
       add(time, host, words(FailureWords.lost(reason), "connexion perdue : \(reason)"))
     case .hostGivenUp(let host, let reason, _, let cause):
@@ -97,7 +97,7 @@ package struct HistoryRows {
     case .stepLeftOut(let step): add(time, step, .leftOut, isFalse)
     case .stepFailed(let step, let failure): add(time, step, .failed, words.why(failure, []))
     case .rollbackStarted(let scope):
-      add(time, scope, nil, words("rollback begins", "début du retour arrière"))
+      add(time, scope, nil, words("rollback started", "début du retour arrière"))
     case .rollbackEnded(let scope, let succeeded):
       add(
         time, scope, succeeded ? .rolledBack : .failed,
@@ -115,7 +115,7 @@ package struct HistoryRows {
     case .outputSkipped(let key, _, _, _, let length, let reason):
       if let id = keys[key] { flights[id]?.skipped[reason, default: 0] += length }
     case .retryScheduled(let id, _, let failure):
-      close(id, .failed, at: time, why(failure, id) + words("; tried again", " ; nouvel essai"))
+      close(id, .failed, at: time, why(failure, id) + words("; retried", " ; nouvel essai"))
     case .taskEnded(let id, let outcome): close(id, outcome, at: time)
     case .rollbackTaskEnded(let id, let outcome):
       close(
@@ -129,7 +129,7 @@ package struct HistoryRows {
         decide(
           id, time, .event,
           words(
-            "drifted: its check could not be asked",
+            "drifted: its check could not be run",
             "ne tient plus : sa vérification n'a pas pu être faite"))
       }
     case .compared(let id, _, let answers):
@@ -145,30 +145,30 @@ package struct HistoryRows {
     case .doubtSettled(let id, let decision, let by):
       let what =
         decision == .accept
-        ? words("taken as done", "considéré comme fait")
-        : words("to be started again", "à relancer")
+        ? words("accepted as done", "considéré comme fait")
+        : words("marked for rerun", "à relancer")
       decide(id, time, .decision, what, by: by.rawValue)
     case .rollbackSkipped(let id, let by):
       flights[id] = nil
       decide(id, time, .decision, words("rollback skipped", "retour arrière ignoré"), by: by)
     case .taskReopened(let id, let by):
-      decide(id, time, .decision, words("tried again", "nouvel essai"), by: by)
+      decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
     case .driftIgnored(let by):
       add(time, .decision, words("drift ignored", "ce qui ne tient plus est ignoré"), by: by)
     case .adopted(let adoption):
       for (old, new) in adoption.renamed.sorted(by: { $0.key < $1.key }) {
-        add(time, Instance(old), nil, words("goes on as \(new)", "devient \(new)"))
+        add(time, Instance(old), nil, words("continues as \(new)", "devient \(new)"))
       }
       add(
         time, .decision,
-        words("the edited runbook is adopted", "la procédure modifiée est adoptée"),
+        words("edited runbook adopted", "la procédure modifiée est adoptée"),
         by: adoption.by)
     case .hostUnlocked(let host, let problem):
       guard let problem else { break }
       add(
         time, host,
         words(
-          "its locks could not be given back: \(problem)",
+          "its locks could not be released: \(problem)",
           "ses verrous n'ont pas pu être rendus : \(problem)"))
     case .locksTaken, .hostLocked, .hostLockRefused, .hostGreeted, .scopeEntered, .stepStarted,
       .groupResolved, .batchesFixed, .fileFixed, .outputReceived, .outputSet, .outputHeld,
@@ -236,11 +236,11 @@ package struct HistoryRows {
     switch outcome {
     case .done: ""
     case .doneByCheck:
-      words("was in doubt; its check holds", "était en doute ; sa vérification est remplie")
+      words("was in doubt; its check passes", "était en doute ; sa vérification est remplie")
     case .accepted(let by):
       words(
-        "was in doubt; taken as done by \(by)", "était en doute ; considéré comme fait par \(by)")
-    case .satisfied: words("was so already", "déjà le cas")
+        "was in doubt; accepted as done by \(by)", "était en doute ; considéré comme fait par \(by)")
+    case .satisfied: words("already satisfied", "déjà le cas")
     case .failed(let failure): why(failure, id)
     }
   }
