@@ -1,16 +1,20 @@
 import Dispatch
 import Glibc
 import Runbook
+import Synchronization
 
 /// Reads the files of this machine that `upload` copies, on a queue of its own.
 package struct LocalFileReading: LocalFiles {
   private static let queue = DispatchQueue(label: "local files", attributes: .concurrent)
   private static let piece = 1 << 20
+  /// Each directory as `digest` last listed it.
+  private static let archives: Mutex<[String: DirectoryArchive]> = .init([:])
 
   package init() {}
 
   package func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
-    try await perform(path) { (descriptor) throws(LocalFileProblem) in
+    if path.hasSuffix("/") { return try await digest(ofDirectory: path) }
+    return try await perform(path) { (descriptor) throws(LocalFileProblem) in
       var size = 0
       let hash = try SHA256.hash { () throws(LocalFileProblem) in
         let bytes = try Self.read(descriptor, path, at: size, count: Self.piece)
@@ -27,8 +31,27 @@ package struct LocalFileReading: LocalFiles {
   package func read(
     _ path: String, at offset: Int, count: Int
   ) async throws(LocalFileProblem) -> [UInt8] {
-    try await perform(path) { (descriptor) throws(LocalFileProblem) in
+    if let archive = Self.archives.withLock({ $0[path] }) {
+      return try await Self.offPool { () throws(LocalFileProblem) in
+        try archive.read(at: offset, count: count)
+      }
+    }
+    return try await perform(path) { (descriptor) throws(LocalFileProblem) in
       try Self.read(descriptor, path, at: offset, count: count)
+    }
+  }
+
+  private func digest(ofDirectory path: String) async throws(LocalFileProblem) -> FileDigest {
+    try await Self.offPool { () throws(LocalFileProblem) in
+      let archive = try DirectoryArchive(path)
+      Self.archives.withLock { $0[path] = archive }
+      var size = 0
+      let hash = try SHA256.hash { () throws(LocalFileProblem) in
+        let bytes = try archive.read(at: size, count: Self.piece)
+        size += bytes.count
+        return bytes.isEmpty ? nil : bytes
+      }
+      return FileDigest(size: size, sha256: hash.hexadecimal)
     }
   }
 
@@ -36,21 +59,24 @@ package struct LocalFileReading: LocalFiles {
   private func perform<Success: Sendable>(
     _ path: String, _ work: @escaping @Sendable (Int32) throws(LocalFileProblem) -> Success
   ) async throws(LocalFileProblem) -> Success {
-    let result: Result<Success, LocalFileProblem> = await withCheckedContinuation { continuation in
-      Self.queue.async {
-        continuation.resume(
-          returning: Result { () throws(LocalFileProblem) in
-            let descriptor = try Self.open(path)
-            defer { close(descriptor) }
-            return try work(descriptor)
-          })
-      }
+    try await Self.offPool { () throws(LocalFileProblem) in
+      let descriptor = try Self.open(path)
+      defer { close(descriptor) }
+      return try work(descriptor)
+    }
+  }
+
+  static func offPool<Success: Sendable, Problem: Error>(
+    _ work: @escaping @Sendable () throws(Problem) -> Success
+  ) async throws(Problem) -> Success {
+    let result: Result<Success, Problem> = await withCheckedContinuation { continuation in
+      queue.async { continuation.resume(returning: Result(catching: work)) }
     }
     return try result.get()
   }
 
   /// Opens without blocking: a pipe that has no writer must not stall the run.
-  private static func open(_ path: String) throws(LocalFileProblem) -> Int32 {
+  static func open(_ path: String) throws(LocalFileProblem) -> Int32 {
     let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { throw problem(path) }
     var status = stat()
@@ -63,12 +89,13 @@ package struct LocalFileReading: LocalFiles {
       throw LocalFileProblem(
         path: path,
         reason: status.st_mode & S_IFMT == S_IFDIR
-          ? "it is a directory, and upload copies one file" : "it is not a regular file")
+          ? "it is a directory; end both paths with `/` to upload its files"
+          : "it is not a regular file")
     }
     return descriptor
   }
 
-  private static func read(
+  static func read(
     _ descriptor: Int32, _ path: String, at offset: Int, count: Int
   ) throws(LocalFileProblem) -> [UInt8] {
     var failure: LocalFileProblem?
@@ -87,7 +114,7 @@ package struct LocalFileReading: LocalFiles {
     return bytes
   }
 
-  private static func problem(_ path: String) -> LocalFileProblem {
+  static func problem(_ path: String) -> LocalFileProblem {
     LocalFileProblem(path: path, reason: String(cString: strerror(errno)))
   }
 }

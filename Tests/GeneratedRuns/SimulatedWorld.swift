@@ -359,6 +359,11 @@ extension SimulatedFleet.Call {
 
 /// The files that `upload` copies: each holds its own name.
 package struct SimulatedFiles: LocalFiles {
+  /// Simulated hosts have only empty files.
+  package func download(_ source: RemoteFile, to path: String) -> FileDigest {
+    FileDigest(size: 0, sha256: "")
+  }
+
   package init() {}
 
   private func content(_ path: String) -> [UInt8] {

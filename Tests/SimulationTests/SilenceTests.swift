@@ -39,6 +39,11 @@ private struct WatchedTransport: Transport {
 }
 
 private struct OneFile: LocalFiles {
+  /// Simulated hosts have only empty files.
+  func download(_ source: RemoteFile, to path: String) -> FileDigest {
+    FileDigest(size: 0, sha256: "")
+  }
+
   func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
     FileDigest(size: 1, sha256: String(repeating: "0", count: 64))
   }

@@ -8,6 +8,13 @@ extension ExchangeBuilder {
     else { return nil }
     var own = script(for: program, id, step)
     own.readsInput = purpose == .forward && action.transfer != nil
+    if purpose == .forward, let code = step.validate {
+      let body = script(code, id, step)
+      own.text =
+        ActionScript.function("validating", body, code: "reprise_validate") + "\n" + own.text
+      own.secrets.merge(body.secrets) { $1 }
+      own.missing = own.missing ?? body.missing
+    }
     return step.apply.map { own.applied(by: script($0, id, step)) } ?? own
   }
 
@@ -57,6 +64,8 @@ extension ExchangeBuilder {
         text: { state.text($0, for: id, environment: step.environment) },
         mentionsSecret: { !script($0, id, step).secrets.isEmpty },
         transferred: localPath(of: id).flatMap { state.files[FileSlot(step: id.step, path: $0)] }))
+    values["reprise_validate"] = step.validate?.text
+    if action.handover != nil { values["reprise_handover"] = action.name }
     if action.rollback != nil {
       values["reprise_mark"] = state.mark(of: id)
       values["reprise_done"] = hasLeftSomething(id) ? "yes" : ""
@@ -72,12 +81,12 @@ extension ExchangeBuilder {
   }
 
   /// Whether the host must still have the task's backup: the action succeeded, and no earlier rollback was
-  /// interrupted (an interrupted rollback may have finished and removed the backup).
+  /// interrupted or failed only its check (either may have finished and removed the backup).
   private func hasLeftSomething(_ id: TaskID) -> Bool {
     guard state.description?.leavesNotes ?? false else { return false }
     let attempts = state.tasks[id]?.attempts.compactMap { state.attempts[$0] } ?? []
     let earlier = attempts.last?.attempt.purpose == .rollback ? attempts.dropLast() : attempts[...]
-    return earlier.contains { $0.attempt.purpose == .forward && $0.end?.status == 0 }
+    return earlier.last { $0.end?.status == 0 }?.attempt.purpose == .forward
       && !earlier.contains { $0.attempt.purpose == .rollback && $0.end?.status == nil }
   }
 
@@ -157,7 +166,7 @@ enum ActionScript {
         trap 'rm -f -- "$_code"' EXIT
         trap 'exit 143' HUP TERM
         printf '%s\\n' "$\(variable)" > "$_code"
-        \(interpreter) \(option)"$_code"
+        \(interpreter) \(option)"$_code" "$@"
       )
       """
   }

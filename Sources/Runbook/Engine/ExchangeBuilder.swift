@@ -87,12 +87,18 @@ package struct ExchangeBuilder {
     return exchange
   }
 
-  /// The local file that a task uploads, as an absolute path; nil for any other task.
+  /// The local file that a task uploads, as an absolute path; nil for any other task. Only the path of a
+  /// directory ends with a slash.
   package func localPath(of id: TaskID) -> String? {
-    guard let step = state.index.step(id.step), let local = step.action?.transfer?.localPath
-    else {
+    guard let step = state.index.step(id.step), let transfer = step.action?.transfer else {
       return nil
     }
+    let path = absolutePath(transfer.localPath, id, step)
+    if path.hasSuffix("/") { return transfer.isDirectory ? path : path + "." }
+    return transfer.isDirectory ? path + "/" : path
+  }
+
+  func absolutePath(_ local: Template, _ id: TaskID, _ step: Step) -> String {
     let path = state.text(local, for: id, environment: step.environment)
     return path.hasPrefix("/") ? path : (state.description?.directory ?? ".") + "/" + path
   }
@@ -323,7 +329,8 @@ extension Exchange {
     else { return }
     // Code with its own interpreter is itself passed in a variable.
     let codes =
-      scripts.map(\.text) + ["reprise_content", "reprise_code"].compactMap { environment[$0] }
+      scripts.map(\.text)
+      + ["reprise_content", "reprise_code", "reprise_validate"].compactMap { environment[$0] }
     let words = codes.reduce(into: Set<String>()) { $0.formUnion(SecretFlow.words(of: $1)) }
     for (name, value) in environment.sorted(by: { $0.value.utf8.count > $1.value.utf8.count }) {
       let length = value.utf8.count

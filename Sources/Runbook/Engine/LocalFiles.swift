@@ -1,4 +1,5 @@
-/// Files of the machine that runs the engine, which `upload` copies.
+/// Files of the machine that runs the engine, which `upload` copies. A path that ends with a slash names the
+/// archive of a directory.
 ///
 /// No call blocks the cooperative pool. A file is opened anew for each piece, so that nothing is
 /// held open between the pieces of a transfer that may take hours.
@@ -9,6 +10,8 @@ package protocol LocalFiles: Sendable {
   func read(
     _ path: String, at offset: Int, count: Int
   ) async throws(LocalFileProblem) -> [UInt8]
+  /// Copies a host's file to `path` and verifies it, continuing where an earlier call stopped.
+  func download(_ source: RemoteFile, to path: String) async throws(DownloadProblem) -> FileDigest
 }
 
 /// Why a local file can't be copied, in words: `no such file`, `it is a directory`.

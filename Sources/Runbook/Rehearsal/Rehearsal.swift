@@ -291,6 +291,11 @@ extension Rehearsal.End {
 
 /// Pretends that every file named by an `upload` exists.
 private struct RehearsedFiles: LocalFiles {
+  /// Simulated hosts have only empty files.
+  func download(_ source: RemoteFile, to path: String) -> FileDigest {
+    FileDigest(size: 0, sha256: "")
+  }
+
   func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
     FileDigest(size: 1, sha256: String(repeating: "0", count: 64))
   }

@@ -122,7 +122,8 @@ final class RehearsedHosts: Sendable {
         usual = isDone
         (checks, given) = (step.unless, self.given(place, \.unless))
       case .check, .output:
-        if state.undoing.contains(place), case .code(_, let own) = step.rollback {
+        if state.undoing.contains(place) {
+          let own = step.rollbackChecks
           let isIdle = own.indices.contains(probe.index) && own[probe.index].alwaysHolds
           return isIdle || !isDone ? 0 : 1
         }
@@ -208,7 +209,8 @@ final class RehearsedHosts: Sendable {
       case .powerCut(let isDone):
         result.isCutShort = true
         result.effect = nil
-        if isDone, isEffective {
+        // The engine completes a handover, however far its script got.
+        if isDone || purpose == .forward && step.action?.handover != nil, isEffective {
           state.done[place] = purpose == .forward ? clock.now() : nil
         }
       case .failure, nil: break

@@ -210,6 +210,10 @@ final class SimulatedLink: HostLink {
         }
         if execution.wasCancelled { execution.status = 128 + 15 } else { execution.effect?() }
         execution.effect = nil
+        if execution.status == 0, let handover = exchange.environment["reprise_handover"] {
+          execution.status = Handover.status
+          if handover == "reboot" { state.cutsDue.insert(host) }
+        }
         if execution.status != 0 { verdict = .actionFailed }
       case .probe(let probe):
         if execution.isSatisfied, probe.stage != .output { break }

@@ -13,6 +13,7 @@ enum OpenSSHArguments {
     }
     if let user = host.user { arguments += ["-l", user] }
     if let port = host.port { arguments += ["-p", String(port)] }
+    if host.needsOwnLogin == true { arguments += ["-o", "ControlPath=none"] }
     for setting in settings(options) { arguments += ["-o", setting] }
     return arguments + (destination ?? ["--", host.address]) + [command]
   }

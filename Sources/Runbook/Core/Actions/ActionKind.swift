@@ -21,6 +21,8 @@ package protocol ActionKind: Sendable {
 
   /// What the host runs; nil if the action involves no host.
   var script: ActionProgram? { get }
+  /// What the engine does after the script.
+  var handover: Handover? { get }
   /// The parameters of all its scripts, as environment variables.
   func values(_ context: ActionContext) -> [String: String]
 
@@ -42,6 +44,7 @@ extension ActionKind {
   var changesFiles: Bool { file != nil }
   var file: Template? { nil }
   var transfer: FileTransfer? { nil }
+  var handover: Handover? { nil }
   func values(_ context: ActionContext) -> [String: String] { [:] }
   func preview(hasLocalText: Bool) -> ActionProgram? { nil }
 }
@@ -57,6 +60,7 @@ package struct FileTransfer: Sendable {
   var localPath: Template
   /// Exits with 0 if the host needs the file, and with 1 if it already has it.
   var isNeeded: ActionProgram
+  var isDirectory: Bool = false
 }
 
 /// The facts about a task from which an action computes its parameters.

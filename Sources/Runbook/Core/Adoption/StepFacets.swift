@@ -45,11 +45,11 @@ struct StepFacets {
     switch step.rollback {
     case .notNeeded, .byAction: break
     case .refused(let why): add("no rollback", why)
-    case .code(let code, let checks):
-      add("rollback", code.text)
-      for check in checks { add("rollback check", text(of: check)) }
+    case .code(let code, _): add("rollback", code.text)
     }
+    for check in step.rollbackChecks { add("rollback check", text(of: check)) }
     if step.isUndoneAtEnd ?? false { add("rollback", "at end") }
+    add("validate", step.validate?.text)
     add("apply", step.apply?.text)
     for output in step.outputs { add("output", text(of: output)) }
     add(
@@ -187,7 +187,7 @@ extension Amount {
   }
 
   /// As a duration, in seconds.
-  fileprivate var duration: String {
+  var duration: String {
     switch self {
     case .literal(let number): Value.duration(number).environmentText + "s"
     case .name(let name): name

@@ -9,6 +9,11 @@ package enum Action: Codable, Hashable, Sendable {
   case write(path: Template, content: Content, mode: String?, owner: String?)
   case stash(globs: [Template], to: Template?)
   case upload(local: Template, path: Template, mode: String? = nil, owner: String? = nil)
+  case uploadDirectory(local: Template, path: Template, mode: String?, owner: String?)
+  case setLine(path: Template, text: Template, matching: Template?, mode: String?, owner: String?)
+  case download(path: Template, local: Template)
+  case reboot(within: Amount?)
+  case reconnect
   case confirm(Template, by: Answerers? = nil)
 
   package var kind: any ActionKind {
@@ -19,6 +24,15 @@ package enum Action: Codable, Hashable, Sendable {
     case .stash(let globs, let directory): StashAction(globs: globs, directory: directory)
     case .upload(let local, let path, let mode, let owner):
       UploadAction(local: local, destination: .init(path: path, mode: mode, owner: owner))
+    case .uploadDirectory(let local, let path, let mode, let owner):
+      DirectoryUploadAction(
+        archive: .init(local: local, destination: .init(path: path, mode: mode, owner: owner)))
+    case .setLine(let path, let text, let pattern, let mode, let owner):
+      LineAction(
+        text: text, pattern: pattern, destination: .init(path: path, mode: mode, owner: owner))
+    case .download(let path, let local): DownloadAction(path: path, local: local)
+    case .reboot(let within): RebootAction(within: within)
+    case .reconnect: ReconnectAction()
     case .confirm(let question, let by): ConfirmAction(question: question, answerers: by)
     }
   }

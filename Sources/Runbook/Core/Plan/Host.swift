@@ -4,6 +4,8 @@ package struct Host: Codable, Hashable, Sendable {
   package var address: String
   package var user: String?
   package var port: Int?
+  /// Set for connections after a `reconnect`: they must not share an older SSH login.
+  package var needsOwnLogin: Bool?
   /// Every column of its row by its cleaned name: `$host_COLUMN`.
   package var columns: [String: String] = [:]
   /// The private key that the inventory names for it, if any.

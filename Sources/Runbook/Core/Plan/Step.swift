@@ -28,6 +28,10 @@ package struct Step: Codable, Hashable, Sendable {
   package var isUndoneAtEnd: Bool?
   /// `apply CODE` of a step that changes files: run on the host after each change, until it succeeds.
   package var apply: Code?
+  /// `validate CODE`: must accept the new file before it is installed.
+  package var validate: Code?
+  /// `rollback { check … }` of an action that undoes itself.
+  package var builtInRollbackChecks: [Check]?
   /// True for the step generated from a phase's `apply`. It acts on hosts where the phase changed files.
   package var isApply: Bool?
   package var environment: Int
@@ -119,13 +123,13 @@ extension Step {
     for check in requires + unless + checks {
       if case .code(let code, _) = check.subject { result.append(code) }
     }
-    return result + [action?.code, apply].compactMap(\.self) + rollbackCodes
+    return result + [action?.code, validate, apply].compactMap(\.self) + rollbackCodes
   }
 
-  /// The runbook code that a rollback runs. For `write`, `stash` and `upload` that is at most their `apply`.
+  /// The runbook code that a rollback runs. For `write`, `stash` and `upload` that is `apply` and checks.
   package var rollbackCodes: [Code] {
-    guard case .code(let code, _) = rollback else { return apply.map { [$0] } ?? [] }
-    return [code]
+    let code: Code? = if case .code(let code, _) = rollback { code } else { apply }
+    return [code].compactMap(\.self)
       + rollbackChecks.compactMap { check in
         if case .code(let code, _) = check.subject { code } else { nil }
       }
@@ -154,6 +158,6 @@ extension Step {
 
   /// The checks that verify the rollback.
   package var rollbackChecks: [Check] {
-    if case .code(_, let checks) = rollback { checks } else { [] }
+    if case .code(_, let checks) = rollback { checks } else { builtInRollbackChecks ?? [] }
   }
 }

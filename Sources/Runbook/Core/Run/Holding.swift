@@ -7,7 +7,7 @@ extension RunState {
       let step = index.step(task.id.step)
     else { return [] }
     var checks = step.checks
-    if task.isAskingUndo, case .code(_, let own) = step.rollback { checks = own }
+    if task.isAskingUndo { checks = step.rollbackChecks }
     return checks.compactMap { check in
       guard check.mustGoOnHolding, let length = amount(check.length, environment: step.environment),
         last < since + length

@@ -41,6 +41,8 @@ package struct TaskState: Hashable, Sendable {
   package var attempts: [AttemptKey] = []
   /// Forward attempts since the task was last reopened: what `retry` counts.
   package var attemptsInSeries = 0
+  /// The number of attempts at the time when the task was last reopened after a success.
+  var attemptsBeforeRerun: Int = 0
   /// The task's action has or may have started, so a rollback must include the task.
   package var isTouched = false
   /// The step's `where` at the time the last forward attempt started.

@@ -38,7 +38,7 @@ enum TaskRollback {
     _ id: TaskID, _ step: Step, _ task: TaskState, since: Timestamp, at position: Int,
     settling doubt: Doubt?, _ pass: inout SchedulingPass
   ) -> Advancement {
-    guard case .code = step.rollback else { return pass.endRollback(id, .done) }
+    guard !step.rollbackChecks.isEmpty else { return pass.endRollback(id, .done) }
     let next = pass.state.nextPoll(at: task)
     if case .complete? = task.lastPoll?.verdict, next == nil {
       return conclude(id, step, doubt == nil ? .done : .doneByCheck, &pass)

@@ -164,6 +164,20 @@ reprise_is_current() {
   if [ -n "$reprise_owner" ]; then [ "$_now" = "$_left" ]; else [ "${_now% * *}" = "${_left% * *}" ]; fi
 }
 
+# Runs `validating`, the code of the step's `validate`, on the new file.
+reprise_require_valid() {
+  [ -n "${reprise_validate-}" ] || return 0
+  _candidate=$PWD/$_name
+  # As part of a condition, the code would run without `set -e`.
+  set +e
+  (set -e; cd -- "$reprise_start" 2> /dev/null || cd || exit; validating "$_candidate") < /dev/null
+  _status=$?
+  set -e
+  [ "$_status" -ne 0 ] || return 0
+  echo "\`validate\` rejected the new content; $_path was not changed" >&2
+  exit "$_status"
+}
+
 reprise_write() {
   reprise_target
   reprise_directory
@@ -206,6 +220,7 @@ reprise_write() {
     exit 0
   fi
   reprise_require_no_obstacle "$_path"
+  reprise_require_valid
   reprise_find_kept "$reprise_path" make
   reprise_keep
   printf '%s\n' "$_left" >> "$_kept/left"
@@ -251,6 +266,10 @@ reprise_who_left_it() {
 # Before a rollback: if someone has changed the file since, prints what happened and exits with 1.
 reprise_compare_write() {
   reprise_read_clock
+  reprise_compare_file
+}
+
+reprise_compare_file() {
   reprise_find_kept "$reprise_path"
   # Backups of earlier versions do not record the state in which the step left the file.
   if [ ! -f "$_kept/path" ] || [ ! -f "$_kept/left" ]; then return 0; fi

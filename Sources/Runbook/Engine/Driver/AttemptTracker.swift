@@ -2,6 +2,7 @@
 final class AttemptTracker {
   /// The scheduler's latest word on whether attempts may start.
   var isBarred: Bool = false
+  let downloads: DownloadTracker
   private var followers: [AttemptKey: Follower] = [:]
   /// Attempts that the driver cancelled because their `timeout` had passed.
   private var overdue: Set<AttemptKey> = []
@@ -22,10 +23,13 @@ final class AttemptTracker {
     self.hosts = hosts
     self.uploads = uploads
     self.output = output
+    downloads = DownloadTracker(context, run, secrets)
     uploads.onEnd = { [weak self] in self?.uploadEnded($0, $1) }
   }
 
-  func isTracked(_ key: AttemptKey) -> Bool { followers[key] != nil || uploads.contains(key) }
+  func isTracked(_ key: AttemptKey) -> Bool {
+    followers[key] != nil || uploads.contains(key) || downloads.contains(key)
+  }
 
   func isHeldBack(_ key: AttemptKey) -> Bool { followers[key]?.state == .heldBack }
 
@@ -48,6 +52,10 @@ final class AttemptTracker {
 
   /// Sends an attempt's exchange. For an `upload`, transfers the file first.
   private func start(_ key: AttemptKey, _ attempt: AttemptState) {
+    if let end = HandoverRule.endWithoutStart(of: attempt, in: run.state) {
+      close(key, end)
+      return context.requestTurn()
+    }
     guard attempt.attempt.purpose == .forward,
       let path = secrets.builder.localPath(of: attempt.task)
     else { return send(key, attempt) }
@@ -162,10 +170,45 @@ final class AttemptTracker {
     switch step {
     case .wait, .recover: break
     case .requestStatus: run.afterCommit { self.requestStatus(key) }
-    case .take(.end(let end, let mayLackOutput)): close(key, end, mayLackOutput: mayLackOutput)
+    case .take(.end(let end, let mayLackOutput)):
+      if !handOver(key, after: end) { close(key, end, mayLackOutput: mayLackOutput) }
     case .take(.doubt(let doubt)):
+      if handOver(key, after: nil) { return }
       forget(key)
       if let task = run.state.attempts[key]?.task { run.record(.doubtRaised(task, doubt)) }
+    }
+  }
+
+  /// Does the engine's part of the action. Returns false if there is none.
+  private func handOver(_ key: AttemptKey, after end: ExchangeEnd?) -> Bool {
+    let now = context.clock.now()
+    guard let attempt = run.state.attempts[key],
+      let decision = HandoverRule.decide(attempt, end: end, in: run.state, now: now)
+    else { return false }
+    switch decision {
+    case .wait: followers[key] = Follower(.recovering, now: now, pause: 1000)
+    case .end(let end): close(key, end, mayLackOutput: run.state.hasRebooted(since: attempt))
+    case .reconnect:
+      close(key, HandoverRule.done)
+      hosts.drop(attempt.task.host, .unreachable("`reconnect` logs in again"))
+    case .download(let local):
+      followers[key] = nil
+      downloads.begin(key, of: attempt.task, to: local)
+    }
+    return true
+  }
+
+  func downloaded(_ key: AttemptKey, to path: String, _ result: Result<FileDigest, DownloadProblem>)
+  {
+    guard downloads.contains(key), let attempt = run.state.attempts[key],
+      run.state.inFlight.contains(key)
+    else { return }
+    switch result {
+    case .success(let digest):
+      run.record(.fileFixed(attempt.task.step, path: path, digest))
+      close(key, HandoverRule.done)
+    case .failure(.failed(let reason)), .failure(.interrupted(let reason)):
+      close(key, ExchangeEnd(verdict: .notStarted("the file can't be downloaded: " + reason)))
     }
   }
 
@@ -199,6 +242,7 @@ final class AttemptTracker {
   private func forget(_ key: AttemptKey) {
     followers[key] = nil
     uploads.forget(key)
+    downloads.forget(key)
   }
 
   func forget(on host: String?) {
@@ -211,10 +255,15 @@ final class AttemptTracker {
     _ statusReport: StatusReport,
     isRead: Bool
   ) -> Follower.Step {
-    let situation = Situation(
+    var situation = Situation(
       statusReport, attempt, directoryID: hosts.directoryID(of: attempt.task.host),
       hasAction: attempt.attempt.purpose == .rollback
         || run.state.index.step(attempt.task.step)?.changesHost ?? true)
+    switch run.state.handover(of: attempt) {
+    // These change nothing on the host, so they can start again even if a claim was lost.
+    case .reconnect?, .download?: situation.hasAction = situation.claim != .absent
+    case .reboot?, nil: break
+    }
     switch Recovery.decide(situation).verdict {
     case .start:
       // Don't start an action in a cancelled run, or only to roll it back. If an earlier owner's frame is
@@ -273,6 +322,9 @@ final class AttemptTracker {
     if uploads.contains(key) {
       // Nothing was sent yet: there is nothing to end on the host.
       close(key, ExchangeEnd(verdict: .notStarted("cancelled before it started")))
+      context.requestTurn()
+    } else if downloads.contains(key) {
+      close(key, HandoverRule.stopped(timedOut: false))
       context.requestTurn()
     } else {
       hosts[task.host]?.send(.cancel(key: key, graceSeconds: 10))

@@ -11,6 +11,7 @@ final class DriverContext: Sendable {
     /// The host has said whether it needs the file of an `upload`.
     case uploadChecked(key: AttemptKey, ExchangeEnd.Verdict)
     case brought(key: AttemptKey, UploadProblem?)
+    case downloaded(key: AttemptKey, path: String, Result<FileDigest, DownloadProblem>)
     case journalFailed(JournalError)
     /// A deadline has come; nil: there is something to do at once.
     case timer(Timestamp?)

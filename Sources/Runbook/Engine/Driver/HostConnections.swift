@@ -122,7 +122,7 @@ final class HostConnections {
   private func dialer(for host: String?) -> @Sendable () async -> DriverContext.Input {
     let handshake = nextHandshake(host)
     let number = linkCount
-    let target = host.flatMap { run.state.binding.host($0) }
+    let target = run.state.loginTarget(host)
     return { [context] in
       do throws(TransportError) {
         let made = try await context.transport.connect(to: target, handshake: handshake) {
@@ -181,10 +181,18 @@ final class HostConnections {
       context.observe(.notMet(host: host, reason: error.reason))
       return
     }
-    let patience =
+    let usual =
       isKnown(host)
       ? context.options.reconnectFor : min(context.options.reconnectFor, Self.firstContact)
-    if !error.isTransient || now >= reconnection.since + patience { return giveUp(host, error) }
+    let reboot = run.state.rebootLimit(on: host)
+    let patience = reboot ?? usual
+    let mayPass: Bool =
+      switch error {
+      // A booting host may refuse logins (pam_nologin), or not have mounted the home directory yet.
+      case .refused, .unsuitable: reboot != nil
+      default: error.isTransient
+      }
+    if !mayPass || now >= reconnection.since + patience { return giveUp(host, error) }
     let pause = min(10_000, 250 << min(reconnection.tries, 6))
     reconnection.nextTry = min(now + pause, reconnection.since + patience)
     connecting[host] = reconnection

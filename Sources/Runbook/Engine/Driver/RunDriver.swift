@@ -128,6 +128,7 @@ package actor RunDriver {
     case .hashed(let path, let result): uploads.hashed(path, result)
     case .uploadChecked(let key, let verdict): uploads.asked(key, verdict)
     case .brought(let key, let problem): uploads.brought(key, problem)
+    case .downloaded(let key, let path, let result): attempts.downloaded(key, to: path, result)
     case .journalFailed(let error): run.journalFailed(error)
     }
   }
@@ -217,6 +218,7 @@ package actor RunDriver {
     attempts.requestDueStatuses()
     inquiries.requestDueStatuses()
     uploads.startDueWork(&group)
+    attempts.downloads.startDueWork(&group)
     let deadlines = [
       attempts.nextDeadline, inquiries.nextDeadline, uploads.nextDeadline,
       hosts.nextRetry(after: now),

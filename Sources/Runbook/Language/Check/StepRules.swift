@@ -23,6 +23,7 @@ struct StepRules: FilePass {
     }
     if let action = step.action {
       if case .run = action { return }
+      if lowered?.handover != nil { HandoverRules(scope: scope).check(step, action) }
       if let rerun = step.rerunIfInterrupted {
         report(
           .needsAction, "`if interrupted rerun` needs `run`", rerun,
@@ -66,8 +67,11 @@ struct StepRules: FilePass {
     guard let rollback = step.rollback, let keyword = rollback.keyword else { return }
     var isRefused = false
     if case .refused = rollback { isRefused = true }
-    if case .byAction = rollback {
+    if case .byAction(let checks, _) = rollback {
       if undoesItself { return }
+      guard checks.isEmpty else {
+        return report(.emptyBlock, "this `rollback` runs nothing", keyword, help: "add `run CODE`")
+      }
       return report(
         .missingRollback, "this `rollback at end` has no code", keyword,
         help: "write `rollback at end CODE`")

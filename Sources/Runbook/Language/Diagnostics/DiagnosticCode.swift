@@ -68,6 +68,8 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case missingFile = "R318"
   case batchSelection = "R330"
   case contentPipeline = "R325"
+  case needsHost = "R370"
+  case localPath = "R371"
 
   case inventoryHeader = "R401"
   case inventoryRow = "R402"
@@ -400,6 +402,16 @@ extension DiagnosticCode {
     If shellcheck is installed, `reprise check` shows its findings as warnings, which do not \
     block a run. To suppress one, put a comment such as `# shellcheck disable=SC2086` on the \
     line before.
+    """,
+    .needsHost:
+      """
+    `reboot`, `reconnect` and `download` act on a host of the inventory. A step without `on` \
+    runs on the machine that drives the run.
+    """,
+    .localPath:
+      """
+    The destination of a `download` must differ for each host, and can't depend on values found \
+    during the run: a compromised host could use them to replace your files.
     """,
     .batchSelection:
       """

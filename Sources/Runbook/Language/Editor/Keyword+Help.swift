@@ -88,6 +88,18 @@ extension Keyword {
         "upload \"LOCAL\" to \"PATH\" [{ [mode \"0640\"] [owner \"USER:GROUP\"] }]",
         "Copies a local file to each host. Has a built-in rollback."
       )
+    case .download:
+      ("download \"PATH\" to \"LOCAL\"", "Copies a file from each host and verifies its checksum.")
+    case .reboot:
+      ("reboot [within D]", "Reboots the host once, waits for a new boot id, then runs the checks.")
+    case .reconnect: ("reconnect", "Logs in again, for example to pick up a new group membership.")
+    case .line:
+      (
+        "line \"TEXT\" [matching \"REGEX\"]",
+        "Replaces the last matching line of the file, or appends the line if it is missing."
+      )
+    case .validate:
+      ("validate CODE", "Checks the new file, `$1`, before it replaces the old one.")
     case .confirm:
       (
         "confirm \"QUESTION\" [by \"PERSON\", … | by another [of \"PERSON\", …]]",

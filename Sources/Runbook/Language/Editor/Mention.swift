@@ -191,12 +191,14 @@ struct MentionFinder {
       case .string(let text): take(text)
       case .localFile(let path): takeFile(path)
       case .destination(let write): take(write)
+      case .amount(let amount): take(amount)
       }
     }
     if case .code(let code, let checks, _)? = step.rollback {
       take(code)
       for check in checks { take(check) }
     }
+    if case .byAction(let checks, _)? = step.rollback { for check in checks { take(check) } }
     take(step.apply?.code)
     for output in step.outputs {
       declare(.output, .value(output.name.text), output.name)
@@ -211,9 +213,13 @@ struct MentionFinder {
 
   private mutating func take(_ write: WriteSyntax) {
     take(write.path)
+    take(write.validate)
     switch write.content {
     case .code(let code)?: take(code)
     case .text(let text)?: take(text)
+    case .line(let text, let pattern)?:
+      take(text)
+      take(pattern)
     case .file(let path, let names)?:
       takeFile(path)
       for name in names { read(name) }

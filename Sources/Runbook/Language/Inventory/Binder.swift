@@ -83,6 +83,7 @@ package struct Binder {
     for step in PlanIndex(plan).steps {
       switch step.action {
       case .run? where step.group == nil: return binder.diagnostics.inReadingOrder()
+      case .download?: return binder.diagnostics.inReadingOrder()
       case .upload(let local, _, _, _)? where local.names.isEmpty && !exists(local.source):
         binder.report(
           .missingFile, "`\(local.source)` is no file on this machine", at: step.origin,

@@ -16,11 +16,22 @@ struct ActionLowering: FilePass {
     case .upload(let local, let write):
       literalRules.checkText(local, "the file to copy")
       pathRules.checkPath(write.path, isMoved: false)
+      if local.endsWithSlash, write.path.endsWithSlash {
+        return lowerDirectory(local, write, context)
+      }
       pathRules.checkFile(write.path)
       return .upload(
         local: valueLowering.template(local, context),
         path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
         owner: literalRules.owner(of: write))
+    case .download(let path, let local, _):
+      pathRules.checkPath(path, isMoved: false)
+      literalRules.checkText(local, "the local path")
+      for file in [path, local] { pathRules.checkFile(file) }
+      return .download(
+        path: valueLowering.template(path, context), local: valueLowering.template(local, context))
+    case .reboot(let within, _): return .reboot(within: within.map { valueLowering.time($0) })
+    case .reconnect: return .reconnect
     case .confirm(let text, let by, _):
       literalRules.checkText(text, "the question")
       for name in by?.names ?? [] { literalRules.checkText(name, "the name of a person") }
@@ -31,6 +42,20 @@ struct ActionLowering: FilePass {
             names: by.names.compactMap { valueLowering.plainText($0) }, isAnother: by.isAnother)
         })
     }
+  }
+
+  private func lowerDirectory(
+    _ local: StringSyntax, _ write: WriteSyntax, _ context: ReadingContext
+  ) -> Action {
+    if let code = write.validate {
+      report(
+        .needsAction, "`validate` checks one file, but this uploads a directory", code.range,
+        help: "use the step's `check`, or upload that file in its own step")
+    }
+    return .uploadDirectory(
+      local: valueLowering.template(local, context),
+      path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
+      owner: literalRules.owner(of: write))
   }
 
   func lower(_ write: WriteSyntax, _ context: ReadingContext) -> Action {
@@ -44,6 +69,14 @@ struct ActionLowering: FilePass {
       content = .code(lowered)
     case .text(let text)?: content = .text(valueLowering.template(text, context))
     case .file(let path, let names)?: content = .text(text(of: path, names, context))
+    case .line(let text, let pattern)?:
+      literalRules.checkText(text, "the line")
+      if let pattern { literalRules.checkText(pattern, "the pattern") }
+      return .setLine(
+        path: valueLowering.template(write.path, context),
+        text: valueLowering.template(text, context),
+        matching: pattern.map { valueLowering.template($0, context) },
+        mode: literalRules.mode(of: write), owner: literalRules.owner(of: write))
     case nil:
       if !write.isDamaged {
         report(
@@ -104,5 +137,11 @@ struct ActionLowering: FilePass {
         help: "write `$\(word)` or `${\(word)}` there, or remove the name here")
     }
     return valueLowering.template(StringSyntax(pieces: pieces, range: path.range), context)
+  }
+}
+
+extension StringSyntax {
+  fileprivate var endsWithSlash: Bool {
+    if case .text(let end)? = pieces.last?.content { end.hasSuffix("/") } else { false }
   }
 }

@@ -17,8 +17,15 @@ struct StepLowering: FilePass {
     let requires = checkLowering.lower(syntax.requires, role: .check, context)
     let unless = checkLowering.lower(syntax.unless, role: .openGuard, context)
     let action = syntax.action.map { actionLowering.lower($0, context) }
+    let validate = syntax.action?.validate.map {
+      codeLowering.lower($0, .init(role: .action, group: group))
+    }
     let checks = checkLowering.lower(syntax.checks, role: .check, context)
     let rollback = lower(syntax.rollback, of: action, context)
+    var rollbackChecks: [Check]?
+    if case .byAction(let checks, _)? = syntax.rollback, !checks.isEmpty {
+      rollbackChecks = checkLowering.lower(checks, role: .check, context)
+    }
     let outputs = syntax.outputs.map { lower($0, of: syntax, path: path, context) }
     let retry = syntax.retry.map { retry in
       Retry(
@@ -44,6 +51,7 @@ struct StepLowering: FilePass {
       onFailure: syntax.onFailure ?? .stop, environment: scope.environment, origin: origin)
     if syntax.keepsNothing != nil { step.keepsNothing = true }
     step.condition = selection
+    (step.validate, step.builtInRollbackChecks) = (validate, rollbackChecks)
     if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
     step.apply = syntax.apply.map {
       codeLowering.lower($0.code, .init(role: .action, group: group))

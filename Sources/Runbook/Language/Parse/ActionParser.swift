@@ -53,6 +53,25 @@ struct ActionParser: Grammar {
     return .upload(local, to: manner)
   }
 
+  /// `download "PATH" to "LOCAL"`
+  func download(_ keyword: SourceRange) -> ActionSyntax? {
+    guard let path = stringParser.requiredString("the file to copy"), optionParser.require("to"),
+      let local = stringParser.requiredString("a path on this machine")
+    else { return nil }
+    return .download(path, to: local, keyword: keyword)
+  }
+
+  /// `reboot [within D]`
+  func reboot(_ keyword: SourceRange) -> ActionSyntax? {
+    var within: AmountSyntax?
+    var options = FormOptions("within")
+    while optionParser.option(&options) != nil {
+      within = literalParser.time("a duration")
+      if within == nil { return nil }
+    }
+    return .reboot(within: within, keyword: keyword)
+  }
+
   private func answerers() -> AnswererSyntax? {
     var by = AnswererSyntax()
     if cursor.isWord("another") {
@@ -119,9 +138,18 @@ struct ActionParser: Grammar {
       if !seen.insert(form) {
         formParser.reportRepeated(
           form, current.range, in: "this `\(cursor.formWord(write.keyword))`")
+      } else if form == .line || form == .content, write.content != nil {
+        errors.report(
+          .repeatedForm, "a `write` can't have both `content` and `line`", current.range,
+          help: "keep one of them")
       }
       advance()
-      if form == .mode {
+      if form == .validate {
+        write.validate = codeParser.requiredCode("code")
+      } else if form == .line {
+        write.content = line()
+        if write.content == nil { write.isDamaged = true }
+      } else if form == .mode {
         write.mode = stringParser.requiredString("a file mode such as \"0644\"")
       } else if form == .owner {
         write.owner = stringParser.requiredString("an owner such as \"user:group\"")
@@ -136,6 +164,17 @@ struct ActionParser: Grammar {
         write.content = text.map { .text($0) }
       }
     }
+  }
+
+  /// `line "TEXT" [matching "REGEX"]`
+  private func line() -> WriteSyntax.Content? {
+    guard let text = stringParser.requiredString("the line") else { return nil }
+    var pattern: StringSyntax?
+    var options = FormOptions("matching")
+    while optionParser.option(&options) != nil {
+      pattern = stringParser.requiredString("a regular expression")
+    }
+    return .line(text, matching: pattern)
   }
 
   /// `content from file "F" [with NAME, …]`

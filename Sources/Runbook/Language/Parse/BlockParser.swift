@@ -104,7 +104,8 @@ struct BlockParser: Grammar {
         block.isDamaged = true
       }
     case .require, .unless, .run, .write, .stash, .upload, .confirm, .check, .rollback, .no,
-      .output, .keep, .retry, .timeout, .if, .content, .mode, .owner:
+      .output, .keep, .retry, .timeout, .if, .download, .reboot, .reconnect, .content, .line,
+      .validate, .mode, .owner:
       // Already reported as misplaced; parsed to know where it ends.
       stepParser.skipStepForm(form)
     }

@@ -140,13 +140,14 @@ struct FormParser: Grammar {
     case .step, .phase, .use, .parallel, .rolling, .first:
       return "statements belong in a runbook, a part, a phase or a block"
     case .on: return "it belongs in a runbook, a phase, a `rolling` block or a step"
-    case .require, .unless, .run, .write, .stash, .upload, .confirm, .check, .rollback, .no,
+    case .require, .unless, .run, .write, .stash, .upload, .download, .reboot, .reconnect, .confirm,
+      .check, .rollback, .no,
       .output, .keep, .retry, .timeout:
       return "it belongs in a step"
     case .as: return "it belongs in a step, or in a block to cover all its steps"
     case .apply: return "it belongs in a phase, or in a step that changes files"
-    case .content: return "it belongs in a `write` block"
-    case .mode, .owner: return "it belongs in a `write` or `upload` block"
+    case .content, .line: return "it belongs in a `write` block"
+    case .mode, .owner, .validate: return "it belongs in a `write` or `upload` block"
     }
   }
 

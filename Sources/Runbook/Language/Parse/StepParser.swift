@@ -131,7 +131,7 @@ struct StepParser: Grammar {
 
   /// Parses a misplaced form only to find its end, then discards it.
   func skip(_ form: Keyword) {
-    if form == .content || form == .mode || form == .owner { return skipStepForm(form) }
+    if BlockKind.write.allows(form) { return skipStepForm(form) }
     var lost = BlockSyntax()
     guard blocks.open.count < Parser.depthLimit else {
       advance()
@@ -143,7 +143,7 @@ struct StepParser: Grammar {
 
   /// Skips a form that belongs in a step or a `write` block but is elsewhere.
   func skipStepForm(_ form: Keyword) {
-    if form == .content || form == .mode || form == .owner {
+    if BlockKind.write.allows(form) {
       advance()
       return errors.recover()
     }
@@ -169,6 +169,9 @@ struct StepParser: Grammar {
     case .write: return actionParser.action(into: step, actionParser.write)
     case .stash: return actionParser.action(into: step, actionParser.stash)
     case .upload: return actionParser.action(into: step, actionParser.upload)
+    case .download: return actionParser.action(into: step, actionParser.download)
+    case .reboot: return actionParser.action(into: step, actionParser.reboot)
+    case .reconnect: return actionParser.action(into: step, ActionSyntax.reconnect)
     case .confirm: return actionParser.action(into: step, actionParser.confirm)
     case .rollback, .no: return rollback(form, into: step)
     case .output: return output(into: step)
@@ -196,7 +199,7 @@ struct StepParser: Grammar {
       guard let apply = blockParser.apply() else { return false }
       step.apply = apply
     case .inventory, .input, .secret, .hosts, .shell, .lock, .report, .notify, .step, .phase, .use,
-      .parallel, .rolling, .first, .content, .mode, .owner:
+      .parallel, .rolling, .first, .content, .line, .validate, .mode, .owner:
       preconditionFailure("\(form) is no form of a step")
     }
     return true
@@ -293,6 +296,7 @@ struct StepParser: Grammar {
       }
     }
     if let code { return .code(code, checks: checks, keyword: keyword) }
+    if !isDamaged, !checks.isEmpty { return .byAction(checks: checks, keyword: keyword) }
     if !isDamaged, range != nil {
       errors.report(
         .emptyBlock, "this `rollback` runs nothing", keyword, help: "add `run CODE`")

@@ -9,9 +9,12 @@ enum Keyword: UInt8, CaseIterable, Sendable {
   case `as`, `if`
   case content, mode, owner
   case apply
+  case download, reboot, reconnect, line, validate
 
   /// A step has at most one of these.
-  static let actions: [Keyword] = [.run, .write, .stash, .upload, .confirm]
+  static let actions: [Keyword] = [
+    .run, .write, .stash, .upload, .download, .reboot, .reconnect, .confirm,
+  ]
 
   var word: StaticString {
     switch self {
@@ -50,6 +53,11 @@ enum Keyword: UInt8, CaseIterable, Sendable {
     case .mode: "mode"
     case .owner: "owner"
     case .apply: "apply"
+    case .download: "download"
+    case .reboot: "reboot"
+    case .reconnect: "reconnect"
+    case .line: "line"
+    case .validate: "validate"
     }
   }
 
@@ -146,8 +154,8 @@ enum BlockKind: Int, CaseIterable, Sendable {
       .check, .rollback, .no, .output, .keep, .retry, .timeout, .as, .if, .on, .apply,
     ]
   private static let ofRollback: [Keyword] = [.run, .check]
-  private static let ofWrite: [Keyword] = [.content, .mode, .owner]
-  private static let ofUpload: [Keyword] = [.mode, .owner]
+  private static let ofWrite: [Keyword] = [.content, .line, .mode, .owner, .validate]
+  private static let ofUpload: [Keyword] = [.mode, .owner, .validate]
 
   var forms: [Keyword] {
     switch self {

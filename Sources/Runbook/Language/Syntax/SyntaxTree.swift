@@ -357,17 +357,29 @@ enum ActionSyntax: Sendable {
   case stash([StringSyntax], to: StringSyntax?, keyword: SourceRange)
   /// `to` holds the destination, mode and owner, but no content.
   indirect case upload(StringSyntax, to: WriteSyntax)
+  indirect case download(StringSyntax, to: StringSyntax, keyword: SourceRange)
+  indirect case reboot(within: AmountSyntax?, keyword: SourceRange)
+  case reconnect(keyword: SourceRange)
   case confirm(StringSyntax, by: AnswererSyntax?, keyword: SourceRange)
 
   var keyword: SourceRange {
     switch self {
     case .run(_, let keyword), .stash(_, _, let keyword), .confirm(_, _, let keyword): keyword
     case .write(let write), .upload(_, let write): write.keyword
+    case .download(_, _, let keyword), .reboot(_, let keyword), .reconnect(let keyword): keyword
+    }
+  }
+
+  var validate: CodeSyntax? {
+    switch self {
+    case .write(let write), .upload(_, let write): write.validate
+    default: nil
     }
   }
 
   enum Argument {
     case code(CodeSyntax)
+    case amount(AmountSyntax?)
     case string(StringSyntax?)
     case localFile(StringSyntax)
     case destination(WriteSyntax)
@@ -380,6 +392,9 @@ enum ActionSyntax: Sendable {
     case .write(let write): [.destination(write)]
     case .stash(let globs, let directory, _): (globs + [directory]).map(Argument.string)
     case .upload(let local, let write): [.localFile(local), .destination(write)]
+    case .download(let path, let local, _): [.string(path), .string(local)]
+    case .reboot(let within, _): [.amount(within)]
+    case .reconnect: []
     case .confirm(let text, _, _): [.string(text)]
     }
   }
@@ -391,10 +406,12 @@ struct WriteSyntax: Sendable {
     case text(StringSyntax)
     /// `from file "F" with a, b`: its text, in which only these names are replaced.
     case file(StringSyntax, names: [Name])
+    case line(StringSyntax, matching: StringSyntax?)
   }
   var keyword: SourceRange
   var path: StringSyntax
   var content: Content?
+  var validate: CodeSyntax?
   var mode: StringSyntax?
   var owner: StringSyntax?
   var isDamaged = false
@@ -446,14 +463,14 @@ struct ApplySyntax: Sendable {
 
 enum RollbackSyntax: Sendable {
   case code(CodeSyntax, checks: [CheckSyntax], keyword: SourceRange)
-  /// `rollback at end` without code: the action undoes itself then.
-  case byAction(keyword: SourceRange)
+  /// `rollback at end` or `rollback { check … }` without code: the action undoes itself.
+  case byAction(checks: [CheckSyntax] = [], keyword: SourceRange)
   case refused(StringSyntax, keyword: SourceRange)
   case damaged
 
   var keyword: SourceRange? {
     switch self {
-    case .code(_, _, let keyword), .refused(_, let keyword), .byAction(let keyword): keyword
+    case .code(_, _, let keyword), .refused(_, let keyword), .byAction(_, let keyword): keyword
     case .damaged: nil
     }
   }

@@ -148,6 +148,9 @@ package struct FailureText {
     if !group.isRollback, written.contains(task.id) {
       why = why.replacing("the action", with: "the file is written, but its `apply`")
     }
+    if !group.isRollback, case .reboot? = step.action, case .action(_, true) = group.failure {
+      why = "the host did not go down in time; its boot id is unchanged"
+    }
     var lines = [headline(what, state.place(group.tasks.map(\.id)), why)]
     switch group.failure {
     case .require, .unlessCannotTell, .check:

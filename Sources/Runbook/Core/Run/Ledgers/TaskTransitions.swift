@@ -114,14 +114,14 @@ extension TaskState {
         phase = .inDoubt(doubt)
       } else {
         phase =
-          Self.canSettle(step?.checks) ? .polling(since: time, .settling(doubt)) : .inDoubt(doubt)
+          Self.canSettleAction(of: step) ? .polling(since: time, .settling(doubt)) : .inDoubt(doubt)
       }
     case .rollback:
       if case .settling = undo {
         undo = .inDoubt(doubt)
       } else {
         undo =
-          Self.canSettle(step?.rollbackChecks) ? .settling(since: time, doubt) : .inDoubt(doubt)
+          Self.canSettleRollback(of: step) ? .settling(since: time, doubt) : .inDoubt(doubt)
       }
     }
   }
@@ -177,6 +177,7 @@ extension TaskState {
   mutating func reopen() {
     // A task that was undone needs no rollback until it starts again.
     if isUndoneWell { isTouched = false }
+    if outcome?.isGood == true { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none
     attemptsInSeries = 0
@@ -194,7 +195,7 @@ extension TaskState {
       lastPoll = nil
       return
     }
-    if case .inDoubt(let doubt) = phase, Self.canSettle(step()?.checks) {
+    if case .inDoubt(let doubt) = phase, Self.canSettleAction(of: step()) {
       phase = .polling(since: now, .settling(doubt))
       lastPoll = nil
     } else if case .polling(_, let polling) = phase {
@@ -210,11 +211,21 @@ extension TaskState {
     case .inDoubt(.valueLost): return
     case .polling(_, let check): undo = .polling(since: now, check: check)
     case .settling(_, let doubt): undo = .settling(since: now, doubt)
-    case .inDoubt(let doubt) where Self.canSettle(step()?.rollbackChecks):
+    case .inDoubt(let doubt) where Self.canSettleRollback(of: step()):
       undo = .settling(since: now, doubt)
     case .inFlight, .inDoubt, .ended: return
     }
     lastPoll = nil
+  }
+
+  /// A check can't show that the engine did its part of an action.
+  private static func canSettleAction(of step: Step?) -> Bool {
+    step?.action?.handover == nil && canSettle(step?.checks)
+  }
+
+  /// A check after a built-in rollback tests the service. It does not show that the files were restored.
+  private static func canSettleRollback(of step: Step?) -> Bool {
+    step?.rollback != .byAction && canSettle(step?.rollbackChecks)
   }
 
   /// Whether one of the checks runs on the host. An expression can't settle a doubt.

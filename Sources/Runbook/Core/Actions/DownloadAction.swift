@@ -1,0 +1,26 @@
+/// `download "PATH" to "LOCAL"`
+struct DownloadAction: ActionKind {
+  static let library: [[UInt8]] = [PackageResources.upload_sh, PackageResources.handover_sh]
+
+  let path: Template
+  let local: Template
+
+  var name: String { "download" }
+  var source: String { path.source + " to " + local.source }
+  var line: String { "download " + path.source }
+  var deed: String? { "downloads a file" }
+  var templates: [Template] { [path, local] }
+
+  var script: ActionProgram? { .builtIn("reprise_download", library: Self.library) }
+  var handover: Handover? { .download(to: local) }
+
+  func values(_ context: ActionContext) -> [String: String] {
+    ["reprise_path": context.text(path), "reprise_local": context.text(local)]
+  }
+
+  func forecast(_ text: (Template) -> String) -> String? {
+    "download \(text(path)) to \(text(local))"
+  }
+  var rollback: BuiltInRollback? { nil }
+  var recovery: RecoveryRule { .needsDecision }
+}
