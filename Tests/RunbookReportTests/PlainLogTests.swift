@@ -92,6 +92,21 @@ import Testing
         """)
   }
 
+  @Test(arguments: [(false, "✓ cleanup: drain on a reverted"), (true, "↩ drain on a undone")])
+  func distinguishesCleanupFromARollback(isRollback: Bool, expected: String) throws {
+    var story = try Story("step drain on db { run `out` rollback at end `back` }", hosts: ["a"])
+    let id = TaskID("drain", host: "a")
+    story.start("drain", on: ["a"])
+    story.tell(.taskEnded(id, .done))
+    if isRollback { story.tell(.rollbackStarted(Instance(""))) }
+    story.attempt(id, .rollback)
+    story.tell(.rollbackTaskEnded(id, .done))
+    var log = PlainLog(
+      state: RunState(plan: story.plan, binding: story.binding), clock: .utc, commands: Commands())
+    let text = log.take(story.facts).golden
+    #expect(text.hasSuffix(expected), "\(text)")
+  }
+
   @Test func tellsOnceWhyHostsCanNotBeReached() {
     var story = Story([TestPlan.step("stop")], hosts: ["a", "b"])
     story.start("stop", on: ["a", "b"])

@@ -43,7 +43,7 @@ struct CompletionCommand: Command {
         local -a words
         read -ra words <<<"${COMP_LINE:0:COMP_POINT}"
         [[ ${COMP_LINE:COMP_POINT-1:1} != [[:blank:]] ]] || words+=('')
-        # Bash takes `@`, `=` and `:` for ends of words: what stands before them already exists.
+        # Bash takes `@`, `=` and `:` for ends of words: what stands before them is there already.
         local word=${words[-1]} found
         COMPREPLY=()
         while IFS=$'\t' read -r found _; do
