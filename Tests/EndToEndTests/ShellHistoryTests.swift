@@ -87,6 +87,16 @@ import Testing
     #expect(text.contains("PASSWORD '${typed_password}'") && text.contains("mkdir -p visible"))
   }
 
+  @Test func keepsPasswordsInFishVariablesOut() async throws {
+    let text = try await draft(
+      """
+      - cmd: set -gx PGPASSWORD hidden1
+      - cmd: set --export api_token 'hidden2 hidden3'
+      - cmd: set -x PGUSER visible
+      """)
+    #expect(!text.contains("hidden") && text.contains("visible"), "\(text)")
+  }
+
   @Test func findsSiteGroupsHoweverTheyAreLaidOut() async throws {
     let place = try Workplace()
     try place.write("runbooks/hosts.txt", "a\n")

@@ -16,6 +16,7 @@ enum SecretPatterns {
       #"\brabbitmqctl +(?:add_user|change_password) +\S+ +"#,
       #"\bhtpasswd +-[a-zA-Z]*b[a-zA-Z]* +\S+ +\S+ +"#,
       #"\bvault +(?:login|operator +unseal) +"#,
+      #"\b(?:set(?: +-[-\w]+)*|setenv) +(?i:\w*(?:pass(?:word|wd|phrase)?|_pwd?|secret|token|_key|apikey)) +(?![(/~])"#,
       #" -(?:[a-z]*storepass|keypass|password) +"#,
       #"\b[A-Z0-9_]*(?:_KEY|_KEY_BASE|_PW|_AUTH|SECRET_ID)=(?!['"]?[/~.])"#,
     ]
