@@ -51,6 +51,26 @@ struct StatePlaceTests {
   }
 
   /// What the example `free-disk` does, where the home and /var/tmp are on the full disk too.
+  @Test func aNearlyFullHomeAllowsAWriteAndACleanRollback() async throws {
+    let files =
+      "mkdir -p work/a/b; echo old | tee work/f work/a/b/x work/a/y; chown -R 4711:4711 work"
+    try await Site.withSudo(setUp: Self.home("size=20m") + files) { site, host in
+      try site.writeWork(
+        """
+        step file on all { write "\(host)/work/f" { content "new" } }
+        step aside on all { stash "\(host)/work/a/b/*" "\(host)/work/a/y" }
+        """)
+      for (command, state) in [
+        (["run", "work"], "grep -q new f"),
+        (["rollback", "work", "--yes"], "grep -q old f && ! find . | grep reprise-stash"),
+      ] {
+        let result = try await site.start(command).wait(.seconds(120))
+        #expect(result.status == 0, "\(result.text)")
+        try site.shell("cd \(host)/work && " + state)
+      }
+    }
+  }
+
   @Test func filesCanBeMovedOffAFullDisk() async throws {
     let setUp =
       Self.home("size=1m") + Self.memory + """

@@ -350,7 +350,9 @@ reprise_find_kept() {
   if [ -n "$_is_found" ]; then return 0; fi
   reprise_find_store "${2-}" 2> /dev/null || _store=/nonexistent
   _kept=$_store/$reprise_run/$_key
-  if [ -z "${2-}" ] || reprise_make_kept; then return 0; fi
+  [ -n "${2-}" ] || return 0
+  if [ -z "${is_stashing-}" ] && [ ! -d "$_kept" ]; then reprise_prefer_free_store; fi
+  if reprise_make_kept; then return 0; fi
   # That disk is full. A stash keeps only notes here, no files, so it may use memory.
   for _store in /var/tmp ${is_stashing:+/dev/shm}; do
     _store=$_store/reprise-kept-$reprise_uid
@@ -368,6 +370,15 @@ reprise_each_store() {
     "$@"
     if [ -n "$_is_found" ]; then return 0; fi
   done
+}
+
+# A backup must leave 32 MiB free. If the disk of _store is close to that, switches to /var/tmp if it has more.
+reprise_prefer_free_store() {
+  df -Pk -- "$_store" /var/tmp 2> /dev/null |
+    awk 'NR == 2 { own = $4 } NR == 3 { better = own < 65536 && $4 > own + 1024 } END { exit !better }' || return 0
+  _spare=/var/tmp/reprise-kept-$reprise_uid
+  mkdir -m 0700 -- "$_spare" 2> /dev/null || :
+  if reprise_is_own "$_spare"; then _store=$_spare; fi
 }
 
 reprise_look_for_kept() {

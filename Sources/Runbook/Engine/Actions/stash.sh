@@ -417,6 +417,10 @@ reprise_count() {
 }
 
 reprise_forget_one() {
+  reprise_pin 8 "${place%/*}"
+  shelf=$_pinned
+  rmdir -- "$shelf/$reprise_mark" 2> /dev/null || :
+  reprise_tidy
   reprise_find_kept "$line"
   reprise_forget
 }
@@ -487,8 +491,6 @@ reprise_unstash() {
   fi
   reprise_each reprise_locate reprise_unstash_one
   reprise_each reprise_locate reprise_forget_one
-  rmdir -- "$shelf/$reprise_mark" 2> /dev/null || :
-  reprise_tidy
 }
 
 # Prints PLACE<tab>KIB for this step's stash, if it still exists.
