@@ -74,14 +74,31 @@ set_container_aside() {
   fi
   docker rename patroni "patroni-$reprise_run"
 }
+# $stash_dir, or its nearest parent that exists.
+stash_ancestor() {
+  place=$stash_dir
+  while [ ! -e "$place" ]; do place=$(dirname "$place"); done
+  printf '%s\n' "$place"
+}
+# Whether the emptied volume can hold the Leader's data, plus a tenth and 64 MiB for WAL. $1 has lines
+# HOST<tab>KiB.
+clone_fits() {
+  size=$(printf '%s\n' "$1" | cut -f 2 | sort -n | tail -n 1)
+  if [ "${size:-0}" = 0 ]; then echo "taille du Leader inconnue"; return 2; fi
+  needed=$((size + size / 10 + 65536))
+  free=$(df -Pk "$base/data" | awk 'NR == 2 { print $4 }')
+  freed=$(du -sk "$base/data" | cut -f 1)
+  # Moving the data within its filesystem frees nothing.
+  if [ "$(stat -Lc %d "$base/data")" = "$(stat -Lc %d "$(stash_ancestor)")" ]; then freed=0; fi
+  echo "$((needed / 1024)) Mio à cloner, $(((free + freed) / 1024)) Mio disponibles"
+  test "$((free + freed))" -gt "$needed"
+}
 # Whether $stash_dir has room for what lies in these directories, and for $1 KiB more.
 room_for() {
   reserve=$1
   shift
   needed=$(du -sk "$@" | awk '{ sum += $1 } END { print sum + 0 }')
-  place=$stash_dir
-  while [ ! -e "$place" ]; do place=${place%/*}; place=${place:-/}; done
-  free=$(df -Pk "$place" | awk 'NR == 2 { print $4 }')
+  free=$(df -Pk "$(stash_ancestor)" | awk 'NR == 2 { print $4 }')
   echo "$((free / 1024)) Mio libres, $((needed / 1024)) Mio à mettre de côté, $((reserve / 1024)) Mio de réserve"
   test "$free" -gt "$((needed + reserve))"
 }

@@ -47,3 +47,11 @@ class Shell(unittest.TestCase):
         shell(code + 'set_aside "$1/data"', "", base).check_returncode()
         self.assertEqual(list((base / "data").iterdir()), [])
         self.assertEqual(len(list(base.glob("stash/failed-r/data-*/..hidden"))), 1)
+
+    def test_a_clone_needs_room_for_the_leader(self):
+        base = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (base / "data").mkdir()
+        code = 'base=$1 stash_dir=$1/stash; clone_fits "$2"'
+        for size, status in [(1024, 0), (10**15, 1), (0, 2)]:
+            sizes = f"leader\t{size}\nreplica\t0"
+            self.assertEqual(shell(code, "", base, sizes).returncode, status)
