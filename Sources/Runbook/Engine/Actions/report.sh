@@ -6,14 +6,28 @@
 #      reprise_report           the text
 # Out: the absolute path of the file
 
+# Whether the file can be opened by name: no other user could swap it for a link that root would follow.
+reprise_report_is_fixed() { [ -z "$_exposed" ] && ! reprise_is_swappable "$_directory" "$_name"; }
+
+# Updates a file that a rename can't replace, such as a report that several operators share. The private
+# directory has the complete text until it is on disk in the file.
+reprise_report_overwrite() {
+  trap - EXIT
+  if ! cat -- "$new" > "../$_name"; then
+    echo "$_path may be incomplete: its full text is in $PWD/$_name" >&2
+    exit 74
+  fi
+  reprise_sync "../$_name"
+}
+
 reprise_report_write() {
   case $reprise_report_path in
     /*) reprise_walk "$reprise_report_path" ;;
     *) reprise_walk "$PWD/$reprise_report_path" ;;
   esac
   _path=$_real
-  # A device or a pipe is written to, not replaced, unless another user could swap it for a link.
-  if [ -e "$_real" ] && [ ! -f "$_real" ] && [ -z "$_exposed" ] && ! reprise_is_swappable "$_directory" "$_name"; then
+  # A device or a pipe is written to, not replaced.
+  if [ -e "$_real" ] && [ ! -f "$_real" ] && reprise_report_is_fixed; then
     printf '%s\n' "$reprise_report" > "$_real"
     printf '%s\n' "$_real"
     return
@@ -70,7 +84,13 @@ reprise_report_write() {
     } > "$new"
   fi
   if [ -e ./.reprise-old ]; then reprise_copy_metadata ./.reprise-old "$new"; fi
-  reprise_require_no_obstacle "$_path"
+  if [ -n "$_obstacle" ] && reprise_report_is_fixed && { true 1<> "../$_name"; } 2> /dev/null; then
+    # Overwriting is not atomic, so writers take turns.
+    exec 6<> "../$_name"
+    timeout 10 flock 6 2> /dev/null || :
+  else
+    reprise_require_no_obstacle "$_path"
+  fi
   # The rest of the file is someone else's work: a power cut must not leave it empty.
   reprise_sync "$new"
   # Start over if the file has changed meanwhile: another run may have written its own section.
@@ -82,7 +102,7 @@ reprise_report_write() {
     reprise_report_write
     return
   fi
-  mv -f -- "$new" ..
+  if [ -n "$_obstacle" ]; then reprise_report_overwrite; else mv -f -- "$new" ..; fi
   reprise_leave_closed
   printf '%s\n' "$_real"
 }

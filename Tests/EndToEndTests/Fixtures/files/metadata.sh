@@ -119,3 +119,15 @@ case_stash_would_lose_the_group() {
   act reprise_unstash
   equal "$(stat -c %g "$file")" 12345
 }
+
+case_a_colleagues_report_is_updated_in_place() {
+  uid=65534
+  chown 12345:65534 "$file"
+  chmod 644 "$file"
+  refused reprise_report_write "its owner and group"
+  chmod 664 "$file"
+  before=$(metadata)
+  for section in a b c; do act "reprise_report_section=$section; reprise_report_write" & done
+  wait
+  equal "$(head -n 1 "$file") $(grep -cx new "$file") $(metadata) $(ls -A service/data)" "old 3 $before file"
+}
