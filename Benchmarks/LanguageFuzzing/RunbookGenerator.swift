@@ -57,7 +57,9 @@ package struct RunbookGenerator {
 
   /// Names that are spelt like forms, in lines that have to be broken somewhere.
   private mutating func formsAsNames() {
-    let names = ["stash", "upload", "report", "check", "run", "mode", "output", "parallel"]
+    let names = [
+      "stash", "upload", "reboot", "line", "report", "check", "run", "mode", "output", "parallel",
+    ]
     let long = "long" + String(repeating: "-er", count: random.below(20))
     let after = ([long] + names.shuffled(using: &random)).joined(separator: ", ")
     lines += ["  input mode = \"fast\" input timeout = 5s", "  hosts output is \"install-01\""]

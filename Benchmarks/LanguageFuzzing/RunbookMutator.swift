@@ -7,7 +7,8 @@ package struct RunbookMutator {
   private static let pieces: [String] = [
     "runbook", "part", "inventory", "input", "secret", "hosts", "shell", "lock", "report", "step",
     "phase", "use", "parallel", "rolling", "first of", "on failure", "on", "require", "unless",
-    "run", "write", "stash", "upload", "confirm", "check", "rollback", "no rollback", "output",
+    "run", "write", "stash", "upload", "download", "reboot", "reconnect", "line", "matching",
+    "validate", "confirm", "check", "rollback", "no rollback", "output",
     "retry", "timeout", "as", "if interrupted rerun", "content", "mode", "owner", "where", "is",
     "in", "from", "env", "file", "key", "command", "prompt", "when", "after", "by", "for", "within",
     "every", "lasting", "else", "says", "tcp", "http", "up to", "to", "and", "or", "not", "true",

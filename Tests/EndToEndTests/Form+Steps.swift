@@ -143,6 +143,16 @@ extension Form {
         step b on all { upload "payload" to "$marks/b.$host" }
         """),
     Form(
+      name: "line, a directory, reconnect and download", hosts: 1, before: ["a.*": "old\n"],
+      after: ["a.*": "old\nnew\n", "b": "sent\n", "c.*": "sent\n"],
+      files: ["runbooks/tree/b": "sent\n"],
+      body: """
+        step a on all { write "$marks/a.$host" { line "new" validate `test -s "$1"` } }
+        step b on all { upload "tree/" to "$marks/" }
+        step login on all { reconnect }
+        step c on all { download "$marks/b" to "$marks/c.$host" rollback `rm -f "$marks/c.$host"*` }
+        """),
+    Form(
       name: "confirm", after: ["a.*": "x\n", "b.*": "x\n"],
       body: """
         \(step("a"))

@@ -34,6 +34,9 @@ package struct GeneratedRunbook: Sendable {
     package var isStubborn = false
     package var hasOutput = false
     package var isConfirm = false
+    /// The action of an extra step before this one.
+    var prelude: String?
+    var isVariant = false
 
     package init(
       name: String, action: Action = .run, sharesFile: Bool = false, isApplied: Bool = false,
@@ -161,6 +164,11 @@ extension GeneratedRunbook {
       step.isStubborn = !step.isKept && choices.chance(1, in: 8)
       step.hasOutput = choices.chance(1, in: 4)
       step.isHeld = step.hasCheck && choices.chance(1, in: 4)
+      step.isVariant = step.action != .run && choices.chance(1, in: 3)
+      // Not in `parallel`, where a reboot would kill the other branch.
+      if canShareFiles, choices.chance(1, in: 6) {
+        step.prelude = Step.preludes.randomElement(using: &choices)
+      }
       return step
     }
   }
@@ -188,6 +196,9 @@ extension GeneratedRunbook {
       let body: [Node]
       switch node {
       case .step(let step):
+        if let action = step.prelude {
+          lines.append(indent + "step before-\(step.name) on db { \(action) }")
+        }
         lines.append(indent + text(of: step))
         continue
       case .phase(let name, let onFailure, let isApplied, let nodes):
@@ -223,6 +234,7 @@ extension GeneratedRunbook {
     let order = "\(verb) \(name) \(step.slowness) \(step.failures) \(undoFailures)"
     switch step.action {
     case .run: words.append("run `\(order)`")
+    case _ where step.isVariant: words.append(step.variant(order))
     case .write: words.append("write \"\(step.path)\" { content \"\(order)\" }")
     case .upload: words.append("upload \"\(order)\" to \"\(step.path)\"")
     }
@@ -445,6 +457,8 @@ extension GeneratedRunbook {
       without { ($0.action, $0.sharesFile, $0.isApplied) = (.run, false, false) }
     }
     if step.action == .upload { without { $0.action = .write } }
+    if step.isVariant { without { $0.isVariant = false } }
+    if step.prelude != nil { without { $0.prelude = nil } }
     if step.sharesFile { without { $0.sharesFile = false } }
     if step.isApplied { without { $0.isApplied = false } }
     if step.slowness > 0 { without { $0.slowness = 0 } }

@@ -88,7 +88,7 @@ package final class SimulatedWorld: Sendable {
         state.violations.append(Violation(oracle, "\(call.title) on \(call.host) \(text)"))
       }
       if !isIntended { report(.writeAhead, "started before its intent was committed") }
-      if !state.started.insert(call.key).inserted {
+      if !state.started.insert(call.key).inserted, !call.isRepeatable {
         report(.startedTwice, "started twice for one attempt, \(call.key)")
       }
       if wantsLock, call.host != "local" {

@@ -92,9 +92,11 @@ package struct Trial: Sendable {
     if case .fleet(let fault)? = fault { fleetFault = fault }
     let world = SimulatedWorld(runbook, fault: worldFault)
     let journal = MemoryJournal(fault: journalFault)
-    let fleet = SimulatedFleet(seed: choices.next(), fault: fleetFault, answer: world.behave) {
+    let fleet = SimulatedFleet(
+      seed: choices.next(), fault: fleetFault, answer: { world.behave($0.plain, $1) }
+    ) {
       call in
-      world.witness(call, isIntended: journal.contents.intents[call.key] != nil)
+      world.witness(call.plain, isIntended: journal.contents.intents[call.key] != nil)
     }
     if case .losesAHost? = fault { fleet.setReachable("db2", false) }
     var simulation = Simulation(plan, binding: binding, fleet: fleet)

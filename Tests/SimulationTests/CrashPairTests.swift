@@ -103,6 +103,22 @@ struct CrashPairTests {
       """
     ),
     (
+      .succeeded,
+      """
+      step login on db { reconnect }
+      step dump on db { download "/srv/dump" to "$host.dump" }
+      rolling db by 1 { step boot on db { reboot within 5m check `up` } }
+      """
+    ),
+    (
+      .rolledBack,
+      """
+      on failure rollback
+      step conf on db { write "/srv/conf" { line "a=1" validate `valid` } rollback { check `up` } }
+      step site on db { upload "site/" to "/srv/site/" check `bad` }
+      """
+    ),
+    (
       .failed,
       """
       on failure continue
