@@ -29,6 +29,7 @@ enum EventSamples {
     case .groupResolved: "groupResolved"
     case .rollbackSkipped: "rollbackSkipped"
     case .batchesFixed: "batchesFixed"
+    case .itemsFixed: "itemsFixed"
     case .fileFixed: "fileFixed"
     case .rollbackStarted: "rollbackStarted"
     case .rollbackEnded: "rollbackEnded"
@@ -118,6 +119,8 @@ enum EventSamples {
       .groupResolved("standbys", batch: [1, 2], members: []),
       .batchesFixed(instance, batches: [["a", "b"], ["c"], []]),
       .batchesFixed(instance, batches: []),
+      .itemsFixed(instance, items: ["a", "b c"], body: ["p/s"]),
+      .outputSet(TaskID("s"), name: "names", value: .list(["a", "b c"])),
       .rollbackSkipped(TaskID("a", host: "db-1"), by: "root"),
       .fileFixed(
         "put", path: "/srv/app.tar", FileDigest(size: 1 << 40, sha256: "00ff")),

@@ -158,15 +158,25 @@ package struct AdoptionReview: Sendable {
       })
   }
 
-  /// Batches are fixed when their block starts.
+  /// The list of a `for` over an input or an argument.
+  private static func givenList(of node: PlanIndex.Node, _ plan: Plan, _ binding: Binding) -> Value?
+  {
+    guard let loop = node.loop, case .name(let name)? = loop.items?.list else { return nil }
+    return plan.environments[loop.environment].meanings[name]?.value(given: binding.inputs)
+  }
+
+  /// Batches and items are fixed when their block starts.
   private mutating func checkBatches() {
     let new = PlanIndex(adoption.plan)
     for block in Set(state.iterations.keys.map(\.path)).sorted() {
       guard let node = new.node(named: block),
         let old = state.index.node(named: block),
-        new[node].loop?.source == state.index[old].loop?.source
+        new[node].loop?.source == state.index[old].loop?.source,
+        Self.givenList(of: new[node], adoption.plan, adoption.binding)
+          == Self.givenList(of: state.index[old], state.plan, state.binding)
       else {
-        problems.append(.rolling(block))
+        let items = state.index.node(named: block).flatMap { state.index[$0].loop?.items }
+        problems.append(items.map { .loop($0.name) } ?? .rolling(block))
         continue
       }
     }
@@ -185,6 +195,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case rolledBack(StepPath)
   /// A `rolling` block that has started was changed or moved.
   case rolling(String)
+  /// The `for` loop with this variable has started, and was changed or moved.
+  case loop(String)
   /// An accepted task has no value for an output of the edited step.
   case noValue(TaskID, output: String)
 }

@@ -102,6 +102,8 @@ package struct TestCompiler {
     guard hasType(input.type, value, "the input `\(name.text)`") else { return }
     if case .string(let text) = value.value {
       test.inputs[name.text] = text
+    } else if case .list(let items) = value.value {
+      test.inputs[name.text] = ListText.input(for: items)
     } else {
       test.inputs[name.text] = file.text(value.range)
     }

@@ -46,7 +46,7 @@ package struct Examination: Sendable {
       try await kill(after: commit.first)
       for event in commit.first..<end {
         if case .attemptStarted(let id, _) = run.facts[event].event {
-          last = TestCase.Place(id.step, on: id.host)
+          last = TestCase.Place(id, in: run.state)
         }
         for interruption in events[event + 1] ?? [] { try await interrupt(interruption, commit) }
       }
@@ -81,7 +81,7 @@ package struct Examination: Sendable {
         guard attempt.purpose == .forward, first[id.step] == nil,
           step(id.step)?.changesHost ?? false
         else { break }
-        let place = TestCase.Place(id.step, on: id.host)
+        let place = TestCase.Place(id, in: run.state)
         first[id.step] = place
         var kinds: [Rehearsal.Interruption.Kind] = [
           .powerCut(isDone: false), .powerCut(isDone: true), .cancel,
@@ -204,7 +204,7 @@ package struct Examination: Sendable {
       guard let step = step(task.id.step), step.changesHost, !(step.isApply ?? false) else {
         continue
       }
-      let place = TestCase.Place(task.id.step, on: task.id.host)
+      let place = TestCase.Place(task.id, in: other.state)
       if case .doneByCheck? = task.outcome, task.undo == .none, !other.done.contains(place) {
         add(.falselyDone(task.id.step))
       }
@@ -273,6 +273,7 @@ package struct Coverage: Sendable {
         case .scope(let scope): visit(scope.body)
         case .parallel(let block): visit(block.branches.map(\.statement))
         case .rolling(let rolling): visit(rolling.body)
+        case .forEach(let loop): visit(loop.body)
         case .firstOf(let block):
           for scope in block.alternatives {
             var steps: Set<StepPath> = []

@@ -262,7 +262,7 @@ package struct Rehearsal: Sendable {
     var options = ResumeOptions()
     for id in state.unsettled {
       let isUndone = state.tasks[id].map { $0.undo != .none } ?? false
-      let place = TestCase.Place(id.step, on: id.host)
+      let place = TestCase.Place(id, in: state)
       // An operator does not accept an action whose result is wrong.
       let isDone = hosts.now.done[place] != nil && (isUndone || !hosts.failsCheck(at: place))
       if let doubt = state.tasks[id]?.doubt { asked[id] = Question(doubt: doubt, isDone: isDone) }

@@ -93,7 +93,7 @@ final class RehearsedHosts: Sendable {
   func answer(_ call: SimulatedFleet.Call) -> SimulatedFleet.Result {
     // A call without a step is for a lock. It succeeds, since nobody else holds one.
     guard let path = call.values["reprise_step"], let step = steps[path] else { return .init() }
-    let place = TestCase.Place(path, on: call.values["host"])
+    let place = TestCase.Place(path, on: call.values["host"], item: call.values["reprise_item"])
     guard let probe = call.probe else { return act(step, place, call.key) }
     if probe.stage == .output { return .init(output: output(step.outputs[probe.index], place)) }
     let status = status(probe, step, place)
@@ -227,6 +227,12 @@ final class RehearsedHosts: Sendable {
   }
 }
 
+extension TestCase.Place {
+  init(_ id: TaskID, in state: RunState) {
+    self.init(id.step, on: id.host, item: state.itemNumber(at: id.instance))
+  }
+}
+
 extension TestCase.Answer {
   /// The delay before the answer becomes good.
   fileprivate var milliseconds: Int { if case .good(let time) = self { time } else { 0 } }
@@ -241,7 +247,12 @@ package struct MissingOutput: Hashable, Sendable {
 
   /// The line to add to the test.
   package var line: String {
-    let value = if case .string = type { "\"…\"" } else { type.example.text }
+    let value =
+      switch type {
+      case .string: "\"…\""
+      case .list: "[\"…\"]"
+      case .int, .bool, .duration: type.example.text
+      }
     return "output \(name) = \(value)"
   }
 }
@@ -253,6 +264,7 @@ extension ValueType {
     case .int: .int(1)
     case .bool: .bool(true)
     case .duration: .duration(1000)
+    case .list: .list(["something"])
     }
   }
 }

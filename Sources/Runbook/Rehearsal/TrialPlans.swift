@@ -68,6 +68,9 @@ extension Plan {
       case .rolling(var rolling):
         rolling.body = rolling.body.map(changed)
         return .rolling(rolling)
+      case .forEach(var loop):
+        loop.body = loop.body.map(changed)
+        return .forEach(loop)
       case .firstOf(var block):
         block.alternatives = block.alternatives.map(changed)
         return .firstOf(block)

@@ -90,6 +90,10 @@ package struct ErrorText {
       return text(
         "\(what) was rolled back, or is being rolled back, and the edited runbook changes it",
         "leave it as it was, or start a new run")
+    case .loop(let variable):
+      return text(
+        "the loop `for \(variable)` has started, and the edited runbook changes it",
+        "keep its variable, its list and its position, or start a new run")
     case .rolling(let block):
       return text(
         "the rolling block \(block) has started, and the edited runbook changes it",
@@ -105,7 +109,8 @@ package struct ErrorText {
     switch error {
     case .notFound(let path):
       return text(
-        "there is no directory \(path), and it can't be created", "choose another one with --state DIR"
+        "there is no directory \(path), and it can't be created",
+        "choose another one with --state DIR"
       )
     case .noSuchRun(nil, _):
       return text("there are no runs yet", "`reprise run NAME` starts one")

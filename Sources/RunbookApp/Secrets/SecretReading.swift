@@ -56,12 +56,7 @@ package struct SecretReading: SecretReader {
     guard environments.indices.contains(secret.environment) else { return [] }
     let words = code.text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
     return Set(words).compactMap { word in
-      let value: Value? =
-        switch environments[secret.environment].meanings[String(word)] {
-        case .input(let name)?: inputs[name]
-        case .literal(let value)?: value
-        default: nil
-        }
+      let value = environments[secret.environment].meanings[String(word)]?.value(given: inputs)
       return value.map { "\(word)=\($0.environmentText)" }
     }
   }
@@ -78,7 +73,8 @@ package struct SecretReading: SecretReader {
         remedy: access(path, F_OK) == 0
           ? "make the file readable for the user who runs reprise"
           : "secrets are read on this machine: create the file"
-            + (key.map { ", with a line \($0)=…" } ?? "") + ", or run reprise on the machine that has it")
+            + (key.map { ", with a line \($0)=…" } ?? "")
+            + ", or run reprise on the machine that has it")
     }
     guard let key else { return trimmed(SavedText.fromUnicode(bytes) ?? bytes) }
     let remedy = "write it as \(key)='…', or keep the value in a file of its own"

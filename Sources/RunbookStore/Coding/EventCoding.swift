@@ -87,6 +87,8 @@ extension Event {
     case "stepFailed": self = try .stepFailed(json("step"), json("failure"))
     case "groupResolved":
       self = try .groupResolved(json("group"), batch: json("batch") ?? [], members: json("members"))
+    case "itemsFixed":
+      self = try .itemsFixed(json("block"), items: json("items"), body: json("body"))
     case "batchesFixed": self = try .batchesFixed(json("block"), batches: json("batches"))
     case "fileFixed":
       self = try .fileFixed(
@@ -196,6 +198,8 @@ extension JSONWriter {
       fields(
         ("event", "groupResolved"), ("group", group), ("batch", batch.unlessEmpty),
         ("members", members))
+    case .itemsFixed(let block, let items, let body):
+      fields(("event", "itemsFixed"), ("block", block), ("items", items), ("body", body))
     case .batchesFixed(let block, let batches):
       fields(("event", "batchesFixed"), ("block", block), ("batches", batches))
     case .fileFixed(let step, let path, let digest):

@@ -41,6 +41,7 @@ extension Value: JSONPart {
     case .string: self = try .string(json("value"))
     case .int: self = try .int(json("value"))
     case .bool: self = try .bool(json("value"))
+    case .list: self = try .list(json("value"))
     case .duration: self = try .duration(json("value"))
     }
   }
@@ -51,6 +52,7 @@ extension Value: JSONPart {
       case .string(let text): $0.fields(("value", text))
       case .int(let number), .duration(let number): $0.fields(("value", number))
       case .bool(let truth): $0.fields(("value", truth))
+      case .list(let items): $0.fields(("value", items))
       }
     }
   }

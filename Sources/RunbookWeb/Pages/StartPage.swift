@@ -76,6 +76,8 @@ enum StartPage {
       control = """
         <input name="\(name)" value="\(value)"\(required) placeholder="30s" pattern="[0-9]+(ms|s|m|h|d)">
         """
+    case .list:
+      control = "<textarea name=\"\(name)\"\(required) placeholder=\"a, b\">\(value)</textarea>"
     case .string: control = "<input name=\"\(name)\" value=\"\(value)\"\(required)>"
     }
     return """

@@ -145,7 +145,7 @@ private struct EventFilter {
       return (nil, host)
     case .runStarted, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
       .locksTaken,
-      .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .rollbackStarted,
+      .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .driftIgnored, .adopted:
       return (nil, nil)
     }

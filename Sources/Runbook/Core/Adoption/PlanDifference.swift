@@ -115,6 +115,7 @@ package struct PlanDifference: Hashable, Sendable {
         let source =
           switch loop.source {
           case .batches(let group, let size): "\(group) by \(size.text)"
+          case .items(let source): source.text
           }
         let upTo = node.mayFail.map { " up to " + $0.text } ?? ""
         facets.append(
@@ -126,6 +127,10 @@ package struct PlanDifference: Hashable, Sendable {
       case .firstOf: facets.append(Facet(node.name, "first of"))
       case .sequence, .step: break
       }
+    }
+    for group in plan.groups {
+      if group.isOptional ?? false { facets.append(Facet("hosts \(group.id)", "optional")) }
+      if group.isSingle ?? false { facets.append(Facet("hosts \(group.id)", "single")) }
     }
     for lock in plan.locks {
       facets.append(Facet("lock", lock.name.source + " " + (lock.group ?? "")))

@@ -35,7 +35,7 @@ struct StepFacets {
     }
     add("on", step.group.map { text(of: $0) })
     add("where", step.condition.map(\.text))
-    for rolling in batches(around: step) { add("rolling", rolling) }
+    facets += loops(around: step)
     add("when", step.when.map(\.text))
     for check in step.requires { add("require", text(of: check)) }
     for check in step.unless { add("unless", text(of: check)) }
@@ -110,12 +110,15 @@ struct StepFacets {
     }
   }
 
-  private func batches(around step: Step) -> [String] {
-    var result: [String] = []
+  private func loops(around step: Step) -> [Facet] {
+    var result: [Facet] = []
     var node = index.node(of: step.path)
     while let id = node {
-      if case .batches(let group, let size)? = index[id].loop?.source {
-        result.append(text(of: group) + " by " + size.text)
+      switch index[id].loop?.source {
+      case .batches(let group, let sizes)?:
+        result.append(Facet("rolling", text(of: group) + " by " + sizes.text))
+      case .items(let source)?: result.append(Facet("for", source.text))
+      case nil: break
       }
       node = index[id].parent
     }
@@ -151,6 +154,8 @@ struct StepFacets {
     case .input(let input): return binding.inputs[input]?.environmentText ?? ""
     case .group(let group): return text(of: group)
     case .output(let output): return "output " + output.name
+    case .item(let variable): return "item " + variable
+    case .joined(let pieces): return pieces.map { text(of: $0) }.joined()
     case .secret(let id): return plan.secrets.first { $0.id == id }?.source.text ?? "secret"
     }
   }

@@ -57,6 +57,10 @@ package struct GroupDeclaration: Codable, Hashable, Sendable {
   package var id: GroupID
   package var name: String
   package var selection: Selection
+  /// `optional`: the group may be empty.
+  package var isOptional: Bool?
+  /// `single`: the group must not have several hosts.
+  package var isSingle: Bool?
   package var documentation = ""
   /// Index of the name table for names in the condition that are not inventory columns.
   package var environment = 0

@@ -3,7 +3,7 @@
 package enum Expression: Codable, Hashable, Sendable {
   package enum Comparison: String, Codable, Hashable, Sendable {
     case equal, unequal, less, lessOrEqual, greater, greaterOrEqual
-    /// The left string is one of the words of the right one.
+    /// The left string is one of the words, or items, of the right value.
     case isWordOf
   }
   case literal(Value)
@@ -50,6 +50,9 @@ extension Expression.Comparison {
     case .equal: return left.type == right.type ? left == right : nil
     case .unequal: return left.type == right.type ? left != right : nil
     case .isWordOf:
+      if case .string(let item) = left, case .list(let items) = right {
+        return items.contains(item)
+      }
       guard case .string(let word) = left, case .string(let text) = right else { return nil }
       return text.split(whereSeparator: \.isWhitespace).contains { $0 == word[...] }
     case .less, .lessOrEqual, .greater, .greaterOrEqual:
@@ -83,6 +86,7 @@ extension Expression {
   package var text: String {
     switch self {
     case .literal(.string(let text)): "\"\(text)\""
+    case .literal(.list(let items)): ListText.literal(for: items)
     case .literal(let value): value.environmentText
     case .name(let name), .column(let name): name
     case .not(let operand): "not (\(operand.text))"

@@ -10,6 +10,10 @@ package struct NameTable: Codable, Hashable, Sendable {
     /// A group: `$db` (names) and `$db_addresses`, both made from this one entry.
     case group(GroupID)
     indirect case output(OutputReference)
+    /// The current item of the enclosing loop with this `ItemSource.variable`.
+    case item(String)
+    /// An argument such as `"v$version"`.
+    case joined([Meaning])
   }
   package var meanings: [String: Meaning] = [:]
   /// The `shell` declarations in scope, prepended to every piece of shell code.

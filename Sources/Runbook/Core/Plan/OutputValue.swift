@@ -25,6 +25,10 @@ extension Value {
     let text = printed.trimmed
     switch type {
     case .string: self = .string(text)
+    case .list:
+      let items = ListText.lines(of: printed)
+      if let problem = ListText.problem(with: items) { throw OutputProblem(text: problem) }
+      self = .list(items)
     case .int:
       guard let number = Int(text) else {
         throw OutputProblem(text: "\(quoted(text)) is not an integer")

@@ -166,7 +166,7 @@ package struct SecretFlow: Sendable {
     if let action = step.action, takes(action, step) { takingActions.insert(step.path) }
     for output in step.outputs {
       guard let source = output.source else { continue }
-      let fromAction = output.type == .string && takingActions.contains(step.path)
+      let fromAction = [.string, .list].contains(output.type) && takingActions.contains(step.path)
       if fromAction || takes(source, step) {
         insert(OutputSlot(step: step.path, name: output.name), in: plan)
       }

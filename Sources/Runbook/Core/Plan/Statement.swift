@@ -4,6 +4,7 @@ package indirect enum Statement: Codable, Hashable, Sendable {
   case scope(Scope)
   case parallel(Parallel)
   case rolling(Rolling)
+  case forEach(ForEach)
   case firstOf(FirstOf)
   /// `hosts … in … from output`: resolved when a step or block that uses it starts.
   case group(GroupID)
@@ -44,6 +45,8 @@ package struct Parallel: Codable, Hashable, Sendable {
 package struct Rolling: Codable, Hashable, Sendable {
   package var group: GroupID
   package var size: Amount
+  /// Replaces `size` if there are several sizes or a percentage.
+  package var sizes: [BatchSize]?
   package var onFailure: FailurePolicy = .stop
   /// `up to N`: the next batch starts only while at most this many hosts have dropped out. Nil means 0.
   package var mayFail: Amount?
@@ -79,6 +82,7 @@ extension Plan {
       case .scope(let scope): visit(scope.body)
       case .parallel(let block): for branch in block.branches { visit(branch.statement) }
       case .rolling(let rolling): visit(rolling.body)
+      case .forEach(let loop): visit(loop.body)
       case .firstOf(let block): for scope in block.alternatives { visit(scope.body) }
       case .group: break
       }

@@ -65,8 +65,11 @@ package struct TestCase: Hashable, Sendable {
   package struct Place: Hashable, Sendable, CustomStringConvertible {
     package var step: StepPath
     package var host: String?
+    /// Inside `for`: the item's number, as in `$reprise_item`.
+    package var item: String?
 
-    package init(_ step: StepPath, on host: String? = nil) {
+    package init(_ step: StepPath, on host: String? = nil, item: String? = nil) {
+      self.item = item
       self.step = step
       self.host = host
     }

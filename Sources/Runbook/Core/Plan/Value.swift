@@ -1,6 +1,6 @@
-/// The four types of the language. A duration counts milliseconds.
+/// The types of the language. A duration counts milliseconds.
 package enum ValueType: String, Codable, Hashable, Sendable {
-  case string, int, bool, duration
+  case string, int, bool, duration, list
 }
 
 /// A value of an input, an output or a literal.
@@ -10,6 +10,7 @@ package enum Value: Codable, Hashable, Sendable {
   case bool(Bool)
   /// Milliseconds.
   case duration(Int)
+  case list([String])
 
   package var type: ValueType {
     switch self {
@@ -17,6 +18,7 @@ package enum Value: Codable, Hashable, Sendable {
     case .int: .int
     case .bool: .bool
     case .duration: .duration
+    case .list: .list
     }
   }
 
@@ -24,6 +26,7 @@ package enum Value: Codable, Hashable, Sendable {
   package var environmentText: String {
     switch self {
     case .string(let text): return text
+    case .list(let items): return items.joined(separator: "\n")
     case .int(let number): return String(number)
     case .bool(let truth): return truth ? "true" : "false"
     case .duration(let milliseconds):

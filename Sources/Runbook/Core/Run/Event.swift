@@ -43,6 +43,8 @@ package enum Event: Codable, Hashable, Sendable {
   case stepFailed(Instance, Failure)
   case groupResolved(GroupID, batch: [Int], members: [String])
   case batchesFixed(Instance, batches: [[String]])
+  /// A `for` loop started. `body` has the paths inside it, so that history can name items without the plan.
+  case itemsFixed(Instance, items: [String], body: [String])
   /// Pins the local file of an `upload` when its first task starts. Every host and every later attempt must
   /// get this content.
   case fileFixed(StepPath, path: String, FileDigest)

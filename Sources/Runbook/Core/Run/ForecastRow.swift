@@ -8,6 +8,8 @@ package struct ForecastRow: Hashable, Sendable {
   package var change: FileChange?
   /// A failure here would not stop the run: the next alternative of a `first of` would be tried.
   package var isTakenOver = false
+  /// The items of the enclosing `for` loops; `$NAME` for a list that is not known yet.
+  package var items: [String] = []
 
   package enum Prediction: Hashable, Sendable {
     case wouldRun

@@ -6,7 +6,9 @@
 package struct Loop: Sendable {
   package enum Source: Hashable, Sendable {
     /// `rolling GROUP by SIZE`
-    case batches(of: GroupID, size: Amount)
+    case batches(of: GroupID, sizes: [BatchSize])
+    /// `for NAME in LIST`
+    case items(ItemSource)
   }
 
   package var source: Source
@@ -17,7 +19,13 @@ package struct Loop: Sendable {
   package var group: GroupID? {
     switch source {
     case .batches(let group, _): group
+    case .items: nil
     }
+  }
+
+  /// The header of a `for`; nil for a `rolling`.
+  package var items: ItemSource? {
+    if case .items(let items) = source { items } else { nil }
   }
 }
 
@@ -25,6 +33,8 @@ package struct Loop: Sendable {
 package struct Iteration: Hashable, Sendable {
   /// The hosts that the loop's group is narrowed to; nil if the loop does not iterate over hosts.
   package var hosts: [String]?
+  /// The value of a `for` loop's variable.
+  package var item: String?
 }
 
 extension Instance {

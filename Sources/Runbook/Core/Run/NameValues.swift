@@ -5,11 +5,7 @@ extension RunState {
     of name: String, environment: Int, at place: Instance? = nil
   ) -> Value? {
     switch plan.environments[environment].meanings[name] {
-    case .literal(let value)?: return value
-    case .input(let input)?: return binding.inputs[input]
-    case .group(let group)?: return .string(text(of: group, at: place, \.name))
-    case .output(let reference)?: return value(of: reference, host: nil, at: place)
-    case .secret?: return nil
+    case let meaning?: return value(of: meaning, at: place)
     case nil:
       if name == "reprise_run" { return description.map { .string($0.id) } }
       if name == "reprise_step" { return place.map { .string($0.path) } }
@@ -17,13 +13,23 @@ extension RunState {
         let reference = outputReference(
           String(name.dropLast("_by_host".count)), environment: environment)
       {
-        return .string(valuesByHost(of: reference))
+        return .string(valuesByHost(of: reference, at: place))
       }
       guard name.hasSuffix("_addresses"),
         case .group(let group)? =
           plan.environments[environment].meanings[String(name.dropLast("_addresses".count))]
       else { return nil }
       return .string(text(of: group, at: place, \.address))
+    }
+  }
+
+  private func value(of meaning: NameTable.Meaning, at place: Instance?) -> Value? {
+    switch meaning {
+    case .literal, .input, .secret: meaning.value(given: binding.inputs)
+    case .group(let group): .string(text(of: group, at: place, \.name))
+    case .output(let reference): value(of: reference, host: nil, at: place)
+    case .item(let variable): place.flatMap { item(variable, at: $0) }.map(Value.string)
+    case .joined(let pieces): Value(joining: pieces.map { value(of: $0, at: place) })
     }
   }
 
@@ -53,7 +59,7 @@ extension RunState {
     case .name(let name)?:
       switch value(of: name, environment: environment) {
       case .int(let number)?, .duration(let number)?: return number
-      case .string?, .bool?, nil: return nil
+      case .string?, .bool?, .list?, nil: return nil
       }
     }
   }
@@ -75,6 +81,8 @@ extension RunState {
         // An output's default, or a whole group inside a batch, is not what the run will see.
         switch plan.environments[environment].meanings[name] {
         case .output? where isAhead, .group? where isAhead && !id.batch.isEmpty: return "$" + name
+        case .joined(let pieces)? where isAhead && !pieces.allSatisfy(\.isKnownBeforeRun):
+          return "$" + name
         default: break
         }
         if let reference = outputReference(name, environment: environment),
@@ -87,7 +95,7 @@ extension RunState {
         guard isAhead, text.isEmpty else { return text }
         switch plan.environments[environment].meanings[name] {
         case .input?, .literal?: return text
-        case .group?, .output?, .secret?, nil: return "$" + name
+        case .group?, .output?, .secret?, .item?, .joined?, nil: return "$" + name
         }
       }
     }.joined()
@@ -99,8 +107,7 @@ extension RunState {
   package func members(of group: GroupID, at place: Instance?) -> [String] {
     let batch = place?.batch ?? []
     if !batch.isEmpty, let members = batchMembers(of: group, at: place) { return members }
-    for depth in stride(from: batch.count, through: 0, by: -1) {
-      let prefix = Array(batch.prefix(depth))
+    for prefix in selectionBatches(of: group, at: place) {
       if let members = foundGroups[Instance(group, batch: prefix)] { return members }
     }
     return binding.groups[group] ?? []
@@ -176,13 +183,14 @@ extension RunState {
   func slots(
     of reference: OutputReference, host: String?, at place: Instance?
   ) -> [OutputSlot] {
-    let blocks = reference.isByHost ? [] : place.map(loops) ?? []
+    let blocks = place.map(loops) ?? []
     return reference.writers.reversed().map { writer in
       let node = index.node(of: writer)
       let shared = blocks.count { block in node.map { index.contains(block.id, $0) } ?? false }
+      let batch = Array(place?.batch.prefix(shared) ?? [])
       return OutputSlot(
         step: writer, name: reference.name, host: reference.isByHost ? host : nil,
-        batch: Array(place?.batch.prefix(shared) ?? []))
+        batch: reference.isByHost ? itemBatch(of: Instance(writer, batch: batch)) : batch)
     }
   }
 
@@ -190,30 +198,34 @@ extension RunState {
   package func environmentValues(for id: TaskID, environment: Int, attempt: Int) -> [String: String]
   {
     var values = hostVariables(of: id.host)
-    for (name, meaning) in plan.environments[environment].meanings {
+    let unread = unreadLists(of: id.step, environment: environment)
+    for (name, meaning) in plan.environments[environment].meanings where !unread.contains(name) {
       switch meaning {
-      case .literal(let value): values[name] = value.environmentText
-      case .input(let input): values[name] = binding.inputs[input]?.environmentText
+      case .literal, .input, .item, .joined:
+        values[name] = value(of: meaning, at: id.instance)?.environmentText
       case .secret: break
       case .group(let group):
         values[name] = text(of: group, at: id.instance, \.name)
         values[name + "_addresses"] = text(of: group, at: id.instance, \.address)
       case .output(let reference):
         values[name] = value(of: reference, host: id.host, at: id.instance)?.environmentText
-        if reference.isByHost { values[name + "_by_host"] = valuesByHost(of: reference) }
+        if reference.isByHost {
+          values[name + "_by_host"] = valuesByHost(of: reference, at: id.instance)
+        }
       }
     }
     values["reprise_run"] = description?.id
     values["reprise_step"] = id.step
+    values["reprise_item"] = itemNumber(at: id.instance)
     values["reprise_attempt"] = String(attempt)
     return values
   }
 
   /// One `HOST<tab>LINE` for each line of each host's value, in inventory order.
-  private func valuesByHost(of reference: OutputReference) -> String {
+  private func valuesByHost(of reference: OutputReference, at place: Instance?) -> String {
     var lines: [String] = []
     for host in binding.hosts {
-      guard let value = value(of: reference, host: host.name, at: nil) else { continue }
+      guard let value = value(of: reference, host: host.name, at: place) else { continue }
       for line in value.environmentText.split(separator: "\n", omittingEmptySubsequences: false) {
         lines.append(host.name + "\t" + line)
       }

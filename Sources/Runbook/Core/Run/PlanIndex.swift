@@ -175,9 +175,18 @@ package struct PlanIndex: Sendable {
           id: 0, name: anonymousName("rolling", in: parent),
           kind: .loop(
             Loop(
-              source: .batches(of: block.group, size: block.size), onFailure: block.onFailure,
+              source: .batches(of: block.group, sizes: block.sizes ?? [.hosts(block.size)]),
+              onFailure: block.onFailure,
               environment: block.environment)), parent: parent, depth: depth))
       nodes[id].mayFail = block.mayFail
+      addAll(block.body, to: id)
+    case .forEach(let block):
+      let loop = Loop(
+        source: .items(block.items), onFailure: block.onFailure, environment: block.environment)
+      let id = add(
+        Node(
+          id: 0, name: anonymousName("for", in: parent), kind: .loop(loop), parent: parent,
+          depth: depth))
       addAll(block.body, to: id)
     case .firstOf(let block):
       let id = add(

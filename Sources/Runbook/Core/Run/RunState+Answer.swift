@@ -2,7 +2,7 @@ extension RunState {
   /// The `confirm` tasks that wait for an answer, sorted by name. Empty after a denial, which stops the run.
   package var questions: [TaskID] {
     guard owner.denied == nil else { return [] }
-    return tasks.values.filter(asks).map(\.id).sorted { $0.description < $1.description }
+    return unfinishedTasks.filter(asks).map(\.id).sorted { $0.description < $1.description }
   }
 
   /// The tasks that one answer covers: those of a step in one batch. Without a batch, the batch that waits.

@@ -66,6 +66,7 @@ package struct RunState: Sendable {
       .rechecked, .denied, .driftIgnored:
       owner.apply(fact)
     case .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepFailed, .groupResolved, .batchesFixed,
+      .itemsFixed,
       .fileFixed, .rollbackEnded, .conditionReopened:
       scopeLedger.apply(fact)
     case .stepStarted(let step, let hosts):
@@ -146,7 +147,7 @@ package struct RunState: Sendable {
     }
     // Last, because `takeOver` reads the outcome that a new owner clears.
     lifecycle.apply(fact.event)
-    cache.invalidate(after: fact.event)
+    cache.invalidate(after: fact.event, in: index)
   }
 
   private mutating func retireAttempts(of id: TaskID) {
@@ -244,6 +245,8 @@ extension RunState {
   package var files: [FileSlot: FileDigest] { scopeLedger.files }
 
   package var tasks: [TaskID: TaskState] { taskLedger.tasks }
+  var unfinishedTasks: [TaskState] { taskLedger.unfinished.compactMap { tasks[$0] } }
+  func tasks(inBatch batch: [Int]) -> [TaskID] { taskLedger.tasks(inBatch: batch) }
   package var doubts: [(task: TaskID, doubt: Doubt)] { taskLedger.doubts }
   package var previouslyExcluded: Set<TaskID> { taskLedger.previouslyExcluded }
 

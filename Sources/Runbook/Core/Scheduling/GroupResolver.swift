@@ -9,8 +9,10 @@ enum GroupResolver {
     func fail(_ reason: String) -> Result<[String], Undecided> {
       .failure(Undecided(failure: .group(id, reason)))
     }
-    guard case .found(let within, let output)? = pass.state.plan.group(id)?.selection else {
-      return fail("it has no hosts")
+    let group = pass.state.plan.group(id)
+    let isOptional = group?.isOptional ?? false
+    guard case .found(let within, let output)? = group?.selection else {
+      return isOptional ? .success([]) : fail("it has no hosts")
     }
     let allowed: [String]
     switch resolve(within, at: place, &pass) {
@@ -21,7 +23,7 @@ enum GroupResolver {
     for word in pass.state.words(of: output, at: place) where !names.contains(word) {
       names.append(word)
     }
-    if names.isEmpty { return fail("the output \(output.name) names no host") }
+    if names.isEmpty, !isOptional { return fail("the output \(output.name) names no host") }
     let lost = Set((pass.state.binding.lost ?? [:]).values.joined())
     // In a batch, the output may name hosts of other batches. Only those of this batch, if any,
     // become members.
@@ -29,10 +31,13 @@ enum GroupResolver {
     for name in names where !everyone.contains(name) && !lost.contains(name) {
       return fail("the output \(output.name) names \(name), which is not one of its hosts")
     }
+    if group?.isSingle ?? false, names.count > 1 {
+      return fail("it is `single`, but the output \(output.name) names \(names.count) hosts")
+    }
     let members = allowed.filter(names.contains)
-    let found = Instance(id, batch: place.batch)
+    let found = Instance(id, batch: pass.state.selectionBatches(of: id, at: place)[0])
     if pass.state.foundGroups[found] != members {
-      pass.record(.groupResolved(id, batch: place.batch, members: members))
+      pass.record(.groupResolved(id, batch: found.batch, members: members))
     }
     return .success(members)
   }

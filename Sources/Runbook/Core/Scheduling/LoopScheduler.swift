@@ -21,15 +21,22 @@ struct LoopScheduler {
     }
     let iterations = pass.state.iterations[instance] ?? []
     let mayFail = pass.state.amount(node.mayFail, environment: loop.environment) ?? 0
-    var hasFailed = false
+    var hasFailed = pass.state.cache.failedLoops.contains(instance)
     // The cursor keeps the cost of a turn independent of the iterations that have ended.
     for position in iterations.indices.dropFirst(pass.state.cache.cursors[instance, default: 0]) {
       let scope = instance.iteration(at: position)
       if pass.state.isPassedOver(node.id, batch: scope.batch, of: iterations[position]) { continue }
       let progress = body(scope, &pass)
       if progress == .ended {
-        if pass.state.cache.cursors[instance, default: 0] == position {
-          pass.state.cache.cursors[instance] = position + 1
+        moveCursor(past: position, &pass)
+        continue
+      }
+      if progress == .failed, loop.items != nil, loop.onFailure == .continue {
+        hasFailed = true
+        // While starts are held back, a failed item may still have tasks to run.
+        if mayStart, !pass.gate.isHeld {
+          pass.state.cache.failedLoops.insert(instance)
+          moveCursor(past: position, &pass)
         }
         continue
       }
@@ -40,21 +47,44 @@ struct LoopScheduler {
     return hasFailed ? .failed : .ended
   }
 
+  private func moveCursor(past position: Int, _ pass: inout SchedulingPass) {
+    guard pass.state.cache.cursors[instance, default: 0] == position else { return }
+    pass.state.cache.cursors[instance] = position + 1
+  }
+
   /// Evaluates the loop's source once, so that every later owner sees the same iterations.
   private func recordIterations(_ pass: inout SchedulingPass) throws(Undecided) {
     switch loop.source {
-    case .batches(let group, let size):
+    case .batches(let group, let sizes):
       let members = try GroupResolver.resolve(group, at: instance, &pass).get()
-      let batches = pass.state.batches(of: members, size: size, environment: loop.environment)
+      let batches = pass.state.batches(of: members, sizes: sizes, environment: loop.environment)
       pass.record(.batchesFixed(instance, batches: batches))
+    case .items(let source):
+      guard let items = pass.state.list(of: loop, at: instance) else {
+        throw Undecided(
+          failure: .output(source.list.text, "it has no value, so the loop can't start"))
+      }
+      pass.record(.itemsFixed(instance, items: items, body: pass.state.index.paths(in: node.id)))
     }
   }
 }
 
 extension RunState {
-  /// Splits the hosts of a `rolling` into its batches.
-  func batches(of members: [String], size: Amount, environment: Int) -> [[String]] {
-    let count = max(1, amount(size, environment: environment) ?? 1)
-    return stride(from: 0, to: members.count, by: count).map { Array(members[$0...].prefix(count)) }
+  /// Splits the hosts of a `rolling` into its batches. The last size repeats.
+  func batches(of members: [String], sizes: [BatchSize], environment: Int) -> [[String]] {
+    let counts = sizes.map { size -> Int in
+      switch size {
+      case .hosts(let count): amount(count, environment: environment) ?? 1
+      case .percent(let share): members.count * share / 100
+      }
+    }
+    var batches: [[String]] = []
+    var rest = members[...]
+    while !rest.isEmpty {
+      let count = max(1, counts.prefix(batches.count + 1).last ?? 1)
+      batches.append(Array(rest.prefix(count)))
+      rest = rest.dropFirst(count)
+    }
+    return batches
   }
 }

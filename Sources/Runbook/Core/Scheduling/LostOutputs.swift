@@ -35,7 +35,8 @@ extension RunState {
     let table = plan.environments[step.environment]
     lazy var mentions = step.rollbackCodes.map { Mentions(in: $0, table) }
     var lost: [LostOutput] = []
-    for case (let name, .output(let reference)) in table.meanings {
+    let meanings = table.meanings.flatMap { name, meaning in meaning.pieces.map { (name, $0) } }
+    for case (let name, .output(let reference)) in meanings {
       if mentions.contains(where: { $0.contains(name + "_by_host") }) {
         lost += lostValues(of: reference, readBy: id)
       } else if mentions.contains(where: { $0.contains(name) }) {
@@ -55,7 +56,7 @@ extension RunState {
     let slots = slots(of: reference, host: id.host, at: id.instance)
     for path in reference.writers.reversed() {
       let batch = slots.first { $0.step == path }?.batch ?? []
-      let writers = tasks.values.filter { $0.id.step == path && $0.id.batch.starts(with: batch) }
+      let writers = tasks(inBatch: batch).filter { $0.step == path }.compactMap { tasks[$0] }
       if writers.isEmpty { continue }
       return writers.compactMap { writer in
         if writer.changedSecrets.contains(name) {

@@ -63,9 +63,9 @@ extension RunState {
   }
 
   func tasks(in node: Int, _ scope: Instance) -> [TaskID] {
-    tasks.keys.filter { id in
+    tasks(inBatch: scope.batch).filter { id in
       guard let step = index.node(of: id.step) else { return false }
-      return index.contains(node, step) && id.batch.starts(with: scope.batch)
+      return index.contains(node, step)
     }
   }
 }

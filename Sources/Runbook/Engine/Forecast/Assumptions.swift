@@ -44,6 +44,9 @@ struct Assumptions: Sendable {
       for step in index.steps(in: node) { noteMayRun(step, reason) }
     }
     forgetAlternatives(to: place.path)
+    if let source = index[id].loop?.items {
+      return .itemsFixed(place, items: ["$" + source.name], body: [])
+    }
     switch index[id].kind {
     case .step: return .stepStarted(place, hosts: [nil])
     case .sequence: return .scopeEntered(place)
@@ -107,7 +110,8 @@ extension Event {
   fileprivate var decidedStatement: Instance? {
     switch self {
     case .scopeEntered(let place), .scopeLeftOut(let place), .stepLeftOut(let place),
-      .stepStarted(let place, _), .stepFailed(let place, _), .batchesFixed(let place, _):
+      .stepStarted(let place, _), .stepFailed(let place, _), .batchesFixed(let place, _),
+      .itemsFixed(let place, _, _):
       place
     default: nil
     }

@@ -18,6 +18,7 @@ struct ForecastListing {
     failures = all.filter { !isTakenOver($0.instance) }
     list(index[index.root], batch: [])
     for (position, row) in rows.enumerated() {
+      rows[position].items = state.items(at: row.task.instance)
       guard case .unknown = row.verdict, let error = unreachable[row.task.host] else { continue }
       rows[position].verdict = .noAnswer(error.reason)
     }
@@ -30,12 +31,15 @@ struct ForecastListing {
     } else if case .step(let step) = node.kind {
       rows += rows(of: step, at: place)
     }
-    if let loop = node.loop, case .batches(let group, let size) = loop.source,
+    if let loop = node.loop, case .batches(let group, let sizes) = loop.source,
       state.iterations[place]?.allSatisfy({ $0.hosts == [] }) ?? true, !isLeftOut(place)
     {
       let batches = state.batches(
-        of: members(group, place), size: size, environment: loop.environment)
+        of: members(group, place), sizes: sizes, environment: loop.environment)
       state.suppose(.batchesFixed(place, batches: batches))
+    }
+    if let source = node.loop?.items, state.iterations[place] == nil, !isLeftOut(place) {
+      state.suppose(.itemsFixed(place, items: ["$" + source.name], body: []))
     }
     let batches = (state.iterations[place] ?? []).indices.map { batch + [$0 + 1] }
     for batch in batches.isEmpty ? [batch] : batches {

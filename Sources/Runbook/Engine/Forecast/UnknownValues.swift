@@ -20,12 +20,17 @@ struct UnknownValues: Sendable {
     let table = plan.environments[environment]
     return names.lazy.compactMap { name -> Reason? in
       guard let declared = table.declaredName(of: name) else { return nil }
-      switch table.meanings[declared] {
-      case .output(let output)?: return reason(output, on: declared == name ? host : nil)
-      case .group(let group)?: return reason(group: group)
-      default: return nil
-      }
+      return table.meanings[declared].flatMap { reason($0, on: declared == name ? host : nil) }
     }.first
+  }
+
+  private func reason(_ meaning: NameTable.Meaning, on host: String?) -> Reason? {
+    switch meaning {
+    case .output(let output): reason(output, on: host)
+    case .group(let group): reason(group: group)
+    case .joined(let pieces): pieces.compactMap { reason($0, on: nil) }.first
+    case .literal, .input, .secret, .item: nil
+    }
   }
 
   /// Why it is not known whether, or on which hosts, the statement runs.
@@ -35,7 +40,9 @@ struct UnknownValues: Sendable {
       let names = [step.when, step.condition].flatMap { $0?.names ?? [] }
       return reason(names, step.environment) ?? step.group.flatMap(reason(group:))
     case .sequence(_, let when?, let environment?): return reason(when.names, environment)
-    case .loop(let loop): return loop.group.flatMap(reason(group:))
+    case .loop(let loop):
+      return loop.group.flatMap(reason(group:))
+        ?? reason(loop.items?.list.names ?? [], loop.environment)
     case .sequence, .parallel, .firstOf: return nil
     }
   }

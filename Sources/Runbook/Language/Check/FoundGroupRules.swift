@@ -48,6 +48,7 @@ struct FoundGroupRules {
         checkUse(of: block.group, at: block.origin, word: "rolling", resolved, rolled)
         resolved.formUnion(lineage(of: block.group))
         _ = visit(block.body, resolved: resolved, rolled: rolled.union([block.group]))
+      case .forEach(let loop): _ = visit(loop.body, resolved: resolved, rolled: rolled)
       case .scope(let scope):
         let after = visit(scope.body, resolved: resolved, rolled: rolled)
         if scope.when == nil { resolved = after }

@@ -26,6 +26,7 @@ struct TypeChecker: FilePass {
     case .int: "1"
     case .bool: "true"
     case .duration: "30s"
+    case .list: "[]"
     }
   }
 
@@ -56,8 +57,13 @@ struct TypeChecker: FilePass {
       return nameResolver.check(name: name, context).map { (.name(name.text), $0) }
     }
     // In `where` a name is an input or a column. The columns are not known until the inventory is read.
-    if let symbol = symbols.values[name.text], case .value(let type) = symbol.kind {
+    if let symbol = symbols.values[name.text], case .value(let type) = symbol.kind,
+      symbol.meaning != .item(scope.filePrefix + name.text)
+    {
       _ = symbols.use(name.text)
+      guard availabilityRules.check(name.text, at: name.range, isBeforeRun: true) else {
+        return nil
+      }
       return symbol.isUntyped ? nil : (.name(name.text), type)
     }
     // It may be an input whose declaration could not be parsed.
@@ -83,6 +89,7 @@ struct TypeChecker: FilePass {
       let isFirst = isTruth(first, left)
       return isTruth(second, right) && isFirst
     case .isWordOf:
+      if first == .string, second == .list { return true }
       guard first == .string, second == .string else {
         let (side, type) = first == .string ? (right, second) : (left, first)
         report(
@@ -138,12 +145,14 @@ extension ValueType {
     case .int: "a number"
     case .bool: "a boolean"
     case .duration: "a duration"
+    case .list: "a list"
     }
   }
 
   var literalHelp: String {
     switch self {
     case .string: "put text in double quotes"
+    case .list: "write `[\"a\", \"b\"]`"
     case .int: "write an integer without a unit"
     case .bool: "write `true` or `false`"
     case .duration: "write a number with a unit: `500ms`, `30s`, `5m`, `2h`"

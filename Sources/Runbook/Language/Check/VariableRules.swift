@@ -27,7 +27,7 @@ struct VariableRules: FilePass {
         } else if !symbols.isDoubtful(name) {
           nameResolver.reportNoHost(name, range)
         }
-      } else if !["reprise_run", "reprise_step", "reprise_attempt"].contains(name),
+      } else if !["reprise_run", "reprise_step", "reprise_attempt", "reprise_item"].contains(name),
         !shell.setsAnything, !library.setsAnything, !symbols.isDoubtful(name)
       {
         reportUnknown(name, range, shell, onHost: context.group != nil)
@@ -65,6 +65,7 @@ struct VariableRules: FilePass {
   private func readInCode(
     _ name: String, _ symbol: Symbol, _ range: SourceRange, _ context: CodeContext
   ) {
+    if context.role != .shell { availabilityRules.check(name, at: range) }
     let base: String
     var isList = false
     switch symbol.kind {
@@ -114,6 +115,9 @@ struct VariableRules: FilePass {
       if case .value? = symbols.values[word]?.kind { seen.insert(word) }
     }
     for input in seen { _ = symbols.use(input) }
+    for read in shell.reads where seen.contains(read.name) && !shell.assigned.contains(read.name) {
+      availabilityRules.check(read.name, at: range(of: read, in: syntax), isBeforeRun: true)
+    }
     for read in shell.reads
     where !shell.setsAnything && canBeOurs(read.name) && !shell.assigned.contains(read.name)
       && seen.insert(read.name).inserted && !symbols.isDoubtful(read.name)

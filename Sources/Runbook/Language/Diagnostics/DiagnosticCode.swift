@@ -68,6 +68,9 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case missingFile = "R318"
   case batchSelection = "R330"
   case contentPipeline = "R325"
+  case badList = "R360"
+  case valueUnavailable = "R361"
+  case severalHosts = "R362"
   case needsHost = "R370"
   case localPath = "R371"
 
@@ -412,6 +415,22 @@ extension DiagnosticCode {
       """
     The destination of a `download` must differ for each host, and can't depend on values found \
     during the run: a compromised host could use them to replace your files.
+    """,
+    .badList:
+      """
+    A list has at most 10,000 items, and each is one line of text that is not blank. Split longer \
+    work into several loops or runs.
+    """,
+    .valueUnavailable:
+      """
+    A loop variable has a value only inside its `for` loop, and a group that a part finds has hosts \
+    only after that `use`. Locks, secrets and `hosts … where` are evaluated before the run, so they \
+    can read neither, nor an argument that is built from an output.
+    """,
+    .severalHosts:
+      """
+    The outputs of a `single` group are plain values, so the group must not have several hosts. \
+    Narrow its condition, or remove `single` and read `NAME_by_host`.
     """,
     .batchSelection:
       """

@@ -16,7 +16,7 @@ extension Keyword {
       )
     case .hosts:
       (
-        "hosts NAME where EXPR | is \"h1\", \"h2\" | in GROUP from output NAME",
+        "hosts NAME [optional] [single] [exported] where EXPR | is \"h1\", \"h2\" | in GROUP from output NAME",
         "A group of hosts, selected by column, by name, or from an output during the run."
       )
     case .shell:
@@ -50,7 +50,16 @@ extension Keyword {
       )
     case .parallel:
       ("parallel { … }", "Starts its statements together; `after A, B` makes a step wait.")
-    case .rolling: ("rolling GROUP by N { … }", "Runs the block for N hosts at a time.")
+    case .rolling:
+      (
+        "rolling GROUP by N[%], … { … }",
+        "Runs the block for N hosts at a time; the last size repeats."
+      )
+    case .for:
+      (
+        "for NAME in LIST { … }",
+        "Runs the block once for each item, with its own checkpoint and rollback."
+      )
     case .first:
       (
         "first of { … }",

@@ -18,7 +18,7 @@ struct Mention: Sendable {
   }
   /// The kind of thing that a declaration declares.
   enum Kind: String, Sendable {
-    case input, secret, group, parameter, output, step, phase, use, part, function
+    case input, secret, group, parameter, output, item, step, phase, use, part, function
   }
   enum Role: Hashable, Sendable {
     case reading
@@ -149,8 +149,12 @@ struct MentionFinder {
     case .parallel(let block, _), .firstOf(let block, _): take(block.value, in: path)
     case .rolling(let rolling):
       read(rolling.value.group)
-      take(rolling.value.size)
+      for case .hosts(let count) in rolling.value.sizes { take(count) }
       take(rolling.value.body, in: path)
+    case .forEach(let loop):
+      declare(.item, .value(loop.value.variable.text), loop.value.variable)
+      take(loop.value.list)
+      take(loop.value.body, in: path)
     case .found(let hosts): take(hosts.value)
     }
   }
@@ -170,6 +174,7 @@ struct MentionFinder {
         }
         mentions.append(reading)
       }
+      if case .template(let string) = argument.value { take(string) }
       mentions.append(parameter)
     }
   }

@@ -390,6 +390,8 @@ package struct RunbookNames {
       switch place.lastWord {
       case "on" where place.form != .on:
         return values(names) { $0 == .group }
+      case "in" where place.form == .for:
+        return values(names) { [.input, .output, .parameter].contains($0) }
       case "rolling": return values(names) { $0 == .group }
       case "in" where place.form == .hosts: return values(names) { $0 == .group }
       case "use": return parts.map { .init(name: $0, kind: .part, detail: "part") }
@@ -406,7 +408,7 @@ package struct RunbookNames {
       }
     }
     if place.previous?.kind == .colon, place.form == .input || place.form == .output {
-      return words(["string", "int", "bool", "duration"])
+      return words(["string", "int", "bool", "duration", "list"])
     }
     if place.form == .use, let name = place.part, !place.mayBegin,
       let kind = place.previous?.kind, [.leftParenthesis, .comma, .colon].contains(kind)

@@ -93,6 +93,7 @@ struct TypingPlace {
     case .phase: .phase
     case .parallel: .parallel
     case .rolling: .rolling
+    case .for: .forEach
     case .first: .alternatives
     case .rollback: .rollback
     case .write: .write

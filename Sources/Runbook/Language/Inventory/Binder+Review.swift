@@ -97,7 +97,9 @@ extension Binder {
       guard case .condition(let condition) = group.selection, let hosts = members[group.id]
       else { continue }
       let filter = review(inventory, group.environment)
-      warn(filter.nearMisses(in: condition, findsTypos: !hosts.isEmpty), at: group.origin)
+      warn(
+        filter.nearMisses(in: condition, findsTypos: !hosts.isEmpty || group.isOptional == true),
+        at: group.origin)
     }
     for step in isWhole ? PlanIndex(plan).steps : [] {
       guard let condition = step.condition else { continue }
@@ -128,11 +130,7 @@ extension Binder {
   private func review(_ inventory: Inventory, _ environment: Int) -> FilterReview {
     let meanings = plan.environments.dropFirst(environment).first?.meanings ?? [:]
     return FilterReview(inventory: inventory) { [inputs] name in
-      switch meanings[name] {
-      case .literal(let value)?: value
-      case .input(let input)?: inputs[input]
-      default: nil
-      }
+      meanings[name]?.value(given: inputs)
     }
   }
 }

@@ -49,7 +49,9 @@ package struct Binder {
     for group in plan.groups {
       guard case .condition(let condition) = group.selection else { continue }
       let meanings = plan.environments[group.environment].meanings
-      for case .input(let input)? in condition.names.map({ meanings[$0] }) { needed.insert(input) }
+      for case .input(let input) in condition.names.flatMap({ meanings[$0]?.pieces ?? [] }) {
+        needed.insert(input)
+      }
     }
     var selection = plan
     selection.inputs.removeAll { $0.defaultValue == nil && !needed.contains($0.name) }
@@ -115,6 +117,11 @@ package struct Binder {
           help: help(input.type))
         continue
       }
+      if case .list(let items) = value, let problem = ListText.problem(with: items) {
+        report(
+          .badList, "input `\(name)`: \(problem)", at: input.origin,
+          help: "split the work into several runs")
+      }
       inputs[name] = value
     }
     for input in plan.inputs where inputs[input.name] == nil && given[input.name] == nil {
@@ -143,7 +150,7 @@ package struct Binder {
         report(
           .badInput, "input `\(name)` can't be nothing", at: input.origin,
           help: "give a duration longer than nothing, as `30s`")
-      case .string?, .bool?, nil: continue
+      case .string?, .bool?, .list?, nil: continue
       }
     }
   }
@@ -152,6 +159,7 @@ package struct Binder {
   private static func value(_ text: String, _ type: ValueType) -> Value? {
     switch type {
     case .string: return text.utf8.contains(0) ? nil : .string(text)
+    case .list: return text.utf8.contains(0) ? nil : .list(ListText.items(ofInput: text))
     case .bool: return text == "true" ? .bool(true) : text == "false" ? .bool(false) : nil
     case .int:
       guard let number = Int(text), number.magnitude <= Amounts.limit else { return nil }
@@ -164,7 +172,7 @@ package struct Binder {
 
   private func help(_ type: ValueType) -> String {
     switch type {
-    case .string: "a value holds no NUL"
+    case .string, .list: "a value holds no NUL"
     case .int: "give a whole number"
     case .bool: "give `true` or `false`"
     case .duration: "give a number with a unit: `500ms`, `30s`, `5m`, `2h`"
@@ -274,11 +282,7 @@ extension Binder {
         case .column(let column): return cell(column)
         case .name(let name):
           if columns.contains(name) { return cell(name) }
-          switch names[name] {
-          case .literal(let value)?: return value
-          case .input(let input)?: return inputs[input]
-          case .secret?, .group?, .output?, nil: return nil
-          }
+          return names[name]?.value(given: inputs)
         }
       }
       guard case .bool(let isSelected)? = answer else {
@@ -291,7 +295,7 @@ extension Binder {
       }
       if isSelected { rows.append(index) }
     }
-    if rows.isEmpty { reportEmpty(group, condition, inventory) }
+    if rows.isEmpty, group.isOptional != true { reportEmpty(group, condition, inventory) }
     return rows
   }
 
@@ -304,7 +308,7 @@ extension Binder {
     var rows: [Int] = []
     for name in names {
       let found = positions[name] ?? []
-      if found.isEmpty {
+      if found.isEmpty, group.isOptional != true {
         report(
           .unknownHost, "no host of `\(inventory.file.name)` is called `\(name)`",
           at: group.origin, mentioning: "\"\(name)\"",
@@ -313,7 +317,7 @@ extension Binder {
       }
       rows += found
     }
-    return rows.isEmpty ? nil : Array(Set(rows)).sorted()
+    return rows.isEmpty && group.isOptional != true ? nil : Array(Set(rows)).sorted()
   }
 
   /// Records the members of a group, and reports each selected row that is not a usable host.
@@ -323,6 +327,11 @@ extension Binder {
       if let problem = inventory.rows[row].problem { diagnostics.report(problem) }
     }
     members[group.id] = rows.map { inventory.rows[$0].host.name }
+    if group.isSingle == true, rows.count > 1 {
+      report(
+        .severalHosts, "group `\(group.name)` is `single`, but has \(rows.count) hosts",
+        at: group.origin, help: "select one of \(list(members[group.id] ?? []))")
+    }
   }
 
   private mutating func reportEmpty(

@@ -93,7 +93,9 @@ struct DeclarationLowering: FilePass {
     let id = scope.filePrefix + hosts.name.text
     builder.add(
       GroupDeclaration(
-        id: id, name: hosts.name.text, selection: selection, documentation: hosts.documentation,
+        id: id, name: hosts.name.text, selection: selection,
+        isOptional: hosts.isOptional ? true : nil, isSingle: hosts.isSingle ? true : nil,
+        documentation: hosts.documentation,
         environment: scope.environment, origin: origin(hosts.name.range)))
   }
 

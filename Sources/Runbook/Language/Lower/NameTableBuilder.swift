@@ -24,8 +24,8 @@ struct NameTableBuilder: FilePass {
     var callers: [String: [String]] = [:]
     for (name, meaning) in table.meanings {
       switch meaning {
-      case .literal, .input, .group: continue
-      case .secret, .output: break
+      case .literal, .input, .group, .item: continue
+      case .secret, .output, .joined: break
       }
       for word in [name, name + "_by_host"] where library.mentions[word] != nil {
         callers[word] = library.callers(of: word)

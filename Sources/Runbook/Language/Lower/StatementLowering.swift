@@ -28,7 +28,8 @@ struct StatementLowering: FilePass {
     case .phase(let phase): .scope(lower(phase.value))
     case .use(let use): partExpander.lower(use.value).map { .scope($0) }
     case .parallel(let block, let keyword): parallel(block.value, keyword)
-    case .rolling(let rolling): lower(rolling.value)
+    case .rolling(let rolling): LoopLowering(scope: scope).lower(rolling.value)
+    case .forEach(let loop): LoopLowering(scope: scope).lower(loop.value)
     case .firstOf(let block, let keyword): firstOf(block.value, keyword)
     case .found(let hosts): found(hosts.value)
     }
@@ -142,24 +143,6 @@ struct StatementLowering: FilePass {
     return .parallel(Parallel(branches: branches, origin: origin(keyword)))
   }
 
-  private func lower(_ rolling: RollingSyntax) -> Statement? {
-    let group = nameResolver.group(rolling.group)
-    let size = valueLowering.count(rolling.size)
-    let policy = rolling.body.onFailure ?? .stop
-    let mayFail = rolling.body.mayFail.map { valueLowering.count($0) }
-    let body = position.within(rolling.keyword, .sequence(continues: policy == .continue)) {
-      statements(of: rolling.body)
-    }
-    guard let group else { return nil }
-    var result = Rolling(
-      group: group.id, size: size, environment: scope.environment,
-      origin: origin(rolling.keyword))
-    result.onFailure = policy
-    result.mayFail = mayFail
-    result.body = body
-    return .rolling(result)
-  }
-
   private func firstOf(_ block: BlockSyntax, _ keyword: SourceRange) -> Statement {
     let alternatives = position.within(keyword, .alternatives(block.statements.count)) {
       statements(of: block).compactMap { statement -> Scope? in
@@ -200,7 +183,7 @@ struct StatementLowering: FilePass {
     let told = loader.diagnostics.all.count
     nameResolver.read(outputName.text, output, at: outputName.range, group: nil, isList: true)
     if loader.diagnostics.all.count > told { symbols.markBroken(group: hosts.name.text) }
-    if output.reference.type != .string, !symbol.isUntyped {
+    if ![.string, .list].contains(output.reference.type), !symbol.isUntyped {
       report(
         .typeMismatch, "`\(outputName.text)` is \(output.reference.type.noun), not a string",
         outputName.range, help: "it must contain host names, separated by spaces or newlines")

@@ -47,7 +47,7 @@ struct ValueLowering: FilePass {
           report(.outOfRange, "this value must be greater than zero", literal.range, help: help)
         }
         return .literal(number)
-      case .string, .bool: return .literal(1)
+      case .string, .bool, .list: return .literal(1)
       }
     case .name(let name):
       guard let symbol = symbols.use(name.text) else {
@@ -86,7 +86,7 @@ struct ValueLowering: FilePass {
       // Check each input once, however often it is used as an amount.
       guard builder.requirePositive(input: input) else { return }
       value = builder.plan.inputs.first { $0.name == input }?.defaultValue
-    case .secret, .group, .output: break
+    case .secret, .group, .output, .item, .joined: break
     }
     switch value {
     case .int(let number)?, .duration(let number)?:
@@ -94,7 +94,7 @@ struct ValueLowering: FilePass {
       report(
         .outOfRange, "the value of `\(name.text)` must be greater than zero", name.range, help: help
       )
-    case .string?, .bool?, nil: return
+    case .string?, .bool?, .list?, nil: return
     }
   }
 }

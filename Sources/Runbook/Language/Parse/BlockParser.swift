@@ -63,7 +63,8 @@ struct BlockParser: Grammar {
     case .step: state(stepParser.step().map { .step($0) }, in: &block)
     case .phase: state(phase().map { .phase(Shared($0)) }, in: &block)
     case .use: state(useParser.use().map { .use(Shared($0)) }, in: &block)
-    case .rolling: state(rolling().map { .rolling(Shared($0)) }, in: &block)
+    case .rolling: state(loopParser.rolling().map { .rolling(Shared($0)) }, in: &block)
+    case .for: state(loopParser.loop().map { .forEach(Shared($0)) }, in: &block)
     case .parallel:
       let keyword = current.range
       advance()
@@ -137,6 +138,11 @@ struct BlockParser: Grammar {
       block.isDamaged = true
       return
     }
+    if hosts.isExported, kind != .part {
+      errors.report(
+        .misplacedForm, "`exported` is not allowed in \(kind.shown)", hosts.name.range,
+        help: "only a group at the top level of a part can be exported")
+    }
     switch hosts.selection {
     case .found:
       if kind == .site {
@@ -148,7 +154,7 @@ struct BlockParser: Grammar {
         block.statements.append(.found(Shared(hosts)))
       }
     case .condition, .names:
-      if kind == .phase || kind == .rolling {
+      if kind == .phase || kind == .rolling || kind == .forEach {
         errors.report(
           .misplacedForm, "groups must be declared at the top level of the file", keyword,
           help: "move it there; only `hosts NAME in GROUP from output NAME` is allowed here")
@@ -180,7 +186,7 @@ struct BlockParser: Grammar {
   }
 
   /// Parses the block of a nameless statement to report the mistakes in it, then discards it.
-  private func nameless<Lost>(block kind: BlockKind, _ title: BlockTitle) -> Lost? {
+  func nameless<Lost>(block kind: BlockKind, _ title: BlockTitle) -> Lost? {
     while current.kind != .leftBrace, current.kind != .rightBrace, current.kind != .end,
       !cursor.beginsForm
     {
@@ -188,19 +194,6 @@ struct BlockParser: Grammar {
     }
     if current.kind == .leftBrace { _ = block(kind, title: title) }
     return nil
-  }
-
-  /// `rolling GROUP by N { … }`
-  private func rolling() -> RollingSyntax? {
-    let keyword = current.range
-    advance()
-    guard let group = nameParser.reference("the name of a group", before: "by"),
-      optionParser.require("by"),
-      let size = literalParser.count("the batch size")
-    else { return nameless(block: .rolling, "`rolling`") }
-    var rolling = RollingSyntax(keyword: keyword, group: group, size: size)
-    rolling.body = block(.rolling, title: "`rolling \(group.text)`")
-    return rolling
   }
 
   /// Reports and skips `on GROUP` on something that is not a step. Returns false if there is none.

@@ -6,7 +6,7 @@ struct BraceParser: Grammar {
   func braces(
     _ kind: BlockKind, title: BlockTitle, content: () -> Void
   ) -> SourceRange? {
-    if kind == .parallel || kind == .rolling || kind == .alternatives {
+    if kind == .parallel || kind == .rolling || kind == .forEach || kind == .alternatives {
       _ = blockParser.skipOn(title.shown)
     }
     guard openBrace(title) else { return nil }

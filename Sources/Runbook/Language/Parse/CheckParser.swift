@@ -63,9 +63,9 @@ struct CheckParser: Grammar {
     var text = ""
     var isTight = true
     for token in slice {
-      if !isTight, token.kind != .rightParenthesis { text += " " }
+      if !isTight, ![.rightParenthesis, .rightBracket, .comma].contains(token.kind) { text += " " }
       text += cursor.text(token)
-      isTight = token.kind == .leftParenthesis
+      isTight = token.kind == .leftParenthesis || token.kind == .leftBracket
     }
     return text
   }
@@ -131,7 +131,7 @@ struct CheckParser: Grammar {
       _ = http(address)
       return .damaged
     case .word, .code, .fence, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis,
-      .rightParenthesis,
+      .rightParenthesis, .leftBracket, .rightBracket, .percentage,
       .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual,
       .end:
       guard
@@ -184,7 +184,8 @@ struct CheckParser: Grammar {
     case .word:
       following.kind == .string && (checkWord(token) != nil || cursor.isWord("file", token))
     case .string, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis,
-      .rightParenthesis, .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater,
+      .rightParenthesis, .leftBracket, .rightBracket, .percentage, .comma, .colon, .assign, .equal,
+      .unequal, .less, .lessOrEqual, .greater,
       .greaterOrEqual, .end:
       false
     }

@@ -139,6 +139,11 @@ struct DeclarationParser: Grammar {
     }
     var hosts = HostsSyntax(
       keyword: keyword, name: name, selection: .damaged, documentation: documentation)
+    var attributes = FormOptions("optional", "single", "exported")
+    while optionParser.option(&attributes) != nil {}
+    hosts.isOptional = attributes.has("optional")
+    hosts.isSingle = attributes.has("single")
+    hosts.isExported = attributes.has("exported")
     switch optionParser.oneOf(["where", "is", "in"]) {
     case "where": hosts.selection = .condition(expressionParser.expression())
     case "is":

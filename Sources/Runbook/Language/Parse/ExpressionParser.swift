@@ -68,7 +68,8 @@ struct ExpressionParser: Grammar {
     case .word:
       if cursor.isWord("not") || cursor.isWord("true") || cursor.isWord("false") { return true }
       return isMisspeltConnective
-    case .code, .fence, .leftBrace, .rightBrace, .rightParenthesis, .comma, .colon, .assign,
+    case .code, .fence, .leftBrace, .rightBrace, .rightParenthesis, .leftBracket, .rightBracket,
+      .percentage, .comma, .colon, .assign,
       .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual, .end:
       return false
     }
@@ -197,7 +198,7 @@ struct ExpressionParser: Grammar {
     case .greaterOrEqual: .greaterOrEqual
     case .word: cursor.isWord("in", token) ? .isWordOf : nil
     case .string, .code, .fence, .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis,
-      .rightParenthesis, .comma, .colon, .end:
+      .rightParenthesis, .leftBracket, .rightBracket, .percentage, .comma, .colon, .end:
       nil
     }
   }

@@ -49,7 +49,8 @@ struct FormParser: Grammar {
           errors.recover(to: kind)
         }
       case .string, .code, .fence, .integer, .duration, .leftBrace, .leftParenthesis,
-        .rightParenthesis, .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual,
+        .rightParenthesis, .leftBracket, .rightBracket, .percentage, .comma, .colon, .assign,
+        .equal, .unequal, .less, .lessOrEqual,
         .greater, .greaterOrEqual:
         isDamaged = true
         let isBare = (current.kind == .code || current.kind == .fence) && kind == .step
@@ -127,7 +128,8 @@ struct FormParser: Grammar {
     case .parallel where form == .hosts: return "select the hosts before the `parallel` block"
     case .alternatives where form == .step: return "put the step in a phase of its own"
     case .step where form.isStatement: return "a step can't contain statements; close it first"
-    case .runbook, .part, .site, .phase, .rolling, .parallel, .alternatives, .step, .rollback,
+    case .runbook, .part, .site, .phase, .rolling, .forEach, .parallel, .alternatives, .step,
+      .rollback,
       .write, .upload:
       break
     }
@@ -137,7 +139,7 @@ struct FormParser: Grammar {
     case .inventory, .input, .report: return "it belongs at the top level of the runbook"
     case .secret, .hosts, .shell, .lock: return "it belongs at the top level of the file"
     case .notify: return "it belongs in site.runbook, or at the top level of the runbook"
-    case .step, .phase, .use, .parallel, .rolling, .first:
+    case .step, .phase, .use, .parallel, .rolling, .first, .for:
       return "statements belong in a runbook, a part, a phase or a block"
     case .on: return "it belongs in a runbook, a phase, a `rolling` block or a step"
     case .require, .unless, .run, .write, .stash, .upload, .download, .reboot, .reconnect, .confirm,

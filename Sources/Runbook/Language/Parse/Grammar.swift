@@ -24,6 +24,7 @@ extension Grammar {
   var codeParser: CodeParser { CodeParser(parser: parser) }
   var expressionParser: ExpressionParser { ExpressionParser(parser: parser) }
   var declarationParser: DeclarationParser { DeclarationParser(parser: parser) }
+  var loopParser: LoopParser { LoopParser(parser: parser) }
   var useParser: UseParser { UseParser(parser: parser) }
   var braceParser: BraceParser { BraceParser(parser: parser) }
   var blockParser: BlockParser { BlockParser(parser: parser) }

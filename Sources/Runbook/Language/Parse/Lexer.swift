@@ -71,6 +71,8 @@ struct Lexer {
     case UInt8(ascii: "}"): sign(.rightBrace, 1)
     case UInt8(ascii: "("): sign(.leftParenthesis, 1)
     case UInt8(ascii: ")"): sign(.rightParenthesis, 1)
+    case UInt8(ascii: "[") where peek(1) != UInt8(ascii: ":"): sign(.leftBracket, 1)
+    case UInt8(ascii: "]"): sign(.rightBracket, 1)
     case UInt8(ascii: ","): sign(.comma, 1)
     case UInt8(ascii: ":"): sign(.colon, 1)
     case UInt8(ascii: "="):
@@ -124,6 +126,10 @@ struct Lexer {
     offset += 1
     while isDigit(peek(0)) { offset += 1 }
     if peek(0) == UInt8(ascii: "."), isDigit(peek(1)) { return fraction(from: start) }
+    if peek(0) == UInt8(ascii: "%") {
+      offset += 1
+      return append(.percentage, SourceRange(start, offset))
+    }
     let unit = offset
     while offset < bytes.count, isWordPart(bytes[offset]), !isNoBreakSpace(at: offset) {
       offset += 1

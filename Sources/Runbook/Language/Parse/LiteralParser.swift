@@ -18,6 +18,7 @@ struct LiteralParser: Grammar {
       }
       return LiteralSyntax(
         value: .string(text), range: string.range, isDamaged: cursor.isDoubtful(token))
+    case .leftBracket: return loopParser.list()
     case .integer:
       advance()
       return LiteralSyntax(
@@ -30,6 +31,7 @@ struct LiteralParser: Grammar {
       defer { advance() }
       return LiteralSyntax(value: .bool(cursor.isWord("true")), range: token.range)
     case .word, .code, .fence, .leftBrace, .rightBrace, .leftParenthesis, .rightParenthesis,
+      .rightBracket, .percentage,
       .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual,
       .end:
       return nil
@@ -117,17 +119,17 @@ struct LiteralParser: Grammar {
     return .name(name)
   }
 
-  /// `string`, `int`, `bool` or `duration`.
+  /// `string`, `int`, `bool`, `duration` or `list`.
   func type(alsoAllowed: [String] = []) -> ValueType? {
     guard current.kind == .word else {
-      errors.expected("a type: string, int, bool or duration")
+      errors.expected("a type: string, int, bool, duration or list")
       return nil
     }
     let word = cursor.text(current)
     let range = current.range
     advance()
     if let type = ValueType(rawValue: word) { return type }
-    let names = ["string", "int", "bool", "duration"] + alsoAllowed
+    let names = ["string", "int", "bool", "duration", "list"] + alsoAllowed
     let nearest = Suggestion.nearest(to: word, among: names)
     errors.report(
       .unexpectedToken, "unknown type `\(word)`", range,

@@ -9,8 +9,8 @@ struct OptionParser: Grammar {
   func option(_ options: inout FormOptions) -> (name: String, range: SourceRange)? {
     let token = current
     guard token.kind == .word else { return nil }
-    // `on` and `as` are the only keywords that are also options. `as "USER"` is always a form.
-    if token.isFirstOnLine, let form = token.form, form != .on,
+    // `on`, `for` and `as` are the only keywords that are also options. `as "USER"` is always a form.
+    if token.isFirstOnLine, let form = token.form, form != .on, form != .for || cursor.beginsLoop,
       form != .as || next.kind == .string
     {
       return nil

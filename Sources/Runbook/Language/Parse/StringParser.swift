@@ -32,7 +32,8 @@ struct StringParser: Grammar {
       errors.lose(current)
       advance()
       return true
-    case .word, .leftBrace, .rightBrace, .leftParenthesis, .rightParenthesis, .comma, .colon,
+    case .word, .leftBrace, .rightBrace, .leftParenthesis, .rightParenthesis, .leftBracket,
+      .rightBracket, .percentage, .comma, .colon,
       .assign, .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual, .end:
       return false
     }

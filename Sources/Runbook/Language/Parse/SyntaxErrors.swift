@@ -131,7 +131,8 @@ final class SyntaxErrors {
     switch token.kind {
     case .word, .string, .code, .fence:
       for word in CodeWords(cursor.bytes[token.start..<token.end]) { lose(word: word) }
-    case .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis, .rightParenthesis, .comma,
+    case .integer, .duration, .leftBrace, .rightBrace, .leftParenthesis, .rightParenthesis,
+      .leftBracket, .rightBracket, .percentage, .comma,
       .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual, .end:
       break
     }

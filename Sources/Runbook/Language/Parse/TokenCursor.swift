@@ -67,8 +67,13 @@ final class TokenCursor {
 
   func peek(_ ahead: Int) -> Token { tokens[min(index + ahead, tokens.count - 1)] }
 
+  /// Whether a `for` here starts a loop, and is neither a name nor the option of a check.
+  var beginsLoop: Bool { currentForm == .for && isWord("in", peek(2)) }
+
   /// Whether a new form seems to begin here. A heuristic that is good enough for error recovery.
-  var beginsForm: Bool { current.isFirstOnLine && currentForm != nil }
+  var beginsForm: Bool {
+    current.isFirstOnLine && currentForm != nil && (currentForm != .for || beginsLoop)
+  }
 
   /// Whether the current word is a name, and not the next form after a forgotten name. Line breaks have no
   /// meaning, so if the word could be either, the next token decides.
@@ -87,6 +92,7 @@ final class TokenCursor {
     case .rollback:
       return ![.code, .fence].contains(next.kind) && (next.kind != .leftBrace || beforeBlock)
     case .parallel: return next.kind != .leftBrace || beforeBlock
+    case .for: return !beginsLoop
     case .first: return !isWord("of", next)
     case .on: return !isWord("failure", next)
     case .no: return !isWord("rollback", next)
@@ -128,6 +134,7 @@ final class TokenCursor {
     switch token.kind {
     case .word, .integer, .duration: "`\(text(token))`"
     case .string, .code, .fence, .leftBrace, .rightBrace, .leftParenthesis, .rightParenthesis,
+      .leftBracket, .rightBracket, .percentage,
       .comma, .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual,
       .end:
       token.kind.shown
@@ -143,7 +150,8 @@ final class TokenCursor {
     case .word:
       beginsForm && !isName()
         || (isWord("as") || isWord("when")) && next.kind == .word && !next.isFirstOnLine
-    case .string, .code, .fence, .integer, .duration, .leftParenthesis, .rightParenthesis, .comma,
+    case .string, .code, .fence, .integer, .duration, .leftParenthesis, .rightParenthesis,
+      .leftBracket, .rightBracket, .percentage, .comma,
       .colon, .assign, .equal, .unequal, .less, .lessOrEqual, .greater, .greaterOrEqual, .end:
       false
     }

@@ -73,6 +73,11 @@ struct UseParser: Grammar {
       return nil
     }
     advance()
+    if current.kind == .string, !cursor.isDoubtful(current) {
+      let string = stringParser.string()
+      let literal = string.literal.map { LiteralSyntax(value: .string($0), range: string.range) }
+      return .init(name: name, value: literal.map { .literal($0) } ?? .template(string))
+    }
     if let literal = literalParser.literal() { return .init(name: name, value: .literal(literal)) }
     return nameParser.reference("a value").map { .init(name: name, value: .name($0)) }
   }

@@ -11,7 +11,8 @@ final class DeclarationUsage {
     case .input(let input): inputs.insert(input)
     case .secret(let id): secrets.insert(id)
     case .group(let id): groups.insert(id)
-    case .literal, .output: break
+    case .joined(let pieces): pieces.forEach(mark)
+    case .literal, .output, .item: break
     }
   }
 

@@ -14,7 +14,9 @@ struct Declarer: FilePass {
       }
     }
     for hosts in scope.loaded.outline.found { declare(hosts) }
+    ExportedGroups(scope: scope).declareAll()
     outputDeclarer.declareOutputs()
+    for variable in scope.loaded.outline.loopVariables { declare(loopVariable: variable) }
   }
 
   private func symbol(
@@ -52,13 +54,16 @@ struct Declarer: FilePass {
   }
 
   private func declare(_ hosts: HostsSyntax) {
-    let id = scope.filePrefix + hosts.name.text
-    var group = Symbol.Group(id: id, isOneByName: false, foundIn: nil)
-    switch hosts.selection {
-    case .names(let names): group.isOneByName = names.count == 1
-    case .found(_, let output): group.foundIn = output
-    case .condition, .damaged: break
-    }
-    symbols.declare(hosts.name, symbol(.group(group), .group(id), "group", hosts.name))
+    let group = Symbol.Group(hosts, prefix: scope.filePrefix)
+    let symbol = symbol(.group(group), .group(group.id), "group", hosts.name)
+    symbols.declare(hosts.name, hosts.isExported ? symbol.with(mustBeUsed: false) : symbol)
+  }
+
+  /// Loops that follow each other may share a variable.
+  private func declare(loopVariable name: Name) {
+    let meaning = NameTable.Meaning.item(scope.filePrefix + name.text)
+    if symbols.values[name.text]?.meaning == meaning { return }
+    symbols.declare(
+      name, symbol(.value(.string), meaning, "loop variable", name).with(mustBeUsed: false))
   }
 }

@@ -34,6 +34,7 @@ extension FilePass {
   var shellLowering: ShellLowering { ShellLowering(scope: scope) }
   var valueLowering: ValueLowering { ValueLowering(scope: scope) }
   var typeChecker: TypeChecker { TypeChecker(scope: scope) }
+  var availabilityRules: AvailabilityRules { AvailabilityRules(scope: scope) }
   var stepRules: StepRules { StepRules(scope: scope) }
   var literalRules: LiteralRules { LiteralRules(scope: scope) }
   var pathRules: PathRules { PathRules(scope: scope) }

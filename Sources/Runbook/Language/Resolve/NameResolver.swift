@@ -17,6 +17,7 @@ struct NameResolver: FilePass {
       }
       return nil
     }
+    availabilityRules.check(text, at: name.range, isBeforeRun: context.place == .beforeRun)
     switch symbol.kind {
     case .secret:
       let note = Diagnostic.Note(text: "declared here", place: symbol.place)
@@ -142,6 +143,7 @@ struct NameResolver: FilePass {
         help: "a group is declared with `hosts`", notes: [note])
       return nil
     }
+    availabilityRules.check(name.text, at: name.range, isBeforeRun: !hasFound)
     if let output = group.foundIn {
       guard hasFound else {
         report(
@@ -209,6 +211,8 @@ struct NameResolver: FilePass {
     let why =
       switch reason {
       case .writtenLater: "`\(writer)`, which writes it, comes later"
+      case .emptyList: "`\(writer)` is in a `for` loop, whose list may be empty"
+      case .emptyGroup: "`\(writer)` is skipped if its optional group is empty"
       case .ownStep: "a step can't read its own output"
       case .condition:
         "`\(writer)` or an enclosing block may be skipped by `when`, `where` or `unless`"

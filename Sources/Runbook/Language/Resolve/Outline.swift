@@ -20,6 +20,7 @@ struct Outline: Sendable {
   var writers: [Writer] = []
   var uses: [Use] = []
   var found: [HostsSyntax] = []
+  var loopVariables: [Name] = []
   /// The `after` edges of each `parallel` block, keyed by the block's offset.
   var edges: [Int: [[Int]]] = [:]
 }
@@ -40,6 +41,10 @@ struct Chain: Sendable {
     var child: Int
     /// Whether it may be skipped even if everything before it succeeded.
     var isConditional: Bool
+    /// The group of a step or `rolling`, which is skipped if that group is optional and empty.
+    var group: String?
+    var mayLackHosts: Bool = false
+    var isForLoop: Bool = false
   }
   var links: [Link] = []
 
@@ -53,7 +58,7 @@ struct Chain: Sendable {
 /// Why an output may have no value where it is read.
 enum MissingReason {
   case writtenLater, ownStep, condition, otherAlternative, notEveryAlternative, parallel
-  case continues, foreignShell
+  case continues, foreignShell, emptyList, emptyGroup
 }
 
 extension Outline {
@@ -115,6 +120,8 @@ extension Outline {
   private func reasonLeftOut(_ writers: [Chain], at depth: Int) -> MissingReason? {
     guard let link = writers.first?.links[depth] else { return .condition }
     if link.isConditional { return .condition }
+    if link.isForLoop { return .emptyList }
+    if link.mayLackHosts { return .emptyGroup }
     switch link.kind {
     case .step: return nil
     case .sequence, .parallel: return reasonLeftOut(writers, at: depth + 1)

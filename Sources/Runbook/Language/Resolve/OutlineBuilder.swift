@@ -73,8 +73,16 @@ struct OutlineBuilder {
       let link = Chain.Link(
         node: rolling.keyword.start,
         kind: .sequence(continues: rolling.body.onFailure == .continue), child: 0,
-        isConditional: false)
+        isConditional: false, group: rolling.group.text)
       sequence(rolling.body.statements, chain: chain.adding(link), path: path, names: &names)
+    case .forEach(let loop):
+      let loop = loop.value
+      checkEmpty(loop.body, "this `for` loop", loop.keyword)
+      outline.loopVariables.append(loop.variable)
+      let link = Chain.Link(
+        node: loop.keyword.start, kind: .sequence(continues: loop.body.onFailure == .continue),
+        child: 0, isConditional: false, isForLoop: true)
+      sequence(loop.body.statements, chain: chain.adding(link), path: path, names: &names)
     case .firstOf(let shared, let keyword):
       let block = shared.value
       checkAlternatives(block, keyword)
@@ -103,7 +111,7 @@ struct OutlineBuilder {
         step.when != nil || step.condition != nil || !step.unless.isEmpty && output.source == nil
       let link = Chain.Link(
         node: step.keyword.start, kind: .step(continues: step.onFailure == .continue), child: 0,
-        isConditional: isSkipped)
+        isConditional: isSkipped, group: step.group?.text)
       outline.writers.append(
         .init(
           output: output, path: path + step.name.text, group: step.group,

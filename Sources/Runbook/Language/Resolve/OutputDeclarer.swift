@@ -49,12 +49,28 @@ struct OutputDeclarer: FilePass {
     }
   }
 
-  private func ownWriter(_ writer: Outline.Writer) -> Writer {
-    let group = writer.group.flatMap { name -> Symbol.Group? in
-      if case .group(let group)? = symbols.values[name.text]?.kind { group } else { nil }
+  private func ownGroup(_ name: String) -> Symbol.Group? {
+    if case .group(let group)? = symbols.values[name]?.kind { group } else { nil }
+  }
+
+  /// Marks where an empty optional group would skip the writer. A per-host output just has fewer hosts then.
+  private func marked(
+    _ chain: Chain, writtenOn hosts: Symbol.Group?, _ lookUp: (String) -> Symbol.Group?
+  ) -> Chain {
+    guard hosts?.isOneByName ?? true else { return chain }
+    var marked = chain
+    for (depth, link) in chain.links.enumerated()
+    where link.group.flatMap(lookUp)?.isOptional ?? false {
+      marked.links[depth].mayLackHosts = true
     }
+    return marked
+  }
+
+  private func ownWriter(_ writer: Outline.Writer) -> Writer {
+    let group = writer.group.flatMap { ownGroup($0.text) }
     return make(
-      writer, in: scope.file, path: position.prefix + writer.path, chain: writer.chain,
+      writer, in: scope.file, path: position.prefix + writer.path,
+      chain: marked(writer.chain, writtenOn: group, ownGroup),
       group: group?.id, isByHost: writer.group != nil && !(group?.isOneByName ?? true))
   }
 
@@ -82,8 +98,8 @@ struct OutputDeclarer: FilePass {
     let alias = (use.syntax.alias ?? use.syntax.part).text
     return part.outline.writers.map { writer in
       let group = writer.group.flatMap { usedGroup($0.text, in: part, use) }
-      var chain = use.chain
-      chain.links += writer.chain.links
+      var chain = marked(use.chain, writtenOn: group, ownGroup)
+      chain.links += marked(writer.chain, writtenOn: group) { usedGroup($0, in: part, use) }.links
       return make(
         writer, in: part.file, path: position.prefix + use.path + "/" + writer.path, chain: chain,
         group: group?.id, isByHost: writer.group != nil && !(group?.isOneByName ?? true),
@@ -102,14 +118,13 @@ struct OutputDeclarer: FilePass {
       else { return nil }
       return group
     }
-    for declaration in part.tree.body.declarations {
-      guard case .hosts(let hosts) = declaration, hosts.name.text == name else { continue }
-      var isOne = false
-      if case .names(let names) = hosts.selection { isOne = names.count == 1 }
-      return .init(id: position.prefix + use.path + "/" + name, isOneByName: isOne, foundIn: nil)
+    let prefix = position.prefix + use.path + "/"
+    if let hosts = part.groups.first(where: { $0.name.text == name }) {
+      return Symbol.Group(hosts, prefix: prefix)
     }
-    if part.outline.found.contains(where: { $0.name.text == name }) {
-      return .init(id: position.prefix + use.path + "/" + name, isOneByName: false, foundIn: nil)
+    let exports = ExportedGroups(scope: scope).exports(to: part, prefix: prefix)
+    if case .group(let group)? = exports.first(where: { $0.name.text == name })?.symbol.kind {
+      return group
     }
     guard case .group(let group)? = scope.site?.symbols.values[name]?.kind else { return nil }
     return group

@@ -2,6 +2,9 @@
 struct PartExpander: FilePass {
   let scope: FileScope
 
+  /// Nested parts can double an interpolated argument at each level.
+  private static let pieceLimit: Int = 1000
+
   func lower(_ use: UseSyntax) -> Scope? {
     let when = use.when.flatMap { typeChecker.condition($0, .init(place: .statement)) }
     guard let part = part(of: use) else { return nil }
@@ -115,6 +118,20 @@ struct PartExpander: FilePass {
       return Symbol(
         kind: .value(found), meaning: .literal(literal.value), what: "parameter", place: place,
         mustBeUsed: true)
+    case .template(let string):
+      let pieces = string.pieces.flatMap { meaning(of: $0)?.pieces ?? [] }
+      guard parameter.kind == .value(.string) else {
+        return reportKind(ValueType.string.noun, string.range, parameter, place)
+      }
+      guard pieces.count <= Self.pieceLimit else {
+        report(
+          .tooLarge, "this argument expands to more than \(Self.pieceLimit) pieces", string.range,
+          help: "build the text in a step's code")
+        return nil
+      }
+      return Symbol(
+        kind: .value(.string), meaning: .joined(pieces), what: "parameter", place: place,
+        mustBeUsed: true)
     case .name(let name):
       guard let given = symbols.use(name.text) else {
         if !symbols.isDoubtful(name.text) {
@@ -129,13 +146,33 @@ struct PartExpander: FilePass {
     }
   }
 
+  private func meaning(of piece: StringSyntax.Piece) -> NameTable.Meaning? {
+    switch piece.content {
+    case .text(let text): return .literal(.string(text))
+    case .name(let text):
+      guard
+        nameResolver.check(name: Name(text: text, range: piece.range), .init(place: .step)) != nil
+      else { return nil }
+      switch symbols.values[text]?.kind {
+      case .value?, .output?, .group?: return symbols.values[text]?.meaning
+      case .addresses?, .byHost?, .secret?, nil:
+        report(
+          .badArgument, "`$\(text)` can't be part of an argument", piece.range,
+          help: "read it in the part itself")
+        return nil
+      }
+    }
+  }
+
   private func symbol(
     _ given: Symbol, _ name: Name, for parameter: ParameterSyntax, _ place: Place
   ) -> Symbol? {
     var kind = given.kind
     let fits: Bool
     switch (given.kind, parameter.kind) {
-    case (.value(let type), .value(let wanted)): fits = type == wanted || given.isUntyped
+    case (.value(let type), .value(let wanted)):
+      fits = type == wanted || given.isUntyped
+      availabilityRules.check(name.text, at: name.range)
     case (.output(let output), .value(let wanted)):
       fits = output.reference.type == wanted || given.isUntyped
       nameResolver.read(name.text, output, at: name.range, group: nil, isList: true)
@@ -143,8 +180,10 @@ struct PartExpander: FilePass {
       checked.chains = []
       kind = .output(checked)
     case (.secret, .secret): fits = true
-    case (.group, .hosts):
+    case (.group(var group), .hosts):
       fits = nameResolver.group(name) != nil
+      group.exportedAt?.removeAll()
+      kind = .group(group)
     case (.value, .hosts), (.value, .secret), (.output, .hosts), (.output, .secret),
       (.secret, .value), (.secret, .hosts), (.group, .value), (.group, .secret),
       (.addresses, _), (.byHost, _):

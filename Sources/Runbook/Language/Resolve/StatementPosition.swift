@@ -5,6 +5,8 @@ final class StatementPosition {
   private(set) var prefix: String
   /// The `as "USER"` of the innermost block that has one. It applies to the block's steps on hosts.
   private(set) var user: Template?
+  /// The loops of this file around the statement.
+  private(set) var loops: [Loop.Source] = []
 
   init(atStartOf body: BlockSyntax, prefix: String, user: Template?) {
     self.prefix = prefix
@@ -23,6 +25,21 @@ final class StatementPosition {
   func move(to child: Int) { chain.links[chain.links.count - 1].child = child }
 
   func setUser(_ user: Template?) { self.user = user }
+
+  /// Runs `body` inside a loop.
+  func within<Result>(
+    _ keyword: SourceRange, loop: Loop.Source, continues: Bool, _ body: () -> Result
+  ) -> Result {
+    loops.append(loop)
+    defer { loops.removeLast() }
+    return within(keyword, .sequence(continues: continues), body)
+  }
+
+  func isInLoop(over variable: String) -> Bool {
+    loops.contains {
+      if case .items(let source) = $0 { source.variable == variable } else { false }
+    }
+  }
 
   /// Runs `body` inside a block.
   func within<Result>(

@@ -2,7 +2,7 @@
 /// read of its name.
 final class Symbol: Sendable {
   enum Kind: Sendable {
-    /// An input, or a parameter that stands for a value known before the run.
+    /// An input, a loop variable, or a parameter that stands for a value other than an output.
     case value(ValueType)
     case secret
     case group(Group)
@@ -14,10 +14,14 @@ final class Symbol: Sendable {
   }
   struct Group: Sendable {
     var id: GroupID
-    /// Declared as `is "one name"`: outputs of its steps are one value.
+    /// Declared `single` or as `is "one name"`: outputs of its steps are one value.
     var isOneByName: Bool
     /// For a `from output` group: the output that lists its hosts at run time.
     var foundIn: Name?
+    var isOptional: Bool = false
+    /// For a `from output` group that a part exports: the position of its `use`. Empty for a parameter,
+    /// whose argument has been checked.
+    var exportedAt: [Chain]?
   }
   struct Output: Sendable {
     var reference: OutputReference

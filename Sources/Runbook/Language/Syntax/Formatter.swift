@@ -169,12 +169,12 @@ package struct Formatter {
       return layout[index - 1].contains(.blockOpen) ? " " : "  "
     }
     switch tokens[index].kind {
-    case .comma, .colon, .rightParenthesis: return ""
+    case .comma, .colon, .rightParenthesis, .rightBracket: return ""
     case .leftParenthesis where layout[index].contains(.call): return ""
     case .word, .string, .code, .fence, .integer, .duration, .leftBrace, .rightBrace,
       .leftParenthesis, .assign, .equal, .unequal, .less, .lessOrEqual, .greater,
-      .greaterOrEqual, .end:
-      return tokens[index - 1].kind == .leftParenthesis ? "" : " "
+      .greaterOrEqual, .leftBracket, .percentage, .end:
+      return [.leftParenthesis, .leftBracket].contains(tokens[index - 1].kind) ? "" : " "
     }
   }
 

@@ -2,7 +2,7 @@
 /// the lexer looks up every word, and the parser tests the result often.
 enum Keyword: UInt8, CaseIterable, Sendable {
   case inventory, input, secret, hosts, shell, lock, report, notify
-  case step, phase, use, parallel, rolling, first
+  case step, phase, use, parallel, rolling, first, `for`
   case on
   case require, unless, run, write, stash, upload, confirm, check, rollback, no, output, keep, retry
   case timeout
@@ -32,6 +32,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
     case .parallel: "parallel"
     case .rolling: "rolling"
     case .first: "first"
+    case .for: "for"
     case .on: "on"
     case .require: "require"
     case .unless: "unless"
@@ -136,9 +137,12 @@ struct KeywordSet: Sendable {
 
 /// The kind of a block, which decides the forms allowed in it.
 enum BlockKind: Int, CaseIterable, Sendable {
-  case runbook, part, site, phase, rolling, parallel, alternatives, step, rollback, write, upload
+  case runbook, part, site, phase, rolling, forEach, parallel, alternatives, step, rollback, write,
+    upload
 
-  private static let statements: [Keyword] = [.step, .phase, .use, .parallel, .rolling, .first]
+  private static let statements: [Keyword] = [
+    .step, .phase, .use, .parallel, .rolling, .first, .for,
+  ]
   private static let ofRunbook: [Keyword] =
     [.inventory, .input, .secret, .hosts, .shell, .lock, .report, .notify, .on, .as]
     + statements
@@ -163,7 +167,7 @@ enum BlockKind: Int, CaseIterable, Sendable {
     case .part: Self.ofPart
     case .site: Self.ofSite
     case .phase: Self.ofPhase
-    case .rolling: Self.ofSequence
+    case .rolling, .forEach: Self.ofSequence
     case .parallel: Self.statements
     case .alternatives: Self.ofAlternatives
     case .step: Self.ofStep
@@ -185,6 +189,7 @@ enum BlockKind: Int, CaseIterable, Sendable {
     case .site: "the site file"
     case .phase: "a phase"
     case .rolling: "a `rolling` block"
+    case .forEach: "a `for` loop"
     case .parallel: "a `parallel` block"
     case .alternatives: "a `first of` block"
     case .step: "a step"

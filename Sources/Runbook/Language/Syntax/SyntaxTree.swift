@@ -216,6 +216,9 @@ struct HostsSyntax: Sendable {
   var name: Name
   var selection: Selection
   var documentation: String
+  var isOptional: Bool = false
+  var isSingle: Bool = false
+  var isExported: Bool = false
 }
 
 struct LockSyntax: Sendable {
@@ -252,6 +255,7 @@ enum StatementSyntax {
   case use(Shared<UseSyntax>)
   case parallel(Shared<BlockSyntax>, keyword: SourceRange)
   case rolling(Shared<RollingSyntax>)
+  case forEach(Shared<ForEachSyntax>)
   case firstOf(Shared<BlockSyntax>, keyword: SourceRange)
   /// `hosts … in … from output`.
   case found(Shared<HostsSyntax>)
@@ -263,6 +267,7 @@ enum StatementSyntax {
     case .use(let use): use.value.keyword
     case .parallel(_, let keyword), .firstOf(_, let keyword): keyword
     case .rolling(let rolling): rolling.value.keyword
+    case .forEach(let loop): loop.value.keyword
     case .found(let hosts): hosts.value.keyword
     }
   }
@@ -273,7 +278,7 @@ enum StatementSyntax {
     case .step(let step): step.name
     case .phase(let phase): phase.value.name
     case .use(let use): use.value.alias ?? use.value.part
-    case .parallel, .rolling, .firstOf, .found: nil
+    case .parallel, .rolling, .forEach, .firstOf, .found: nil
     }
   }
 }
@@ -291,6 +296,7 @@ struct UseSyntax: Sendable {
   struct Argument: Sendable {
     enum Value: Sendable {
       case literal(LiteralSyntax)
+      case template(StringSyntax)
       case name(Name)
     }
     var name: Name
@@ -304,13 +310,6 @@ struct UseSyntax: Sendable {
   var documentation: String
   /// Whether its arguments could not all be understood.
   var isDamaged = false
-}
-
-struct RollingSyntax {
-  var keyword: SourceRange
-  var group: Name
-  var size: AmountSyntax
-  var body = BlockSyntax()
 }
 
 /// A class, since it is large. The parser fills it in, and nothing changes it afterwards.

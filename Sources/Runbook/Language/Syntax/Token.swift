@@ -1,7 +1,8 @@
 /// A word, literal or punctuation mark, stored as its range in the file.
 struct Token: Hashable, Sendable {
   enum Kind: UInt8, Sendable {
-    case word, string, code, fence, integer, duration
+    case word, string, code, fence, integer, duration, percentage
+    case leftBracket, rightBracket
     case leftBrace, rightBrace, leftParenthesis, rightParenthesis, comma, colon
     case assign, equal, unequal, less, lessOrEqual, greater, greaterOrEqual
     case end
@@ -52,6 +53,9 @@ extension Token.Kind {
     case .code, .fence: "code"
     case .integer: "a number"
     case .duration: "a duration"
+    case .percentage: "a percentage"
+    case .leftBracket: "`[`"
+    case .rightBracket: "`]`"
     case .leftBrace: "`{`"
     case .rightBrace: "`}`"
     case .leftParenthesis: "`(`"

@@ -55,7 +55,10 @@ package struct PlanGraph: Sendable {
       switch loop.source {
       case .batches(let group, let size):
         box.title = "rolling " + name(of: group)
-        box.detail = "by " + amount(size)
+        box.detail = "by " + size.text
+      case .items(let source):
+        box.title = "for " + source.name
+        box.detail = "in " + Printable.head(of: source.list.text, width: 60)
       }
     case .firstOf:
       box.title = "first of"
@@ -87,13 +90,6 @@ package struct PlanGraph: Sendable {
   }
 
   private func name(of group: GroupID) -> String { plan.group(group)?.name ?? group }
-
-  private func amount(_ amount: Amount) -> String {
-    switch amount {
-    case .literal(let number): String(number)
-    case .name(let name): name
-    }
-  }
 
   /// Steps that a node begins and ends with.
   private struct Ends {

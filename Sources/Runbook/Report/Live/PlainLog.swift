@@ -230,7 +230,8 @@ package struct PlainLog: Sendable {
         "\(id.step)\(self.state.place([id])) is in doubt: \(FailureWords.of(doubt, host: id.host))")
     case .rechecked(let id, let end, _):
       guard end.verdict != .complete else { return nil }
-      state(.failed, "\(id.step)\(self.state.place([id])) completed, but its check no longer passes")
+      state(
+        .failed, "\(id.step)\(self.state.place([id])) completed, but its check no longer passes")
     case .compared(let id, _, _):
       guard self.state.tasks[id]?.undo == .inDoubt(.changed) else { return nil }
       state(
@@ -261,7 +262,7 @@ package struct PlainLog: Sendable {
     case .ownerLeft, .runEnded, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused,
       .scopeEntered,
-      .groupResolved, .batchesFixed, .fileFixed, .secretsSealed, .outputReceived,
+      .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,
       .probeAnswered, .polled, .outputSet, .outputHeld, .outputLost, .outputUnreadable,
       .conditionReopened:
       return nil

@@ -183,6 +183,7 @@ extension PlanIndex {
     case .loop(let loop):
       switch loop.source {
       case .batches(let group, _): return "rolling " + group
+      case .items(let source): return "for " + source.name
       }
     case .firstOf: return "first of"
     }
@@ -201,9 +202,9 @@ extension RunState {
   /// Where tasks of one step ran: ` on db-1`. A local step runs once per enclosing batch, and then the
   /// batch's hosts are named: ` for db-1`.
   func place(_ ids: [TaskID]) -> String {
-    let text = Words.place(ids.map(\.host))
-    guard text.isEmpty, let names = batchNames(ids) else { return text }
-    return " for " + names
+    let text = Words.place(ids.map(\.host).withoutRepeats)
+    guard text.isEmpty, let names = batchNames(ids) else { return itemSuffix(ids) + text }
+    return itemSuffix(ids) + " for " + names
   }
 
   /// Describes tasks, grouping consecutive ones of the same step: `install on db-1 and db-2`.
@@ -221,12 +222,13 @@ extension RunState {
 
   /// The name of a task's host in a list of them.
   package func hostName(_ id: TaskID) -> String {
-    id.host ?? batchNames([id]).map { "for " + $0 } ?? Words.host(nil)
+    let name = id.host ?? batchNames([id]).map { "for " + $0 } ?? Words.host(nil)
+    return name + itemSuffix([id])
   }
 
   /// The hosts of the innermost batches; nil outside of any.
   private func batchNames(_ ids: [TaskID]) -> String? {
-    let names = ids.flatMap { batchHosts(of: $0) ?? [] }
+    let names = ids.flatMap { batchHosts(of: $0) ?? [] }.withoutRepeats
     return names.isEmpty ? nil : Words.list(names, most: 4)
   }
 }

@@ -37,7 +37,8 @@ package struct ForecastText {
       if instance != step {
         var line = Line("  ")
         line.append(instance.path, .strong)
-        if !instance.batch.isEmpty {
+        if !group[0].items.isEmpty { line.append(" " + ItemText.label(group[0].items)) }
+        if instance.batch.count > group[0].items.count {
           line.append(" · batch " + instance.batch.map(String.init).joined(separator: "."))
         }
         if let title = index.step(instance.path)?.title { line.append("  " + title, .quiet) }

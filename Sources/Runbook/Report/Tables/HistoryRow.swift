@@ -14,6 +14,8 @@ package struct HistoryRow: Hashable, Sendable {
   package var step: StepPath?
   package var host: String?
   package var batch: [Int] = []
+  /// The items of the enclosing `for` loops, outermost first.
+  package var items: [String] = []
   package var state: ShownState?
   /// Milliseconds.
   package var duration: Int?
@@ -48,6 +50,7 @@ package struct HistoryRows {
   package private(set) var rows: [HistoryRow] = []
   private var flights: [TaskID: Flight] = [:]
   private var keys: [AttemptKey: TaskID] = [:]
+  private var loops: JournaledItems = .init()
 
   private let words: ReportWords
 
@@ -69,6 +72,7 @@ package struct HistoryRows {
 
   package mutating func take(_ fact: Fact) {
     let time = fact.time
+    loops.take(fact.event)
     switch fact.event {
     case .runStarted(let run):
       add(
@@ -171,7 +175,8 @@ package struct HistoryRows {
           "its locks could not be released: \(problem)",
           "ses verrous n'ont pas pu être rendus : \(problem)"))
     case .locksTaken, .hostLocked, .hostLockRefused, .hostGreeted, .scopeEntered, .stepStarted,
-      .groupResolved, .batchesFixed, .fileFixed, .outputReceived, .outputSet, .outputHeld,
+      .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .outputReceived, .outputSet,
+      .outputHeld,
       .outputLost, .outputUnreadable, .secretsSealed, .conditionReopened:
       break
     }
@@ -195,6 +200,7 @@ package struct HistoryRows {
     var row = HistoryRow(time, .event, note: note)
     row.step = instance.path.isEmpty ? nil : instance.path
     row.batch = instance.batch
+    row.items = loops.items(of: instance.path, batch: instance.batch)
     row.state = state
     rows.append(row)
   }
@@ -206,6 +212,7 @@ package struct HistoryRows {
     var row = HistoryRow(time, kind, note: note, by: by)
     row.comment = comment
     (row.step, row.host, row.batch) = (id.step, id.host, id.batch)
+    row.items = loops.items(of: id.step, batch: id.batch)
     rows.append(row)
   }
 
@@ -239,7 +246,8 @@ package struct HistoryRows {
       words("was in doubt; its check passes", "était en doute ; sa vérification est remplie")
     case .accepted(let by):
       words(
-        "was in doubt; accepted as done by \(by)", "était en doute ; considéré comme fait par \(by)")
+        "was in doubt; accepted as done by \(by)", "était en doute ; considéré comme fait par \(by)"
+      )
     case .satisfied: words("already satisfied", "déjà le cas")
     case .failed(let failure): why(failure, id)
     }
@@ -274,6 +282,7 @@ package struct HistoryRows {
   ) -> HistoryRow {
     var row = HistoryRow(time, flight?.attempt.purpose == .rollback ? .rollback : .attempt)
     (row.step, row.host, row.batch, row.state) = (id.step, id.host, id.batch, state)
+    row.items = loops.items(of: id.step, batch: id.batch)
     row.note = note
     if let flight {
       for (reason, length) in flight.skipped.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {

@@ -25,7 +25,8 @@ package enum HistoryTable {
     if let by = row.by { note.append((row.note.isEmpty ? "by " : ", by ") + by, .strong) }
     if let comment = row.comment { note.append(": " + Printable.text(comment)) }
     let batch = row.batch.isEmpty ? "" : "#" + row.batch.map(String.init).joined(separator: ".")
-    let step = Line((row.step ?? "") + batch)
+    let items = row.items.isEmpty ? "" : " " + ItemText.label(row.items)
+    let step = Line((row.step ?? "") + batch + items)
     // Decisions and run events have no state, so their note starts in the first free column.
     if row.state == nil, row.duration == nil, row.attempt == nil, row.status == nil {
       let place = row.host.map { [step, Line($0)] } ?? (row.step == nil ? [] : [step])
@@ -47,7 +48,7 @@ package enum HistoryTable {
         ("durationMilliseconds", row.duration), ("attempt", row.attempt),
         ("exitStatus", row.status),
         ("note", row.note.isEmpty ? nil : row.note), ("by", row.by),
-        ("comment", row.comment))
+        ("comment", row.comment), ("items", row.items.unlessEmpty))
     }
   }
 }

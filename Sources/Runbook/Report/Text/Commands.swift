@@ -101,6 +101,7 @@ package struct Commands: Hashable, Sendable {
 extension Value {
   /// The value as it is written after `--input`: a duration has its unit.
   package var inputText: String {
+    if case .list(let items) = self { return ListText.input(for: items) }
     if case .duration(let milliseconds) = self { return DurationText.written(milliseconds) }
     return environmentText
   }

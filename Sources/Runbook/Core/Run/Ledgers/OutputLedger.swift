@@ -29,11 +29,12 @@ struct OutputLedger: Sendable {
 }
 
 extension RunState {
-  /// The slot for the value that a task writes to an output: per host, or else per batch.
+  /// The slot for the value that a task writes to an output: per host and item, or else per batch.
   package func slot(of output: String, by id: TaskID) -> OutputSlot {
     let isByHost = index.step(id.step)?.outputs.first { $0.name == output }?.isByHost ?? false
     return OutputSlot(
-      step: id.step, name: output, host: isByHost ? id.host : nil, batch: isByHost ? [] : id.batch)
+      step: id.step, name: output, host: isByHost ? id.host : nil,
+      batch: isByHost ? itemBatch(of: id.instance) : id.batch)
   }
 
   /// The slots of the secret outputs that the task's code mentions.

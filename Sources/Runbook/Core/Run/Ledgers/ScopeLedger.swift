@@ -25,6 +25,8 @@ struct ScopeLedger: Sendable {
       foundGroups[Instance(group, batch: batch)] = members
     case .batchesFixed(let block, let batches):
       iterations[block] = batches.map { Iteration(hosts: $0) }
+    case .itemsFixed(let block, let items, _):
+      iterations[block] = items.map { Iteration(item: $0) }
     case .fileFixed(let step, let path, let digest):
       files[FileSlot(step: step, path: path)] = digest
     case .rollbackStarted(let scope):

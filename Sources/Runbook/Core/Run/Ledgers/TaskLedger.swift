@@ -6,6 +6,14 @@ struct TaskLedger: Sendable {
   /// A superset of the tasks in doubt, which saves scanning all tasks.
   private var perhapsInDoubt: Set<TaskID> = []
   private var ends: Int = 0
+  /// The tasks without an outcome.
+  private(set) var unfinished: Set<TaskID> = []
+  /// The tasks under each prefix of their batch, so that one iteration is found without scanning all.
+  private var byBatch: [[Int]: [TaskID]] = [:]
+
+  func tasks(inBatch batch: [Int]) -> [TaskID] {
+    batch.isEmpty ? Array(tasks.keys) : byBatch[batch] ?? []
+  }
 
   /// Tasks whose outcome waits for a person.
   var doubts: [(task: TaskID, doubt: Doubt)] {
@@ -17,13 +25,19 @@ struct TaskLedger: Sendable {
   mutating func add(_ step: Instance, hosts: [String?]) {
     for host in hosts {
       let id = TaskID(step.path, host: host, batch: step.batch)
-      if tasks[id] == nil { tasks[id] = TaskState(id) }
+      update(id) { _ in }
     }
   }
 
   mutating func update(_ id: TaskID, _ change: (inout TaskState) -> Void) {
+    if !id.batch.isEmpty, tasks[id] == nil {
+      for depth in id.batch.indices { byBatch[Array(id.batch[...depth]), default: []].append(id) }
+    }
+    var hasEnded = false
+    defer { if hasEnded { unfinished.remove(id) } else { unfinished.insert(id) } }
     func isInDoubt(_ task: inout TaskState) -> Bool {
       change(&task)
+      hasEnded = task.outcome != nil
       return task.doubt != nil
     }
     if isInDoubt(&tasks[id, default: TaskState(id)]) {
@@ -99,6 +113,8 @@ struct TaskLedger: Sendable {
       renamed[task.id] = task
     }
     tasks = renamed
+    unfinished = Set(unfinished.map { new($0) })
+    byBatch = byBatch.mapValues { $0.map { new($0) } }
     perhapsInDoubt = Set(perhapsInDoubt.map { new($0) })
     previouslyExcluded = Set(previouslyExcluded.map { new($0) })
   }
