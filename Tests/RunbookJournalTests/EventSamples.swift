@@ -55,6 +55,11 @@ enum EventSamples {
     case .doubtSettled: "doubtSettled"
     case .taskReopened: "taskReopened"
     case .conditionReopened: "conditionReopened"
+    case .answered: "answered"
+    case .rediscovered: "rediscovered"
+    case .rollbackHalted: "rollbackHalted"
+    case .scopeReopened: "scopeReopened"
+    case .noReturnOverridden: "noReturnOverridden"
     case .driftIgnored: "driftIgnored"
     case .adopted: "adopted"
     case .locksTaken: "locksTaken"
@@ -65,7 +70,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 48
+  static let caseCount = 53
 
   private static let runs: [Event] =
     [
@@ -204,6 +209,10 @@ enum EventSamples {
     .doubtSettled(task, .accept, by: .person("root")),
     .doubtSettled(task, .rerun, by: .person("root")),
     .taskReopened(task, by: "root"), .conditionReopened(instance), .driftIgnored(by: "root"),
+    .answered(local, name: "n", value: .int(3), by: "root"),
+    .rediscovered(task, name: "leader", value: .string("db-2")),
+    .rollbackHalted(instance, at: "upgrade"), .scopeReopened(instance),
+    .noReturnOverridden(by: "root"), .noReturnOverridden(by: "root", file: "/var/tmp/undo"),
     .adopted(
       Adoption(
         plan: sampleSource("7f3c").plan, binding: sampleSource("7f3c").binding,

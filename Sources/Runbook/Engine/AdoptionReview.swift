@@ -26,6 +26,7 @@ package struct AdoptionReview: Sendable {
     _ state: RunState, plan: Plan, binding: Binding, sources: [String: String],
     inventory: String? = nil, rerun: [TaskName], accepted: [TaskName], by person: String
   ) {
+    let state = state.assuming(state.scopesToReopen.map(Event.scopeReopened))
     self.state = state
     self.rerun = rerun
     self.accepted = accepted
@@ -44,6 +45,27 @@ package struct AdoptionReview: Sendable {
     checkLocks()
     checkRollbacks()
     checkBatches()
+    checkPointsOfNoReturn()
+  }
+
+  /// An edit must not expose to a rollback what a crossed point of no return protects.
+  private mutating func checkPointsOfNoReturn() {
+    let barrier = state.barrier()
+    if barrier.isEmpty { return }
+    let edited = state.assuming([.adopted(adoption)])
+    let (kept, names) = (edited.barrier(), adoption.renamed)
+    func renamed(_ place: Instance) -> Instance {
+      Instance(names[place.path] ?? place.path, batch: place.batch)
+    }
+    let changes = state.tasks.values.filter { $0.isTouched || $0.outcome != nil }.map(\.id.instance)
+    for point in barrier {
+      let isExposed = changes.contains {
+        !state.index.follows($0, point) && edited.index.follows(renamed($0), renamed(point))
+      }
+      if isExposed || !kept.contains(renamed(point)) {
+        problems.append(.pointOfNoReturn(point.path))
+      }
+    }
   }
 
   /// Decides what becomes of the tasks of a step that is changed or gone.
@@ -195,6 +217,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case rolledBack(StepPath)
   /// A `rolling` block that has started was changed or moved.
   case rolling(String)
+  /// A crossed point of no return was removed, or an earlier step was moved after it.
+  case pointOfNoReturn(StepPath)
   /// The `for` loop with this variable has started, and was changed or moved.
   case loop(String)
   /// An accepted task has no value for an output of the edited step.

@@ -57,7 +57,9 @@ package struct ExchangeBuilder {
     } else if case .polling(_, .accepted) = task.phase {
       items = outputs(id, step)
     } else if onlyLasting {
-      items = probes(.check, step.checks, id, step) { $0.isLasting }
+      items =
+        probes(.check, step.checks, id, step) { $0.isLasting }
+        + outputs(id, step) { $0.isLasting == true }
     } else {
       items = probes(.check, step.checks, id, step) + outputs(id, step)
     }
@@ -153,6 +155,10 @@ package struct ExchangeBuilder {
     _ key: String, _ items: [Exchange.Item], _ id: TaskID, _ step: Step, attempt: Int,
     isUndoing: Bool = false
   ) -> Exchange {
+    if let past = state.asSeen(by: id) {
+      return Self(past, vault).exchange(
+        key, items, id, step, attempt: attempt, isUndoing: isUndoing)
+    }
     var environment = state.environmentValues(
       for: id, environment: step.environment, attempt: attempt)
     for (name, value) in targets(id, step, isUndoing: isUndoing) { environment[name] = value }
@@ -173,7 +179,7 @@ package struct ExchangeBuilder {
     case (_, .code(let code, _)) where step.isApply ?? false:
       own = ActionScript.apply(script(code, id, step))
     case (.rollback, .code(let code, _)): own = script(code, id, step)
-    case (.rollback, .notNeeded), (.rollback, .refused): own = nil
+    case (.rollback, .notNeeded), (.rollback, .refused), (.rollback, .noReturn): own = nil
     case (.forward, _), (.rollback, .byAction): own = actionScript(id, step, purpose)
     }
     return own.map {
@@ -216,12 +222,16 @@ package struct ExchangeBuilder {
       switch check.subject {
       case .code(let code, let says):
         probe.script = script(code, id, step)
-        probe.says = says.map { state.text($0, for: id, environment: step.environment) }
+        probe.says = says.map {
+          (state.asSeen(by: id) ?? state).text($0, for: id, environment: step.environment)
+        }
       case .tcp:
         probe.script.text = ReachScript.tcp(variable: target(stage, position))
       case .http(_, let status, let says):
         probe.script.text = ReachScript.http(variable: target(stage, position), status: status)
-        probe.says = says.map { state.text($0, for: id, environment: step.environment) }
+        probe.says = says.map {
+          (state.asSeen(by: id) ?? state).text($0, for: id, environment: step.environment)
+        }
       case .expression:
         return nil
       }

@@ -32,6 +32,7 @@ package enum DriveEnd: Hashable, Sendable {
 package enum OperatorCommand: Hashable, Sendable {
   /// First Ctrl-C or SIGTERM: nothing new starts, and actions on the hosts keep running.
   case detach
+  /// For an `ask`, `comment` is the value.
   case confirm(TaskID, by: String, comment: String? = nil)
   case deny(TaskID, by: String, comment: String? = nil)
   case cancel(by: String)
@@ -45,6 +46,7 @@ package struct DriveOptions: Sendable {
   package var outputLimit = 64 << 20
   /// A `confirm` is answered with yes by this person.
   package var confirmsAll: String?
+  package var answers: [PresetAnswer] = []
   /// An invitation's secret has proved the identity of `confirmsAll`.
   package var isKnown = false
   /// A person is at the terminal: a `confirm` waits instead of stopping the run.

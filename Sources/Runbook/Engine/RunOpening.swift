@@ -81,6 +81,7 @@ package struct RunOpening: Sendable {
     takeOver(
       opener, only: resumeOptions.only ?? (opener.isStandby ? state.owner.only?.sorted() : nil))
     for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
+    for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
     if let review = resumeOptions.review, !review.difference.isEmpty {
       record(.adopted(review.adoption), opener)
       // An operator who edits the runbook of a failing run wants the failed tasks retried.
@@ -117,7 +118,9 @@ package struct RunOpening: Sendable {
     }
     // Approval may come in advance, while the checks before the `confirm` are still pending.
     for task in self.state.tasks.values
-    where resumeOptions.approved.contains(task.id.step) && self.state.isUnanswered(task) {
+    where resumeOptions.approved.contains(task.id.step) && self.state.isUnanswered(task)
+      && self.state.index.step(task.id.step)?.askedValue == nil
+    {
       record(.confirmed(task.id, by: opener.person), opener)
     }
     let answered = Set(self.state.tasks.values.filter { $0.confirmedBy != nil }.map(\.id.step))
@@ -170,7 +173,9 @@ package struct RunOpening: Sendable {
         let named = name.fitting(doubts)
         let steps = Set(named.map(\.step))
         if steps.count > 1 { throw .ambiguous(name, steps: steps.sorted()) }
-        if named.isEmpty, !(resumeOptions.review?.used.contains(name) ?? false) {
+        // Every resume repeats a lasting discovery anyway.
+        let isRepeated = decision == .rerun && !name.fitting(state.lastingDiscoveries()).isEmpty
+        if named.isEmpty, !isRepeated, !(resumeOptions.review?.used.contains(name) ?? false) {
           throw .noSuchDoubt(name, doubts: doubts)
         }
         for id in named { wishes[id, default: []].append((name, decision)) }
@@ -308,10 +313,12 @@ extension RunOpening {
     facts = []
     takeOver(opener, only: state.owner.only?.sorted())
     for id in asked {
-      record(
+      let event =
         isApproved
-          ? .confirmed(id, by: opener.person, comment: comment)
-          : .denied(id, by: opener.person, comment: comment), opener)
+        ? state.reply(to: id, with: comment, by: opener.person)
+        : .denied(id, by: opener.person, comment: comment)
+      guard let event else { throw NotAskedProblem() }
+      record(event, opener)
     }
     let isAsking = !self.state.questions.isEmpty
     let next = state.isWithStandbys ? StopReason.queued : .detached
@@ -345,7 +352,9 @@ extension RunOpening {
   /// The rollback first waits for attempts in flight. A rollback that had already started continues.
   ///
   /// - Throws: if the run is already rolled back. Nothing is changed then.
-  package init(rollingBack state: RunState, by opener: Opener) throws(EndedProblem) {
+  package init(rollingBack state: RunState, override: NoReturnOverride? = nil, by opener: Opener)
+    throws(EndedProblem)
+  {
     if state.rollbacks[Instance("")] == .succeeded || state.outcome == .rolledBack {
       throw EndedProblem(outcome: .rolledBack)
     }
@@ -356,6 +365,9 @@ extension RunOpening {
     if self.state.rollbacks[Instance("")] != .underway {
       record(.rollbackStarted(Instance("")), opener)
     }
+    guard let override, !self.state.barrier().isEmpty else { return }
+    let file: String? = if case .file(let path) = override { path } else { nil }
+    record(.noReturnOverridden(by: opener.operator, file: file), opener)
   }
 }
 

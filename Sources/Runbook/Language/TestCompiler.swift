@@ -201,11 +201,11 @@ package struct TestCompiler {
       mistake = problem(of: step.checks, answers.checks)
       answers.checks.append(outcome)
     case "rollback":
-      if case .refused = step.rollback { mistake = "`\(step.name)` has no rollback" }
+      if step.reasonForNoRollback != nil { mistake = "`\(step.name)` has no rollback" }
       if case .notNeeded = step.rollback { mistake = "`\(step.name)` has no rollback" }
       answers.rollbacks.append(outcome)
     case "confirm":
-      if step.question == nil { mistake = "`\(step.name)` has no `confirm`" }
+      if step.action?.name != "confirm" { mistake = "`\(step.name)` has no `confirm`" }
       answers.isConfirmed = outcome == .good(after: 0)
     default:
       if step.action?.name != subject.text {

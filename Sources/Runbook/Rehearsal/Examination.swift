@@ -231,7 +231,7 @@ extension Step {
   package var canBeUndone: Bool {
     switch rollback {
     case .code, .byAction: true
-    case .notNeeded, .refused: false
+    case .notNeeded, .refused, .noReturn: false
     }
   }
 }

@@ -191,6 +191,7 @@ package struct Rehearsal: Sendable {
     simulation.secrets = RehearsedSecrets()
     let denied = Set(test.answers.filter { $0.isConfirmed == false }.map(\.step))
     simulation.options.confirmsAll = denied.isEmpty ? "somebody" : nil
+    simulation.options.answers = test.presetAnswers(for: plan)
 
     if let interruption { await prepare(interruption, journal, hosts) }
     var asked: [TaskID: Question] = [:]
@@ -223,7 +224,8 @@ package struct Rehearsal: Sendable {
     let left = hosts.now
     let run = Run(
       end: result, state: await simulation.state, facts: await journal.facts,
-      done: Set(left.done.keys), missing: left.missing, asked: asked,
+      done: Set(left.done.keys), missing: left.missing + (await simulation.state.missingAnswers),
+      asked: asked,
       standings: trace.withLock { $0.standings })
     return (run, trace.withLock { $0.commits })
   }
@@ -249,7 +251,8 @@ package struct Rehearsal: Sendable {
     _ interruption: Interruption?, _ simulation: Simulation
   ) async throws -> DriveEnd {
     switch interruption?.kind {
-    case .rollback, .rollbackPowerCut: try await simulation.rollBack()
+    // Override points of no return, so that the rollbacks before them are tested too.
+    case .rollback, .rollbackPowerCut: try await simulation.rollBack(override: .flag)
     case .kill, .powerCut, .cancel, .failure, nil: try await simulation.drive()
     }
   }
@@ -270,7 +273,7 @@ package struct Rehearsal: Sendable {
       if isDone != isUndone { options.accepted.append(task) } else { options.rerun.append(task) }
     }
     let steps = Set(state.questions.map(\.step)).subtracting(denied)
-    options.approved = steps.sorted()
+    options.approved = steps.filter { state.index.step($0)?.askedValue == nil }.sorted()
     return options
   }
 }

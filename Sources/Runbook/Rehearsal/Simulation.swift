@@ -45,9 +45,10 @@ package struct Simulation: Sendable {
   }
 
   /// Undoes the run as `reprise rollback` does.
-  package func rollBack() async throws -> DriveEnd {
+  package func rollBack(override: NoReturnOverride? = nil) async throws -> DriveEnd {
     let state = await state
-    return try await drive(try RunOpening(rollingBack: state, by: opener(state.owner.epoch + 1)))
+    return try await drive(
+      try RunOpening(rollingBack: state, override: override, by: opener(state.owner.epoch + 1)))
   }
 
   /// Ends the run as `reprise cancel` does where nobody drives it.

@@ -38,6 +38,7 @@ struct Standing: Hashable, Sendable {
       return nil
     }
     for (place, starts) in memory { add(place, starts) }
+    if isUndone { add(state.barrier(), true) }
     if !isUndone {
       for (step, known) in state.steps where known.isLeftOut || known.failure != nil {
         add(step, known.isLeftOut)

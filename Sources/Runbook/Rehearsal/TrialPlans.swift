@@ -5,7 +5,7 @@ extension Plan {
     var plan = mapSteps { step in
       guard let question = step.question else { return step }
       var step = step
-      step.action = .confirm(question)
+      step.action = step.askedValue == nil ? .confirm(question) : .ask(question)
       return step
     }
     plan.receivers = nil

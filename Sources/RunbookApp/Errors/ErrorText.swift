@@ -81,6 +81,10 @@ package struct ErrorText {
         "\(id.name) is in doubt, and the edited runbook changes it",
         "resolve it too: `--rerun \(Commands.quoted(id.name))` or "
           + "`--accept \(Commands.quoted(id.name))`")
+    case .pointOfNoReturn(let step):
+      return text(
+        "run \(run) has crossed the point of no return at \(step), and the edited runbook removes or moves it",
+        "keep it; only `reprise rollback --past-point-of-no-return` overrides it")
     case .locks:
       return text(
         "the edited runbook declares different locks from those that run \(run) holds",

@@ -17,6 +17,7 @@ package struct Approval: Sendable {
 
   private let question: Instance
   private let isGranted: Bool
+  /// For a granted `ask`, the value.
   private let comment: String?
   private let person: String
 

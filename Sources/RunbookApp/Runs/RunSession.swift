@@ -60,6 +60,11 @@ package struct RunSession {
     try await takeOver(
       run, in: store, options: options, copyIsLost: { resumeOptions($0).ignoresDrift },
       { (state, opener) throws(ResumeProblem) in
+        if state.isRollbackHalted, let override = state.fileOverride,
+          let rollback = try? RunOpening(rollingBack: state, override: override, by: opener)
+        {
+          return rollback
+        }
         let opening = try RunOpening(resuming: state, resumeOptions(state), by: opener)
         for case .confirmed(let id, _, _) in opening.facts.map(\.event)
         where !opening.state.mayAnswerHere(id.step) {
@@ -84,6 +89,7 @@ package struct RunSession {
   ///   copy is lost.
   package static func end(
     _ run: String, as ending: Ending, in store: any RunStore, copyIsLost: Bool = false,
+    override: NoReturnOverride? = nil,
     options: DriveOptions
   ) async throws(JournalError) -> RunSession? {
     let isLost: (RunState) -> Bool = { _ in copyIsLost }
@@ -92,7 +98,7 @@ package struct RunSession {
     ) { (state, opener) throws(EndedProblem) in
       switch ending {
       case .cancelled: try RunOpening(cancelling: state, by: opener)
-      case .undone: try RunOpening(rollingBack: state, by: opener)
+      case .undone: try RunOpening(rollingBack: state, override: override, by: opener)
       case .closed: try RunOpening(closing: state, by: opener)
       }
     }
@@ -152,7 +158,8 @@ package struct RunSession {
       return .success(
         RunSession(
           store: store, journal: journal, before: state, eventCount: stored.facts.count,
-          opening: opening, options: options, isRollbackRequested: isRollbackRequested(stored.facts)
+          opening: opening, options: options,
+          isRollbackRequested: isRollbackRequested(stored.facts + opening.facts)
         ))
     } catch {
       await journal.release()
@@ -163,6 +170,9 @@ package struct RunSession {
   /// Whether the run's rollback was requested by an operator, and not triggered by a failure.
   private static func isRollbackRequested(_ facts: [Fact]) -> Bool {
     guard let start = facts.lastIndex(where: { $0.event == .rollbackStarted(Instance("")) }) else {
+      return false
+    }
+    if facts[start...].contains(where: { $0.event == .scopeReopened(Instance("")) }) {
       return false
     }
     for fact in facts[..<start].reversed() {

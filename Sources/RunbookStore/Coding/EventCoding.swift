@@ -147,6 +147,13 @@ extension Event {
     case "hostLockRefused":
       self = try .hostLockRefused(host: json("host"), holder: json("holder"))
     case "adopted": self = try .adopted(Adoption(json))
+    case "answered":
+      self = try .answered(json("task"), name: json("name"), value: json("value"), by: json("by"))
+    case "rediscovered":
+      self = try .rediscovered(json("task"), name: json("name"), value: json("value"))
+    case "rollbackHalted": self = try .rollbackHalted(json("scope"), at: json("point"))
+    case "scopeReopened": self = try .scopeReopened(json("scope"))
+    case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
     case "driftIgnored": self = try .driftIgnored(by: json("by"))
     default: throw .unknown(what: "event", name: name)
     }
@@ -272,6 +279,15 @@ extension JSONWriter {
       fields(("event", "hostUnlocked"), ("host", host), ("problem", problem))
     case .hostLockRefused(let host, let holder):
       fields(("event", "hostLockRefused"), ("host", host), ("holder", holder))
+    case .answered(let task, let name, let value, let by):
+      fields(("event", "answered"), ("task", task), ("name", name), ("value", value), ("by", by))
+    case .rediscovered(let task, let name, let value):
+      fields(("event", "rediscovered"), ("task", task), ("name", name), ("value", value))
+    case .rollbackHalted(let scope, let point):
+      fields(("event", "rollbackHalted"), ("scope", scope), ("point", point))
+    case .scopeReopened(let scope): fields(("event", "scopeReopened"), ("scope", scope))
+    case .noReturnOverridden(let by, let file):
+      fields(("event", "noReturnOverridden"), ("by", by), ("file", file))
     case .driftIgnored(let by): fields(("event", "driftIgnored"), ("by", by))
     case .adopted(let adoption):
       fields(("event", "adopted"))

@@ -84,6 +84,9 @@ struct RunPage {
         "Cette question a déjà une réponse, ou n'attend plus."),
       "others": words(
         "You are not an approver for that question.", "D'autres personnes doivent répondre."),
+      "invalid": words(
+        "That is not a valid value of the requested type.",
+        "Cette valeur n'est pas du type demandé."),
       "late": words(
         "The run's process has not picked up the answer yet.",
         "Le processus qui conduit l'exécution n'a pas encore pris la réponse."),
@@ -220,16 +223,19 @@ extension RunPage {
   }
 
   private func question(_ step: Step, _ ids: [TaskID]) -> Markup {
-    let approve = known.commands.approve(run, state.commandName(of: TaskID(step.path)))
+    let approve = known.commands.reply(to: step.path, in: state)
     // A textarea, because Enter in a one-line field would submit the form with its first button.
+    let comment: Markup = """
+      <textarea name="comment" rows="2" maxlength="1000" placeholder="\(words("Comment", "Commentaire"))" aria-label="\(words("Comment", "Commentaire"))"></textarea>
+      """
     let form: Markup =
       mayWrite
       ? """
       <form method="post" action="\(Markup.address("run", run, "answer"))">
       <input type="hidden" name="token" value="\(Self.token)">
       <input type="hidden" name="task" value="\(ids[0].description)">
-      <textarea name="comment" rows="2" maxlength="1000" placeholder="\(words("Comment", "Commentaire"))" aria-label="\(words("Comment", "Commentaire"))"></textarea>
-      <button name="answer" value="yes" class="yes">\(words("Yes", "Oui"))</button>
+      \(step.askedValue.map(field) ?? comment)
+      <button name="answer" value="yes" class="yes">\(step.askedValue == nil ? words("Yes", "Oui") : words("Answer", "Répondre"))</button>
       <button name="answer" value="no" class="no">\(words("No", "Non"))</button>
       </form>
       """
@@ -238,11 +244,24 @@ extension RunPage {
     return """
       <article class="question" role="alert" data-key="\(ids[0].description)"><h2>\(state.questionText(ids[0]) ?? "")</h2>
       <p class="quiet">\(step.path)\(place.isEmpty ? "" : words(" on ", " sur ") + words.list(place))</p>
-      \(state.answerersText(step.path, words).map { "<p>\($0)</p>" })\(inputs)\(form)
+      \(state.answerersText(step.path, words).map { "<p>\($0)</p>" })\(state.pointOfNoReturn(after: ids[0]).flatMap(noReturn))\(inputs)\(form)
       \(lastChecks(before: step))\(whatFollows(step))
       <details><summary>\(words("From a terminal", "Depuis un terminal"))</summary>\(copyable(approve))</details>
       </article>
       """
+  }
+
+  private func field(for asked: OutputDeclaration) -> Markup {
+    """
+    <label>\(asked.name) (\(asked.type == .bool ? "true, false" : asked.type.rawValue)) \
+    <input name="value" maxlength="\(OutputDeclaration.longestAnswer)" autocomplete="off"></label>
+    """
+  }
+
+  private func noReturn(_ step: Step) -> Markup? {
+    step.pointOfNoReturn.map {
+      "<p class=\"attention\">\(words("Point of no return", "Point de non-retour"))\(words.colon) <b>\(step.title ?? step.name)</b>, \($0.reason)</p>"
+    }
   }
 
   /// The run's inputs. A long list of defaults is collapsed, so that it does not bury the rest.
@@ -293,16 +312,14 @@ extension RunPage {
     let steps = state.index.steps
     guard let position = steps.firstIndex(where: { $0.path == step.path }) else { return "" }
     let next = steps[(position + 1)...].prefix { $0.question == nil }.filter { step in
-      step.changesHost && state.index.node(of: step.path).map { picture.nodes[$0].state } == .toCome
+      (step.changesHost || step.pointOfNoReturn != nil)
+        && state.index.node(of: step.path).map { picture.nodes[$0].state } == .toCome
     }
     if next.isEmpty { return "" }
     let hosts = Set(next.compactMap(\.group).flatMap { state.members(of: $0, at: nil) })
     let names = state.binding.hosts.map(\.name).filter(hosts.contains)
-    var rows = next.filter { step in
-      if case .refused = step.rollback { return true }
-      return false
-    }.map { step -> Markup in
-      guard case .refused(let why) = step.rollback else { return "" }
+    var rows = next.compactMap { step -> Markup? in
+      guard let why = step.reasonForNoRollback else { return nil }
       return
         "<li class=\"attention\">\(words("can't be undone", "ne peut être annulé"))\(words.colon) <b>\(step.title ?? step.name)</b>, \(why)</li>"
     }
@@ -458,7 +475,7 @@ extension RunPage {
     return """
       <li><div class="step"><a class="name" href="\(place)">\(Markup.sign(own.state, words)) \(step.name)</a> \
       <span class="title">\(step.title ?? "")</span><span class="tasks">\(groups.map { group($0, place) })</span></div>\
-      \(Array(details))</li>
+      \(noReturn(step))\(Array(details))</li>
       """
   }
 

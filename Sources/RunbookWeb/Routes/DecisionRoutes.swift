@@ -23,9 +23,16 @@ import RunbookApp
     }
     let comment = (visit.form["comment"] ?? "").split(whereSeparator: \.isWhitespace)
       .joined(separator: " ").prefix(Approval.longestComment)
+    var text = comment.isEmpty ? nil : String(comment)
+    if answer == "yes", let asked = state.index.step(task.step)?.askedValue {
+      text = visit.form["value"]
+      guard (try? asked.parse(answer: text ?? "")) != nil else {
+        return back(to: run.id, note: "invalid")
+      }
+    }
     let approval = Approval(
       of: task.instance, isGranted: answer == "yes",
-      comment: comment.isEmpty ? nil : String(comment), by: visit.guest.name)
+      comment: text, by: visit.guest.name)
     switch try await approval.submit(to: run, in: store, timeout: 10_000) {
     case .delivered, .recorded: return back(to: run.id)
     case .tooLate: return back(to: run.id, note: "answered")

@@ -23,10 +23,14 @@ struct ApproveCommand: Command {
   @Flag(help: "Deny instead of approving.") var deny = false
   @Option(help: ArgumentHelp("A comment to record in the history.", valueName: "text"))
   var comment: String?
+  @Option(help: "The answer to an `ask`.") var value: String?
   @Flag(help: "One JSON object (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
+    if value != nil, deny || comment != nil {
+      throw ValidationError("--value can't be combined with --deny or --comment")
+    }
     if comment?.count ?? 0 > Approval.longestComment {
       throw ValidationError("a comment is limited to \(Approval.longestComment) characters")
     }
@@ -41,8 +45,18 @@ struct ApproveCommand: Command {
       throw CommandError.mayNotAnswer(asked.path, state)
     }
     if let owner = summary.owner, owner.isStopped { throw summary.isOwned(by: owner) }
+    if let wanted = state.index.step(asked.path)?.askedValue, !deny {
+      guard let value else {
+        throw CommandError.usage(
+          "`\(step)` asks for a value",
+          help: "`\(common.commands.reply(to: asked.path, in: state))`")
+      }
+      try wanted.check(answer: value)
+    } else if value != nil {
+      throw CommandError.usage("`\(step)` does not ask for a value", help: "remove --value")
+    }
     let approval = Approval(
-      of: asked, isGranted: !deny, comment: comment, by: Person.current.signature)
+      of: asked, isGranted: !deny, comment: value ?? comment, by: Person.current.signature)
     switch try await approval.submit(to: summary, in: store, timeout: 30_000) {
     case .delivered:
       write(summary.id, asked.path)
@@ -104,7 +118,9 @@ struct ApproveCommand: Command {
     }
     let lines = Line(
       "No process is executing run \(summary.id): "
-        + (deny ? "your denial is recorded. To undo what it changed:  " : "your approval is recorded. To continue:  ")
+        + (deny
+          ? "your denial is recorded. To undo what it changed:  "
+          : "your \(value == nil ? "approval" : "answer") is recorded. To continue:  ")
     ).ending(
       with: deny
         ? common.commands.rollback(summary.id)
@@ -120,14 +136,14 @@ struct ApproveCommand: Command {
       Output.standard.writeJSON {
         $0.fields(
           ("run", run), ("step", path), ("answer", deny ? "denied" : "approved"),
-          ("by", Person.current.signature), ("comment", comment))
+          ("by", Person.current.signature), ("comment", comment), ("value", value))
       }
       return
     }
     var line = Line()
     line.append(deny ? ShownState.failed.glyph : ShownState.done.glyph)
     line.append(" \(path)", .strong)
-    line.append(" of run \(run) is \(deny ? "denied" : "approved")")
+    line.append(" of run \(run) is \(deny ? "denied" : value == nil ? "approved" : "answered")")
     Output.standard.write([line].rendered(common.style))
   }
 }

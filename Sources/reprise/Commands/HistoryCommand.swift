@@ -129,7 +129,7 @@ private struct EventFilter {
       .rollbackTaskEnded(let id, _), .doubtRaised(let id, _), .rechecked(let id, _, _),
       .compared(let id, _, _),
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),
-      .rollbackSkipped(let id, _),
+      .rollbackSkipped(let id, _), .answered(let id, _, _, _), .rediscovered(let id, _, _),
       .taskReopened(let id, _):
       return (id.step, id.host)
     case .outputReceived(let key, _, _, _, _), .outputSkipped(let key, _, _, _, _, _),
@@ -146,7 +146,7 @@ private struct EventFilter {
     case .runStarted, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
       .locksTaken,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
-      .rollbackEnded, .driftIgnored, .adopted:
+      .rollbackEnded, .driftIgnored, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
       return (nil, nil)
     }
   }

@@ -54,6 +54,7 @@ struct ResumeCommand: Command {
   @Flag(help: "Continue even if a lasting check no longer passes or a host was reinstalled.")
   var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
+  @OptionGroup var answers: AnswerOptions
   @OptionGroup var limit: LimitOption
   @OptionGroup(title: "With --adopt") var given: InputOptions
   @OptionGroup var hosts: HostOptions
@@ -71,7 +72,7 @@ struct ResumeCommand: Command {
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving,
       // With `--adopt`, `--yes` accepts only the edit, not the run's later questions.
-      confirmsAll: consent.confirmsAll && !adopt, isJSON: json)
+      confirmsAll: consent.confirmsAll && !adopt, isJSON: json, answers: answers.presets)
     let store = try await common.location.openStore()
     guard let summary = try await chosenRun(store) else { return .usage }
     if !adopt, !given.inputs.isEmpty || given.inventory != nil {
@@ -160,6 +161,11 @@ struct ResumeCommand: Command {
         "--rerun and --accept both name \(task)", help: "choose one")
     case .failure(.noOneQuestion(let name, [])):
       let steps = try await store.state(of: summary.id).index.steps
+      if let asked = steps.first(where: { TaskName(name).fits(TaskID($0.path)) })?.askedValue {
+        throw CommandError.usage(
+          "`\(name)` asks for a value, not for approval", help: "use `--answer \(asked.name)=VALUE`"
+        )
+      }
       guard TaskName(name).fitting(steps.map { TaskID($0.path) }).isEmpty else {
         throw CommandError.usage(
           "`\(name)` of run \(summary.id) needs no approval: it has no `confirm`",
@@ -309,7 +315,9 @@ private struct GivenOptions: Sendable {
     let questions = (edited.map { PlanIndex($0.plan).steps } ?? state.index.steps).filter {
       if case .confirm? = $0.action { true } else { false }
     }
-    let waiting = Set(state.questions.map(\.step)).map { TaskID($0) }
+    let waiting = Set(state.questions.map(\.step)).intersection(questions.map(\.path)).map {
+      TaskID($0)
+    }
     for name in approved {
       let meant = TaskName(name)
       // If several steps have this name, prefer the one that is asking now.

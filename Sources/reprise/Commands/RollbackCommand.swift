@@ -17,7 +17,8 @@ struct RollbackCommand: Command {
       are listed first and left in place. Exits with 0 once everything is undone. If a rollback \
       fails, it exits with 1; `reprise resume` continues the rollback and exits with 0 when it \
       completes. `reprise resume --skip-rollback STEP` continues without a rollback that keeps \
-      failing.
+      failing. \
+      At a point of no return it exits with 1, and `reprise resume` runs forward again.
       """)
 
   static let isOutputOnly = false
@@ -26,6 +27,8 @@ struct RollbackCommand: Command {
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @Flag(help: "List what would and would not be undone, without contacting any host.")
   var dryRun: Bool = false
+  @Flag(help: "Also undo the steps before a point of no return. This is journaled.")
+  var pastPointOfNoReturn: Bool = false
   @Flag(help: "Close a run that was copied elsewhere, if that copy is lost.") var copyIsLost = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
@@ -45,23 +48,36 @@ struct RollbackCommand: Command {
         help: "the last one is of \(summary.runbook) (\(summary.word)): "
           + "`\(manner.commands.rollback(summary.id))`")
     }
+    let state = try await store.state(of: summary.id)
+    let override = pastPointOfNoReturn ? .flag : state.fileOverride
+    let assumed: [Event] = override == nil ? [] : [.noReturnOverridden(by: "")]
     if dryRun {
-      let preview = RollbackPreview(try await store.state(of: summary.id))
+      let preview = RollbackPreview(state.assuming(assumed))
       let note = Line(
         "Dry run: nothing was changed, and the hosts were not checked for newer changes.")
       Output.standard.write(
         json ? preview.json(run: summary.id) : (preview.lines + [note]).rendered(manner.style))
       return .done
     }
+    // With an override file the attempt is journaled, so that `resume` can continue it.
+    if override == nil, state.outcome != nil, !state.barrier().isEmpty, !state.hasSomethingToUndo,
+      state.overrideFiles.isEmpty
+    {
+      manner.output.write(
+        NoReturnText(state, commands: manner.commands).refusal.rendered(manner.style))
+      return .failed
+    }
     guard
       let session = try await RunSession.end(
-        summary.id, as: .undone, in: store, copyIsLost: copyIsLost, options: manner.driveOptions)
+        summary.id, as: .undone, in: store, copyIsLost: copyIsLost, override: override,
+        options: manner.driveOptions)
     else {
       throw CommandError.rolledBack(
         run: summary.id,
         again: manner.commands.beginAnew(try await store.state(of: summary.id)))
     }
-    manner.output.write(RollbackPreview(session.before).warning.rendered(manner.style))
+    manner.output.write(
+      RollbackPreview(session.before.assuming(assumed)).warning.rendered(manner.style))
     let earlier = await EarlierRuns.of(summary.runbook, in: store, but: summary.id)
     let status = try await WatchedRun(session: session, expected: earlier.lengths).drive(manner)
     if status == .done, let before = try await changedBefore(summary, store) {

@@ -23,7 +23,8 @@ struct RunCommand: Command {
   static let isOutputOnly = false
 
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
-  @Flag(help: "Queue the run for `reprise standby`, on whichever machine is free.") var queue = false
+  @Flag(help: "Queue the run for `reprise standby`, on whichever machine is free.") var queue =
+    false
   @Option(
     name: .customLong("for"),
     help: ArgumentHelp(
@@ -31,6 +32,7 @@ struct RunCommand: Command {
   var place: String?
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup var driving: DrivingOptions
+  @OptionGroup var answers: AnswerOptions
   @OptionGroup var consent: ConsentOptions
   @OptionGroup var common: CommonOptions
 
@@ -42,7 +44,12 @@ struct RunCommand: Command {
     let (loaded, binding) = try chosen.load(common.errorStyle)
     let manner = WatchedRun.Manner(
       common: common, hosts: chosen.hosts, driving: driving, confirmsAll: consent.confirmsAll,
-      isJSON: json)
+      isJSON: json, answers: answers.presets)
+    if queue, !answers.words.isEmpty {
+      throw CommandError.usage(
+        "a queued run does not keep --answer",
+        help: "answer when it asks: `reprise approve RUN STEP --value VALUE`")
+    }
     let isTrial = Terminal.environment(HostTrial.variable) != nil
     let plan = isTrial ? loaded.plan.withoutPeople : loaded.plan
     if plan.asksAnother, !Person.current.isKnown {

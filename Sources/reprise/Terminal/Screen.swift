@@ -17,7 +17,12 @@ enum ScreenUpdate: Sendable {
 
   fileprivate var closesQuestion: Bool {
     guard case .engine(.facts(let facts)) = self else { return false }
-    return facts.contains { if case .confirmed = $0.event { true } else { false } }
+    return facts.contains {
+      switch $0.event {
+      case .confirmed, .answered: true
+      default: false
+      }
+    }
   }
 }
 

@@ -19,6 +19,7 @@ import Synchronization
     /// Every question is answered with yes.
     var confirmsAll: Bool
     var isJSON: Bool
+    var answers: [PresetAnswer] = []
     /// Show only the closing lines. For commands that print their own JSON.
     var isQuiet = false
     /// The connection options stored with the run. Suggested commands need not repeat them.
@@ -39,7 +40,9 @@ import Synchronization
     /// A person is at the terminal and can be asked.
     var isAttended: Bool { !isJSON && Terminal.isAttended }
     var driveOptions: DriveOptions {
-      driving.options(confirmsAll: confirmsAll, isAttended: isAttended)
+      var options = driving.options(confirmsAll: confirmsAll, isAttended: isAttended)
+      options.answers = answers
+      return options
     }
     /// Whether to use the live view. `--verbose` output would corrupt a frame that is redrawn in place.
     var isLive: Bool { !isJSON && !hosts.verbose && Terminal.isCapable(.standard) }
@@ -52,6 +55,12 @@ import Synchronization
   func drive(_ manner: Manner) async throws -> ExitStatus {
     let manner = manner.knowing(session.opening.state.description)
     var session = session
+    do {
+      for answer in manner.answers { try answer.check(against: session.opening.state) }
+    } catch {
+      await session.journal.release()
+      throw error
+    }
     do throws(SecretProblem) {
       try await session.readSecrets()
       try await session.readSudoPassword(asks: manner.hosts.askSudoPassword)
@@ -163,11 +172,22 @@ import Synchronization
       // End of input: nobody will answer, so stop as if there were no terminal.
       guard let text else { return interruptions.leave() }
       let answer = text.lowercased().filter { !$0.isWhitespace }
-      if ["y", "yes", "n", "no"].contains(answer), !state.mayAnswerHere(question.step) {
+      let asked = state.index.step(question.step)?.askedValue
+      if asked != nil || ["y", "yes", "n", "no"].contains(answer),
+        !state.mayAnswerHere(question.step)
+      {
         if case .usage(let what, let help) = CommandError.mayNotAnswer(question.step, state) {
           screen.show(.engine(.notice("\(what); \(help)")))
         }
         return
+      }
+      if let asked {
+        guard let problem = Self.problem(with: text, for: asked) else {
+          sender.yield(.confirm(question, by: person, comment: text))
+          return
+        }
+        screen.show(.engine(.notice(problem)))
+        return screen.show(.unclear)
       }
       switch answer {
       case "y", "yes":
@@ -181,6 +201,18 @@ import Synchronization
       default: screen.show(.unclear)
       }
     }
+  }
+
+  private nonisolated static func problem(with answer: String, for asked: OutputDeclaration)
+    -> String?
+  {
+    do {
+      _ = try asked.parse(answer: answer)
+    } catch {
+      return "Invalid answer: \(error.text)."
+    }
+    return AnswerDebouncer.terminal.acceptsYes()
+      ? nil : "Ignored a line typed within a second of the previous answer."
   }
 
   private func close(

@@ -85,6 +85,11 @@ import RunbookSystem
     if let problem { return findings + [problem] }
     guard let run, await look(Look.run) != nil else { return findings + [Self.unreachable] }
     let whole = try await state(of: run)
+    guard whole.barrier().isEmpty else {
+      Output.error.write(
+        "The run has crossed a point of no return, so it is neither rolled back nor repeated.\n")
+      return findings
+    }
     findings += try await rolledBack(run, whole, clocks, timed: Look.run)
     // Stop if the rollback left changes behind: every further run would start from them.
     guard !findings.contains(where: \.isError) else { return findings }
@@ -117,18 +122,30 @@ import RunbookSystem
     for (name, value) in test.inputs.sorted(by: { $0.key < $1.key }) {
       words += ["--input", "\(name)=\(value)"]
     }
-    let first = try reprise(words + manner.hosts.kept, crashAfter: event)
+    let first = try reprise(words + answers(in: nil) + manner.hosts.kept, crashAfter: event)
     guard let store = try? await StateLocation.openStore(state) else {
       return (nil, problem("it", first))
     }
     let run = try await store.find(nil)
     if first.exitStatus == 0 { return (run.id, nil) }
     guard event != nil, !run.isOver else { return (run.id, problem("it", first)) }
-    let resumed = try reprise(["resume", run.id, "--yes"])
+    let open = answers(in: try await state(of: run.id))
+    let resumed = try reprise(["resume", run.id, "--yes"] + open)
     if resumed.exitStatus == 0 { return (run.id, nil) }
     return (
       run.id, problem("when reprise is killed after event \(event ?? 0) and resumed, it", resumed)
     )
+  }
+
+  /// The test's values for each `ask` that the run has not answered yet, as arguments.
+  private func answers(in run: RunState?) -> [String] {
+    let index = PlanIndex(plan)
+    return test.presetAnswers(for: plan).flatMap { answer -> [String] in
+      guard case .every(let step) = answer.target, run?.tasks[TaskID(step)]?.confirmedBy == nil,
+        let name = index.step(step)?.askedValue?.name
+      else { return [] }
+      return ["--answer", "\(name)=\(answer.text)"]
+    }
   }
 
   private func problem(_ what: String, _ ended: Program) -> RehearsalFinding {
@@ -286,6 +303,7 @@ import RunbookSystem
     let journal = MemoryJournal()
     var options = DriveOptions()
     options.confirmsAll = person.description
+    options.answers = test.presetAnswers(for: plan)
     func state(after opening: RunOpening) async -> RunState {
       let driver = RunDriver(
         opening: opening, journal: journal, transport: transport, clock: clock,

@@ -45,6 +45,9 @@ struct StepFacets {
     switch step.rollback {
     case .notNeeded, .byAction: break
     case .refused(let why): add("no rollback", why)
+    case .noReturn(let point):
+      add("point of no return", point.reason)
+      add("overridden by", point.overrideFile?.source)
     case .code(let code, _): add("rollback", code.text)
     }
     for check in step.rollbackChecks { add("rollback check", text(of: check)) }
@@ -96,6 +99,7 @@ struct StepFacets {
     var text = output.name + ": " + output.type.rawValue
     if let value = output.defaultValue { text += " = " + value.environmentText }
     if let source = output.source { text += " from " + source.text }
+    if output.isLasting == true { text += " lasting" }
     return text
   }
 

@@ -15,6 +15,7 @@ package enum Action: Codable, Hashable, Sendable {
   case reboot(within: Amount?)
   case reconnect
   case confirm(Template, by: Answerers? = nil)
+  case ask(Template, by: Answerers? = nil)
 
   package var kind: any ActionKind {
     switch self {
@@ -34,6 +35,7 @@ package enum Action: Codable, Hashable, Sendable {
     case .reboot(let within): RebootAction(within: within)
     case .reconnect: ReconnectAction()
     case .confirm(let question, let by): ConfirmAction(question: question, answerers: by)
+    case .ask(let question, let by): AskAction(question: question, answerers: by)
     }
   }
 

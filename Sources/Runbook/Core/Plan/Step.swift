@@ -69,6 +69,8 @@ package enum Rollback: Codable, Hashable, Sendable {
   case notNeeded
   /// `no rollback "why"`.
   case refused(String)
+  /// A case rather than a flag, so that a version without it can't read the plan and roll back past it.
+  case noReturn(PointOfNoReturn)
   case code(Code, checks: [Check])
   /// `write`, `stash` and `upload` undo themselves.
   case byAction
@@ -82,6 +84,8 @@ package struct OutputDeclaration: Codable, Hashable, Sendable {
   package var source: Code?
   package var isByHost: Bool
   package var origin: Origin
+  /// `lasting`: read again on resume and after each question.
+  package var isLasting: Bool?
 }
 
 /// `retry N [every D [up to D]]`: N attempts in all. Pauses in milliseconds.
@@ -92,9 +96,9 @@ package struct Retry: Codable, Hashable, Sendable {
 }
 
 extension Step {
-  /// False for a read-only step and for a `confirm`.
+  /// False for a read-only step and for a question.
   package var changesHost: Bool {
-    if case .confirm? = action { false } else { action != nil }
+    action != nil && question == nil
   }
 
   /// The step writes, moves or copies files, which triggers `apply`.
@@ -107,14 +111,20 @@ extension Step {
     return rerunIfInterrupted || isApply ?? false
   }
 
-  /// The text of the step's `confirm`.
+  /// The text of the step's `confirm` or `ask`.
   package var question: Template? {
-    if case .confirm(let text, _)? = action { text } else { nil }
+    switch action {
+    case .confirm(let text, _)?, .ask(let text, _)?: text
+    default: nil
+    }
   }
 
-  /// Who may answer the `confirm`; nil means anyone.
+  /// Who may answer the question; nil means anyone.
   package var answerers: Answerers? {
-    if case .confirm(_, let by)? = action { by } else { nil }
+    switch action {
+    case .confirm(_, let by)?, .ask(_, let by)?: by
+    default: nil
+    }
   }
 
   /// Every piece of code that the step runs on its host.

@@ -52,6 +52,10 @@ package enum Event: Codable, Hashable, Sendable {
   /// Before a rollback, the host checked whether the task's files are still as the task left them.
   case compared(TaskID, ExchangeEnd, answers: [ProbeAnswer])
   case rollbackEnded(Instance, succeeded: Bool)
+  /// The rollback has undone everything after a point of no return, and goes no further.
+  case rollbackHalted(Instance, at: StepPath)
+  /// Past a point of no return, a resume runs a rolled back scope forward again. See `ScopeReopening`.
+  case scopeReopened(Instance)
 
   // Tasks and attempts.
   case attemptStarted(TaskID, Attempt)
@@ -81,6 +85,8 @@ package enum Event: Codable, Hashable, Sendable {
   case doubtRaised(TaskID, Doubt)
   /// A resume repeated the lasting checks of a task that had succeeded.
   case rechecked(TaskID, ExchangeEnd, answers: [ProbeAnswer])
+  /// A lasting output was read again and has changed.
+  case rediscovered(TaskID, name: String, value: Value)
 
   // People.
   /// - Parameter comment: the person's remark on the answer.
@@ -95,6 +101,9 @@ package enum Event: Codable, Hashable, Sendable {
   /// A skipped step or scope has its condition evaluated again, since retried tasks may change the result.
   case conditionReopened(Instance)
   case driftIgnored(by: String)
+  case answered(TaskID, name: String, value: Value, by: String)
+  /// - Parameter file: the `overridden by` file that existed; nil if the operator gave the flag.
+  case noReturnOverridden(by: String, file: String? = nil)
   /// From here on the run follows an edited runbook.
   case adopted(Adoption)
 }

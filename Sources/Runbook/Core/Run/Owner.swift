@@ -92,6 +92,8 @@ package struct Owner: Sendable {
     outputsToReload = outputs
   }
 
+  mutating func addRechecks(of ids: Set<TaskID>) { toRecheck.formUnion(ids) }
+
   mutating func dropRechecks(of ids: Set<TaskID>) { toRecheck.subtract(ids) }
 
   mutating func hold(_ slot: OutputSlot) {

@@ -33,6 +33,8 @@ package struct PlanIndex: Sendable {
   private var stepNodes: [StepPath: Int] = [:]
   private var nodesByName: [String: Int] = [:]
   package private(set) var secretFlow = SecretFlow()
+  private(set) var pointsOfNoReturn: [StepPath] = []
+  private(set) var hasLastingDiscovery: Bool = false
   /// For each step that changes files, the `apply` steps that it triggers.
   package private(set) var applies: [StepPath: [StepPath]] = [:]
   /// Used parts whose `rollback at end` belongs to the block around them.
@@ -48,6 +50,8 @@ package struct PlanIndex: Sendable {
     secretFlow = SecretFlow(plan)
     for node in nodes {
       guard case .step(let step) = node.kind else { continue }
+      if step.pointOfNoReturn != nil { pointsOfNoReturn.append(step.path) }
+      if step.isLastingDiscovery { hasLastingDiscovery = true }
       if step.isUndoneAtEnd ?? false { nodes[block(around: node.id)].undoneAtEnd.append(step.path) }
       guard step.isApply ?? false, let phase = node.parent else { continue }
       var inside = nodes[phase].children

@@ -26,7 +26,7 @@ extension RunState {
 
   /// Whether the task is a `confirm` that still accepts an answer, possibly in advance.
   package func isUnanswered(_ task: TaskState) -> Bool {
-    guard case .confirm? = index.step(task.id.step)?.action else { return false }
+    guard index.step(task.id.step)?.question != nil else { return false }
     return task.confirmedBy == nil && task.outcome == nil
   }
 

@@ -44,14 +44,14 @@ extension RunState {
   }
 
   /// Whether a rollback has started for a scope around the task. A scope around a `rolling`
-  /// covers all batches.
+  /// covers all batches. A rollback that has halted at a point of no return does not count.
   package func isUndone(_ id: TaskID) -> Bool {
     guard !rollbacks.isEmpty else { return false }
     var node = index.node(of: id.step)
     while let scope = node {
       for depth in 0...id.batch.count {
         let instance = Instance(index[scope].name, batch: Array(id.batch.prefix(depth)))
-        if rollbacks[instance] != nil { return true }
+        if let rollback = rollbacks[instance], rollback != .halted { return true }
       }
       node = index[scope].parent
     }
@@ -62,7 +62,7 @@ extension RunState {
   /// may start. The operator can still roll back the rest.
   package var isDeadEnd: Bool {
     outcome == .failed && reopenable.isEmpty && steps.values.allSatisfy { $0.failure == nil }
-      && !rollbacks.values.contains(.failed)
+      && !rollbacks.values.contains(.failed) && scopesToReopen.isEmpty
       && !tasks.values.contains(where: \.isUndoneBadly)
   }
 
@@ -90,7 +90,7 @@ extension RunState {
     if rollbacks.isEmpty { return [] }
     let touched = Set(tasks.values.filter { $0.isTouched && isUndone($0.id) }.map(\.id.step))
     return index.steps.compactMap { step in
-      guard touched.contains(step.path), case .refused(let reason) = step.rollback else {
+      guard touched.contains(step.path), let reason = step.reasonForNoRollback else {
         return nil
       }
       return (step.path, reason)

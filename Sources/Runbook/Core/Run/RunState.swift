@@ -67,7 +67,7 @@ package struct RunState: Sendable {
       owner.apply(fact)
     case .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepFailed, .groupResolved, .batchesFixed,
       .itemsFixed,
-      .fileFixed, .rollbackEnded, .conditionReopened:
+      .fileFixed, .rollbackEnded, .rollbackHalted, .conditionReopened:
       scopeLedger.apply(fact)
     case .stepStarted(let step, let hosts):
       scopeLedger.apply(fact)
@@ -134,6 +134,14 @@ package struct RunState: Sendable {
       }
     case .confirmed(let id, let by, _):
       taskLedger.update(id) { $0.confirmedBy = by }
+      owner.addRechecks(of: lastingDiscoveries())
+    case .answered(let id, let name, let value, let by):
+      outputLedger.set(slot(of: name, by: id), to: value)
+      taskLedger.update(id) { ($0.confirmedBy, $0.outputsSet) = (by, [name]) }
+      owner.addRechecks(of: lastingDiscoveries())
+    case .rediscovered(let id, let name, let value): rediscover(slot(of: name, by: id), as: value)
+    case .scopeReopened(let scope): reopen(ScopeReopening(scope, in: self))
+    case .noReturnOverridden: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
       let isOverdue = tasks[id].map(isOverdue) ?? false
@@ -177,6 +185,55 @@ package struct RunState: Sendable {
         && slot == self.slot(of: slot.name, by: writer)
     }
     owner.askAgain(checks: lastingTasks().filter { !isDeferred($0) }, outputs: outputs)
+    owner.addRechecks(of: lastingDiscoveries())
+  }
+
+  private mutating func reopen(_ reopening: ScopeReopening) {
+    scopeLedger.reopen(reopening)
+    for id in reopening.tasks { taskLedger.reopen(id, in: index) }
+    let reset = reopening.tasks.filter { reopening.decisions.contains($0.instance) }
+    for id in reset {
+      for output in index.step(id.step)?.outputs ?? [] {
+        outputLedger.forget(slot(of: output.name, by: id))
+      }
+    }
+    // A question must not be open before the run has reached it again.
+    taskLedger.remove(Set(reset.filter { tasks[$0]?.attempts.isEmpty == true }))
+    forgetGroups(foundBy: Set(reopening.tasks.map(\.step)))
+    askAgain()
+  }
+
+  private mutating func forgetGroups(foundBy steps: Set<StepPath>) {
+    scopeLedger.forget(groups: foundGroups.keys.filter { !isStillFound($0.path, plan, steps) })
+  }
+
+  private mutating func rediscover(_ slot: OutputSlot, as value: Value) {
+    let before = self
+    outputLedger.rediscover(slot, as: value)
+    forgetGroups(foundBy: [slot.step])
+    for (id, task) in before.tasks {
+      guard let step = index.step(id.step), !step.isLastingDiscovery else { continue }
+      if task.phase != .toCome || task.isTouched, task.earlierOutputs[slot] == nil {
+        taskLedger.update(id) { $0.earlierOutputs[slot] = before.outputs[slot] }
+      }
+      // An answer is void if the question now reads differently.
+      if task.outcome == nil, let question = step.question,
+        text(question, for: id, environment: step.environment)
+          != before.text(question, for: id, environment: step.environment)
+      {
+        taskLedger.update(id) { $0.confirmedBy = nil }
+      }
+    }
+  }
+
+  /// The state with the lasting outputs that the task's action saw; nil if none has changed since.
+  func asSeen(by id: TaskID) -> RunState? {
+    guard let earlier = tasks[id]?.earlierOutputs, !earlier.isEmpty else { return nil }
+    var state = self
+    for (slot, value) in earlier { state.outputLedger.set(slot, to: value) }
+    state.forgetGroups(foundBy: Set(earlier.keys.map(\.step)))
+    state.taskLedger.update(id) { $0.earlierOutputs = [:] }
+    return state
   }
 
   /// Switches to the new plan. The existing state is matched to it by name.
@@ -187,7 +244,10 @@ package struct RunState: Sendable {
     (plan, binding, index) = (adoption.plan, adoption.binding, PlanIndex(adoption.plan))
     // An approval is void if the question, or the people who may answer it, changed.
     for (id, task) in tasks where task.confirmedBy != nil && task.outcome == nil {
-      if before.step(id.step)?.action != index.step(new(id.step))?.action {
+      if before.step(id.step)?.action != index.step(new(id.step))?.action
+        || before.step(id.step)?.askedValue?.name != index.step(new(id.step))?.askedValue?.name
+        || before.step(id.step)?.askedValue?.type != index.step(new(id.step))?.askedValue?.type
+      {
         taskLedger.update(id) { $0.confirmedBy = nil }
       }
     }
@@ -229,6 +289,8 @@ extension RunState {
   package var closedBy: String? { lifecycle.closedBy }
   package var isTriedAgain: Bool { lifecycle.isTriedAgain }
   package var isWithStandbys: Bool { lifecycle.isWithStandbys }
+  var wasClosed: Bool { lifecycle.wasClosed }
+  var isNoReturnOverridden: Bool { lifecycle.isNoReturnOverridden }
 
   package var hosts: [String?: HostState] { hostLedger.hosts }
 
@@ -256,6 +318,7 @@ extension RunState {
 
   package var outputs: [OutputSlot: Value] { outputLedger.values }
   package var secretWriters: [OutputSlot: TaskID] { outputLedger.secretWriters }
+  var changedDiscoveries: Set<StepPath> { outputLedger.changedDiscoveries }
 
   package func applies(after id: TaskID) -> [TaskID] { index.applies(after: id) }
 }

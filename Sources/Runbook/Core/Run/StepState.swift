@@ -9,4 +9,6 @@ package struct StepState: Hashable, Sendable {
 
 package enum RollbackState: Hashable, Sendable {
   case underway, succeeded, failed
+  /// It stopped at a point of no return.
+  case halted
 }

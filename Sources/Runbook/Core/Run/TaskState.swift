@@ -83,6 +83,8 @@ package struct TaskState: Hashable, Sendable {
   var changedSecrets: Set<String> = []
   /// An output could not be read as a value; ends the attempt.
   package var outputFailure: Failure?
+  /// The values that the last forward attempt saw, for lasting outputs that have changed since.
+  var earlierOutputs: [OutputSlot: Value] = [:]
 
   package init(_ id: TaskID) { self.id = id }
 

@@ -4,6 +4,9 @@ enum AttemptStarter {
   static func start(_ id: TaskID, _ purpose: Attempt.Purpose, _ pass: inout SchedulingPass)
     -> Advancement
   {
+    if purpose == .forward, let reason = pass.state.departure(of: id) {
+      return pass.end(id, .failed(.notStarted(reason)))
+    }
     guard pass.isUp(id.host) else {
       // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
       if purpose == .forward || !pass.state.isUndone(id), let reason = pass.state.toleratedLoss(id)

@@ -314,7 +314,7 @@ extension RunState {
       case .firstOf:
         let later = index[parent].children.drop { $0 != child }.dropFirst()
         let isReplaced =
-          rollbacks[Instance(index[child].name, batch: scope.batch)] != .failed
+          ![.failed, .halted].contains(rollbacks[Instance(index[child].name, batch: scope.batch)])
           && later.contains {
             !leftOutScopes.contains(Instance(index[$0].name, batch: scope.batch))
           }

@@ -5,19 +5,19 @@ extension RunState {
   /// - Parameter isForecast: include actions that are still running, for which a rollback would wait.
   func undoOrder(
     _ node: Int, _ scope: Instance, isForecast: Bool = false,
-    where isWanted: (StepPath) -> Bool = { _ in true }
+    where isWanted: (TaskID) -> Bool = { _ in true }
   ) -> [[TaskID]] {
     var ends: [Instance: Int] = [:]
     var groups: [Instance: [TaskID]] = [:]
     var applies: [TaskID: Int] = [:]
-    for id in tasks(in: node, scope) where isWanted(id.step) {
+    for id in tasks(in: node, scope) where isWanted(id) {
       guard let task = tasks[id], let step = index.step(id.step),
         !(step.isApply ?? false)
       else { continue }
       let onlyUndoes = step.action == nil && task.outcome?.isGood ?? false
       guard task.isTouched || onlyUndoes || isForecast && mayBeActing(task) else { continue }
       switch step.rollback {
-      case .notNeeded, .refused: continue
+      case .notNeeded, .refused, .noReturn: continue
       case .code, .byAction: break
       }
       groups[id.instance, default: []].append(id)
@@ -49,7 +49,12 @@ extension RunState {
 
   /// The rollbacks that an operator may skip: those that failed, are in doubt, or need an unreachable host.
   package var skippableRollbacks: [TaskID] {
-    undoOrder(index.root, Instance("")).joined().filter { id in
+    let barrier = barrier()
+    let order = undoOrder(index.root, Instance("")) {
+      isBeyond(barrier, $0.instance) || tasks[$0]?.undo != TaskState.RollbackProgress.none
+        || index.step($0.step)?.isUndoneAtEnd == true
+    }
+    return order.joined().filter { id in
       switch tasks[id]?.undo ?? .none {
       case .ended(let outcome): !outcome.isGood
       case .inDoubt, .settling: true

@@ -6,7 +6,11 @@ enum RollbackScheduler {
     let begun = pass.state.tasks(in: node, scope).filter { pass.state.tasks[$0]?.phase != .toCome }
     if isDeferred(begun, pass.state) { return .idle }
     if settle(node, scope, &pass) == .active { return .active }
-    let progress = undo(pass.state.undoOrder(node, scope), &pass)
+    let progress = undo(pass.state.permittedUndoOrder(node, scope), &pass)
+    if progress == .ended, let point = pass.state.barrier(for: scope).last {
+      pass.record(.rollbackHalted(scope, at: point.path))
+      return .failed
+    }
     switch progress {
     case .active, .idle: return progress
     case .ended, .failed: pass.record(.rollbackEnded(scope, succeeded: progress == .ended))
@@ -19,7 +23,7 @@ enum RollbackScheduler {
   static func leave(
     _ node: PlanIndex.Node, _ instance: Instance, mayStart: Bool, _ pass: inout SchedulingPass
   ) -> Advancement {
-    let order = pass.state.undoOrder(node.id, instance) { node.undoneAtEnd.contains($0) }
+    let order = pass.state.undoOrder(node.id, instance) { node.undoneAtEnd.contains($0.step) }
       .map { group in
         group.filter { id in
           pass.state.tasks[id].map { $0.undo != .none } ?? false
@@ -79,11 +83,22 @@ enum RollbackScheduler {
     -> Advancement
   {
     var isActive = false
+    let barrier = pass.state.barrier(for: scope)
     for id in pass.state.tasks(in: node, scope) {
       guard let step = pass.state.index.step(id.step), let task = pass.state.tasks[id] else {
         continue
       }
+      if task.isBeingUndone, !pass.state.isBeyond(barrier, id.instance),
+        TaskRollback.advance(id, &pass) == .active
+      {
+        isActive = true
+      }
       switch task.phase {
+      // A change that stays finishes its checks: if it failed here, a resume would repeat it.
+      case .polling
+      where !barrier.isEmpty && step.changesHost
+        && (step.reasonForNoRollback != nil || !pass.state.isBeyond(barrier, id.instance)):
+        if TaskScheduler(step).run(id, mayStart: false, &pass) == .active { isActive = true }
       case .toCome, .ended: continue
       case .inDoubt(let doubt) where step.canBeUndoneAsItIs && !doubt.mayBeRunning: continue
       case .inFlight, .polling, .pausing, .inDoubt:

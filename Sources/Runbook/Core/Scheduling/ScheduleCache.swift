@@ -13,11 +13,11 @@ struct ScheduleCache: Sendable {
 
   mutating func invalidate(after event: Event, in index: PlanIndex) {
     switch event {
-    case .ownerTook, .taskReopened, .conditionReopened, .rollbackSkipped, .adopted:
+    case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted:
       self = ScheduleCache()
     case .scopeLeftOut(let scope):
       if index.node(named: scope.path).map(index.isAlternative) ?? true { outages = nil }
-    case .stepFailed, .rollbackEnded, .taskEnded(_, .failed),
+    case .stepFailed, .rollbackEnded, .rollbackHalted, .taskEnded(_, .failed),
       .rollbackTaskEnded(_, .failed):
       outages = nil
     default: break

@@ -55,6 +55,7 @@ package enum Scheduler {
       switch pass.state.rollbacks[Instance("")] {
       case .succeeded?: finish(.rolledBack, &pass)
       case .failed?: finish(.rollbackFailed, &pass)
+      case .halted?: finish(pass.state.wasClosed ? .closed : .failed, &pass)
       case .underway?, nil: finish(.failed, &pass)
       }
     case .active, .idle: break

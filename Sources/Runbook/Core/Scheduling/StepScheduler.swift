@@ -4,6 +4,7 @@ enum StepScheduler {
     _ step: Step, node: Int, batch: [Int], mayStart: Bool, _ pass: inout SchedulingPass
   ) -> Advancement {
     let instance = Instance(step.path, batch: batch)
+    if mayStart { Retargeting.apply(to: step, instance, &pass) }
     guard let known = pass.state.steps[instance] else {
       guard mayStart, !pass.gate.isHeld else { return .idle }
       return open(step, node: node, instance, &pass)

@@ -110,6 +110,11 @@ struct TaskScheduler {
     case .checkFailed(let position): return fail(id, .check(position), &pass)
     case .outputFailed(let position, _):
       return fail(id, outputs.failure(at: position, end, task.lastAnswers), &pass)
+    case .notStarted
+    where !task.earlierOutputs.isEmpty && !isUndoing && pass.state.cancelledBy == nil:
+      // Start again with what the repeated discovery has found.
+      pass.reopen(id)
+      return .active
     case .notStarted(let reason): return pass.end(id, .failed(.notStarted(reason)))
     case .alreadyClaimed, .interrupted:
       preconditionFailure("attempt \(key) came back as \(end.verdict): it is to be followed")
@@ -223,7 +228,7 @@ struct TaskScheduler {
     for (position, check) in step.checks.enumerated() where pass.state.isFalse(check, id, step) {
       return fail(id, .check(position), &pass)
     }
-    if case .confirm? = step.action, pass.state.tasks[id]?.confirmedBy == nil {
+    if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil {
       if pass.state.owner.denied == nil { pass.request(.ask(id)) }
       return .idle
     }

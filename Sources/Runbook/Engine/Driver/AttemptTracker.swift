@@ -273,6 +273,12 @@ final class AttemptTracker {
         let why = isUndone ? "undone before it started" : "cancelled before it started"
         return .take(.end(ExchangeEnd(verdict: .notStarted(why)), mayLackOutput: false))
       }
+      if attempt.attempt.purpose == .forward,
+        run.state.tasks[attempt.task]?.earlierOutputs.isEmpty == false
+      {
+        let end = ExchangeEnd(verdict: .notStarted("a lasting output has changed"))
+        return .take(.end(end, mayLackOutput: false))
+      }
       // An earlier owner journaled this rollback while it still had the original secret outputs.
       if attempt.attempt.purpose == .rollback,
         !run.state.lostOutputs(ofRollback: attempt.task).isEmpty

@@ -161,7 +161,8 @@ final class InquiryTracker {
     }
     switch question.subject {
     case .poll(let id): run.record(.polled(id, end, answers: answers))
-    case .recheck(let id): run.record(.rechecked(id, end, answers: answers))
+    case .recheck(let id):
+      for event in run.state.events(forRecheckOf: id, end, answers) { run.record(event) }
     case .reloadSecretOutputs(let id): secrets.reloadedSecretOutputs(id, end)
     case .compare(let id): run.record(.compared(id, end, answers: answers))
     case .unlock(let host):

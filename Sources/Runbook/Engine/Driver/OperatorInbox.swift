@@ -3,6 +3,7 @@ final class OperatorInbox {
   private(set) var nextPoll: Timestamp
   /// Operator requests to refuse, because the run is not waiting for them.
   private var refusedRequests: [Int] = []
+  private var presets: [PresetAnswer]
   private let context: DriverContext
   private let run: RunRecorder
   private let attempts: AttemptTracker
@@ -11,20 +12,40 @@ final class OperatorInbox {
     self.context = context
     self.run = run
     self.attempts = attempts
+    presets = context.options.answers
     nextPoll = context.clock.now() + 1000
   }
 
-  /// Whether `--yes` answers at least one pending `confirm`.
+  /// Whether `--yes` or `--answer` answers at least one open question.
   func answersSome(of effects: Set<Effect>) -> Bool {
     effects.contains { effect in
-      if case .ask(let id) = effect { return answer(to: id) != nil }
+      if case .ask(let id) = effect { return approver(of: id) != nil || preset(for: id) != nil }
       return false
     }
   }
 
+  /// Answers the question if `--yes` or `--answer` covers it.
+  func answerFromOptions(_ id: TaskID) {
+    if let by = approver(of: id) { context.mailbox.put(.command(.confirm(id, by: by))) }
+    guard let position = preset(for: id) else { return }
+    let answer = presets[position]
+    if case .next = answer.target { presets.remove(at: position) }
+    context.mailbox.put(.command(.confirm(id, by: answer.person, comment: answer.text)))
+  }
+
+  private func preset(for id: TaskID) -> Int? {
+    guard let step = run.state.index.step(id.step) else { return nil }
+    return presets.firstIndex {
+      $0.fits(step)
+        && ($0.target == .every(id.step)
+          || run.state.mayAnswer(id.step, $0.person, isKnown: context.options.isKnown))
+    }
+  }
+
   /// The person on whose behalf `--yes` confirms the task, if that person may answer it.
-  func answer(to id: TaskID) -> String? {
-    context.options.confirmsAll.flatMap {
+  private func approver(of id: TaskID) -> String? {
+    guard run.state.index.step(id.step)?.askedValue == nil else { return nil }
+    return context.options.confirmsAll.flatMap {
       run.state.mayAnswer(id.step, $0, isKnown: context.options.isKnown) ? $0 : nil
     }
   }
@@ -55,7 +76,11 @@ final class OperatorInbox {
     switch command {
     case .detach: run.leave(context.options.isStandby ? .queued : .detached)
     case .confirm(let id, let by, let comment):
-      run.record(.confirmed(id, by: by, comment: comment), request: request)
+      if let reply = run.state.reply(to: id, with: comment, by: by) {
+        run.record(reply, request: request)
+      } else if let request {
+        refusedRequests.append(request)
+      }
     case .deny(let id, let by, let comment):
       run.record(.denied(id, by: by, comment: comment), request: request)
     case .cancel(let by):

@@ -172,8 +172,7 @@ package actor RunDriver {
       case .lock(let host): inquiries.ask(.lock(host))
       case .unlock(let host): inquiries.ask(.unlock(host))
       case .readOutput(let key): output.read(key, &group)
-      case .ask(let id):
-        if let by = inbox.answer(to: id) { context.mailbox.put(.command(.confirm(id, by: by))) }
+      case .ask(let id): inbox.answerFromOptions(id)
       case .wake(let time): timer.wake(at: time, &group)
       }
     }

@@ -78,6 +78,10 @@ struct Assumptions: Sendable {
     }
   }
 
+  mutating func withholdAnswer(to step: Step) {
+    if let asked = step.askedValue { values.forget([asked], of: step.path) }
+  }
+
   /// A forecast does not keep the values of secret outputs.
   mutating func withholdSecretOutputs(of step: Step) {
     let secret = step.outputs.filter { index.secretFlow.contains(step.path, $0.name) }

@@ -30,6 +30,10 @@ struct DryRun {
       for id in ids {
         if effects.contains(.ask(id)) {
           state.suppose(.confirmed(id, by: ""))
+          assumptions.withholdAnswer(to: step)
+          for discovery in state.owner.toRecheck {
+            state.suppose(.rechecked(discovery, ExchangeEnd(verdict: .complete), answers: []))
+          }
         } else if state.tasks[id]?.isBeingUndone ?? false {
           assumptions.noteChange(by: id.step)
           state.suppose(.rollbackTaskEnded(id, .done))

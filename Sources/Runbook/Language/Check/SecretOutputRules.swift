@@ -12,6 +12,7 @@ final class SecretOutputRules {
     var hasSource: Bool
     var type: ValueType
     var place: Place
+    var isLasting: Bool = false
   }
   /// Outputs that are read where their values would be journaled or shown.
   private var readings: [Reading] = []
@@ -36,6 +37,10 @@ final class SecretOutputRules {
         report(
           "`\(writing.name)` would capture the output of code that uses a secret", writing.place,
           help: "read it separately: `output \(writing.name) from CODE`")
+      } else if writing.isLasting, flow.contains(writing.step, writing.name) {
+        report(
+          "`\(writing.name)` is derived from a secret, so it can't be `lasting`", writing.place,
+          help: "remove `lasting`; every resume reads a secret output again")
       } else if writing.hasSource, flow.contains(writing.step, writing.name),
         writing.type != .string
       {

@@ -17,6 +17,7 @@ struct StepRules: FilePass {
         .missingRollback, "step `\(step.name.text)` has no rollback", keyword,
         help: "add `rollback` with the code that undoes it, or `no rollback \"why\"`")
     }
+    FlowRules(scope: scope).check(step)
     checkRollback(of: step, undoesItself: lowered?.rollback != nil)
     if let apply = step.apply, lowered?.changesFiles != true {
       reportNothingToApply(apply, "this step changes no files")
@@ -65,6 +66,7 @@ struct StepRules: FilePass {
 
   private func checkRollback(of step: StepSyntax, undoesItself: Bool) {
     guard let rollback = step.rollback, let keyword = rollback.keyword else { return }
+    if case .noReturn = rollback { return }
     var isRefused = false
     if case .refused = rollback { isRefused = true }
     if case .byAction(let checks, _) = rollback {
@@ -96,6 +98,7 @@ struct StepRules: FilePass {
   }
 
   func checkSource(of output: OutputSyntax, _ step: StepSyntax) {
+    if case .ask? = step.action { return }
     if case .run? = step.action, let keyword = step.keepsNothing {
       return report(
         .outputSource, "`\(output.name.text)` would capture output that this step discards",

@@ -68,6 +68,8 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case missingFile = "R318"
   case batchSelection = "R330"
   case contentPipeline = "R325"
+  case askForm = "R380"
+  case lastingOutput = "R381"
   case badList = "R360"
   case valueUnavailable = "R361"
   case severalHosts = "R362"
@@ -342,6 +344,16 @@ extension DiagnosticCode {
     file. Reprise sets `pipefail` for content, but some shells (dash on Debian 12) lack it, and \
     it stays off if a reader such as `head` or `grep -q` may exit early. Capture the first \
     command's output in a variable, or use `#!/bin/bash` with `set -eo pipefail`.
+    """,
+    .askForm:
+      """
+    `ask` reads one string, int, bool or duration from a person and involves no host. Checks, \
+    outputs and rollbacks belong in other steps.
+    """,
+    .lastingOutput:
+      """
+    A `lasting` output is read again on every resume and after every question, so it needs \
+    `from CODE` in a step without an action.
     """,
     .outputSource:
       """

@@ -127,9 +127,19 @@ extension Keyword {
         "Undoes the step. With `at end`, it runs when the enclosing block ends."
       )
     case .no: ("no rollback \"WHY\"", "A rollback leaves this step's changes in place.")
+    case .point:
+      (
+        "point of no return \"WHY\" [overridden by \"PATH\"]",
+        "Once the action may have started, a rollback undoes only later steps."
+      )
+    case .ask:
+      (
+        "ask NAME: TYPE [= DEFAULT] \"QUESTION\" [by \"PERSON\", … | by another]",
+        "Asks a person for a value. The default applies if the step is skipped."
+      )
     case .output:
       (
-        "output NAME [: TYPE] [= DEFAULT] [from CODE]",
+        "output NAME [: TYPE] [= DEFAULT] [from CODE [lasting]]",
         "A value for later steps: what `run` or CODE prints."
       )
     case .keep: ("keep nothing", "Discards everything that this step prints.")

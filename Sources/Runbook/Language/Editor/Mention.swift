@@ -204,6 +204,7 @@ struct MentionFinder {
       for check in checks { take(check) }
     }
     if case .byAction(let checks, _)? = step.rollback { for check in checks { take(check) } }
+    if case .noReturn(_, let file, _)? = step.rollback { take(file) }
     take(step.apply?.code)
     for output in step.outputs {
       declare(.output, .value(output.name.text), output.name)

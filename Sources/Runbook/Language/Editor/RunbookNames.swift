@@ -403,11 +403,11 @@ package struct RunbookNames {
       case "when", "within", "every", "for", "by", "timeout", "retry", "with":
         return values(names) { $0 != .function && $0 != .secret }
       case "failure": return words(["stop", "rollback", "continue"])
-      case "step", "phase", "input", "secret", "output", "hosts", "as": return []
+      case "step", "phase", "input", "secret", "output", "hosts", "ask", "as": return []
       default: break
       }
     }
-    if place.previous?.kind == .colon, place.form == .input || place.form == .output {
+    if place.previous?.kind == .colon, [.input, .output, .ask].contains(place.form) {
       return words(["string", "int", "bool", "duration", "list"])
     }
     if place.form == .use, let name = place.part, !place.mayBegin,

@@ -32,15 +32,16 @@ struct ActionLowering: FilePass {
         path: valueLowering.template(path, context), local: valueLowering.template(local, context))
     case .reboot(let within, _): return .reboot(within: within.map { valueLowering.time($0) })
     case .reconnect: return .reconnect
-    case .confirm(let text, let by, _):
+    case .confirm(let text, let by, _), .ask(let text, let by, _):
       literalRules.checkText(text, "the question")
       for name in by?.names ?? [] { literalRules.checkText(name, "the name of a person") }
-      return .confirm(
-        valueLowering.template(text, context),
-        by: by.map { by in
-          Answerers(
-            names: by.names.compactMap { valueLowering.plainText($0) }, isAnother: by.isAnother)
-        })
+      let question = valueLowering.template(text, context)
+      let answerers = by.map { by in
+        Answerers(
+          names: by.names.compactMap { valueLowering.plainText($0) }, isAnother: by.isAnother)
+      }
+      if case .ask = action { return .ask(question, by: answerers) }
+      return .confirm(question, by: answerers)
     }
   }
 

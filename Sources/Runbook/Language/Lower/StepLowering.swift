@@ -69,6 +69,14 @@ struct StepLowering: FilePass {
     case .refused(let reason, _)?:
       literalRules.checkText(reason, "the reason")
       return .refused(valueLowering.plainText(reason) ?? "")
+    case .noReturn(let reason, let file, _)?:
+      literalRules.checkText(reason, "the reason")
+      return .noReturn(
+        PointOfNoReturn(
+          reason: valueLowering.plainText(reason) ?? "",
+          overrideFile: file.map {
+            valueLowering.template($0, ReadingContext(place: .step, group: nil))
+          }))
     case .damaged?: return .notNeeded
     case .byAction?, nil: return action?.rollback == nil ? .notNeeded : .byAction
     }
@@ -88,13 +96,14 @@ struct StepLowering: FilePass {
       writing:
         .init(
           step: path, name: name, hasSource: source != nil, type: type,
-          place: Place(scope.file, output.name.range)))
+          place: Place(scope.file, output.name.range), isLasting: output.lasting != nil))
     var isByHost = false
     if let group = step.group, case .group(let symbol)? = symbols.values[group.text]?.kind {
       isByHost = !symbol.isOneByName
     }
     return OutputDeclaration(
       name: name, type: type, defaultValue: output.defaultValue?.value, source: source,
-      isByHost: isByHost, origin: origin(output.name.range))
+      isByHost: isByHost, origin: origin(output.name.range),
+      isLasting: output.lasting == nil ? nil : true)
   }
 }

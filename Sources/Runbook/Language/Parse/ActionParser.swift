@@ -39,6 +39,29 @@ struct ActionParser: Grammar {
     return .confirm(text, by: by, keyword: keyword)
   }
 
+  /// `ask NAME: TYPE [= DEFAULT] "QUESTION" [by …]`
+  func ask(_ keyword: SourceRange, in step: StepSyntax) -> ActionSyntax? {
+    guard let name = nameParser.valueName("the name of the answer") else { return nil }
+    guard current.kind == .colon else {
+      errors.expected("`:` and a type", help: "write `ask \(name.text): string \"…\"`")
+      return nil
+    }
+    advance()
+    guard let type = literalParser.type() else { return nil }
+    var answer = OutputSyntax(name: name, type: type)
+    if current.kind == .assign {
+      advance()
+      guard let value = literalParser.literal() else {
+        errors.expected("a default")
+        return nil
+      }
+      (answer.defaultValue, answer.isUntyped) = (value, value.isDamaged)
+    }
+    guard case .confirm(let text, let by, _)? = confirm(keyword) else { return nil }
+    step.outputs.insert(answer, at: 0)
+    return .ask(text, by: by, keyword: keyword)
+  }
+
   /// `upload "LOCAL" to "PATH" [{ [mode "0644"] [owner "u:g"] }]`
   func upload(_ keyword: SourceRange) -> ActionSyntax? {
     guard let local = stringParser.requiredString("the file to copy"), optionParser.require("to"),

@@ -104,7 +104,8 @@ struct BlockParser: Grammar {
       } else {
         block.isDamaged = true
       }
-    case .require, .unless, .run, .write, .stash, .upload, .confirm, .check, .rollback, .no,
+    case .require, .unless, .run, .write, .stash, .upload, .confirm, .check, .rollback, .no, .point,
+      .ask,
       .output, .keep, .retry, .timeout, .if, .download, .reboot, .reconnect, .content, .line,
       .validate, .mode, .owner:
       // Already reported as misplaced; parsed to know where it ends.

@@ -143,7 +143,7 @@ struct FormParser: Grammar {
       return "statements belong in a runbook, a part, a phase or a block"
     case .on: return "it belongs in a runbook, a phase, a `rolling` block or a step"
     case .require, .unless, .run, .write, .stash, .upload, .download, .reboot, .reconnect, .confirm,
-      .check, .rollback, .no,
+      .check, .rollback, .no, .point, .ask,
       .output, .keep, .retry, .timeout:
       return "it belongs in a step"
     case .as: return "it belongs in a step, or in a block to cover all its steps"

@@ -173,7 +173,8 @@ struct StepParser: Grammar {
     case .reboot: return actionParser.action(into: step, actionParser.reboot)
     case .reconnect: return actionParser.action(into: step, ActionSyntax.reconnect)
     case .confirm: return actionParser.action(into: step, actionParser.confirm)
-    case .rollback, .no: return rollback(form, into: step)
+    case .ask: return actionParser.action(into: step) { actionParser.ask($0, in: step) }
+    case .rollback, .no, .point: return rollback(form, into: step)
     case .output: return output(into: step)
     case .retry: return retry(into: step)
     case .timeout:
@@ -216,7 +217,13 @@ struct StepParser: Grammar {
     let keyword = current.range
     advance()
     var rollback = RollbackSyntax.damaged
-    if form == .no {
+    if form == .point {
+      guard let point = NoReturnParser(parser: parser).point(keyword) else {
+        step.rollback = step.rollback ?? .damaged
+        return false
+      }
+      rollback = point
+    } else if form == .no {
       // `norollback` is already reported, and counts as both words.
       guard cursor.formWord(keyword) != "no" || optionParser.require("rollback"),
         let reason = stringParser.requiredString("a reason")
@@ -249,9 +256,13 @@ struct StepParser: Grammar {
     if let first = step.rollback?.keyword,
       cursor.formWord(first).first != cursor.formWord(keyword).first
     {
+      let initials = [first, keyword].map { cursor.formWord($0).first }
+      let forms = [Keyword.rollback, .no, .point].filter {
+        initials.contains($0.word.description.first)
+      }.map(\.shown)
       errors.report(
-        .repeatedForm, "a step can't have both `rollback` and `no rollback`", keyword,
-        help: "keep `rollback` or `no rollback`",
+        .repeatedForm, "a step can't have both " + forms.joined(separator: " and "), keyword,
+        help: "keep " + forms.joined(separator: " or "),
         notes: [.init(text: "the first one", place: Place(file, first))])
     }
     step.rollback = rollback
@@ -314,7 +325,11 @@ struct StepParser: Grammar {
     var output = OutputSyntax(name: name)
     (output.type, output.defaultValue, output.isUntyped) = literalParser.typeAndDefault(name)
     var options = FormOptions.ofOutput
-    while optionParser.option(&options) != nil {
+    while let option = optionParser.option(&options) {
+      if option.name == "lasting" {
+        output.lasting = option.range
+        continue
+      }
       output.source = codeParser.requiredCode("code")
       if output.source == nil { step.isDamaged = true }
     }

@@ -93,7 +93,8 @@ final class TokenCursor {
       return ![.code, .fence].contains(next.kind) && (next.kind != .leftBrace || beforeBlock)
     case .parallel: return next.kind != .leftBrace || beforeBlock
     case .for: return !beginsLoop
-    case .first: return !isWord("of", next)
+    case .ask: return next.kind != .word || peek(2).kind != .colon
+    case .first, .point: return !isWord("of", next)
     case .on: return !isWord("failure", next)
     case .no: return !isWord("rollback", next)
     case .if: return !isWord("interrupted", next)

@@ -6,6 +6,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
   case on
   case require, unless, run, write, stash, upload, confirm, check, rollback, no, output, keep, retry
   case timeout
+  case ask, point
   case `as`, `if`
   case content, mode, owner
   case apply
@@ -13,7 +14,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
 
   /// A step has at most one of these.
   static let actions: [Keyword] = [
-    .run, .write, .stash, .upload, .download, .reboot, .reconnect, .confirm,
+    .run, .write, .stash, .upload, .download, .reboot, .reconnect, .confirm, .ask,
   ]
 
   var word: StaticString {
@@ -41,6 +42,8 @@ enum Keyword: UInt8, CaseIterable, Sendable {
     case .stash: "stash"
     case .upload: "upload"
     case .confirm: "confirm"
+    case .ask: "ask"
+    case .point: "point"
     case .check: "check"
     case .rollback: "rollback"
     case .no: "no"
@@ -95,6 +98,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
     if self == .on { return "`on failure`" }
     if self == .first { return "`first of`" }
     if self == .no { return "`no rollback`" }
+    if self == .point { return "`point of no return`" }
     if self == .keep { return "`keep nothing`" }
     return self == .if ? "`if interrupted rerun`" : "`\(word)`"
   }
@@ -155,7 +159,7 @@ enum BlockKind: Int, CaseIterable, Sendable {
   private static let ofAlternatives: [Keyword] = [.phase, .use]
   private static let ofStep: [Keyword] =
     [.require, .unless] + Keyword.actions + [
-      .check, .rollback, .no, .output, .keep, .retry, .timeout, .as, .if, .on, .apply,
+      .check, .rollback, .no, .point, .output, .keep, .retry, .timeout, .as, .if, .on, .apply,
     ]
   private static let ofRollback: [Keyword] = [.run, .check]
   private static let ofWrite: [Keyword] = [.content, .line, .mode, .owner, .validate]

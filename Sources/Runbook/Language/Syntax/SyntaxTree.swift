@@ -360,10 +360,14 @@ enum ActionSyntax: Sendable {
   indirect case reboot(within: AmountSyntax?, keyword: SourceRange)
   case reconnect(keyword: SourceRange)
   case confirm(StringSyntax, by: AnswererSyntax?, keyword: SourceRange)
+  /// The name and type are the step's first output.
+  case ask(StringSyntax, by: AnswererSyntax?, keyword: SourceRange)
 
   var keyword: SourceRange {
     switch self {
-    case .run(_, let keyword), .stash(_, _, let keyword), .confirm(_, _, let keyword): keyword
+    case .run(_, let keyword), .stash(_, _, let keyword), .confirm(_, _, let keyword),
+      .ask(_, _, let keyword):
+      keyword
     case .write(let write), .upload(_, let write): write.keyword
     case .download(_, _, let keyword), .reboot(_, let keyword), .reconnect(let keyword): keyword
     }
@@ -394,7 +398,7 @@ enum ActionSyntax: Sendable {
     case .download(let path, let local, _): [.string(path), .string(local)]
     case .reboot(let within, _): [.amount(within)]
     case .reconnect: []
-    case .confirm(let text, _, _): [.string(text)]
+    case .confirm(let text, _, _), .ask(let text, _, _): [.string(text)]
     }
   }
 }
@@ -465,11 +469,14 @@ enum RollbackSyntax: Sendable {
   /// `rollback at end` or `rollback { check … }` without code: the action undoes itself.
   case byAction(checks: [CheckSyntax] = [], keyword: SourceRange)
   case refused(StringSyntax, keyword: SourceRange)
+  indirect case noReturn(StringSyntax, overrideFile: StringSyntax?, keyword: SourceRange)
   case damaged
 
   var keyword: SourceRange? {
     switch self {
-    case .code(_, _, let keyword), .refused(_, let keyword), .byAction(_, let keyword): keyword
+    case .code(_, _, let keyword), .refused(_, let keyword), .noReturn(_, _, let keyword),
+      .byAction(_, let keyword):
+      keyword
     case .damaged: nil
     }
   }
@@ -482,6 +489,7 @@ struct OutputSyntax: Sendable {
   /// Whether an error in its type or default, already reported, left its type unknown.
   var isUntyped = false
   var source: CodeSyntax?
+  var lasting: SourceRange?
 }
 
 struct TimeoutSyntax: Sendable {

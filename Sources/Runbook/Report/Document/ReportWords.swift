@@ -186,6 +186,9 @@ package struct ReportWords: Sendable {
     case .cancelled: self("cancelled the run", "annulé l'exécution")
     case .closed: self("closed the run", "clos l'exécution définitivement")
     case .adopted: self("adopted the edited runbook", "adopté la procédure modifiée")
+    case .answered: self("answered", "répondu")
+    case .noReturnOverridden:
+      self("overrode the point of no return", "ignoré le point de non-retour")
     case .driftIgnored:
       self("ignored drift", "ignoré ce qui ne tient plus")
     case .rolledBack: self("requested a rollback", "demandé le retour arrière")

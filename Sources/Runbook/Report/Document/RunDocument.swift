@@ -56,7 +56,7 @@ package struct RunDocument: Sendable {
       case confirmed, denied, accepted, rerun, reopened, cancelled, closed, adopted, driftIgnored
       /// The operator requested a rollback of the run.
       case rolledBack
-      case rollbackSkipped
+      case rollbackSkipped, answered, noReturnOverridden
     }
     package var time: Timestamp
     package var kind: Kind
@@ -89,6 +89,9 @@ package struct RunDocument: Sendable {
         cameFor = name
       case .rollbackStarted(let scope):
         if scope == Instance(""), let by { decide(.rolledBack, nil, by) }
+      case .answered(let id, let name, let value, let by):
+        decide(.answered, id, by, "\(name) = \(value.inputText)")
+      case .noReturnOverridden(let by, let file): decide(.noReturnOverridden, nil, by, file)
       case .driftIgnored(let by): decide(.driftIgnored, nil, by)
       case .confirmed(let id, let by, let comment): decide(.confirmed, id, by, comment)
       case .denied(let id, let by, let comment): decide(.denied, id, by, comment)
@@ -205,14 +208,12 @@ package struct RunDocument: Sendable {
     case .ended? where task?.rollbackSkippedBy != nil: undo = .leftOut
     case .ended(let outcome)?: undo = self.rowState(outcome, task?.undoAnswers ?? [])
     }
-    var noRollback: String?
-    if case .refused(let why) = step.rollback { noRollback = why }
     return TaskRow(
       task: id, title: step.title, state: rowState, started: task?.startedAt,
       ended: task?.endedAt, length: task.flatMap { state.length(of: $0, now: now) },
       attempts: task.map(state.attemptCount) ?? 0,
       exitStatus: last?.end?.status,
-      undo: undo, noRollback: noRollback,
+      undo: undo, noRollback: step.reasonForNoRollback,
       outputNotKept: (task?.attempts ?? []).compactMap { state.attempts[$0] }
         .reduce(0) { $0 + $1.output.skipped + $1.error.skipped },
       isChecked: !step.checks.isEmpty)

@@ -58,14 +58,19 @@ package struct ClosingText {
       }
       return failures + notUndone + owed
         + last(
-          "failed", "; the failed part was rolled back, so later steps can't start. To undo the rest:  ",
+          "failed",
+          "; the failed part was rolled back, so later steps can't start. To undo the rest:  ",
           commands.rollback(run)) + anew
+    case .failed where state.isRollbackHalted:
+      return (hasFailedNow ? failures : []) + owed + noReturn
+        + last("stopped its rollback", ". To run forward again:  ", resume)
     case .failed:
       let lead =
         RollbackPreview(state).isComplete
         ? "To roll back:  " : "To undo the steps that can be undone:  "
       let back = Line(lead).ending(with: commands.rollback(run))
-      return failures + notUndone + owed + (state.hasSomethingToUndo ? back : []) + skipHint
+      return failures + notUndone + owed + noReturn + (state.hasSomethingToUndo ? back : [])
+        + skipHint
         + last("stopped", ". After fixing it:  ", resume)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
@@ -83,7 +88,7 @@ package struct ClosingText {
       }
       return (hasFailedNow ? failures : []) + notUndone
         + last(what, ". To start again:  ", commands.beginAnew(state))
-    case .closed: return owed + closed
+    case .closed: return owed + noReturn + closed
     case .rollbackFailed:
       return failures + notUndone + skipHint
         + last("stopped during rollback", ". After fixing it:  ", resume)
@@ -110,7 +115,8 @@ package struct ClosingText {
     let by = state.closedBy.map { " by \($0)" } ?? ""
     let head = "Run \(run) is closed\(by)."
     if !left.isEmpty {
-      return lines + Line(head + " To clean up once they are reachable:  ").ending(with: commands.gc())
+      return lines
+        + Line(head + " To clean up once they are reachable:  ").ending(with: commands.gc())
     }
     guard state.hasSomethingToUndo else { return [Line(head)] }
     return Line(head + " Its changes remain. To undo them, before `reprise gc`:  ").ending(
@@ -119,6 +125,8 @@ package struct ClosingText {
 
   /// The run's one-line outputs.
   package var results: [Line] { ResultText(state: state).lines }
+
+  private var noReturn: [Line] { NoReturnText(state, commands: commands).lines }
 
   private var skipped: [Line] {
     guard state.tasks.values.contains(where: { $0.rollbackSkippedBy != nil }) else { return [] }
@@ -232,12 +240,14 @@ package struct ClosingText {
     case .superseded:
       return last("continues in another process", ". To see it:  ", commands.show(run))
     case .queued:
-      return Line("Run \(run) is waiting for a standby. To see it:  ").ending(with: commands.show(run))
+      return Line("Run \(run) is waiting for a standby. To see it:  ").ending(
+        with: commands.show(run))
     case .copied(let place):
       return Line("Run \(run) was copied and continues there:  ").ending(
         with: Commands(stateFlags: ["--state", place]).resume(run))
     case .lacking(let what):
-      return last("stopped", ": its standby is missing something: \(what). To continue here:  ", resume)
+      return last(
+        "stopped", ": its standby is missing something: \(what). To continue here:  ", resume)
     }
   }
 
@@ -346,7 +356,9 @@ package struct ClosingText {
     answeredTogether(ids).flatMap { ids in
       let step = state.commandName(of: TaskID(ids[0].step))
       return question(ids) + [
-        CheckText.line("yes", commands.approve(run, step)),
+        CheckText.line(
+          state.index.step(ids[0].step)?.askedValue == nil ? "yes" : "do",
+          commands.reply(to: ids[0].step, in: state)),
         CheckText.line("no", commands.deny(run, step)),
       ]
     }
@@ -360,7 +372,7 @@ package struct ClosingText {
 
   /// One line per distinct text: a question may read differently for each host.
   private func question(_ ids: [TaskID]) -> [Line] {
-    Dictionary(grouping: ids) { state.questionText($0) ?? "" }
+    Dictionary(grouping: ids) { state.prompt($0) ?? "" }
       .sorted { $0.value[0].description < $1.value[0].description }
       .map { text, ids in
         var line = Line()
@@ -375,13 +387,19 @@ package struct ClosingText {
 
   private var waiting: [Line] {
     let ids = state.questions
-    let name = ids.first.map { " --approve \($0.step)" } ?? ""
+    let asked = ids.first.flatMap { state.index.step($0.step)?.askedValue }
+    let name =
+      asked.map { " --answer \($0.name)=\($0.type.rawValue.uppercased())" } ?? ids.first.map {
+        " --approve \($0.step)"
+      } ?? ""
     return answeredTogether(ids).flatMap { ids in
       question(ids) + [
         CheckText.line("no", commands.deny(run, state.commandName(of: TaskID(ids[0].step))))
       ]
     }
-      + last("paused for approval", ". To approve:  ", commands.resume(state, name))
+      + last(
+        asked == nil ? "paused for approval" : "paused for an answer",
+        asked == nil ? ". To approve:  " : ". To answer:  ", commands.resume(state, name))
   }
 
   private var drifted: [Line] {
@@ -392,6 +410,11 @@ package struct ClosingText {
       var line = Line()
       line.append(ShownState.failed.glyph)
       line.append(" " + id.step + state.place([id]), .strong)
+      if answers.last?.stage == .output {
+        line.append(": its lasting output could not be read again")
+        lines.append(line)
+        continue
+      }
       line.append(
         answers.isEmpty
           ? ": it completed, but its check could not be run"

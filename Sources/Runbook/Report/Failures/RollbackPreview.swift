@@ -4,6 +4,10 @@ package struct RollbackPreview: Hashable, Sendable {
     case wouldUndo
     /// The step says `no rollback`.
     case cannotUndo
+    /// The rollback stops at this step.
+    case pointOfNoReturn
+    /// The step has a rollback, but does not follow the point of no return.
+    case protected
     /// An operator has skipped its rollback.
     case skipped
     /// The rollback would stop for an operator's decision, unless a check settles the doubt.
@@ -27,7 +31,9 @@ package struct RollbackPreview: Hashable, Sendable {
     let tasks = Dictionary(grouping: state.tasks.values, by: \.id.step)
     for step in state.index.steps {
       let own = (tasks[step.path] ?? []).sorted { $0.id.description < $1.id.description }
-      if case .refused(let reason) = step.rollback {
+      if let point = step.pointOfNoReturn, !state.isNoReturnOverridden {
+        add(.pointOfNoReturn, own.filter(state.hasCrossed).map(\.id), point.reason, state)
+      } else if let reason = step.reasonForNoRollback {
         add(
           .cannotUndo, own.filter { $0.isTouched || state.mayBeActing($0) }.map(\.id), reason, state
         )
@@ -45,7 +51,15 @@ package struct RollbackPreview: Hashable, Sendable {
       let changed = (tasks[step.path] ?? []).filter { $0.isTouched && !$0.isUndoneWell }
       add(.cannotUndo, changed.map(\.id), "the adopted runbook no longer has this step", state)
     }
-    for group in state.undoOrder(state.index.root, Instance(""), isForecast: true) {
+    let barrier = state.barrier()
+    let protected = state.undoOrder(state.index.root, Instance(""), isForecast: true) {
+      !state.isBeyond(barrier, $0.instance)
+    }
+    for group in protected where state.index.step(group[0].step)?.isApply != true {
+      let pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
+      add(.protected, pending, "protected by the point of no return", state)
+    }
+    for group in state.permittedUndoOrder(state.index.root, Instance(""), isForecast: true) {
       let pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
       guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
       var how = "revert " + (step.action?.line ?? step.name)
@@ -56,11 +70,14 @@ package struct RollbackPreview: Hashable, Sendable {
 
   /// Whether the rollback would leave none of the run's changes in place.
   package var isComplete: Bool {
-    !entries.contains { $0.verdict == .cannotUndo || $0.verdict == .skipped }
+    entries.allSatisfy { $0.verdict == .wouldUndo || $0.verdict == .inDoubt }
   }
 
   /// The changes that would stay; empty if the rollback is complete.
-  package var warning: [Line] { section("This rollback cannot undo:", .cannotUndo, .skipped) }
+  package var warning: [Line] {
+    section("This rollback stops at the point of no return:", .pointOfNoReturn)
+      + section("This rollback cannot undo:", .cannotUndo, .skipped, .protected)
+  }
 
   package var lines: [Line] {
     let undone = section("It would undo, in this order:", .wouldUndo)

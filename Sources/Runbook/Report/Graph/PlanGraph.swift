@@ -83,9 +83,11 @@ package struct PlanGraph: Sendable {
       parts += [action.deed].compactMap(\.self)
     } else if case .code = step.rollback {
       parts.append("rollback only")
-    } else {
+    } else if step.pointOfNoReturn == nil {
       parts.append("read-only")
     }
+    if step.pointOfNoReturn != nil { parts.append("point of no return") }
+    if step.isLastingDiscovery { parts.append("lasting") }
     return parts.joined(separator: " · ")
   }
 

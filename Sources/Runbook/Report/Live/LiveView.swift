@@ -64,7 +64,8 @@ package struct LiveView: Sendable {
     guard state.outcome == nil else { return lines }
     let command = commands.resume(state)
     if isDetaching {
-      lines.append(Line("Detaching; `\(command)` continues. Press Ctrl-C again to exit now.", .quiet))
+      lines.append(
+        Line("Detaching; `\(command)` continues. Press Ctrl-C again to exit now.", .quiet))
     } else if let question = waitingQuestion(width: width) {
       let room = min(height / 3, height - 2 - lines.count - question.count)
       if room > 0 { lines += RunInput.lines(of: state, width: width, maxLines: room) }
@@ -85,9 +86,10 @@ package struct LiveView: Sendable {
 
   /// The question, wrapped and never truncated: the operator must be able to read all of it.
   private func waitingQuestion(width: Int) -> [Line]? {
-    guard let id = question, var question = state.questionText(id) else { return nil }
+    guard let id = question, var question = state.prompt(id) else { return nil }
     if let who = state.answerersText(id.step) { question += " (\(who))" }
-    let answers = isUnclear ? "  type y or n, then Enter " : "  [y/n] "
+    var answers = isUnclear ? "  type y or n, then Enter " : "  [y/n] "
+    if let asked = state.index.step(id.step)?.askedValue { answers = "  [\(asked.type.rawValue)] " }
     let pieces = Words.wrapped(question, width: max(20, width - 2 - answers.count))
       .split(separator: "\n")
     return pieces.indices.map { position in

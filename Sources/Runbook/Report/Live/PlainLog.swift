@@ -129,13 +129,14 @@ package struct PlainLog: Sendable {
 
   /// The prompt for a question, when the operator can type the answer here.
   package func question(_ id: TaskID, at now: Timestamp) -> [Line] {
-    guard let text = state.questionText(id) else { return [] }
+    guard let text = state.prompt(id) else { return [] }
     var line = Line()
     line.append(ShownState.waiting.glyph)
     line.append(" \(id.step): ")
     line.append(text, .strong)
     if let who = state.answerersText(id.step) { line.append(" (\(who))") }
-    line.append("  type y or n, then Enter", .strong)
+    let value = state.index.step(id.step)?.askedValue.map { "a value (\($0.type.rawValue))" }
+    line.append("  type \(value ?? "y or n"), then Enter", .strong)
     return RunInput.lines(of: state) + [stamped(line, now)]
   }
 
@@ -248,6 +249,16 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
     case .taskReopened(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): retried by \(by)")
+    case .answered(let id, let name, let value, let by):
+      line.append("  \(id.step): answered by \(by): \(name) = \(value.inputText)")
+    case .rediscovered(let id, let name, let value):
+      line.append(
+        "  \(id.step)\(self.state.place([id])): \(name) is now \"\(value.inputText.prefix(200))\"")
+    case .rollbackHalted(let scope, let point):
+      state(.failed, "rollback of \(name(scope)) stops at \(point), a point of no return")
+    case .scopeReopened(let scope): line.append("\(name(scope)) runs forward again")
+    case .noReturnOverridden(let by, let file):
+      line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
     case .driftIgnored(let by): line.append("drift ignored by \(by)")
     case .adopted(let adoption): line.append("edited runbook adopted by \(adoption.by)")
     case .outputSkipped(let key, _, _, _, _, let reason):

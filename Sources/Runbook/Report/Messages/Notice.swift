@@ -56,7 +56,7 @@ package struct Notices: Sendable {
         asked = asked.filter { $0.instance != denied.instance }
         ask(denied.step, fact)
       }
-    case .confirmed, .denied:
+    case .confirmed, .answered, .denied:
       onlyAnswers = onlyAnswered
       withdrawQuestion(fact)
     case .cancelRequested, .closeRequested: withdrawQuestion(fact)
@@ -101,7 +101,7 @@ package struct Notices: Sendable {
     guard let first = new.first else { return }
     asked.formUnion(new)
     let who = state.answerersText(path).map { " (\($0))" } ?? ""
-    tell(.asks, "❓ " + (state.questionText(first) ?? "") + who + inputs, fact)
+    tell(.asks, "❓ " + (state.prompt(first) ?? "") + who + inputs, fact)
   }
 
   /// ` · Inputs: target=staging`, shortened to suit a chat.

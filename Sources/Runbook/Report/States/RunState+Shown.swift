@@ -124,12 +124,17 @@ extension RunState {
 
   /// The run made a change that is still in effect and can be undone.
   package var hasSomethingToUndo: Bool {
-    tasks.values.contains { task in
+    if !barrier().isEmpty {
+      return permittedUndoOrder(index.root, Instance("")).joined().contains {
+        tasks[$0]?.isUndoneWell != true
+      }
+    }
+    return tasks.values.contains { task in
       guard task.isTouched, !isUndone(task.id), let step = index.step(task.id.step) else {
         return false
       }
       switch step.rollback {
-      case .notNeeded, .refused: return false
+      case .notNeeded, .refused, .noReturn: return false
       case .code, .byAction: return true
       }
     }

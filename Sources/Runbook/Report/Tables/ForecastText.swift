@@ -43,6 +43,9 @@ package struct ForecastText {
         }
         if let title = index.step(instance.path)?.title { line.append("  " + title, .quiet) }
         lines.append(line)
+        if let point = index.step(instance.path)?.pointOfNoReturn {
+          lines.append(Line("    point of no return: " + point.reason, .attention))
+        }
         step = instance
       }
       lines += self.lines(group)
@@ -187,6 +190,7 @@ package struct ForecastText {
     switch row.verdict {
     case .wouldRun: return "would run"
     case .wouldAsk: return "would ask: " + (question(row.task) ?? "a person")
+    case .holds where index.step(row.task.step)?.pointOfNoReturn != nil: return "would be crossed"
     case .holds:
       return isOnlyUndone(row.task)
         ? "runs only during rollback" : "read-only, currently passes"
@@ -301,6 +305,7 @@ package struct ForecastText {
       case .unknown(let reason): $0.fields(("reason", reason.text), ("verdict", "unknown"))
       case .noAnswer(let reason): $0.fields(("reason", reason), ("verdict", "noAnswer"))
       }
+      $0.fields(("pointOfNoReturn", index.step(row.task.step)?.pointOfNoReturn?.reason))
       if let change = row.change {
         $0.fields(
           ("mode", change.mode == change.oldMode ? nil : change.mode),

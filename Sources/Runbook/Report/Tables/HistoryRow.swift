@@ -157,6 +157,25 @@ package struct HistoryRows {
       decide(id, time, .decision, words("rollback skipped", "retour arrière ignoré"), by: by)
     case .taskReopened(let id, let by):
       decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
+    case .answered(let id, let name, let value, let by):
+      decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
+    case .rediscovered(let id, let name, let value):
+      decide(
+        id, time, .event,
+        name + words(" is now ", " vaut maintenant ") + "\"\(value.inputText.prefix(200))\"")
+    case .rollbackHalted(let scope, let point):
+      add(
+        time, scope, .failed,
+        words(
+          "rollback stops at \(point), a point of no return",
+          "retour arrière arrêté à \(point), point de non-retour"))
+    case .scopeReopened(let scope):
+      add(time, scope, nil, words("runs forward again", "repart en avant"))
+    case .noReturnOverridden(let by, let file):
+      add(
+        time, .decision,
+        words("point of no return overridden", "point de non-retour ignoré")
+          + (file.map { " (\($0))" } ?? ""), by: by)
     case .driftIgnored(let by):
       add(time, .decision, words("drift ignored", "ce qui ne tient plus est ignoré"), by: by)
     case .adopted(let adoption):

@@ -88,6 +88,7 @@ package struct StepGraphText {
     }
     switch step.rollback {
     case .notNeeded: break
+    case .noReturn(let point): line.append("   point of no return: \(point.reason)", .attention)
     case .refused(let why): line.append("   no rollback: \(why)", .quiet)
     case .code(let code, _): line.append("   rollback: \(code.firstLine)", .quiet)
     case .byAction: line.append("   can be undone", .quiet)

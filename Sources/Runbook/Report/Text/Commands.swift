@@ -78,6 +78,14 @@ package struct Commands: Hashable, Sendable {
     "reprise approve \(run) \(Self.quoted(step))" + stateFlags
   }
 
+  /// `approve`, with a placeholder for the value if the step has an `ask`.
+  package func reply(to step: StepPath, in state: RunState) -> String {
+    let value = state.index.step(step)?.askedValue.map {
+      " --value " + $0.type.rawValue.uppercased()
+    }
+    return approve(state.runID, state.commandName(of: TaskID(step))) + (value ?? "")
+  }
+
   package func deny(_ run: String, _ step: String) -> String {
     "reprise approve \(run) \(Self.quoted(step)) --deny" + stateFlags
   }

@@ -7,7 +7,8 @@ extension ReportWords {
     case .done: self("done", "fait")
     case .satisfied: self("already satisfied", "déjà le cas")
     case .running: self("running", "en cours")
-    case .unwatched: self("started; no process is monitoring it", "commencé ; plus personne ne l'observe")
+    case .unwatched:
+      self("started; no process is monitoring it", "commencé ; plus personne ne l'observe")
     case .waiting: self("waiting for approval", "attend une personne")
     case .inDoubt: self("in doubt", "en doute")
     case .failed: self("failed", "échec")
@@ -81,8 +82,14 @@ extension ReportWords {
       (" --ignore-drift", self("continue anyway", "continuer malgré tout")),
       (
         " --accept-new-host-keys",
-        self("continue, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")
+        self(
+          "continue, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")
       ),
+      (
+        " --past-point-of-no-return",
+        self("override the point of no return", "passer outre le point de non-retour")
+      ),
+      (" --answer ", self("answer and resume", "répondre et reprendre")),
       (" --deny", self("deny", "répondre non")),
       (" --approve ", self("approve and continue", "répondre oui et reprendre")),
       ("reprise approve", self("approve", "répondre oui")),

@@ -1,7 +1,7 @@
 /// Whether a run has ended, is being cancelled, or is being retried.
 struct Lifecycle: Sendable {
   private(set) var outcome: RunOutcome?
-  /// The run has reached a final outcome before. Only a rollback of the whole run can follow that.
+  /// The run has reached a final outcome before. Only a rollback of the whole run can reopen it.
   private(set) var hadEnded: Bool = false
   private(set) var cancelledBy: String?
   /// Who asked to close the run. Closing also sets `cancelledBy`.
@@ -11,6 +11,8 @@ struct Lifecycle: Sendable {
   private(set) var isTriedAgain: Bool = false
   /// The run is left to the standbys: any free machine continues it, without an operator.
   private(set) var isWithStandbys: Bool = false
+  private(set) var wasClosed: Bool = false
+  private(set) var isNoReturnOverridden: Bool = false
 
   mutating func apply(_ event: Event) {
     switch event {
@@ -28,6 +30,8 @@ struct Lifecycle: Sendable {
     case .runEnded(let outcome):
       self.outcome = outcome
       if outcome.isFinal { hadEnded = true }
+      if outcome == .closed { wasClosed = true }
+    case .noReturnOverridden: isNoReturnOverridden = true
     case .cancelRequested(let by):
       cancelledBy = by
     case .closeRequested(let by):

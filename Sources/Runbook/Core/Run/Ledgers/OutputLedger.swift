@@ -3,9 +3,21 @@ struct OutputLedger: Sendable {
   private(set) var values: [OutputSlot: Value] = [:]
   /// The task that wrote each secret output.
   private(set) var secretWriters: [OutputSlot: TaskID] = [:]
+  /// The steps whose lasting outputs have changed since they were first read.
+  private(set) var changedDiscoveries: Set<StepPath> = []
 
   mutating func set(_ slot: OutputSlot, to value: Value) {
     for slot in Self.withOuterSlots(slot) { values[slot] = value }
+  }
+
+  mutating func rediscover(_ slot: OutputSlot, as value: Value) {
+    set(slot, to: value)
+    changedDiscoveries.insert(slot.step)
+  }
+
+  mutating func forget(_ slot: OutputSlot) {
+    values[slot] = nil
+    secretWriters[slot] = nil
   }
 
   mutating func hold(_ slot: OutputSlot, writer: TaskID, isReload: Bool) {
@@ -14,6 +26,7 @@ struct OutputLedger: Sendable {
   }
 
   mutating func rename(_ new: StepRenaming) {
+    changedDiscoveries = Set(changedDiscoveries.map { new($0) })
     values = Dictionary(values.map { (new($0), $1) }) { $1 }
     secretWriters = Dictionary(secretWriters.map { (new($0), new($1)) }) { $1 }
   }

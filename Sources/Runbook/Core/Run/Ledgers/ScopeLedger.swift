@@ -33,6 +33,8 @@ struct ScopeLedger: Sendable {
       rollbacks[scope] = .underway
     case .rollbackEnded(let scope, let succeeded):
       rollbacks[scope] = succeeded ? .succeeded : .failed
+    case .rollbackHalted(let scope, _):
+      rollbacks[scope] = .halted
     case .conditionReopened(let instance):
       leftOutScopes.remove(instance)
       steps[instance] = nil
@@ -54,6 +56,16 @@ struct ScopeLedger: Sendable {
   mutating func reopen(_ paths: [StepPath]) {
     steps = steps.filter { !paths.contains($0.key.path) }
     files = files.filter { !paths.contains($0.key.step) }
+  }
+
+  mutating func reopen(_ reopening: ScopeReopening) {
+    for scope in reopening.rollbacks { rollbacks[scope] = nil }
+    enteredScopes.subtract(reopening.decisions)
+    leftOutScopes.subtract(reopening.decisions)
+    for place in reopening.decisions {
+      steps[place] = nil
+      iterations[place] = nil
+    }
   }
 
   mutating func forget(groups: [Instance]) {

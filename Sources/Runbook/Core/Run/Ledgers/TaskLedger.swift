@@ -80,6 +80,12 @@ struct TaskLedger: Sendable {
     update(id) { $0.reopen() }
   }
 
+  mutating func remove(_ ids: Set<TaskID>) {
+    for id in ids { tasks[id] = nil }
+    unfinished.subtract(ids)
+    byBatch = byBatch.mapValues { $0.filter { !ids.contains($0) } }
+  }
+
   /// For a resume after the run has ended: failed rollbacks start again, and excluded tasks may start.
   mutating func reopenFailures(excluded: [TaskID]) {
     previouslyExcluded.formUnion(excluded)
@@ -110,6 +116,7 @@ struct TaskLedger: Sendable {
     var renamed: [TaskID: TaskState] = [:]
     for var task in tasks.values {
       task.id = new(task.id)
+      task.earlierOutputs = Dictionary(task.earlierOutputs.map { (new($0), $1) }) { $1 }
       renamed[task.id] = task
     }
     tasks = renamed

@@ -12,6 +12,7 @@ extension TaskState {
       attemptsInSeries += 1
       outputsSet = []
       changedSecrets = []
+      earlierOutputs = [:]
       ignoresLostOutputs = false
       outputFailure = nil
       lastAnswers = []

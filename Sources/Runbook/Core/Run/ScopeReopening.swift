@@ -1,0 +1,77 @@
+/// What a resume resets to run a rolled back scope forward again. Past a point of no return, that is
+/// the only way to finish the run.
+struct ScopeReopening {
+  /// The rollbacks that no longer apply.
+  let rollbacks: Set<Instance>
+  /// The tasks that run again: those that failed or were undone, and later read-only steps and
+  /// questions. A change that is still in place is never repeated.
+  private(set) var tasks: [TaskID] = []
+  /// The steps and blocks whose conditions, hosts and iterations are decided again.
+  private(set) var decisions: Set<Instance> = []
+
+  init(_ scope: Instance, in state: RunState) {
+    let index = state.index
+    let barrier = state.barrier(for: scope)
+    func isReset(_ place: Instance) -> Bool {
+      index.encloses(scope, place) && state.isBeyond(barrier, place)
+    }
+    let dropped = state.rollbacks.filter { place, rollback in
+      isReset(place)
+        || index.encloses(scope, place) && rollback != .succeeded
+          && !state.barrier(for: place).isEmpty
+    }
+    rollbacks = Set(dropped.keys)
+    let remaining = Set(state.rollbacks.keys).subtracting(rollbacks)
+    var changed: Set<Instance> = []
+    for (id, task) in state.tasks where index.encloses(scope, id.instance) {
+      let ancestry = index.ancestry(of: id.instance)
+      guard let step = index.step(id.step), remaining.isDisjoint(with: ancestry) else { continue }
+      let isUndone = task.isUndoneWell && task.rollbackSkippedBy == nil
+      let isInPlace = task.isTouched && step.changesHost && !isUndone
+      if isInPlace { changed.formUnion(ancestry) }
+      let runsAgain = isReset(id.instance) ? !isInPlace : isUndone && step.isUndoneAtEnd != true
+      if runsAgain || task.hasFailed { tasks.append(id) }
+    }
+    decisions = state.enteredScopes.union(state.leftOutScopes).union(state.steps.keys)
+      .union(state.iterations.keys).filter(isReset).subtracting(changed)
+  }
+}
+
+extension RunState {
+  /// The rolled back scopes of an ended run that a resume runs forward again, outermost first.
+  package var scopesToReopen: [Instance] {
+    guard outcome?.isFinal == false, !rollbacks.isEmpty, !barrier().isEmpty else { return [] }
+    var scopes: Set<Instance> = []
+    for (scope, rollback) in rollbacks
+    where rollback == .halted || rollback == .succeeded && outcome == .failed {
+      let ancestry = index.ancestry(of: scope)
+      let isBlocked = ancestry.contains {
+        rollbacks[$0] == .underway || rollbacks[$0] == .failed || isSuperseded($0)
+      }
+      if isBlocked { continue }
+      // If all alternatives have failed, start again with the first.
+      let isExhausted =
+        rollback == .succeeded && index.node(named: scope.path).map(index.isAlternative) == true
+      scopes.insert(isExhausted ? ancestry[ancestry.count - 2] : scope)
+    }
+    func rank(_ scope: Instance) -> [Int] { [index.node(named: scope.path) ?? 0] + scope.batch }
+    return scopes.sorted { rank($0).lexicographicallyPrecedes(rank($1)) }
+  }
+
+  /// Whether the scope is an alternative and a later one has started.
+  private func isSuperseded(_ scope: Instance) -> Bool {
+    guard let node = index.node(named: scope.path), index.isAlternative(node),
+      let parent = index[node].parent
+    else { return false }
+    return index[parent].children.contains { $0 > node && hasBegun($0, batch: scope.batch) }
+  }
+
+  /// The state as it would be after these events, which are not journaled.
+  package func assuming(_ events: [Event]) -> RunState {
+    var state = self
+    for event in events {
+      state.apply(Fact(time: lastEventAt ?? Timestamp(milliseconds: 0), event: event))
+    }
+    return state
+  }
+}

@@ -1,0 +1,87 @@
+extension Step {
+  /// Whether the step has an `output … lasting`, which is read again after the run has waited.
+  package var isLastingDiscovery: Bool { outputs.contains { $0.isLasting == true } }
+}
+
+extension RunState {
+  /// The discoveries to repeat: for each step and host, the task that succeeded last.
+  func lastingDiscoveries() -> Set<TaskID> {
+    guard index.hasLastingDiscovery else { return [] }
+    let done = tasks.values.filter {
+      $0.outcome == .done && index.step($0.id.step)?.isLastingDiscovery == true && !isUndone($0.id)
+    }
+    return Set(
+      Dictionary(grouping: done) { TaskID($0.id.step, host: $0.id.host) }.values
+        .compactMap { $0.max { $0.endOrder ?? 0 < $1.endOrder ?? 0 }?.id })
+  }
+
+  /// The events for the result of a recheck. A lasting output that can't be read counts as drift.
+  func events(forRecheckOf id: TaskID, _ end: ExchangeEnd, _ answers: [ProbeAnswer]) -> [Event] {
+    var changes: [Event] = []
+    for (position, output) in (index.step(id.step)?.outputs ?? []).enumerated()
+    where output.isLasting == true && end.verdict == .complete {
+      guard let answer = answers.first(where: { $0.stage == .output && $0.index == position }),
+        let value = try? Value(answer: answer, as: output.type)
+      else {
+        let problem = "it is not a valid \(output.type.rawValue)"
+        return [
+          .rechecked(
+            id, ExchangeEnd(verdict: .outputFailed(position, reason: problem)), answers: answers)
+        ]
+      }
+      if value != outputs[slot(of: output.name, by: id)] {
+        changes.append(.rediscovered(id, name: output.name, value: value))
+      }
+    }
+    return changes + [.rechecked(id, end, answers: answers)]
+  }
+
+  /// The outputs that select the step's hosts and come from a discovery whose result has changed.
+  func changedSelectors(of step: StepPath) -> [OutputReference] {
+    guard !changedDiscoveries.isEmpty else { return [] }
+    var selectors: [OutputReference] = []
+    var group = index.step(step)?.group
+    while let id = group, case .found(let within, let output)? = plan.group(id)?.selection {
+      if !changedDiscoveries.isDisjoint(with: output.writers) { selectors.append(output) }
+      group = within
+    }
+    return selectors
+  }
+
+  /// Why the task must not start, if a repeated discovery no longer names its host.
+  func departure(of id: TaskID) -> String? {
+    guard let host = id.host, !owner.isDriftIgnored else { return nil }
+    return changedSelectors(of: id.step).first { !words(of: $0, at: id.instance).contains(host) }
+      .map { "`\($0.name)` no longer names \(host); `resume --ignore-drift` runs it there anyway" }
+  }
+}
+
+/// Moves an unfinished step to the hosts that a repeated discovery has found.
+enum Retargeting {
+  static func apply(to step: Step, _ instance: Instance, _ pass: inout SchedulingPass) {
+    guard !pass.state.changedSelectors(of: step.path).isEmpty, let group = step.group,
+      let hosts = pass.state.steps[instance]?.hosts, pass.state.awaitedRechecks.isEmpty,
+      pass.state.owner.drifted.isEmpty || pass.state.owner.isDriftIgnored
+    else { return }
+    func task(on host: String?) -> TaskID { TaskID(step.path, host: host, batch: instance.batch) }
+    let waiting = hosts.filter { host in
+      switch pass.state.tasks[task(on: host)]?.phase {
+      case .toCome?, .pausing?: true
+      default: false
+      }
+    }
+    guard !waiting.isEmpty, let found = try? GroupResolver.resolve(group, at: instance, &pass).get()
+    else { return }
+    let members: [String?] = found
+    let (known, wanted) = (Set(hosts), Set(members))
+    let joined = members.filter { !known.contains($0) }
+    let left = waiting.filter { !wanted.contains($0) }
+    if joined.isEmpty, left.isEmpty { return }
+    pass.record(.stepStarted(instance, hosts: hosts.filter { !left.contains($0) } + joined))
+    // These tasks are no longer needed. A rollback still undoes whatever they changed.
+    for host in left { pass.record(.taskEnded(task(on: host), .satisfied)) }
+    for host in joined where pass.state.tasks[task(on: host)]?.outcome == .satisfied {
+      pass.reopen(task(on: host))
+    }
+  }
+}

@@ -1,0 +1,11 @@
+import Glibc
+import Runbook
+
+extension RunState {
+  /// The override that the runbook's `overridden by` files give, if all of them exist.
+  package var fileOverride: NoReturnOverride? {
+    let files = overrideFiles
+    guard let last = files.last, files.allSatisfy({ access($0, F_OK) == 0 }) else { return nil }
+    return .file(last)
+  }
+}

@@ -1,0 +1,59 @@
+import ArgumentParser
+import Runbook
+import RunbookApp
+
+/// `--answer NAME=VALUE`
+struct AnswerOptions: ParsableArguments {
+  @Option(
+    name: .customLong("answer"),
+    help: ArgumentHelp(
+      "The value for the next `ask` of that name; may be repeated.", valueName: "name=value"))
+  var words: [String] = []
+
+  mutating func validate() throws {
+    if !words.allSatisfy({ $0.contains("=") }) {
+      throw ValidationError("--answer takes NAME=VALUE")
+    }
+  }
+
+  var presets: [PresetAnswer] {
+    words.map { word in
+      let name = String(word.prefix { $0 != "=" })
+      return PresetAnswer(
+        .next(name: name), text: String(word.dropFirst(name.count + 1)),
+        by: Person.current.signature)
+    }
+  }
+}
+
+extension PresetAnswer {
+  /// Throws unless the run may still ask this person for such a value.
+  func check(against state: RunState) throws(CommandError) {
+    guard case .next(let name) = target else { return }
+    let open = state.index.steps.filter {
+      $0.askedValue != nil && state.tasks[TaskID($0.path)]?.confirmedBy == nil
+    }
+    let named = open.filter { $0.askedValue?.name == name }
+    let waiting = named.first { step in state.questions.contains { $0.step == step.path } }
+    guard let step = waiting ?? named.first(where: fits) ?? named.first else {
+      let names = open.compactMap { $0.askedValue?.name }
+      throw .usage(
+        "`\(state.plan.name)` has no unanswered `ask \(name)`",
+        help: names.isEmpty ? "remove --answer" : "it asks for " + Words.list(names, most: 8))
+    }
+    guard state.mayAnswerHere(step.path) else { throw .mayNotAnswer(step.path, state) }
+    try step.askedValue?.check(answer: text)
+  }
+}
+
+extension OutputDeclaration {
+  func check(answer: String) throws(CommandError) {
+    do {
+      _ = try parse(answer: answer)
+    } catch {
+      throw .usage(
+        "invalid answer for `\(name)`: \(error.text)", help: "give a value of type \(type.rawValue)"
+      )
+    }
+  }
+}
