@@ -22,8 +22,10 @@ struct CheckText {
       if !advice.isEmpty { return lines + advice }
     }
     if let remedy = check.remedy {
-      lines.append(
-        Self.line("do", state.text(remedy, for: task.id, environment: step.environment)))
+      let text = state.text(remedy, for: task.id, environment: step.environment)
+      for (position, row) in text.split(separator: "\n").enumerated() {
+        lines.append(Self.line(position == 0 ? "do" : "", String(row)))
+      }
     }
     return lines
   }
