@@ -19,27 +19,43 @@ discover() {
 unit_property() { systemctl show --value -p "$1" -- "${2:-$patroni_unit}" 2>/dev/null; }
 container_property() { docker container inspect -f "$1" -- "$patroni_container"; }
 
-# Debian's package has an idle patroni.service beside the instances of patroni@.service.
-native_units() {
-  for candidate in $(systemctl list-units --all --plain --no-legend '*patroni*.service' 2>/dev/null | cut -d' ' -f1); do
-    case $candidate:$(unit_property ExecStart "$candidate") in
-      *docker* | *podman* | *exporter* | *raft_controller* | *:) ;;
-      *) echo "$candidate" ;;
-    esac
-  done | awk '/@/ { print; found = 1; next } { rest = rest $0 "\n" } END { if (!found) printf "%s", rest }' | grep . ||
-    case $(unit_property ExecStart patroni.service) in
-      '' | *docker* | *podman*) ;;
-      *) echo patroni.service ;;
-    esac
+# filter TEXT COMMAND…: guards call these functions, and a guard may contain no pipeline.
+filter() (
+  filtered=$1
+  shift
+  "$@" <<TEXT
+$filtered
+TEXT
+)
+
+is_native() {
+  case $1:$(unit_property ExecStart "$1") in
+    *docker* | *podman* | *exporter* | *raft_controller* | *:) return 1 ;;
+  esac
 }
 
+# Debian's package has an idle patroni.service beside the instances of patroni@.service.
+native_units() (
+  for pattern in 'patroni@*.service' '*patroni*.service'; do
+    listed=$(systemctl list-units --all --plain --no-legend "$pattern" 2>/dev/null) || exit 0
+    native=
+    for candidate in $(filter "$listed" cut -d' ' -f1); do
+      if is_native "$candidate"; then native="${native:+$native }$candidate"; fi
+    done
+    test -z "$native" || exec echo "$native"
+  done
+  # A unit that is stopped and disabled is not listed.
+  if is_native patroni.service; then echo patroni.service; fi
+)
+
 patroni_containers() {
-  timeout 20 docker ps --all --no-trunc --format '{{.Names}} {{.Image}} {{.Command}}' 2>/dev/null |
-    awk '/patroni/ && $1 !~ /etcd|haproxy|exporter|pgbouncer/ { print $1 }'
+  listed=$(timeout 20 docker ps --all --no-trunc --format '{{.Names}} {{.Image}} {{.Command}}' 2>/dev/null) ||
+    return 0
+  filter "$listed" sed -En '/^[^ ]*(etcd|haproxy|exporter|pgbouncer)/d; /patroni/s/ .*//p'
 }
 
 discover_unit() {
-  command_line=$(unit_property ExecStart | sed -n 's/.*argv\[\]=\([^;]*\) ;.*/\1/p')
+  command_line=$(filter "$(unit_property ExecStart)" sed -n 's/.*argv\[\]=\([^;]*\) ;.*/\1/p')
   test -n "$command_line" || { echo "there is no unit $patroni_unit" >&2; return 2; }
   patroni_pid=$(unit_property MainPID)
   # The process shows what a wrapper script or a variable in the unit hides.
@@ -88,14 +104,14 @@ in_member() (
     set -f
     IFS='
 '
-    for assignment in $(grep -szE '^(PATRONI_[A-Z0-9_]*|PATH)=[^[:cntrl:]]*$' "/proc/$patroni_pid/environ" | tr '\0' '\n'); do
+    for assignment in $(tr '\0\n' '\n ' 2>/dev/null <"/proc/$patroni_pid/environ"); do
       # Root must not search a path that Patroni's user controls.
       case $assignment in
         PATH=*) set -- env "$assignment" "$@" ;;
-        *) export "${assignment?}" ;;
+        PATRONI_*) export "${assignment?}" ;;
       esac
     done
-    HOME=$(getent passwd "$patroni_user" | cut -d: -f6) USER=$patroni_user LOGNAME=$patroni_user \
+    HOME=$(filter "$(getent passwd "$patroni_user")" cut -d: -f6) USER=$patroni_user \
       exec setpriv --reuid "$patroni_user" --regid "$(id -g "$patroni_user")" --init-groups "$@"
   elif [ "$(container_property '{{.State.Status}}')" = running ]; then
     exec docker exec -i --user "$patroni_user" "$patroni_container" "$@"
