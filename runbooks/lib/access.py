@@ -17,7 +17,12 @@ CHANGE_TIMEOUT = 300
 
 def effective_settings(path: str) -> Json:
     """Patroni's own reader merges directories and variables, but is slow to import."""
-    settings = load(path) if path and not os.path.isdir(path) else {}
+    try:
+        settings = load(path) if path and not os.path.isdir(path) else {}
+    except ValueError as error:
+        line = str(error).rpartition(" ")[2]
+        where = f" at line {line}" if line.isdigit() else ""
+        raise ValueError(f"{path}: invalid YAML{where}") from None
     if settings and not any(name.startswith("PATRONI_") for name in os.environ):
         return settings
     reader = importlib.import_module("patroni.config").Config

@@ -120,7 +120,7 @@ def rest_facts(api: RestApi) -> Json:
     }
 
 
-def dcs_facts(settings: Json) -> Json:
+def dcs_facts(settings: Json, details: Callable[[Any, Any], Json] | None = None) -> Json:
     """Reads the DCS as patronictl does: no JSON interface shows the initialize key."""
     facts: Json = {"dcs_read": False}
     as_client = {**settings, "patronictl": True}
@@ -133,6 +133,7 @@ def dcs_facts(settings: Json) -> Json:
         cluster = dcs.get_cluster()
         names = {None: "uninitialized", "": "initializing"}
         facts.update(
+            details(dcs, cluster) if details else {},
             dcs_read=True,
             initialize=names.get(cluster.initialize, cluster.initialize),
             dcs_leader=cluster.leader.name if cluster.leader else "",
