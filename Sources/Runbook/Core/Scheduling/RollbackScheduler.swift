@@ -3,10 +3,16 @@ enum RollbackScheduler {
   /// Advances the rollback of a scope. Returns `.failed` when it is over, so that the enclosing
   /// scope sees the failure.
   static func undo(_ node: Int, _ scope: Instance, _ pass: inout SchedulingPass) -> Advancement {
+    // The queue saves sorting all tasks on every turn. Only the full scan below ends a rollback.
+    if let queue = pass.state.cache.undoQueues.removeValue(forKey: scope),
+      advance(queue, of: scope, &pass) == .active
+    {
+      return .active
+    }
     let begun = pass.state.tasks(in: node, scope).filter { pass.state.tasks[$0]?.phase != .toCome }
     if isDeferred(begun, pass.state) { return .idle }
     if settle(node, scope, &pass) == .active { return .active }
-    let progress = undo(pass.state.permittedUndoOrder(node, scope), &pass)
+    let progress = undo(pass.state.permittedUndoOrder(node, scope), of: scope, &pass)
     if progress == .ended, let point = pass.state.barrier(for: scope).last {
       pass.record(.rollbackHalted(scope, at: point.path))
       return .failed
@@ -58,7 +64,9 @@ enum RollbackScheduler {
   }
 
   /// Undoes groups of tasks one after the other; stops at the first that fails.
-  private static func undo(_ order: [[TaskID]], _ pass: inout SchedulingPass) -> Advancement {
+  private static func undo(
+    _ order: [[TaskID]], of scope: Instance? = nil, _ pass: inout SchedulingPass
+  ) -> Advancement {
     if isDeferred(order.joined(), pass.state) { return .idle }
     let compared = compare(order, &pass)
     guard compared == .ended else {
@@ -68,9 +76,19 @@ enum RollbackScheduler {
       }
       return compared
     }
-    for group in order {
+    return advance(order[...], of: scope, &pass)
+  }
+
+  /// - Parameter scope: the scope for which to remember the groups that are left.
+  private static func advance(
+    _ queue: ArraySlice<[TaskID]>, of scope: Instance?, _ pass: inout SchedulingPass
+  ) -> Advancement {
+    for (position, group) in zip(queue.indices, queue) {
       var results: Set<Advancement> = []
       for id in group { results.insert(TaskRollback.advance(id, &pass)) }
+      if let scope, results.contains(.active) {
+        pass.state.cache.undoQueues[scope] = queue[position...]
+      }
       for progress in [Advancement.active, .failed, .idle] where results.contains(progress) {
         return progress
       }

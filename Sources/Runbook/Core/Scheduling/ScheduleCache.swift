@@ -10,8 +10,11 @@ struct ScheduleCache: Sendable {
   var failedBranches: [[Int]: Int] = [:]
   /// The outage of each scope; nil until it is computed.
   var outages: [Instance: Outage]?
+  /// The groups of tasks that each rollback in progress has left, in order.
+  var undoQueues: [Instance: ArraySlice<[TaskID]>] = [:]
 
   mutating func invalidate(after event: Event, in index: PlanIndex) {
+    if !event.keepsUndoOrder { undoQueues = [:] }
     switch event {
     case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted:
       self = ScheduleCache()
@@ -21,6 +24,19 @@ struct ScheduleCache: Sendable {
       .rollbackTaskEnded(_, .failed):
       outages = nil
     default: break
+    }
+  }
+}
+
+extension Event {
+  /// Whether the event is part of a rollback's normal progress, and so can't change what is left to undo.
+  fileprivate var keepsUndoOrder: Bool {
+    switch self {
+    case .attemptStarted(_, let attempt): attempt.purpose == .rollback
+    case .rollbackTaskEnded(_, let outcome): outcome.isGood
+    case .secretsSealed, .outputReceived, .outputSkipped, .probeAnswered, .exchangeEnded, .polled:
+      true
+    default: false
     }
   }
 }
