@@ -491,7 +491,7 @@ extension RunPage {
         : nil
       return "\(tasks.prefix(most).map(chip))\(others)"
     case .folded(let shown, let tasks):
-      let what = tasks.allSatisfy { $0.id.host == nil } ? "time" : "host"
+      let what = HostGroups.unit(of: tasks)
       let slowest = tasks.max { length($0) < length($1) }
       return """
         <a class="task" href="\(place)">\(Markup.sign(shown, words)) \(words.count(tasks.count, what))\
@@ -505,7 +505,7 @@ extension RunPage {
     let place = Markup.address("run", run, "output", query: [("task", task.id.description)])
     let name = task.id.host ?? task.confirmedBy.map { words("by ", "par ") + $0 } ?? ""
     return """
-      <a class="task" href="\(place)">\(Markup.sign(shown, words)) \(name)\(time(of: task, shown))</a>
+      <a class="task" href="\(place)">\(Markup.sign(shown, words)) \(name)\(state.itemSuffix([task.id]))\(time(of: task, shown))</a>
       """
   }
 

@@ -10,6 +10,8 @@ package struct ForecastRow: Hashable, Sendable {
   package var isTakenOver = false
   /// The items of the enclosing `for` loops; `$NAME` for a list that is not known yet.
   package var items: [String] = []
+  /// The empty list or optional group because of which the step is left out.
+  package var emptySource: String?
 
   package enum Prediction: Hashable, Sendable {
     case wouldRun

@@ -64,7 +64,18 @@ struct ForecastListing {
     guard state.steps[place] != nil || isLeftOut(place) else { return tasks(group).map(unreached) }
     let when = step.when.flatMap { state.evaluate($0, environment: step.environment, at: place) }
     let isByHost = !isLeftOut(place) && when != .bool(false)
-    return tasks(isByHost ? group : []).map { ForecastRow(task: $0, verdict: .leftOut) }
+    return tasks(isByHost ? group : []).map {
+      ForecastRow(task: $0, verdict: .leftOut, emptySource: emptySource(at: place))
+    }
+  }
+
+  private func emptySource(at place: Instance) -> String? {
+    let empty = index.scopes(of: place).first { run.state.iterations[$0] == [] }
+    let loop = empty.flatMap { index.node(named: $0.path) }.flatMap { index[$0].loop }
+    if let source = loop?.items { return "the list " + source.list.text }
+    let id = state.steps[place]?.startedAt == nil ? loop?.group : index.step(place.path)?.group
+    guard let group = id.flatMap(state.plan.group), group.isOptional ?? false else { return nil }
+    return "the optional group " + group.name
   }
 
   private func row(_ id: TaskID, _ step: Step) -> ForecastRow {

@@ -44,6 +44,8 @@ struct MentionFinder {
   /// The paths of the files with its code, and of those that `shell from file` names.
   private(set) var scripts: [String] = []
   private(set) var libraries: [String] = []
+  private(set) var imports: [(part: String, prefix: String)] = []
+  private(set) var exports: [String] = []
 
   init(_ file: SourceFile) {
     self.file = file
@@ -128,6 +130,7 @@ struct MentionFinder {
 
   private mutating func take(_ hosts: HostsSyntax) {
     declare(.group, .value(hosts.name.text), hosts.name, hosts.documentation)
+    if hosts.isExported { exports.append(hosts.name.text) }
     switch hosts.selection {
     case .condition(let condition): take(condition, isSelection: true)
     case .found(let group, let output):
@@ -161,6 +164,7 @@ struct MentionFinder {
 
   private mutating func take(_ use: UseSyntax, in path: String) {
     mentions.append(Mention(subject: .part(use.part.text), range: use.part.range))
+    imports.append((use.part.text, use.groupPrefix))
     let name = use.alias ?? use.part
     declare(.use, .statement(path + name.text), name, use.documentation)
     take(use.when)

@@ -20,6 +20,9 @@ package struct RunbookNames {
     var parts: [String] = []
     var scripts: [String] = []
     var libraries: [String] = []
+    /// The prefix under which each `use` receives the groups of its part.
+    var imports: [(part: String, prefix: String)] = []
+    var exports: [String] = []
   }
 
   /// The text of `site.runbook` or `parts/NAME.runbook`.
@@ -35,7 +38,7 @@ package struct RunbookNames {
     let finder = MentionFinder(file)
     var names = Names(
       file: file, tree: finder.tree, mentions: finder.mentions, scripts: finder.scripts,
-      libraries: finder.libraries)
+      libraries: finder.libraries, imports: finder.imports, exports: finder.exports)
     for mention in names.mentions {
       if mention.kind != nil, names.declarations[mention.subject] == nil {
         names.declarations[mention.subject] = mention
@@ -86,6 +89,9 @@ package struct RunbookNames {
         return Target(file: part.file, subject: subject)
       }
     }
+    if let group = importedGroups(of: names).first(where: { $0.name == name }) {
+      return group.target
+    }
     if let site = self.names(of: "site.runbook"), site.declarations[subject] != nil {
       return Target(file: site.file, subject: subject)
     }
@@ -93,6 +99,13 @@ package struct RunbookNames {
       return value(String(name.dropLast(suffix.count)), in: names)
     }
     return nil
+  }
+
+  private mutating func importedGroups(of names: Names) -> [(name: String, target: Target)] {
+    names.imports.flatMap { use -> [(name: String, target: Target)] in
+      guard let part = self.part(use.part) else { return [] }
+      return part.exports.map { (use.prefix + $0, Target(file: part.file, subject: .value($0))) }
+    }
   }
 
   private func mention(at offset: Int, in names: Names) -> Mention? {
@@ -237,6 +250,8 @@ package struct RunbookNames {
     else { throw Refusal(reason: "there is nothing to rename here") }
     let home = self.names(in: target.file)
     switch target.subject {
+    case .value(let name) where home.exports.contains(name):
+      throw Refusal(reason: "an exported group has other names in `use … as`: rename it by hand")
     case .value(let name):
       return SourceRange(mention.range.start, mention.range.start + name.utf8.count)
     case .statement:
@@ -461,6 +476,9 @@ package struct RunbookNames {
     for file in [names] + libraries(of: names) { add(file) { _ in true } }
     for part in names.parts {
       if let part = self.part(part) { add(part) { $0 == .output } }
+    }
+    for group in importedGroups(of: names) where isWanted(.group) {
+      found.append(.init(name: group.name, kind: .group, detail: "exported group"))
     }
     if !names.file.isSite, let site = self.names(of: "site.runbook") {
       for file in [site] + libraries(of: site) { add(file) { _ in true } }

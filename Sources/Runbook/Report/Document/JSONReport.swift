@@ -36,7 +36,7 @@ package enum JSONReport {
           ("started", row.started?.rfc3339), ("ended", row.ended?.rfc3339),
           ("durationMilliseconds", row.length), ("attempts", row.attempts),
           ("exitStatus", row.exitStatus), ("rollback", row.undo.map(word)),
-          ("noRollback", row.noRollback),
+          ("noRollback", row.noRollback), ("items", row.items.unlessEmpty),
           ("outputNotKept", row.outputNotKept > 0 ? row.outputNotKept : nil))
       }
     }

@@ -210,8 +210,10 @@ struct ReportPage {
         let row = tasks[0]
         let start = tasks.compactMap(\.started).min()
         let attempts = tasks.map(\.attempts).max() ?? 0
+        let items = tasks.map(\.items).filter { !$0.isEmpty }.withoutRepeats.map(ItemText.label)
+        let name = row.task.step + (items.isEmpty ? "" : " " + words.list(items, most: 20))
         return [
-          .init(row.title.map { "\(row.task.step): \($0)" } ?? row.task.step),
+          .init(row.title.map { "\(name): \($0)" } ?? name),
           hosts(tasks.map(\.task)), .init(words.whole(row), tone(row)),
           .init(start.map(timeOfDay) ?? ""),
           .init(tasks.compactMap(\.length).max().map(DurationText.of) ?? ""),

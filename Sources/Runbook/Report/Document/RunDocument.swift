@@ -17,6 +17,8 @@ package struct RunDocument: Sendable {
     package var outputNotKept = 0
     /// The step has a `check`.
     package var isChecked = false
+    /// The items of the enclosing `for` loops.
+    package var items: [String] = []
   }
 
   package enum RowState: Hashable, Sendable {
@@ -216,7 +218,7 @@ package struct RunDocument: Sendable {
       undo: undo, noRollback: step.reasonForNoRollback,
       outputNotKept: (task?.attempts ?? []).compactMap { state.attempts[$0] }
         .reduce(0) { $0 + $1.output.skipped + $1.error.skipped },
-      isChecked: !step.checks.isEmpty)
+      isChecked: !step.checks.isEmpty, items: state.items(at: id.instance))
   }
 
   private func rowState(_ task: TaskState) -> RowState {
@@ -326,7 +328,7 @@ extension RunDocument {
         && $0.found == row.found && $0.status == row.status
     }
     guard let like else { return rows.append(row) }
-    rows[like].hosts += row.hosts
+    rows[like].hosts = (rows[like].hosts + row.hosts).withoutRepeats
     rows[like].remedies += row.remedies.filter { !rows[like].remedies.contains($0) }
   }
 }

@@ -79,13 +79,19 @@ struct LiveTree {
   private func scope(_ id: Int, _ indent: Int, _ column: Int) -> [Line] {
     let own = picture.nodes[id]
     var line = Line(blanks(indent) + state.index.shortName(of: id))
+    let loop = picture.excerpt.loops[id]
     guard own.isQuiet else {
+      if let loop {
+        line.append("  \(loop.number) of \(loop.count)", .quiet)
+        if loop.failures > 0 { line.append("  \(loop.failures) failed", .attention) }
+      }
       if isRollingBack(id) { line.append("  rolling back", .attention) }
       return [line] + children(of: id, indent: indent + 2)
     }
     line.pad(to: column + 1, gap: 2)
     line.append(own.state.glyph)
-    line.append(" " + Words.count(own.stepCount, "step"))
+    line.append(
+      " " + (loop.map { Words.count($0.count, "item") } ?? Words.count(own.stepCount, "step")))
     if let length = own.length(now: now) { line.append(" " + DurationText.of(length), .quiet) }
     return [line]
   }
@@ -103,10 +109,12 @@ struct LiveTree {
       return [line]
     }
     let text = TaskText(state: state, liveProgress: liveProgress, now: now)
-    let toCome = state.hostsToCome(step)
+    let toCome = state.hostsToCome(step, in: picture.excerpt.iterations)
     if own.tasks.count == 1, toCome == 0 {
       line.pad(to: column + 3, gap: 2)
       if let host = first.id.host { line.append(host + " ") }
+      let items = state.items(at: first.id.instance)
+      if !items.isEmpty { line.append(ItemText.label(items) + " ") }
       line.append(text.progress(of: first, step), .quiet)
       return [line] + details([first], step, text, indent: indent + 4, isNamed: false)
     }

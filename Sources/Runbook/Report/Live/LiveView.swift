@@ -7,6 +7,7 @@ package struct LiveView: Sendable {
   package private(set) var state: RunState
   package var liveProgress: LiveProgress
   private let commands: Commands
+  private var focus: LoopFocus
   /// Ctrl-C was pressed, and the engine is writing its last events.
   package var isDetaching = false
   /// The operator typed something other than yes or no.
@@ -17,12 +18,14 @@ package struct LiveView: Sendable {
   package init(state: RunState, commands: Commands, liveProgress: LiveProgress = LiveProgress()) {
     self.state = state
     self.commands = commands
+    focus = LoopFocus(state)
     self.liveProgress = liveProgress
   }
 
   package mutating func take(_ facts: [Fact]) {
     for fact in facts {
       state.apply(fact)
+      focus.take(fact, state)
       liveProgress.take(fact.event)
       if case .outputSkipped(let key, _, _, _, _, let reason) = fact.event,
         let attempt = state.attempts[key]
@@ -39,9 +42,10 @@ package struct LiveView: Sendable {
     let foot = footer(now: now, width: width, height: height)
     let room = max(1, height - head.count - foot.count)
     var body: [Line] = []
+    let picture = RunPicture(state, focus.excerpt(of: state))
     for detail in LiveTree.Detail.allCases {
       let tree = LiveTree(
-        picture: RunPicture(state), liveProgress: liveProgress, now: now, width: width,
+        picture: picture, liveProgress: liveProgress, now: now, width: width,
         detail: detail, room: room)
       body = tree.lines()
       if body.count <= room { return head + body + foot }

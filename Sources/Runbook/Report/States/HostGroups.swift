@@ -39,6 +39,11 @@ package struct HostGroups {
     }
   }
 
+  /// What to count tasks as: in a loop, a step may run several times in the same place.
+  package static func unit(of tasks: [TaskState]) -> String {
+    Set(tasks.compactMap(\.id.host)).count == tasks.count ? "host" : "time"
+  }
+
   func pieces(of tasks: [TaskState]) -> [Line] {
     let groups = groups(of: tasks)
     return groups.flatMap { group -> [Line] in
@@ -66,9 +71,11 @@ package struct HostGroups {
     var line = Line()
     line.append(shown.glyph)
     let only = tasks.count == 1 ? tasks[0].id.host : nil
-    // A step without hosts has several tasks only in several batches.
-    let what = tasks.allSatisfy { $0.id.host == nil } ? "time" : "host"
+    let what = Self.unit(of: tasks)
     line.append(" " + (only ?? Words.count(tasks.count, what)))
+    if tasks.allSatisfy({ $0.id.batch == tasks[0].id.batch }) {
+      line.append(state.itemSuffix([tasks[0].id]))
+    }
     let longest = tasks.max { length($0) < length($1) }
     if let longest, let time = time(shown, longest) { line.append(" " + time, .quiet) }
     return line

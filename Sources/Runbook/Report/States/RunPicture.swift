@@ -29,12 +29,16 @@ package struct NodePicture {
 /// Pictures of all nodes of a run at a moment: one walk over its tasks.
 package struct RunPicture {
   let state: RunState
+  let excerpt: RunExcerpt
   package private(set) var nodes: [NodePicture]
 
-  package init(_ state: RunState) {
+  package init(_ state: RunState) { self.init(state, RunExcerpt(state)) }
+
+  init(_ state: RunState, _ excerpt: RunExcerpt) {
+    self.excerpt = excerpt
     self.state = state
     var tasks: [StepPath: [TaskState]] = [:]
-    for task in state.tasks.values { tasks[task.id.step, default: []].append(task) }
+    for task in excerpt.tasks.values { tasks[task.id.step, default: []].append(task) }
     let empty = NodePicture(state: .toCome, start: nil, end: nil, steps: [:], tasks: [])
     nodes = Array(repeating: empty, count: state.index.nodes.count)
     // Children come after their parents: from the end, every child is known before its parent.
@@ -58,12 +62,13 @@ package struct RunPicture {
     }
     var shown: ShownState
     if tasks.isEmpty {
-      let own = state.steps.filter { $0.key.path == step.path }.values
+      let own = excerpt.steps.filter { $0.key.path == step.path }.values
       shown = .toCome
       if own.contains(where: \.isLeftOut) { shown = .leftOut }
       if own.contains(where: { $0.failure != nil }) { shown = .failed }
     } else {
-      let toCome: [ShownState] = state.hostsToCome(step) > 0 ? [.toCome] : []
+      let toCome: [ShownState] =
+        state.hostsToCome(step, in: excerpt.iterations) > 0 ? [.toCome] : []
       shown = combined(tasks.map { state.shown($0) } + toCome)
     }
     return NodePicture(
@@ -72,7 +77,8 @@ package struct RunPicture {
   }
 
   private mutating func picture(ofScope node: PlanIndex.Node) -> NodePicture {
-    let isLeftOut = state.leftOutScopes.contains { $0.path == node.name }
+    let isLeftOut =
+      excerpt.isEmptyLoop(node) || excerpt.leftOutScopes.contains { $0.path == node.name }
     var isDecided = false
     if case .firstOf = node.kind {
       isDecided = node.children.contains { [.done, .satisfied].contains(nodes[$0].state) }
@@ -84,11 +90,15 @@ package struct RunPicture {
     let children = node.children.map { nodes[$0] }
     var shown = isDecided ? .done : combined(children.map(\.state))
     if isLeftOut { shown = .leftOut }
+    let loop = excerpt.loops[node.id]
+    if let loop, [.done, .satisfied, .leftOut].contains(shown) {
+      shown = loop.failures > 0 ? .failed : .done
+    }
     if state.outcome == nil, state.rollbacks[Instance(node.name)] == .underway {
       shown = state.atWork
     }
     return NodePicture(
-      state: shown, start: children.compactMap(\.start).min(),
+      state: shown, start: loop?.startedAt ?? children.compactMap(\.start).min(),
       end: children.compactMap(\.end).max(),
       steps: children.reduce(into: [:]) { $0.merge($1.steps, uniquingKeysWith: +) }, tasks: [])
   }

@@ -90,10 +90,11 @@ extension RunState {
   }
 
   /// How many hosts of the enclosing `rolling` have not reached this step yet.
-  func hostsToCome(_ step: Step) -> Int {
+  func hostsToCome(_ step: Step, in iterations: [Instance: [Iteration]]) -> Int {
     guard outcome == nil, var id = index.node(of: step.path) else { return 0 }
     while let parent = index[id].parent {
       id = parent
+      if index[id].loop?.items != nil { return 0 }
       guard let group = index[id].loop?.group else { continue }
       // If the step runs on a different group, its future hosts are unknown.
       guard group == step.group else { return 0 }
@@ -165,6 +166,9 @@ extension RunState {
     let name = index.step(id.step)?.name ?? id.step
     let isUnique = index.steps.filter { $0.name == name }.count < 2
     let step = isUnique ? name : id.step
+    if itemNumber(at: id.instance) != nil {
+      return TaskID(step, host: id.host, batch: id.batch).description
+    }
     let siblings = tasks.keys.filter { $0.step == id.step }.count
     guard siblings > 1, let host = id.host else { return step }
     return step + "@" + host

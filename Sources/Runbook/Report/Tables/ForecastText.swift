@@ -194,7 +194,8 @@ package struct ForecastText {
     case .holds:
       return isOnlyUndone(row.task)
         ? "runs only during rollback" : "read-only, currently passes"
-    case .leftOut: return "skipped: its condition is false"
+    case .leftOut:
+      return "skipped: " + (row.emptySource.map { "\($0) is empty" } ?? "its condition is false")
     case .satisfied(let position):
       guard let check = check(row.task, .unless, position) else {
         return index.step(row.task.step)?.isApply ?? false
@@ -290,6 +291,7 @@ package struct ForecastText {
   private func json(_ row: ForecastRow) -> String {
     JSONWriter.text {
       $0.name(row.task)
+      $0.fields(("items", row.items.unlessEmpty))
       switch row.verdict {
       case .wouldRun: $0.fields(("verdict", "wouldRun"))
       case .wouldAsk: $0.fields(("verdict", "wouldAsk"))
