@@ -34,6 +34,10 @@ package struct GeneratedRunbook: Sendable {
     package var isStubborn = false
     package var hasOutput = false
     package var isConfirm = false
+    /// Its question asks for a value, after a lasting discovery.
+    package var asksForValue = false
+    /// It is kept, and no rollback may pass it.
+    package var isPointOfNoReturn = false
     /// The action of an extra step before this one.
     var prelude: String?
     var isVariant = false
@@ -146,6 +150,7 @@ extension GeneratedRunbook {
       var step = Step(name: name("s"))
       if !isRolling, choices.chance(1, in: 10) {
         step.isConfirm = true
+        step.asksForValue = count.isMultiple(of: 2)
         return step
       }
       if choices.chance(1, in: 3) {
@@ -161,6 +166,7 @@ extension GeneratedRunbook {
       // An interruption counts as an attempt, and more of them than `retry` allows end the step.
       step.isRerun = step.action == .run && step.failures == 0 && choices.chance(1, in: 5)
       step.isKept = step.action == .run && choices.chance(1, in: 5)
+      step.isPointOfNoReturn = step.isKept && count.isMultiple(of: 2)
       step.isStubborn = !step.isKept && choices.chance(1, in: 8)
       step.hasOutput = choices.chance(1, in: 4)
       step.isHeld = step.hasCheck && choices.chance(1, in: 4)
@@ -227,6 +233,10 @@ extension GeneratedRunbook {
 
   private static func text(of step: Step) -> String {
     let name = step.name
+    if step.isConfirm, step.asksForValue {
+      return "step find-\(name) { output l_\(name) from `tell \(name)` lasting } "
+        + "step \(name) { ask a_\(name): int \"How many?\" }"
+    }
     if step.isConfirm { return "step \(name) { confirm \"Go on?\" }" }
     var words = ["step \(name)" + (step.isLocal ? "" : " on db") + " {"]
     let verb = step.isHopeless ? "spoil" : "make"
@@ -246,7 +256,10 @@ extension GeneratedRunbook {
     if step.hasOutput, step.action == .run, !step.isRerun {
       words.append("output p_\(name) = \"default\"")
     }
-    if step.isKept { words.append("no rollback \"it stays\"") }
+    if step.isKept {
+      words.append(
+        (step.isPointOfNoReturn ? "point of no return" : "no rollback") + " \"it stays\"")
+    }
     if step.action == .run, !step.isKept {
       words.append("rollback `drop \(name) 0 \(undoFailures)`")
     }

@@ -45,6 +45,8 @@ package final class SimulatedWorld: Sendable {
     /// Steps and hosts whose failed rollback somebody has seen, and whose cause they have fixed.
     fileprivate var mended: Set<[String?]> = []
     fileprivate var isResumed = false
+    /// For each host, the steps that came before a point of no return that has started.
+    fileprivate var protected: [String: Set<String>] = [:]
     fileprivate(set) var started: Set<AttemptKey> = []
     /// What was wrong at the moment at which it happened.
     fileprivate(set) var violations: [Violation] = []
@@ -54,12 +56,14 @@ package final class SimulatedWorld: Sendable {
   private let needs: [String: GeneratedRunbook.Needs]
   private let appliers: [String: Set<String>]
   private let wantsLock: Bool
+  private let pointsOfNoReturn: Set<String>
   private let fault: Fault?
 
   package init(_ runbook: GeneratedRunbook, fault: Fault? = nil) {
     needs = runbook.needs
     appliers = runbook.appliers
     wantsLock = runbook.hasLock
+    pointsOfNoReturn = Set(runbook.steps.filter { $0.isKept && $0.isPointOfNoReturn }.map(\.name))
     self.fault = fault
   }
 
@@ -97,8 +101,19 @@ package final class SimulatedWorld: Sendable {
           report(.locks, "started while another run had the lock")
         }
       }
-      guard call.goesForward else { return }
+      guard call.goesForward else {
+        if state.protected[call.host]?.contains(call.name) == true {
+          report(.rollback, "passed a point of no return")
+        }
+        return
+      }
       let needed = needs[call.name] ?? GeneratedRunbook.Needs()
+      if pointsOfNoReturn.contains(call.name) {
+        state.protected[call.host, default: []].formUnion(needed.here)
+        for host in Self.hosts + ["local"] {
+          state.protected[host, default: []].formUnion(needed.everywhere)
+        }
+      }
       let lacks =
         needed.here.subtracting(state.marks[call.host] ?? [])
         .union(

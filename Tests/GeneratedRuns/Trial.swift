@@ -102,7 +102,7 @@ package struct Trial: Sendable {
     var simulation = Simulation(plan, binding: binding, fleet: fleet)
     simulation.journal = journal
     simulation.files = SimulatedFiles()
-    simulation.options.confirmsAll = "test"
+    simulation.answerEverything()
 
     var violations: [Violation] = []
     var engines = 0
@@ -229,6 +229,7 @@ package struct Trial: Sendable {
     var allowed: [Series: Int] = [:]
     var doubted: Set<AttemptKey> = []
     var ended: Set<AttemptKey> = []
+    var failedOrUndone: Set<TaskID> = []
     for fact in facts {
       switch fact.event {
       case .attemptStarted(let id, let attempt):
@@ -245,6 +246,14 @@ package struct Trial: Sendable {
         allowed[Series(task: id, purpose: .forward), default: 1] += 1
       case .rollbackTaskEnded(let id, .failed):
         allowed[Series(task: id, purpose: .rollback), default: 1] += 1
+      case .taskEnded(let id, .failed), .rollbackTaskEnded(let id, _),
+        .doubtSettled(let id, .accept, _):
+        failedOrUndone.insert(id)
+      case .scopeReopened:
+        for id in failedOrUndone {
+          allowed[Series(task: id, purpose: .forward)] = 1
+          allowed[Series(task: id, purpose: .rollback)] = 1
+        }
       case .exchangeEnded(let key, let end, _):
         if case .notStarted = end.verdict { break }
         ended.insert(key)

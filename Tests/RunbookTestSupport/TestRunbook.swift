@@ -42,6 +42,14 @@ package struct TestRunbook {
 }
 
 extension Simulation {
+  /// Approves every `confirm`, and answers every `ask` with 1.
+  package mutating func answerEverything() {
+    options.confirmsAll = "test"
+    options.answers = PlanIndex(plan).steps.map {
+      PresetAnswer(.every($0.path), text: "1", by: "test")
+    }
+  }
+
   /// A run of a `TestRunbook`. On the default fleet every script succeeds at once.
   package init(_ body: String, hosts: Int = 3, fleet: SimulatedFleet = SimulatedFleet()) throws {
     let runbook = try TestRunbook(body, hosts: hosts)

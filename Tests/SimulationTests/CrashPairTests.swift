@@ -127,6 +127,18 @@ struct CrashPairTests {
       step look on db { check `look` }
       """
     ),
+    (
+      .failed,
+      """
+      on failure rollback
+      step find { output leader from `db2` lasting }
+      hosts primary in db from output leader
+      step size { ask jobs: int "How many jobs?" }
+      step stop on db { run `stop` rollback `start` }
+      step link on primary when jobs > 0 { run `slow` point of no return "a test" }
+      step start on db { run `bad` rollback `stop` }
+      """
+    ),
   ]
   static let parts = [
     "drained": "part drained(group: hosts) { step out on group { run `out` rollback at end `in` } }"
@@ -178,7 +190,7 @@ struct CrashPairTests {
     var simulation = Simulation(runbook.plan, binding: runbook.binding, fleet: fleet)
     simulation.files = SimulatedFiles()
     simulation.secrets = FixedSecret()
-    simulation.options.confirmsAll = "test"
+    simulation.answerEverything()
     await simulation.journal.setKills { fleet.setEngineDead(true) }
     var state = runbook.initialState
     for kill in kills + [.max] where state.outcome == nil {
