@@ -204,6 +204,7 @@ package struct TestCompiler {
       if step.reasonForNoRollback != nil { mistake = "`\(step.name)` has no rollback" }
       if case .notNeeded = step.rollback { mistake = "`\(step.name)` has no rollback" }
       answers.rollbacks.append(outcome)
+    case "ask": mistake = "give the answer to an `ask` as `output NAME = VALUE`"
     case "confirm":
       if step.action?.name != "confirm" { mistake = "`\(step.name)` has no `confirm`" }
       answers.isConfirmed = outcome == .good(after: 0)

@@ -63,6 +63,7 @@ package struct ClosingText {
           commands.rollback(run)) + anew
     case .failed where state.isRollbackHalted:
       return (hasFailedNow ? failures : []) + owed + noReturn
+        + Line("To leave everything as it is:  ").ending(with: commands.close(run))
         + last("stopped its rollback", ". To run forward again:  ", resume)
     case .failed:
       let lead =

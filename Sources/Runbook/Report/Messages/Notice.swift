@@ -86,6 +86,11 @@ package struct Notices: Sendable {
         hasFailed ? .fails : .ends,
         ReportWords(.en).status(outcome) + " after " + DurationText.of(length)
           + (hasFailed ? failure : ""), fact)
+    case .scopeReopened: asked.formIntersection(state.questions)
+    case .rediscovered:
+      // Open questions may read differently now.
+      asked = []
+      for id in state.questions { ask(id.step, fact) }
     case .stepStarted(let step, _): ask(step.path, fact)
     case .exchangeEnded(let key, _, _):
       if let id = state.attempts[key]?.task { ask(id.step, fact) }

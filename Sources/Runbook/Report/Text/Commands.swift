@@ -70,6 +70,8 @@ package struct Commands: Hashable, Sendable {
     "reprise rollback \(run)" + stateFlags + hostFlags
   }
 
+  func close(_ run: String) -> String { "reprise close \(run)" + stateFlags + hostFlags }
+
   package func gc() -> String { "reprise gc" + stateFlags + hostFlags }
 
   package func cancel(_ run: String) -> String { "reprise cancel \(run)" + stateFlags }

@@ -97,6 +97,7 @@ extension ReportWords {
       ("reprise rollback", self("undo what it changed", "annuler ce qu'il a changé")),
       ("reprise run", self("start again", "recommencer")),
       ("reprise cancel", self("stop its running actions", "arrêter ce qu'il exécute")),
+      ("reprise close", self("leave everything as it is", "tout laisser en l'état")),
       ("reprise gc", self("clean up on the hosts", "nettoyer les hôtes")),
       ("reprise logs", self("see the output", "voir la sortie")),
       ("reprise show", self("see its status", "voir où il en est")),

@@ -20,7 +20,7 @@ struct Timeline: Sendable {
       if isBusy { break }
       idle += max(0, time.milliseconds - (lastEventAt ?? time).milliseconds)
       workPeriods.append(time...time)
-    case .confirmed: workPeriods.append(time...time)
+    case .confirmed, .answered: workPeriods.append(time...time)
     case .exchangeEnded, .polled, .taskEnded:
       guard let start = workPeriods.last?.lowerBound else { break }
       workPeriods[workPeriods.count - 1] = start...max(start, time)
