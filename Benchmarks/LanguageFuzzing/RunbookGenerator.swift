@@ -127,7 +127,7 @@ package struct RunbookGenerator {
   }
 
   private mutating func rolling(_ depth: Int) {
-    add(depth, "rolling db by \(random.pick(["1", "2", "count"]))  {")
+    add(depth, "rolling db by \(random.pick(["1", "2", "count", "25%", "1,count, 50%"]))  {")
     body(depth)
   }
 

@@ -6,7 +6,8 @@ package struct RunbookMutator {
 
   private static let pieces: [String] = [
     "runbook", "part", "inventory", "input", "secret", "hosts", "shell", "lock", "report", "step",
-    "phase", "use", "parallel", "rolling", "first of", "on failure", "on", "require", "unless",
+    "phase", "use", "parallel", "rolling", "for item in", "[", "]", "25%", "list", "optional",
+    "single", "exported", "first of", "on failure", "on", "require", "unless",
     "run", "write", "stash", "upload", "download", "reboot", "reconnect", "line", "matching",
     "validate", "confirm", "check", "rollback", "no rollback", "output",
     "retry", "timeout", "as", "if interrupted rerun", "content", "mode", "owner", "where", "is",

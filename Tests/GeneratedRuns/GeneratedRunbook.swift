@@ -34,6 +34,8 @@ package struct GeneratedRunbook: Sendable {
     package var isStubborn = false
     package var hasOutput = false
     package var isConfirm = false
+    /// It runs in a `for` over two items. The first leaves the mark `NAME-first`, the last the mark `NAME`.
+    package var isLooped = false
     /// Its question asks for a value, after a lasting discovery.
     package var asksForValue = false
     /// It is kept, and no rollback may pass it.
@@ -170,6 +172,7 @@ extension GeneratedRunbook {
       step.isStubborn = !step.isKept && choices.chance(1, in: 8)
       step.hasOutput = choices.chance(1, in: 4)
       step.isHeld = step.hasCheck && choices.chance(1, in: 4)
+      step.isLooped = step.action == .run && !step.isKept && count.isMultiple(of: 3)
       step.isVariant = step.action != .run && choices.chance(1, in: 3)
       // Not in `parallel`, where a reboot would kill the other branch.
       if canShareFiles, choices.chance(1, in: 6) {
@@ -205,7 +208,9 @@ extension GeneratedRunbook {
         if let action = step.prelude {
           lines.append(indent + "step before-\(step.name) on db { \(action) }")
         }
-        lines.append(indent + text(of: step))
+        let text = text(of: step)
+        lines.append(
+          indent + (step.isLooped ? #"for pass in ["first", "last"] { \#(text) }"# : text))
         continue
       case .phase(let name, let onFailure, let isApplied, let nodes):
         lines.append(indent + "phase \(name) {")
@@ -219,7 +224,8 @@ extension GeneratedRunbook {
         lines.append(indent + "parallel {")
         body = nodes
       case .rolling(let size, let mayFail, let nodes):
-        lines.append(indent + "rolling db by \(size) {")
+        let sizes = size == 2 && mayFail != 1 ? ["1, 2", "67%"][nodes.count % 2] : "\(size)"
+        lines.append(indent + "rolling db by \(sizes) {")
         if mayFail > 0 { lines.append(indent + "  on failure continue up to \(mayFail)") }
         body = nodes
       case .firstOf(let nodes):

@@ -85,6 +85,10 @@ package final class SimulatedWorld: Sendable {
     "\(name) on \(host)\nsays so\n"
   }
 
+  static func mark(_ step: String, item: String?) -> String {
+    item == "first" ? step + "-first" : step
+  }
+
   /// Sees an action start.
   package func witness(_ call: SimulatedFleet.Call, isIntended: Bool) {
     state.withLock { state in
@@ -107,7 +111,8 @@ package final class SimulatedWorld: Sendable {
         }
         return
       }
-      let needed = needs[call.name] ?? GeneratedRunbook.Needs()
+      var needed = needs[call.name] ?? GeneratedRunbook.Needs()
+      if call.values["pass"] == "last" { needed.here.insert(Self.mark(call.name, item: "first")) }
       if pointsOfNoReturn.contains(call.name) {
         state.protected[call.host, default: []].formUnion(needed.here)
         for host in Self.hosts + ["local"] {
@@ -155,8 +160,8 @@ package final class SimulatedWorld: Sendable {
   /// Code of the runbook.
   private func run(_ call: SimulatedFleet.Call, _ before: Int) -> SimulatedFleet.Result {
     let order = Order(call.script)
-    let (name, host) = (order.name, call.host)
-    let output = Self.output(name, host)
+    let (name, host) = (Self.mark(order.name, item: call.values["pass"]), call.host)
+    let output = Self.output(order.name, host)
     switch order.verb {
     case "has":
       let isThere = now.isDone(name, host, isUndone: false)

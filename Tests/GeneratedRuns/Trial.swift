@@ -203,7 +203,8 @@ package struct Trial: Sendable {
     for id in state.unsettled {
       let isUndone = state.tasks[id].map { $0.undo != .none } ?? false
       let task = TaskName(id.description)
-      if now.isDone(id.step, id.host ?? "local", isUndone: isUndone) {
+      let mark = SimulatedWorld.mark(id.step, item: state.items(at: id.instance).last)
+      if now.isDone(mark, id.host ?? "local", isUndone: isUndone) {
         resumeOptions.accepted.append(task)
       } else {
         resumeOptions.rerun.append(task)

@@ -139,9 +139,49 @@ struct CrashPairTests {
       step start on db { run `bad` rollback `stop` }
       """
     ),
+    (
+      .rolledBack,
+      """
+      on failure rollback
+      step find { output names: list from `app` }
+      for name in names {
+        for part in ["a", "b"] { step load { run `load` rollback `undo` } }
+      }
+      step check on db { check `bad` }
+      """
+    ),
+    (
+      .failed,
+      """
+      rolling db by 1, 50% {
+        for name in ["a", "b"] {
+          on failure continue
+          step load on db { run `bad` rollback `undo` }
+        }
+      }
+      """
+    ),
+    (
+      .succeeded,
+      """
+      input version = 2
+      hosts spare optional where role == "spare"
+      use roles(tag: "v$version")
+      step skipped on spare { run `no` rollback `undo` }
+      step ask on leader { output lag from `0` }
+      step switch when lag == "0" { run `switch` rollback `undo` }
+      """
+    ),
   ]
   static let parts = [
-    "drained": "part drained(group: hosts) { step out on group { run `out` rollback at end `in` } }"
+    "roles": """
+    part roles(tag) {
+      step find { check tag == "v2" output name from `db2` }
+      hosts leader single exported in db from output name
+    }
+    """,
+    "drained":
+      "part drained(group: hosts) { step out on group { run `out` rollback at end `in` } }",
   ]
 
   @Test func theRunbooksHoldEveryForm() {

@@ -91,7 +91,7 @@ struct ForecastTrial {
 }
 
 /// A clock on which no probe times out.
-private struct FrozenClock: RunClock {
+struct FrozenClock: RunClock {
   func now() -> Timestamp { Timestamp(milliseconds: 0) }
   func sleep(until deadline: Timestamp) async { try? await Task.sleep(for: .seconds(3600)) }
 }
