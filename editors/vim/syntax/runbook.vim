@@ -13,7 +13,8 @@ syntax keyword runbookOption within for lasting else failure stop continue no ke
 syntax keyword runbookOption content mode owner line matching validate with section summary language env file key command prompt
 syntax keyword runbookOperator and or not in
 syntax keyword runbookConstant true false
-syntax keyword runbookType string int bool duration
+syntax keyword runbookOption optional single exported
+syntax keyword runbookType string int bool duration list
 
 syntax match runbookNumber '\v<\d+(ms|s|m|h)?>'
 syntax match runbookName '\v\$\$|\$\{?\w+\}?' contained
