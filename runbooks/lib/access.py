@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import http.client
 import importlib
-import json
 import os
 import sys
 from typing import Any
@@ -80,18 +79,12 @@ def postgres_environment(settings: Json) -> dict[str, str]:
     return {**os.environ, **{name: str(value) for name, value in variables.items() if value}}
 
 
-def show(value: object) -> None:
-    print("" if value is None else value if isinstance(value, str) else json.dumps(value))
-
-
 def main() -> None:
     path, command, *arguments = sys.argv[1:]
     try:
         settings = effective_settings(path)
         if command == "setting":
-            show(lookup(settings, arguments[0]))
-        elif command == "field":
-            show(lookup(json.loads(request(settings, "GET", arguments[0])[1]), arguments[1]))
+            print(lookup(settings, arguments[0]) or "")
         elif command == "rest":
             status, text = request(settings, *arguments)
             print(text)

@@ -1,7 +1,7 @@
 # Finds how Patroni runs on this host. Needs root.
 
 # Sets patroni_manager (systemd or docker), patroni_unit, patroni_container, patroni_config,
-# patroni_program, patroni_python and patroni_user. Returns 2 unless it finds exactly one Patroni.
+# patroni_python and patroni_user. Returns 2 unless it finds exactly one Patroni.
 discover() {
   test -z "${patroni_manager:-}" || return 0
   patroni_unit=$unit patroni_container=$container patroni_config=$config patroni_user=
@@ -74,7 +74,7 @@ discover_container() {
   find_files "$command_line"
 }
 
-# find_files COMMAND_LINE: the program, its interpreter and its configuration, as Patroni sees them.
+# find_files COMMAND_LINE: the interpreter and the configuration, as Patroni sees them.
 find_files() {
   # shellcheck disable=SC2016 # expanded by the inner shell
   located=$(in_member sh -fc '
@@ -90,9 +90,8 @@ find_files() {
       test -n "$file" || test ! -e "$word" || file=$word
     done
     python=$(sed -n "1s,^#! *\(/[^ ]*python[^ ]*\).*,\1,p" "${program:-/dev/null}")
-    echo "${program:-patroni} ${python:-python3} $file"' sh "$1" </dev/null) ||
+    echo "${python:-python3} $file"' sh "$1" </dev/null) ||
     { patroni_manager=; return 2; }
-  patroni_program=${located%% *} located=${located#* }
   patroni_python=${located%% *} patroni_config=${config:-${located#* }}
 }
 
