@@ -204,7 +204,7 @@ struct CommandLineTests {
     let result = try await place.reprise("run", "look")
     #expect(result.status == 64)
     #expect(result.errorText.contains("runbooks/servers.tsv can't be read"))
-    #expect(result.errorText.contains("runbooks/look.runbook:2 names it"))
+    #expect(result.errorText.contains("runbooks/look.runbook:2 declares it"))
   }
 
   @Test func saysThatThereAreNoRunsYet() async throws {

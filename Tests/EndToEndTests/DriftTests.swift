@@ -28,7 +28,7 @@ struct DriftTests {
         let said = stopped.text + stopped.errorText
         #expect(stopped.status == 75, "\(said)")
         #expect(said.contains("there on h2: it completed, but its check no longer passes"), "\(said)")
-        #expect(!said.contains("there on h1: it was done"), "\(said)")
+        #expect(!said.contains("there on h1: it completed"), "\(said)")
         #expect(said.contains("bring it back"), "\(said)")
         #expect(said.contains("--ignore-drift"), "\(said)")
         #expect(site.marks == ["there.h1"], "nothing was begun")

@@ -38,7 +38,7 @@ struct PageTests {
       return try await page.get("\(form.run)/output?\(query)", of: ada).text
     }
     let found = try ServedPage.Form.value("at", in: try await search("line%203"))
-    #expect(try await search("line%203", at: found).contains("no more: line 3"))
+    #expect(try await search("line%203", at: found).contains("no more matches: line 3"))
     #expect(try await search("line%201", at: found).contains("<mark>line 1</mark>"))
   }
 

@@ -81,7 +81,7 @@ struct PowerLossTests {
           #expect(stopped.text.contains("--rerun work@\(host)"), "\(stopped.text)")
           #expect(stopped.text.contains("--accept work@\(host)"), "\(stopped.text)")
         }
-        #expect(!stopped.text.contains("work on h3: can't know"), "its check passes")
+        #expect(!stopped.text.contains("work on h3: unknown whether"), "its check passes")
         #expect(stopped.text.contains("rebooted"), "\(stopped.text)")
         #expect(site.hosts.allSatisfy { site.mark("work.\($0)") == "x\n" })
         #expect(site.mark("after.h1") == nil)
@@ -89,8 +89,8 @@ struct PowerLossTests {
 
       let accepted = try await site.reprise("resume", "--accept", "work@h1")
       #expect(accepted.status == 75, "\(accepted.text) \(accepted.errorText)")
-      #expect(!accepted.text.contains("work on h1: can't know"), "\(accepted.text)")
-      #expect(accepted.text.contains("work on h2: can't know"), "\(accepted.text)")
+      #expect(!accepted.text.contains("work on h1: unknown whether"), "\(accepted.text)")
+      #expect(accepted.text.contains("work on h2: unknown whether"), "\(accepted.text)")
       #expect(site.mark("work.h2") == "x\n")
       try site.write("marks/mended", "")
       let again = try await site.reprise("resume", "--rerun", "work@h2")

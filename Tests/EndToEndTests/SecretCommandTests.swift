@@ -20,7 +20,7 @@ struct SecretCommandTests {
     let place = try place("sleep 300 & echo $! > pid; wait")
     let ended = try await place.shell("REPRISE_SECRET_SECONDS=5 $reprise run ask")
     #expect(ended.status == 65, "\(ended.text)")
-    #expect(ended.text.contains("it took longer than 5 s"), "\(ended.text)")
+    #expect(ended.text.contains("timed out after 5 s"), "\(ended.text)")
     #expect(ended.text.contains("= help: "), "\(ended.text)")
     #expect(!FileManager.default.fileExists(atPath: place.directory + "/got"))
     let text = try String(contentsOfFile: place.directory + "/pid", encoding: .utf8)

@@ -104,7 +104,7 @@ import Testing
   @Test func saysWhatFailedAndThenWhatCouldNotBeUndone() {
     let story = rolledBack(.failed(.action(status: 4, timedOut: false)))
     let said = closing(story).lines(ended: .rollbackFailed).golden
-    let first = said.firstRange(of: "✗ install on web-1, web-2 and web-3: the action ended")
+    let first = said.firstRange(of: "✗ install on web-1, web-2 and web-3: the action failed")
     let second = said.firstRange(of: "✗ the rollback of install on web-1, web-2 and web-3: the")
     #expect(first != nil && second != nil, "\(said)")
     if let first, let second { #expect(first.lowerBound < second.lowerBound) }
@@ -178,14 +178,14 @@ import Testing
     story.end(TaskID("one/try"), .actionFailed, status: 1)
     story.tell(.taskEnded(TaskID("one/try"), .failed(.action(status: 1, timedOut: false))))
     let alone = closing(story).lines(ended: .failed).golden
-    #expect(alone.contains("✗ one/try: the action ended"), "\(alone)")
+    #expect(alone.contains("✗ one/try: the action failed"), "\(alone)")
     story.start("two/try", on: [nil])
     story.finish("two/try", on: nil)
     story.start("after", on: [nil])
     story.end(TaskID("after"), .actionFailed, status: 2)
     story.tell(.taskEnded(TaskID("after"), .failed(.action(status: 2, timedOut: false))))
     let said = closing(story).lines(ended: .failed).golden
-    #expect(said.contains("✗ after: the action ended"), "\(said)")
+    #expect(said.contains("✗ after: the action failed"), "\(said)")
     #expect(!said.contains("one/try"), "\(said)")
   }
 
