@@ -492,7 +492,7 @@ extension DiagnosticCode {
       """
     Nothing may follow the opening fence, not even a language name, and the closing fence must \
     be alone on its line. `#!` works only on the first line of the code. A script file needs one \
-    unless its name ends in `.sh`.
+    unless its name ends in `.sh`. In a file for `shell from file`, it selects no shell.
     """,
     .emptyCode:
       """
