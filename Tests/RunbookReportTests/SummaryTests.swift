@@ -60,6 +60,16 @@ import Testing
     #expect(text.contains("[`/srv/runs/last run.md`](../runs/last%20run.md)"), "\(text)")
   }
 
+  @Test func aWarningOfAPassedTestRemains() async throws {
+    let text = try await summary(
+      of: """
+        report "r.md" summary "login"
+        step login "Log in" on db { check `login` within 30s }
+        """, output: "⚠ create the database")
+    let item = "\n\n- **Log in**: ⚠ create the database\n"
+    #expect(text.contains("Tests" + item) && text.contains("What remains" + item), "\(text)")
+  }
+
   @Test func aLargeRunFitsOneScreenWithWholeLines() async throws {
     let line = String(repeating: "word ", count: 150) + "CRITICAL"
     let phases = (1...20).map { "phase p\($0) \"P\($0)\" { step s { run `a` rollback `b` } }\n" }

@@ -19,7 +19,7 @@ struct ReportSummary {
         orElse: words("Nothing was changed.", "Rien n'a été changé."))
       + section("Tests", tests)
       + section(
-        words("What remains", "Ce qui reste à faire"), remaining, orElse: nothing)
+        words("What remains", "Ce qui reste à faire"), remaining(after: tests), orElse: nothing)
   }
 
   /// The path of the runbook's full report, and a relative URL if it is on the same machine.
@@ -108,12 +108,17 @@ struct ReportSummary {
       return Item(name: title, value: words.state(row.state))
     }
     let steps = Set(rows.map(\.task.step))
-    let found = document.checks.filter { $0.stage == .check && steps.contains($0.task.step) }
-      .map { words.found($0) }.last { !$0.isEmpty }
+    let lines = document.checks.filter { $0.stage == .check && steps.contains($0.task.step) }
+      .map { words.found($0) }
+    if let warning = lines.last(where: Self.isWarning) { return Item(name: title, value: warning) }
+    let found = lines.last { !$0.isEmpty }
     return Item(name: title, value: "✅ " + (found ?? words("passed", "réussi")))
   }
 
-  private var remaining: [Item] {
+  /// Whether a check that passed reports work that is still to be done.
+  private static func isWarning(_ line: String) -> Bool { line.unicodeScalars.first == "⚠" }
+
+  private func remaining(after tests: [Item]) -> [Item] {
     var items = document.failures.filter { $0.isRollback || !isSuperseded($0.step) }.map { row in
       var unplaced = row
       unplaced.hosts = []
@@ -126,6 +131,7 @@ struct ReportSummary {
       guard let note = rows.lazy.compactMap(pending).first else { continue }
       items.append(Item(name: rows[0].title ?? rows[0].task.step, value: note))
     }
+    items += tests.filter { Self.isWarning($0.value) }
     items = capped(items, at: 4)
     if document.outcome != .succeeded {
       let command = Commands().show(state.runID)
