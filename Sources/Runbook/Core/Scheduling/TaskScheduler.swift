@@ -218,6 +218,13 @@ struct TaskScheduler {
 
   /// All checks on the host hold. What remains: outputs, expressions and a person's answer.
   private func conclude(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    // What an earlier owner's attempt discovered may be out of date.
+    if step.isLastingDiscovery, let key = pass.state.tasks[id]?.attempts.last,
+      !key.hasSuffix(".\(pass.state.owner.epoch)")
+    {
+      pass.reopen(id)
+      return .active
+    }
     if let failure = outputs.take(id, &pass)?.failure ?? pass.state.tasks[id]?.outputFailure {
       return fail(id, failure, &pass)
     }
