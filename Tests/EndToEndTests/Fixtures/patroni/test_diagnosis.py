@@ -1,0 +1,69 @@
+"""The diagnosis, on the facts that outages.py recorded and on variations of them."""
+
+import json
+import tempfile
+import unittest
+from pathlib import Path
+
+from cluster import read_cluster
+from diagnosis import diagnose
+from errors import latest_errors, lines_since
+from outages import HERE, OUTAGES, ROOT
+from repairs import choose_repairs
+
+
+def judge(recording, **changes):
+    seen = (HERE / f"facts/{recording}.tsv").read_text()
+    seen += "".join(f"{host}\t{json.dumps(facts)}\n" for host, facts in changes.items())
+    cluster = read_cluster(dict.fromkeys(["pg1", "pg2", "pg3"], ""), seen)
+    findings = diagnose(cluster)
+    repairs = choose_repairs(cluster, findings)
+    return " ".join(f.cause for f in findings), " ".join(map("@".join, repairs))
+
+
+class Diagnosis(unittest.TestCase):
+    def test_recordings(self):
+        guide = (ROOT / "docs/guide/patroni-symptoms.md").read_text()
+        for name, expected in OUTAGES.items():
+            with self.subTest(name):
+                self.assertEqual(judge(name), expected)
+                self.assertIn(f"`{expected[0].split()[0]}`", guide)
+
+    def test_healthy_needs_every_source(self):
+        for facts, cause in (
+            ({"sql_error": "too many clients"}, "unknown"),
+            ({"rest_error": "timeout"}, "unknown"),
+            ({"inspected": False}, "unknown"),
+            ({"forks": ["x"]}, "unknown"),
+            ({"replication": ""}, "unknown"),
+            ({"dcs_read": False}, "dcs-unreachable"),
+            ({"docker": ""}, "host-unreachable"),
+            ({"dcs_members": ["pg4"]}, "inventory-incomplete"),
+            ({"lagging": ["pg2"]}, "replication-lag"),
+            ({"replay_paused": True}, "replay-paused"),
+        ):
+            self.assertEqual(judge("healthy", pg3=facts), (cause, ""))
+
+    def test_every_cause_is_named(self):
+        found = judge("wal-removed", pg1={"disk_percent": 99})
+        self.assertEqual(found, ("disk-full wal-removed", ""))
+
+    def test_no_repair_if_a_member_may_have_the_only_copy(self):
+        for name in OUTAGES:
+            for facts in ({"position": 1 << 50}, {"position": 0}, {"forks": ["1 5"]}):
+                self.assertEqual(judge(name, pg3=facts)[1], "", (name, facts))
+
+    def test_a_member_that_streams_has_recovered(self):
+        errors = ["FATAL: WAL stream: segment has already been removed"]
+        self.assertEqual(judge("healthy", pg3={"errors": errors}), ("healthy", ""))
+
+    def test_old_lines_and_statements_are_not_evidence(self):
+        with tempfile.NamedTemporaryFile("w") as log:
+            log.write(
+                "1970-01-01 00:00:01 UTC FATAL:  old\n"
+                "1970-01-01 00:00:11 UTC STATEMENT:  SELECT 'FATAL: private'\n"
+                "1970-01-01 00:00:12 UTC FATAL:  attempt 1\n"
+                "1970-01-01 00:00:13 UTC FATAL:  attempt 2\n"
+            )
+            log.flush()
+            self.assertEqual(latest_errors(lines_since(Path(log.name), 10)), ["FATAL:  attempt 2"])

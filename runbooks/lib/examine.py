@@ -1,0 +1,141 @@
+"""Prints all facts about a member as one line of JSON. Changes nothing.
+
+Arguments: CONFIG MANAGER SERVICE_STATE SINCE. Standard input is the service's log.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+from access import effective_settings, lookup, postgres_environment
+from errors import latest_errors, lines_since, postgres_logs
+from member import Json, RestApi, configuration_facts, dcs_facts, is_open, rest_facts, section
+from storage import directory_facts, wal_facts
+
+DCS_DEFAULTS = {"ttl": 30, "loop_wait": 10, "retry_timeout": 10}
+QUERY = r"""
+WITH wal AS (
+  SELECT NOT pg_is_in_recovery() AS writes, current_setting('synchronous_standby_names') AS standbys,
+    CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS lsn)
+SELECT json_strip_nulls(json_build_object(
+  'position', lsn - '0/0',
+  'replication', (SELECT status FROM pg_stat_wal_receiver WHERE status = 'streaming'),
+  'replay_paused', CASE WHEN NOT writes THEN pg_is_wal_replay_paused() END,
+  'read_only', writes AND current_setting('default_transaction_read_only')::bool,
+  'awaits_standby', writes AND standbys <> '' AND
+    (SELECT count(*) FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum'))
+      < coalesce(substring(standbys FROM '(\d+) *\(')::int, 1),
+  'archive_failed',
+    (SELECT last_failed_time > coalesce(last_archived_time, '-infinity') FROM pg_stat_archiver),
+  'lagging', (SELECT json_agg(application_name) FROM pg_stat_replication
+    WHERE lsn - replay_lsn > 16 * 2^20 AND replay_lag > '1 minute'),
+  'slots', (
+    SELECT json_agg(format('slot %s retains %s', slot_name, pg_size_pretty(lsn - restart_lsn)))
+    FROM pg_replication_slots WHERE lsn - restart_lsn > greatest(32 * 2^20, CASE WHEN active
+      THEN :free ELSE least(:free / 10, pg_size_bytes(current_setting('max_wal_size'))) END))))
+FROM wal
+"""
+
+
+def sql_facts(environment: dict[str, str], free: int) -> Json:
+    command = ["psql", "-XAtqw", "-vON_ERROR_STOP=1", f"-vfree={free}"]
+    environment = {**environment, "PGOPTIONS": "-c search_path=pg_catalog"}
+    try:
+        done = subprocess.run(
+            command, input=QUERY, env=environment, capture_output=True, text=True, timeout=15
+        )
+        if done.returncode:
+            return {"sql_error": done.stderr[:300] or "psql failed"}
+        return section(json.loads(done.stdout))
+    except (OSError, ValueError, subprocess.SubprocessError) as error:
+        return {"sql_error": str(error)}
+
+
+def dcs_details(dcs: Any, cluster: Any) -> Json:
+    facts = {
+        "dcs_members": [member.name for member in cluster.members],
+        "dcs_position": getattr(cluster, "status", cluster).last_lsn or 0,
+        "dcs_timeline": cluster.timeline,
+    }
+    if type(dcs).__name__ == "Etcd3":
+        # A full etcd still answers reads.
+        try:
+            response = dcs._client.call_rpc("/maintenance/alarm", {"action": "GET"})
+            facts["dcs_alarms"] = [alarm.get("alarm") for alarm in response.get("alarms", [])]
+        except Exception as error:
+            facts["alarms_error"] = type(error).__name__
+    if cluster.leader and cluster.leader.conn_url:
+        target = cluster.leader.conn_kwargs()
+        if not is_open(target["host"], int(target["port"])):
+            facts["leader_closed"] = f"{target['host']}:{target['port']}"
+    return facts
+
+
+def installation_facts(settings: Json) -> Json:
+    facts = {"member_name": str(settings.get("name", ""))}
+    name = lookup(settings, "postgresql.bin_name.pg_ctl") or "pg_ctl"
+    # Without bin_dir it depends on the service's PATH, which a stopped unit does not show.
+    directory = lookup(settings, "postgresql.bin_dir")
+    if directory and not shutil.which(name, path=directory):
+        facts["missing_program"] = os.path.join(directory, name)
+    device = lookup(settings, "watchdog.device") or "/dev/watchdog"
+    is_required = lookup(settings, "watchdog.mode") in ("require", "required")
+    if is_required and not os.access(device, os.W_OK):
+        facts["watchdog_missing"] = device
+    return facts
+
+
+def examine(path: str, log: list[str], since: int) -> Json:
+    try:
+        settings = effective_settings(path)
+    except (OSError, ValueError) as error:
+        return {"config_error": str(error)}
+    if not settings.get("scope") or not lookup(settings, "postgresql.data_dir"):
+        return {"config_error": f"{path}: `scope` or `postgresql.data_dir` is missing"}
+    data = Path(lookup(settings, "postgresql.data_dir"))
+    if not data.is_absolute():
+        raise ValueError("a relative data_dir is not supported")
+    environment = {**postgres_environment(settings), "LC_ALL": "C"}
+    facts = {
+        **configuration_facts(settings),
+        **installation_facts(settings),
+        **dcs_facts({**DCS_DEFAULTS, **settings}, dcs_details),
+        **rest_facts(RestApi(settings, 0)),
+        **directory_facts(data),
+    }
+    if facts["postgres"]:
+        facts.update(sql_facts(environment, facts["disk_free"]))
+    leads = facts["state"] == "running" and facts["role"] != "replica"
+    facts.update(wal_facts(data, environment, not leads and facts["replication"] != "streaming"))
+    if "forks" not in facts:
+        facts["position"] = 0
+    files = postgres_logs(data, lookup(settings, "postgresql.config_dir") or str(data), environment)
+    if directory := lookup(settings, "log.dir"):
+        files.insert(0, Path(directory, "patroni.log"))
+    log += [line for file in files for line in lines_since(file, since)]
+    return {**facts, "errors": latest_errors(log)}
+
+
+def main() -> None:
+    path, manager, state, since = sys.argv[1:]
+    log = sys.stdin.buffer.read().decode(errors="replace").splitlines()
+    facts: Json = {
+        "docker": "up" if manager == "docker" else "unused",
+        "manager": manager,
+        "container": state,
+    }
+    try:
+        facts.update(examine(path, log, int(since)), inspected=True)
+    except Exception as error:
+        # Patroni's own errors may quote its configuration.
+        is_plain = isinstance(error, (OSError, ValueError))
+        facts["failure"] = str(error) if is_plain else type(error).__name__
+    print(json.dumps(facts), flush=True)
+    # The DCS client's threads cannot be stopped.
+    os._exit(0)

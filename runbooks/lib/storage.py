@@ -1,0 +1,90 @@
+"""What a member's data directory shows, whether or not PostgreSQL runs."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import subprocess
+import time
+from collections import deque
+from pathlib import Path
+
+from member import Json
+
+SCAN_SECONDS = 15
+
+
+def lsn(text: str) -> int:
+    high, low = text.split("/")
+    return int(high, 16) << 32 | int(low, 16)
+
+
+def postgres_runs(data: Path) -> bool:
+    try:
+        pid = abs(int((data / "postmaster.pid").read_text().split("\n")[0]))
+        return Path(f"/proc/{pid}/comm").read_text().startswith(("postgres", "postmaster"))
+    except (OSError, ValueError):
+        return False
+
+
+def disk_usage(path: Path) -> tuple[int, int]:
+    """The used percentage of blocks or inodes, and the free bytes."""
+    disk = os.statvfs(next(p for p in (path, *path.parents) if p.exists()))
+    used = disk.f_blocks - disk.f_bfree
+    inodes = 100 * (disk.f_files - disk.f_ffree) // max(1, disk.f_files)
+    return max(inodes, 100 * used // max(1, used + disk.f_bavail)), disk.f_bavail * disk.f_frsize
+
+
+def directory_facts(data: Path) -> Json:
+    percent, free = max(disk_usage(data), disk_usage(data / "pg_wal"))
+    ages = []
+    for marker in data.glob("pg_wal/archive_status/*.ready"):
+        with contextlib.suppress(FileNotFoundError):
+            ages.append(int(time.time() - marker.stat().st_mtime))
+    has_database = (data / "global/pg_control").exists()
+    return {
+        "data_dir": str(data),
+        "data": "database" if has_database else "partial" if any(data.glob("*")) else "none",
+        "data_mode": data.stat().st_mode & 0o777 if data.exists() else 0,
+        "owner": f"uid {data.stat().st_uid if data.exists() else os.getuid()}",
+        "service_owner": f"uid {os.getuid()}",
+        "postgres": postgres_runs(data),
+        "disk_percent": percent,
+        "disk_free": free,
+        "unarchived": len(ages),
+        "unarchived_seconds": max(ages, default=0),
+    }
+
+
+def last_record(data: Path, timeline: int, start: int, environment: dict[str, str]) -> int:
+    """Where the last WAL record starts, or 0. After a crash pg_control does not know."""
+    command = ["timeout", str(SCAN_SECONDS), "pg_waldump", f"--path={data}/pg_wal"]
+    command += [f"--timeline={timeline}", f"--start={start >> 32:X}/{start & 0xFFFFFFFF:X}"]
+    with subprocess.Popen(
+        command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+    ) as dump:
+        last = b"".join(deque(dump.stdout or [], 1))
+    found = re.search(rb"lsn: (\w+/\w+)", last)
+    # pg_waldump reports the end of the WAL as an error.
+    return lsn(found[1].decode()) if found and dump.returncode in (0, 1) else 0
+
+
+def wal_facts(data: Path, environment: dict[str, str], scan: bool) -> Json:
+    facts: Json = {}
+    with contextlib.suppress(OSError, ValueError, KeyError, subprocess.SubprocessError):
+        text = subprocess.check_output(
+            ["pg_controldata", data], env=environment, text=True, timeout=10
+        )
+        control = dict(re.findall(r"(.*?): +(.*)", text))
+        facts["identifier"] = control["Database system identifier"]
+        state = control["Database cluster state"]
+        facts["was_primary"] = state not in ("in archive recovery", "shut down in recovery")
+        timeline = max(int(file.name[:8], 16) for file in data.glob("pg_wal/" + "[0-9A-F]" * 24))
+        history = (data / f"pg_wal/{timeline:08X}.history").read_text() if timeline > 1 else ""
+        forks = [(n, lsn(at)) for n, at in re.findall(r"(?m)^(\d+)\t(\S+)", history)]
+        facts.update(timeline=timeline, forks=[f"{number} {at}" for number, at in forks])
+        if scan:
+            start = max([lsn(control["Latest checkpoint location"]), *(at for _, at in forks)])
+            facts["position"] = last_record(data, timeline, start, environment)
+    return facts
