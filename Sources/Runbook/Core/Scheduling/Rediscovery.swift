@@ -15,6 +15,14 @@ extension RunState {
         .compactMap { $0.max { $0.endOrder ?? 0 < $1.endOrder ?? 0 }?.id })
   }
 
+  /// The rechecks that may run now. Those after a pending discovery wait, since they may read its result.
+  var dueRechecks: Set<TaskID> {
+    guard index.hasLastingDiscovery else { return owner.toRecheck }
+    let pending = awaitedRechecks.filter { index.step($0.step)?.isLastingDiscovery == true }
+    let first = pending.compactMap { index.node(of: $0.step) }.min() ?? Int.max
+    return owner.toRecheck.filter { (index.node(of: $0.step) ?? 0) <= first }
+  }
+
   /// The events for the result of a recheck. A lasting output that can't be read counts as drift.
   func events(forRecheckOf id: TaskID, _ end: ExchangeEnd, _ answers: [ProbeAnswer]) -> [Event] {
     var changes: [Event] = []

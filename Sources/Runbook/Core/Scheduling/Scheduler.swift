@@ -31,7 +31,7 @@ package enum Scheduler {
   private static func walk(_ pass: inout SchedulingPass) {
     for host in pass.state.hostsToLock where pass.isUp(host) { pass.request(.lock(host)) }
     if !pass.state.owner.refusedLocks.isEmpty { _ = releasesLocks(&pass) }
-    for id in pass.state.owner.toRecheck { pass.request(.recheck(id), for: id) }
+    for id in pass.state.dueRechecks { pass.request(.recheck(id), for: id) }
     pass.gate = StartGate(pass.state)
     var blocks = BlockScheduler()
     let progress = blocks.run(
