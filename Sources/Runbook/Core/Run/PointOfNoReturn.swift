@@ -33,9 +33,12 @@ extension RunState {
   /// The crossed points of no return, inside the scope or after it, that limit its rollback. They are
   /// in reading order; for a step in a loop, only the last iteration is listed.
   package func barrier(for scope: Instance = Instance("")) -> [Instance] {
+    crossedPoints { index.encloses(scope, $0) || index.follows($0, scope) }
+  }
+
+  func crossedPoints(where isRelevant: (Instance) -> Bool) -> [Instance] {
     guard !index.pointsOfNoReturn.isEmpty, !isNoReturnOverridden else { return [] }
-    let crossed = Set(tasks.values.filter(hasCrossed).map(\.id.instance))
-      .filter { index.encloses(scope, $0) || index.follows($0, scope) }
+    let crossed = Set(tasks.values.filter(hasCrossed).map(\.id.instance)).filter(isRelevant)
     return index.pointsOfNoReturn.compactMap { path in
       crossed.filter { $0.path == path }.max { $0.batch.lexicographicallyPrecedes($1.batch) }
     }

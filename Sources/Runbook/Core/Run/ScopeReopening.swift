@@ -11,7 +11,8 @@ struct ScopeReopening {
 
   init(_ scope: Instance, in state: RunState) {
     let index = state.index
-    let barrier = state.barrier(for: scope)
+    // Under `on failure continue` the run may since have crossed later points; they prevent no retry.
+    let barrier = state.crossedPoints { index.encloses(scope, $0) }
     func isReset(_ place: Instance) -> Bool {
       index.encloses(scope, place) && state.isBeyond(barrier, place)
     }
