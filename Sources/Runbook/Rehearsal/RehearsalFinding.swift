@@ -127,7 +127,9 @@ struct Expected {
   init(_ run: Rehearsal.Run) { self.run = run }
 
   func findings(_ test: TestCase) -> [RehearsalFinding] {
-    var findings: [RehearsalFinding] = run.missing.map { missing in
+    var seen: Set<[String]> = []
+    let outputs = run.missing.filter { seen.insert([$0.step, $0.line]).inserted }
+    var findings: [RehearsalFinding] = outputs.map { missing in
       RehearsalFinding(
         step: missing.step, text: "the test gives no value for output `\(missing.name)`",
         remedy: "step \(missing.step.split(separator: "/").last ?? "") { \(missing.line) }")
