@@ -51,7 +51,11 @@ struct ResumeCommand: Command {
   var approve: [String] = []
   @Flag(help: "Continue with the edited runbook, after showing what changed.")
   var adopt = false
-  @Flag(help: "Continue even if a lasting check no longer passes or a host was reinstalled.")
+  @Flag(
+    help: """
+      Continue even if a lasting check no longer passes, a host was reinstalled, or a rollback \
+      can't reach a host to lock it.
+      """)
   var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup var answers: AnswerOptions

@@ -144,6 +144,21 @@ package struct ClosingText {
       with: commands.resume(state, flags))
   }
 
+  /// How to roll back without unreachable hosts that have nothing to undo.
+  private func lockHint(_ hosts: [String?]) -> [Line] {
+    guard state.rollbackNeedsOnlyLocks(on: hosts) else { return [] }
+    return Line("Only a lock is needed there. To roll back without it:  ").ending(
+      with: commands.resume(state, " --ignore-drift"))
+  }
+
+  /// Whether the step refused to replace its file, so that its own `apply` has nothing to do.
+  private func isFileUnchanged(_ id: TaskID) -> Bool {
+    guard state.index.step(id.step)?.apply != nil, !evidence.written.contains(id) else {
+      return false
+    }
+    return evidence.tails[id]?.last?.hasSuffix(" was not changed") ?? false
+  }
+
   /// The steps that a rollback did not undo, with the runbook's reasons.
   private var notUndone: [Line] {
     let kept = state.notUndone
@@ -166,7 +181,7 @@ package struct ClosingText {
     let why = isClosed ? "the run was closed first" : "the enclosing block has not finished"
     return list(state.owedAtEnd, under: "Not undone yet, as \(why):") { $0.rollbackCodes.first }
       + list(
-        state.unapplied,
+        state.unapplied.filter { !isFileUnchanged($0) },
         under: "Files changed, but not applied yet"
           + (isClosed ? "; the next run of \(state.plan.name) applies them:" : ":")
       ) { $0.apply ?? $0.action?.code }
@@ -231,7 +246,7 @@ package struct ClosingText {
             commands.resume(state, " --accept-new-host-keys"))
       }
       // A cancel that could not reach these hosts is incomplete, so suggest `cancel` again.
-      return lines + anew(without: hosts)
+      return lines + anew(without: hosts) + lockHint(hosts)
         + last(
           "stopped", goingOn(without: hosts),
           state.cancelledBy == nil ? resume : commands.cancel(run))

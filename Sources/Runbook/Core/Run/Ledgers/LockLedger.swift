@@ -53,7 +53,17 @@ extension RunState {
   private func mayProceedWithoutLocking(_ host: String) -> Bool {
     unreleasedHosts.contains(host)
       || rollbacks[Instance("")] != nil
-        && tasks.values.contains { $0.id.host == host && $0.rollbackSkippedBy != nil }
+        && (owner.isDriftIgnored
+          || tasks.values.contains { $0.id.host == host && $0.rollbackSkippedBy != nil })
+  }
+
+  /// Whether the run's rollback needs these hosts for nothing but their locks.
+  func rollbackNeedsOnlyLocks(on hosts: [String?]) -> Bool {
+    guard rollbacks[Instance("")] == .underway, cancelledBy == nil else { return false }
+    let pending = permittedUndoOrder(index.root, Instance(""), isForecast: true).joined()
+      .filter { tasks[$0]?.isUndoneWell != true }
+    let unlocked: [String?] = hostsToLock
+    return Set(unlocked).subtracting(pending.map(\.host)).isSuperset(of: hosts)
   }
 
   private func name(of lock: LockDeclaration) -> String {
