@@ -51,4 +51,18 @@ struct DownloadTests {
       #expect(try site.shell("cd runbooks/got; grep -H . *") == "root:private\n")
     }
   }
+
+  @Test func aLoopItemNamesTheFileUnlessAHostChoseIt() async throws {
+    try await Site.run(hosts: 1) { site in
+      let loop = #"for n in names { step get on all { download "$marks/$n" to "got/$host/$n" } }"#
+      try site.shell("printf 1 > marks/a; printf 2 > marks/b")
+      try site.writeRunbook("work", "input names = [\"a\", \"b\"]\n" + loop)
+      let run = try await site.reprise("run", "work")
+      #expect(run.status == 0, "\(run.bothStreams)")
+      #expect(try site.shell("cd runbooks/got/h1; cat a b") == "12")
+      try site.writeRunbook("work", "step find { output names: list from `echo a` }\n" + loop)
+      let refused = try await site.reprise("run", "work")
+      #expect(refused.status == 65 && refused.errorText.contains("R371"))
+    }
+  }
 }

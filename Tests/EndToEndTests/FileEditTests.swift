@@ -33,10 +33,11 @@ struct FileEditTests {
         [[ $(<"$1") == good ]]
       ```
       } }
-      step bad { \(action.replacing("PATH", with: path)) validate `grep good "$1"; true` } }
+      step bad { \(action.replacing("PATH", with: path)) validate `grep good "$1"; true` } apply `true` }
       """)
     let run = try await place.reprise("run", "work")
     #expect(run.status == 1 && run.text.contains("rejected the new content"), "\(run.bothStreams)")
+    #expect(!run.text.contains("Files changed"), "\(run.text)")
     #expect(try await place.shell("cat conf; ls -A | grep '^.reprise-'").text == "good")
   }
 

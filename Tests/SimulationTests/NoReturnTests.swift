@@ -38,6 +38,10 @@ struct NoReturnTests {
       "t p f -f f -t"
     ),
     ("rolling db by 1 { on failure rollback \(before) \(point) \(flaky) }", "a p f -f f a p f"),
+    (
+      #"for i in ["1", "2"] { on failure continue phase x { on failure rollback \#(flaky) \#(point) } }"#,
+      "f -f f p f p"
+    ),
   ])
   func aFailureUndoesOnlyLaterStepsAndResumesForward(_ body: String, _ expected: String)
     async throws

@@ -53,4 +53,19 @@ struct StuckRollbackTests {
     #expect(try await simulation.drive() == (isInDoubt ? .stopped(.inDoubt) : .ended(.rolledBack)))
     #expect(fleet.started["undo@db1"] == (isInDoubt ? 1 : 2))
   }
+
+  @Test(arguments: [("check `b`", true), ("run `b` rollback `undo b`", false)])
+  func aLostHostIsPassedIfItOnlyHoldsALock(_ body: String, _ isPassed: Bool) async throws {
+    let simulation = try Simulation(
+      #"lock "cluster" on db step a { run `a` rollback `undo a` } step b on db { \#(body) }"#,
+      hosts: 2)
+    #expect(try await simulation.drive() == .ended(.succeeded))
+    simulation.fleet.setReachable("db2", false)
+    #expect(try await simulation.rollBack() == .stopped(.hostUnreachable(["db2"])))
+    var options = ResumeOptions()
+    options.ignoresDrift = true
+    let end = try await simulation.drive(options)
+    #expect(end == (isPassed ? .ended(.rolledBack) : .stopped(.hostUnreachable(["db2"]))))
+    #expect(simulation.fleet.started["undo a@local"] == (isPassed ? 1 : nil))
+  }
 }
