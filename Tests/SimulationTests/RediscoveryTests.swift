@@ -61,6 +61,8 @@ struct RediscoveryTests {
     var options = ResumeOptions()
     options.rerun = [TaskName("find")]
     #expect(try await simulation.drive(options) == .ended(.succeeded))
+    let state = await simulation.state
+    #expect(["db1", "db2"].filter { state.hasMovedAway(from: TaskID("a", host: $0)) } == ["db1"])
     simulation.fleet.setReachable("db1", true)
     _ = try await simulation.rollBack()
     #expect(cluster.log.sorted() == ["-a db1@db1", "-a db2@db2", "bad@db1", "bad@db2"])
@@ -101,5 +103,15 @@ struct RediscoveryTests {
     var options = ResumeOptions()
     options.ignoresDrift = true
     #expect(try await simulation.drive(options) == .ended(.succeeded))
+  }
+
+  @Test func aCrossedPointOfNoReturnDoesNotFollowTheLeader() async throws {
+    let cluster = Cluster()
+    let simulation = try cluster.simulate(
+      #"step wipe on primary { run `bad` point of no return "the data is gone" }"#)
+    #expect(try await simulation.drive() == .ended(.failed))
+    cluster.elect("db2")
+    for _ in 0..<2 { #expect(try await simulation.drive() == .ended(.failed)) }
+    #expect(cluster.log == ["bad@db1"])
   }
 }

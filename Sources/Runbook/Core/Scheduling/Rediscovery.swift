@@ -56,6 +56,11 @@ extension RunState {
     return selectors
   }
 
+  /// Whether a repeated discovery has taken the task's host out of its step.
+  func hasMovedAway(from id: TaskID) -> Bool {
+    !changedDiscoveries.isEmpty && steps[id.instance]?.hosts.contains(id.host) == false
+  }
+
   /// Why the task must not start, if a repeated discovery no longer names its host.
   func departure(of id: TaskID) -> String? {
     guard let host = id.host, !owner.isDriftIgnored else { return nil }
@@ -85,6 +90,9 @@ enum Retargeting {
     let joined = members.filter { !known.contains($0) }
     let left = waiting.filter { !wanted.contains($0) }
     if joined.isEmpty, left.isEmpty { return }
+    // An irreversible action may itself have caused the failover, so it must not follow the leader.
+    let leaving = left.compactMap { pass.state.tasks[task(on: $0)] }
+    if leaving.contains(where: pass.state.hasCrossed) { return }
     pass.record(.stepStarted(instance, hosts: hosts.filter { !left.contains($0) } + joined))
     // These tasks are no longer needed. A rollback still undoes whatever they changed.
     for host in left { pass.record(.taskEnded(task(on: host), .satisfied)) }

@@ -49,8 +49,9 @@ package struct PlainLog: Sendable {
       state.apply(fact)
       if isEnding, case .ownerTook = fact.event { continue }
       if case .taskEnded(let id, let outcome) = fact.event {
-        let shown: ShownState =
+        var shown: ShownState =
           outcome == .satisfied ? .satisfied : outcome.isGood ? .done : .failed
+        if shown == .satisfied, state.hasMovedAway(from: id) { shown = .leftOut }
         var isAway = false
         if case .failed(.unreachable) = outcome { isAway = true }
         let known = ended.firstIndex {
@@ -163,6 +164,8 @@ package struct PlainLog: Sendable {
       line.append(": " + FailureWords.of(failure, tasks.first?.lastAnswers ?? []))
     } else if group.shown == .satisfied {
       line.append(", already satisfied", .quiet)
+    } else if group.shown == .leftOut {
+      line.append(", no longer in the group", .quiet)
     }
     return stamped(line, group.time)
   }

@@ -51,6 +51,8 @@ package struct HistoryRows {
   private var flights: [TaskID: Flight] = [:]
   private var keys: [AttemptKey: TaskID] = [:]
   private var loops: JournaledItems = .init()
+  /// The hosts of the steps that started or moved after a lasting output changed; nil until one has.
+  private var currentHosts: [Instance: Set<String?>]?
 
   private let words: ReportWords
 
@@ -159,7 +161,9 @@ package struct HistoryRows {
       decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
     case .answered(let id, let name, let value, let by):
       decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
+    case .stepStarted(let step, let hosts): currentHosts?[step] = Set(hosts)
     case .rediscovered(let id, let name, let value):
+      currentHosts = currentHosts ?? [:]
       decide(
         id, time, .event,
         name + words(" is now ", " vaut maintenant ") + "\"\(value.inputText.prefix(200))\"")
@@ -193,7 +197,7 @@ package struct HistoryRows {
         words(
           "its locks could not be released: \(problem)",
           "ses verrous n'ont pas pu être rendus : \(problem)"))
-    case .locksTaken, .hostLocked, .hostLockRefused, .hostGreeted, .scopeEntered, .stepStarted,
+    case .locksTaken, .hostLocked, .hostLockRefused, .hostGreeted, .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .outputReceived, .outputSet,
       .outputHeld,
       .outputLost, .outputUnreadable, .secretsSealed, .conditionReopened:
@@ -238,6 +242,8 @@ package struct HistoryRows {
   private mutating func close(_ id: TaskID, _ outcome: TaskOutcome, at time: Timestamp) {
     switch outcome {
     case .done: close(id, .done, at: time, "")
+    case .satisfied where currentHosts?[id.instance]?.contains(id.host) == false:
+      close(id, .leftOut, at: time, words("no longer in the group", "n'est plus dans le groupe"))
     case .satisfied: close(id, .satisfied, at: time, note(outcome, id))
     case .failed: close(id, .failed, at: time, note(outcome, id))
     case .doneByCheck: close(id, .done, at: time, note(outcome, id))
