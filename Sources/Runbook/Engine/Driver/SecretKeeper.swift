@@ -107,7 +107,8 @@ final class SecretKeeper {
     let value = Array(try Value(answer: answer, as: .string).environmentText.utf8)
     guard value.count >= Redactor.shortestSecret else {
       throw OutputProblem(
-        text: "it is derived from a secret and has fewer than \(Redactor.shortestSecret) bytes, so it "
+        text:
+          "it is derived from a secret and has fewer than \(Redactor.shortestSecret) bytes, so it "
           + "can't be kept out of logs; read it in a step whose code uses no secret")
     }
     let slot = run.state.slot(of: output.name, by: id)

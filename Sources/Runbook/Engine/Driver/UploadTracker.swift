@@ -84,7 +84,8 @@ final class UploadTracker {
           giveUp(
             key,
             "\(path) has changed since this run started uploading it (\(fixed.size) bytes, "
-              + "sha256 \(fixed.sha256.prefix(12))…): restore the original and resume, or roll back")
+              + "sha256 \(fixed.sha256.prefix(12))…): restore the original and resume, or roll back"
+          )
           continue
         }
         if run.state.files[slot] == nil { run.record(.fileFixed(slot.step, path: path, digest)) }
