@@ -68,6 +68,20 @@ struct RediscoveryTests {
     #expect(cluster.log.sorted() == ["-a db1@db1", "-a db2@db2", "bad@db1", "bad@db2"])
   }
 
+  @Test func theReportShowsTheAttemptOnTheOldLeader() async throws {
+    let cluster = Cluster()
+    let simulation = try cluster.simulate("step a on primary { run `bad` rollback `-a` }")
+    _ = try await simulation.drive()
+    cluster.elect("db2")
+    #expect(try await simulation.drive() == .ended(.succeeded))
+    let document = await RunDocument(simulation.state, facts: simulation.journal.facts)
+    let rows = document.rows.filter { $0.task.step == "a" }
+    #expect(rows.map(\.task.host) == ["db1", "db2"])
+    #expect(rows.first?.state == .failed(.action(status: 1, timedOut: false), isUnknown: false))
+    #expect(rows.last?.state == .done)
+    #expect(document.failures.isEmpty)
+  }
+
   @Test(arguments: 3..<18)
   func nothingStartsOnTheOldLeaderAfterAKill(_ kill: Int) async throws {
     let cluster = Cluster()

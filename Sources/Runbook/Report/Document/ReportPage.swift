@@ -175,7 +175,7 @@ struct ReportPage {
 
   /// One row per step with a `check`: its result on all hosts, or that it never ran.
   private var tests: [[ReportBlock.Cell]] {
-    steps(where: { $0.isChecked }).map { tasks in
+    steps(where: { $0.isChecked && !$0.hasMovedAway }).map { tasks in
       let step = tasks[0]
       let answers = document.checks.filter { $0.stage == .check && $0.task.step == step.task.step }
       let name = ReportBlock.Cell(step.title ?? step.task.step)

@@ -90,6 +90,7 @@ struct ReportSummary {
   private func test(named name: String) -> Item? {
     let candidates = state.index.nodes(endingIn: name).map { node in
       let rows = document.rows.filter { ($0.task.step + "/").hasPrefix(node.name + "/") }
+        .filter { !$0.hasMovedAway }
       return (title: node.title ?? rows.first?.title ?? name, rows: rows)
     }
     guard let first = candidates.first else { return nil }

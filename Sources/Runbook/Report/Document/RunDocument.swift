@@ -19,6 +19,8 @@ package struct RunDocument: Sendable {
     package var isChecked = false
     /// The items of the enclosing `for` loops.
     package var items: [String] = []
+    /// The step moved to another host after this attempt, so the row is not the step's result.
+    var hasMovedAway: Bool = false
   }
 
   package enum RowState: Hashable, Sendable {
@@ -149,8 +151,9 @@ package struct RunDocument: Sendable {
     events = facts.count
     for fact in facts { decided.take(fact) }
     let picture = RunPicture(state)
+    let moved = MovedTasks(state, facts: facts)
     for step in state.index.steps + state.removedSteps where isTold(step, state) {
-      add(step, picture)
+      add(step, picture, moved)
     }
     failures = Self.failures(state)
   }
@@ -160,7 +163,7 @@ package struct RunDocument: Sendable {
     state.index.step(step.path) != nil || state.steps.keys.contains { $0.path == step.path }
   }
 
-  private mutating func add(_ step: Step, _ picture: RunPicture) {
+  private mutating func add(_ step: Step, _ picture: RunPicture, _ moved: MovedTasks) {
     let state = picture.state
     let instances = state.steps.keys.filter { $0.path == step.path }
       .sorted { $0.batch.lexicographicallyPrecedes($1.batch) }
@@ -174,6 +177,15 @@ package struct RunDocument: Sendable {
         rows.append(row(place, step, nil, .leftOut, state))
       } else if let failure = known.failure {
         rows.append(row(place, step, nil, .failed(failure, isUnknown: false), state))
+      }
+      for (task, result) in moved.tasks(of: instance) {
+        var earlier = row(task.id, step, task, result.state, state)
+        earlier.hasMovedAway = true
+        earlier.ended = result.time
+        earlier.length = state.forwardAttempts(of: task).last.map {
+          max(0, result.time.milliseconds - $0.startedAt.milliseconds)
+        }
+        rows.append(earlier)
       }
       for host in known.hosts {
         let id = TaskID(step.path, host: host, batch: instance.batch)
