@@ -166,6 +166,18 @@ struct ForLoopTests {
     #expect(forecast.items.last?.verdict == .unknown(.output("names", "find")))
   }
 
+  @Test func aPlanExpandsItemsInQuestions() async throws {
+    let run = try hosts.simulate(
+      #"for x in ["a", "b"] { for y in ["c"] { step go { confirm "Drop $x $y?" } } }"#)
+    let forecast = try await Forecaster(
+      run.plan, run.binding, name: "plan", directory: "/", startsThere: false, transport: run.fleet,
+      clock: FrozenClock(), secrets: nil
+    ).forecast()
+    let lines = ForecastText(plan: run.plan, binding: run.binding, forecast.items).lines
+    let text = lines.flatMap(\.spans).map(\.text).joined()
+    #expect(text.contains("would ask: Drop a c?") && text.contains("would ask: Drop b c?"))
+  }
+
   @Test func aRehearsalTellsItemsApart() async throws {
     let runbook = try TestRunbook(
       #"for x in ["a", "b"] { step s { unless `has` run `make` check `has` rollback `drop` } }"#)

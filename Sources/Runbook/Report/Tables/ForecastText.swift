@@ -60,7 +60,13 @@ package struct ForecastText {
   /// The rows, grouped by step and verdict.
   private var groups: [[ForecastRow]] {
     var groups: [[ForecastRow]] = []
+    var seen: Set<Instance> = []
     for var row in rows {
+      // Searching all groups for each new item of a loop would take quadratic time.
+      if seen.insert(row.task.instance).inserted {
+        groups.append([row])
+        continue
+      }
       if !isFull, let change = row.change {
         let others = groups.filter { $0[0].task.instance == row.task.instance }
           .compactMap { $0[0].change }
@@ -189,7 +195,7 @@ package struct ForecastText {
   private func words(_ row: ForecastRow) -> String {
     switch row.verdict {
     case .wouldRun: return "would run"
-    case .wouldAsk: return "would ask: " + (question(row.task) ?? "a person")
+    case .wouldAsk: return "would ask: " + (question(row) ?? "a person")
     case .holds where index.step(row.task.step)?.pointOfNoReturn != nil: return "would be crossed"
     case .holds:
       return isOnlyUndone(row.task)
@@ -223,12 +229,19 @@ package struct ForecastText {
   }
 
   /// What a `confirm` asks.
-  private func question(_ task: TaskID) -> String? {
+  private func question(_ row: ForecastRow) -> String? {
+    // In this state, each loop has a single iteration: the row's.
+    var state = RunState(plan: plan, binding: binding)
+    let task = TaskID(row.task.step, host: row.task.host, batch: row.task.batch.map { _ in 1 })
+    let loops = state.loops(around: task.instance).enumerated().filter { $1.loop?.items != nil }
+    for (loop, item) in zip(loops, row.items) {
+      let place = Instance(loop.element.name, batch: Array(task.batch.prefix(loop.offset)))
+      state.suppose(.itemsFixed(place, items: [item], body: []))
+    }
     guard let step = index.step(task.step), let text = step.question else {
       return nil
     }
-    return RunState(plan: plan, binding: binding)
-      .text(text, for: task, environment: step.environment, isAhead: true)
+    return state.text(text, for: task, environment: step.environment, isAhead: true)
   }
 
   /// A step that has nothing but a `rollback`.
