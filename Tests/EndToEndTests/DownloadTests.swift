@@ -19,6 +19,17 @@ struct DownloadTests {
     }
   }
 
+  @Test func aFailedTransferIsReportedAsSuch() async throws {
+    try await Site.run(hosts: 1) { site in
+      try site.writeRunbook("work", Self.step)
+      try site.write("marks/h1", "data")
+      try site.write("runbooks/got", "not a directory")
+      let run = try await site.reprise("run", "work")
+      #expect(run.status == 1 && run.text.contains("can't be downloaded"), "\(run.bothStreams)")
+      #expect(!run.text.contains("action was not started"))
+    }
+  }
+
   /// The host's `tail` logs the offsets that are requested.
   @Test(arguments: [("abc", "+4\n"), ("xyz", "+4\n+1\n"), ("much too long", "+1\n")])
   func continuesAPartialFileUnlessItIsStale(_ part: String, _ offsets: String) async throws {

@@ -1,6 +1,8 @@
 /// `download "PATH" to "LOCAL"`
 struct DownloadAction: ActionKind {
   static let library: [[UInt8]] = [PackageResources.upload_sh, PackageResources.handover_sh]
+  /// Starts the reason of a failed transfer. It is journaled as `notStarted`, since the host is unchanged.
+  static let failurePrefix: String = "the file can't be downloaded: "
 
   let path: Template
   let local: Template

@@ -208,7 +208,7 @@ final class AttemptTracker {
       run.record(.fileFixed(attempt.task.step, path: path, digest))
       close(key, HandoverRule.done)
     case .failure(.failed(let reason)), .failure(.interrupted(let reason)):
-      close(key, ExchangeEnd(verdict: .notStarted("the file can't be downloaded: " + reason)))
+      close(key, ExchangeEnd(verdict: .notStarted(DownloadAction.failurePrefix + reason)))
     }
   }
 

@@ -95,6 +95,8 @@ package struct ReportWords: Sendable {
       self("check \(n + 1) failed", "la vérification \(n + 1) n'est pas remplie")
     case .output(let name, let why):
       self("output \(name): \(why)", "résultat \(name) : \(why)")
+    case .notStarted(let why) where why.hasPrefix(DownloadAction.failurePrefix):
+      self(why, "échec du téléchargement : \(why.dropFirst(DownloadAction.failurePrefix.count))")
     case .notStarted(let why): self("not started: \(why)", "non démarré : \(why)")
     case .group(let group, let why): self("group \(group): \(why)", "groupe \(group) : \(why)")
     case .unreachable(let why): self("unreachable: \(why)", "injoignable : \(why)")

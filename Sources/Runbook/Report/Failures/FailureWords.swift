@@ -13,6 +13,7 @@ package enum FailureWords {
         : "the action failed with \(statusText(status))"
     case .check: return cannotTell ? "the check is inconclusive" : "the check failed"
     case .output(let name, let problem): return "the output \(name): \(problem)"
+    case .notStarted(let reason) where reason.hasPrefix(DownloadAction.failurePrefix): return reason
     case .notStarted(let reason): return "the action was not started: \(reason)"
     case .group(let group, let reason): return "the hosts of \(group) can't be found: \(reason)"
     case .unreachable(let reason): return "it can't be reached: \(reason)"
