@@ -75,7 +75,8 @@ final class SimulatedLink: HostLink {
 
   private func deliver(_ frame: HostFrame) -> [HostReport] {
     fleet.state.withLock { state in
-      guard var simulated = state.hosts[host] else { return [] }
+      // Moved out: with a second reference, each frame would copy all earlier executions.
+      guard var simulated = state.hosts.removeValue(forKey: host) else { return [] }
       defer { state.hosts[host] = simulated }
       return Self.deliver(frame, epoch: fence, to: &simulated, host, &state, fleet)
     }
