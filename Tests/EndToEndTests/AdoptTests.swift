@@ -243,9 +243,10 @@ struct AdoptTests {
     try write("exit 1")
     #expect(try await place.reprise("run", "work").status == 1)
     try write("true")
-    func answer(_ text: String) async throws -> (status: Int, text: String) {
-      try await place.shell(
-        "printf '\(text)\\n' | TERM=xterm script -qec '$reprise resume --adopt' /dev/null")
+    func answer(_ text: String) async throws -> (status: Int32, text: String) {
+      let terminal = try TypedTerminal("$reprise resume --adopt", in: place)
+      try await terminal.answer("[y/n]", text + "\r")
+      return try await terminal.wait()
     }
     let no = try await answer("n")
     #expect(no.status == 75, "\(no.text)")

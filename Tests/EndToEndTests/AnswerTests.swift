@@ -46,7 +46,7 @@ struct AnswerTests {
   func somebodyElseThanWhoStartedTheRun() async throws {
     let place = try place("another")
     let nobody = try await place.reprise("run", "work")
-    #expect(nobody.status == 64 && nobody.errorText.contains("REPRISE_TOKEN="))
+    #expect(nobody.status == 64 && nobody.errorText.contains("set REPRISE_TOKEN"))
     let (ada, bob) = (try await invite("ada", in: place), try await invite("bob", in: place))
     let begun = try await place.shell("REPRISE_TOKEN=\(ada) $reprise run work --yes")
     #expect(begun.status == 75, "\(begun.text)")

@@ -21,7 +21,7 @@ extension LabTests {
       cat > /root/boot/boot.runbook <<'EOF'
       runbook boot {
         inventory "/opt/keybuzz-installer/servers.tsv" { name hostname address ip_privee }
-        hosts proxies where name in "\(hosts.joined(separator: " "))"
+        hosts proxies where hostname in "\(hosts.joined(separator: " "))"
         rolling proxies by 1 {
           step boot on proxies {
             require `grep -q /root/reboots "$(command -v reboot)"`
@@ -59,5 +59,9 @@ extension LabTests {
     }
     try LabMachine.on("install-01", resume, within: 120)
     for host in hosts { #expect(try LabMachine.on(host, "cat /root/reboots") == "requested") }
+    // Later tests need the proxies.
+    try LabMachine.must(
+      "sh", "-c", "until lab/status | grep -c 'reaches the member' | grep -qx 2; do sleep 1; done",
+      within: 180)
   }
 }
