@@ -86,7 +86,7 @@ struct HostFileTests {
       for pattern in none env '.*' '*'; do
         reprise_mark=$pattern reprise_globs=$PWD/app/$pattern reprise_done=
         (reprise_stash) > said
-        grep -o 'moved [0-9]*\|nothing to move\|[.a-z]* stays' said
+        grep -o 'moved [0-9]*\|nothing to move\|[.a-z]* was not moved' said
         [ "$pattern" != none ] || ls "$XDG_STATE_HOME/reprise/kept-files"
         reprise_done=yes
         (reprise_unstash) > said
@@ -100,9 +100,9 @@ struct HostFileTests {
         r1
         moved 1
         moved 2
-        .local stays
+        .local was not moved
         moved 3
-        .local stays
+        .local was not moved
         6
 
         """)

@@ -135,7 +135,8 @@ struct PageTests {
     #expect(try await page.post(form, answer: "yes", of: ada) == 303)
     _ = try await run.wait()
     let next = try await page.messages(form.run, of: ada, after: last)
-    #expect(next.first?.parts["now"]?.contains("done") ?? false, "\(next)")
+    // The shared view may be one refresh behind at first.
+    #expect(next.compactMap { $0.parts["now"] }.last?.contains("done") ?? false, "\(next)")
     #expect(next.allSatisfy { $0.event > last })
   }
 

@@ -372,7 +372,7 @@ struct PlanTests {
       #expect(closed.text.contains("the next run of work applies them:"), "\(closed.text)")
 
       let planned = try await site.reprise("plan", "work")
-      #expect(planned.text.contains("Run \(run) changed it"), "\(planned.text)")
+      #expect(planned.text.contains("run \(run) changed it"), "\(planned.text)")
       #expect(planned.text.contains("h1: nothing to do"), "\(planned.text)")
       try site.write("marks/mended", "")
       let next = try await site.reprise("run", "work")

@@ -45,7 +45,7 @@ struct ProcessLimitTests {
           ulimit $limit
           "\(RepriseProcess.binary)" run work --runbooks runbooks --state "state.$limit" \\
             --identity "\(site.servers[0].identity)" --known-hosts known_hosts >"log.$limit" 2>&1
-          echo "status $?, $(grep -c 'files open.*ulimit -n' "log.$limit") words of it"
+          echo "status $?, $(grep -c 'open files.*ulimit -n' "log.$limit") words of it"
         ) & done
         wait
         """, "/bin/bash", in: site.directory

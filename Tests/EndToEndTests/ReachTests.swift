@@ -54,9 +54,9 @@ struct ReachTests {
     let url = "http \"http://127.0.0.1:\(port)/health\""
     #expect(try await ask(url, only: tool).status == 0)
     #expect(try await ask(url + " is 200 says \"running\"", only: tool).status == 0)
-    #expect(try await ask(url + " says \"walking\"", only: tool).said.contains("fails"))
+    #expect(try await ask(url + " says \"walking\"", only: tool).said.contains("the check failed"))
     let refused = try await ask("http \"http://127.0.0.1:\(other)/health\"", only: tool)
-    #expect(refused.status == 1 && refused.said.contains("fails"), "\(refused.said)")
+    #expect(refused.status == 1 && refused.said.contains("the check failed"), "\(refused.said)")
     #expect(refused.said.contains("503"), "\(refused.said)")
     let turned = try await ask("not http \"http://127.0.0.1:\(other)/health\"", only: tool)
     #expect(turned.status == 0, "\(turned.said)")
@@ -91,6 +91,6 @@ struct ReachTests {
     #expect(try await ask("tcp \"127.0.0.1:\(port)\"", only: "").status == 0)
     close(descriptor)
     let refused = try await ask("tcp \"127.0.0.1:\(port)\"", only: "")
-    #expect(refused.status == 1 && refused.said.contains("fails"), "\(refused.said)")
+    #expect(refused.status == 1 && refused.said.contains("the check failed"), "\(refused.said)")
   }
 }

@@ -272,7 +272,7 @@ struct SharedMachineTests {
       let start = ContinuousClock.now
       let refused = try await site.reprise("run", "work")
       #expect(refused.status == 76, "\(refused.text) \(refused.errorText)")
-      #expect(refused.text.contains("of nobody"), "\(refused.text)")
+      #expect(refused.text.contains("owned by nobody"), "\(refused.text)")
       let remove = make.hasPrefix("mkdir") ? "rm -r" : "rm"
       #expect(refused.text.contains("remove it: \(remove) \(lock)"), "\(refused.text)")
       #expect(ContinuousClock.now - start < .seconds(50), "it was waited for")
