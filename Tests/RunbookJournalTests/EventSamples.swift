@@ -70,7 +70,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 53
+  static let caseCount = 54
 
   private static let runs: [Event] =
     [

@@ -67,7 +67,7 @@ struct LoginShellTests {
           Issue.record("\(String(describing: error))")
           continue
         }
-        #expect(text.contains("no \(missing)"))
+        #expect(text.contains(missing == "head" ? "head and other POSIX" : "no setsid"))
         try FileManager.default.createSymbolicLink(
           atPath: stand.path("bin/" + missing), withDestinationPath: "/usr/bin/" + missing)
       }
