@@ -18,6 +18,12 @@ struct ForecastTests {
     #expect(trial.forecast.stop == "look" && trial["act"] == .wouldRun)
   }
 
+  @Test func aFailureMayComeBeforeAnotherBranchHasLoggedIn() async throws {
+    let race = "parallel { step look on db { check `false` } step act { ACT } }"
+    #expect(try await trial(race)["act"] == .unknown(.timing))
+    #expect(try await trial("step connect { check `true` }\n" + race)["act"] == .wouldRun)
+  }
+
   @Test func aCheckMayWaitForTheActionBesideIt() async throws {
     let trial = try await trial(
       "parallel { step look { check `has c` within 1h } step act { ACT } }")

@@ -31,7 +31,34 @@ struct ForecastConsensus {
       }
       ordered.append((position(of: row.task), row))
     }
-    return ordered.sorted { $0.position.lexicographicallyPrecedes($1.position) }.map(\.row)
+    return allowingForLogins(
+      ordered.sorted { $0.position.lexicographicallyPrecedes($1.position) }.map(\.row))
+  }
+
+  /// A dry run is connected to every host, but a run connects on first use. If a parallel branch fails on
+  /// another host meanwhile, the task that waits for the login never starts.
+  private func allowingForLogins(_ rows: [ForecastRow]) -> [ForecastRow] {
+    var rows = rows
+    let failures = Dictionary(grouping: rows.filter(\.verdict.isFailure), by: \.task.step)
+    for (failing, failed) in failures where index.step(failing)?.onFailure != .continue {
+      let failedHosts = Set(failed.map(\.task.host))
+      let lineage = index.lineage(of: failing)
+      for (block, branch) in zip(lineage, lineage.dropFirst()) {
+        guard case .parallel = block.kind else { continue }
+        let beside = Set(
+          block.children.filter { $0 != branch.id }.flatMap(index.steps(in:)).map(\.path))
+        var connected: Set<String?> = failedHosts.count == 1 ? failedHosts : []
+        for (position, row) in rows.enumerated()
+        where row.verdict.isCertainToStart && index.step(row.task.step)?.needsHost == true {
+          if index.node(of: row.task.step) ?? .max < block.id {
+            connected.insert(row.task.host)
+          } else if beside.contains(row.task.step), !connected.contains(row.task.host) {
+            rows[position].verdict = .unknown(.timing)
+          }
+        }
+      }
+    }
+    return rows
   }
 
   private func merge(_ rows: [ForecastRow]) -> ForecastRow {
@@ -58,6 +85,13 @@ extension ForecastRow.Prediction {
     switch self {
     case .stops, .cannot, .noAnswer: true
     case .wouldRun, .wouldAsk, .satisfied, .holds, .leftOut, .unknown: false
+    }
+  }
+
+  fileprivate var isCertainToStart: Bool {
+    switch self {
+    case .wouldRun, .wouldAsk, .satisfied, .holds: true
+    case .stops, .cannot, .noAnswer, .leftOut, .unknown: false
     }
   }
 
