@@ -158,6 +158,10 @@ package struct HistoryRows {
       flights[id] = nil
       decide(id, time, .decision, words("rollback skipped", "retour arrière ignoré"), by: by)
     case .taskReopened(let id, let by):
+      // A lasting discovery that finished while no engine was running is read again.
+      if let flight = flights[id], flight.end?.verdict == .complete, !flight.isInDoubt {
+        close(id, .done, at: time, words("may be out of date", "peut-être périmé"))
+      }
       decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
     case .answered(let id, let name, let value, let by):
       decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
