@@ -145,7 +145,7 @@ struct StreamsTests {
   /// Root writes into any directory; a read-only mount in a namespace of its own stops it too.
   private static let canMount =
     (try? SpawnedProcess.shell(
-      "unshare --mount --map-root-user sh -c 'mount --bind /tmp /tmp && mount -o remount,ro,bind /tmp'"
+      "unshare --mount --map-root-user sh -c 'mount --rbind /tmp /tmp && mount -o remount,ro,bind /tmp'"
     ))?.status == 0
 
   @Test(.enabled(if: canMount, "needs a mount namespace"))
