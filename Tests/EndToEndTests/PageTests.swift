@@ -134,9 +134,10 @@ struct PageTests {
     #expect(try await page.messages(form.run, of: ada, after: last).allSatisfy { $0.parts.isEmpty })
     #expect(try await page.post(form, answer: "yes", of: ada) == 303)
     _ = try await run.wait()
+    // The server refreshes its shared view at intervals.
+    _ = try await page.text(form.run, of: ada, until: "data-title=\"✓ done\"")
     let next = try await page.messages(form.run, of: ada, after: last)
-    // The shared view may be one refresh behind at first.
-    #expect(next.compactMap { $0.parts["now"] }.last?.contains("done") ?? false, "\(next)")
+    #expect(next.first?.parts["now"]?.contains("done") ?? false, "\(next)")
     #expect(next.allSatisfy { $0.event > last })
   }
 
