@@ -1022,7 +1022,10 @@ _h() {
 _b() {
   _guard || return 0
   [ ! "${1-}" ] || printf '%s\n' "$1" >"${_dir%/*}/ended"
-  rm -rf -- "$_dir"
+  # Removing many files outlasts the engine, and a rollback may need the name meanwhile.
+  _text=$_dir+$$
+  mv -- "$_dir" "$_text" || _text=$_dir
+  rm -rf -- "$_text"
   rmdir -- "${_dir%/*}"
   set -- "$_base"/*
   [ ! -e "$1" ] || return 0
