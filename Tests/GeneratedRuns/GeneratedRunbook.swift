@@ -186,6 +186,21 @@ extension GeneratedRunbook {
 // MARK: - Its text
 
 extension GeneratedRunbook {
+  /// The part exports one group of a single host and one that is empty.
+  private static let groupsOfAPart = """
+      input version = 2
+      use roles(tag: "v$version")
+      step chosen on head { check `true` }
+      step skipped on spare { check `true` }
+    """
+  private static let roles = """
+    part roles(tag) {
+      hosts head single exported is "\(SimulatedWorld.hosts[0])"
+      hosts spare optional exported where role == "spare"
+      step tagged { check tag == "v2" }
+    }
+    """
+
   package var text: String {
     var lines = [
       "runbook generated {", "  inventory \"hosts.tsv\"", "  hosts db where role == \"db\"",
@@ -193,6 +208,7 @@ extension GeneratedRunbook {
     if hasLock { lines.append("  lock \"cluster\" on db") }
     if onFailure != .stop { lines.append("  on failure \(onFailure.rawValue)") }
     Self.write(body, "  ", &lines)
+    if body.count.isMultiple(of: 3) { lines.append(Self.groupsOfAPart) }
     // A group that nobody uses is a mistake.
     if !lines.dropFirst(3).contains(where: { $0.contains(" db ") }) {
       lines.append("  step look on db { check `true` }")
@@ -280,7 +296,8 @@ extension GeneratedRunbook {
 
   package func compile() throws(Mistakes) -> (plan: Plan, binding: Binding) {
     let source = SourceFile(name: "generated.runbook", text: text)
-    let result = Compiler.compile(file: source)
+    let result = Compiler.compile(
+      file: source, parts: { _ in SourceFile(name: "parts/roles.runbook", text: Self.roles) })
     let table = SourceFile(
       name: "hosts.tsv",
       text: "name\taddress\trole\n" + SimulatedWorld.hosts.map { "\($0)\t127.0.0.1\tdb\n" }.joined()
