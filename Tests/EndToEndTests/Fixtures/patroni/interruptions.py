@@ -1,0 +1,75 @@
+"""Takes one run to its end, and kills and resumes it all along the way."""
+
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import threading
+
+# How long an action runs before its engine is killed.
+HEAD_START = 0.3
+
+
+class InterruptedRun:
+    """Kills the engine after every `stride` events, and once during every action."""
+
+    def __init__(self, cluster, stride):
+        self.cluster, self.stride = cluster, stride
+        self.kills = self.kills_in_flight = 0
+        self.events = []
+
+    def complete(self, arguments):
+        allowance = self.stride
+        while True:
+            before = len(self.events)
+            status, errors = self.drive(arguments, crash_after=before + allowance)
+            assert self.events, errors
+            run = self.events[0]["run"]
+            history = self.cluster.reprise("history", run, "--events", "--json").stdout
+            self.events = [json.loads(line) for line in history.splitlines()]
+            if self.events[-1]["event"] == "runEnded" or status != -signal.SIGKILL:
+                break
+            self.kills += 1
+            self.kills_in_flight += bool(self.running())
+            # A resume has events of its own, which may use up the allowance.
+            progressed = any(e["event"] == "taskEnded" for e in self.events[before:])
+            allowance = self.stride if progressed else allowance * 2
+            arguments = ("resume", run, "--yes")
+        state = json.loads(self.cluster.reprise("report", run, "--format=json").stdout)["state"]
+        assert state == "succeeded", errors + self.cluster.reprise("show", run, status=None).stdout
+        started = self.tasks("attemptStarted")
+        assert len(started) == len(set(started)), f"an action started twice: {started}"
+
+    def drive(self, arguments, crash_after):
+        timers = []
+        with tempfile.TemporaryFile("w+") as errors:
+            engine = subprocess.Popen(
+                self.cluster.command(*arguments, "--json"),
+                env={**os.environ, "REPRISE_CRASH_AFTER_EVENT": str(crash_after)},
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=errors,
+                text=True,
+            )
+            try:
+                for line in engine.stdout:
+                    if not line.endswith("\n"):
+                        break
+                    self.events.append(json.loads(line))
+                    if self.events[-1]["event"] == "attemptStarted":
+                        timers.append(threading.Timer(HEAD_START, engine.kill))
+                        timers[-1].start()
+                engine.wait()
+            finally:
+                for timer in timers:
+                    timer.cancel()
+                engine.kill()
+            errors.seek(0)
+            return engine.wait(), errors.read()
+
+    def tasks(self, kind):
+        return [json.dumps(e["task"], sort_keys=True) for e in self.events if e["event"] == kind]
+
+    def running(self):
+        return set(self.tasks("attemptStarted")) - set(self.tasks("taskEnded"))

@@ -1,0 +1,105 @@
+"""The cluster of lab/patroni, as a test sees it."""
+
+import contextlib
+import json
+import os
+import subprocess
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[4]
+LAB = ROOT / "lab/patroni/lab"
+
+
+def run(*command, status=0, **options):
+    options.setdefault("input", "")
+    done = subprocess.run(command, capture_output=True, text=True, **options)
+    assert status in (None, done.returncode), f"{command}\n{done.stdout}{done.stderr}"
+    return done
+
+
+def eventually(condition, seconds=240):
+    """Waits until condition() is true and raises no AssertionError, and returns its value."""
+    deadline, problem = time.monotonic() + seconds, None
+    while time.monotonic() < deadline:
+        try:
+            if value := condition():
+                return value
+        except AssertionError as error:
+            problem = error
+        time.sleep(0.5)
+    raise AssertionError(f"timeout: {condition}") from problem
+
+
+class Cluster:
+    def __init__(self, reprise):
+        self.program = os.path.abspath(reprise)
+        self.directory = Path(os.environ["PATRONI_LAB"])
+        self.inventory = self.directory / "hosts.txt"
+        self.hosts = ["pg1", "pg2", "pg3"]
+
+    @contextlib.contextmanager
+    def running(self, variables):
+        """A lab that is up already is used as it is, and stays up."""
+        if self.directory.exists():
+            yield
+            return
+        try:
+            run(LAB, "up", env={**os.environ, **variables})
+            yield
+        finally:
+            run(LAB, "down")
+
+    def on(self, host, *command, **options):
+        return run(LAB, "exec", host, *command, **options).stdout.strip()
+
+    def sql(self, host, statement, database="postgres"):
+        psql = ("psql", "-XAtq", "-h", "/run/postgresql", "-d", database, "-c", statement)
+        return self.on(host, "env", "-C", "/", "runuser", "-u", "postgres", "--", *psql)
+
+    def rest(self, host, path, method="GET", body=None):
+        data = () if body is None else ("-d", json.dumps(body))
+        login = ("-u", "patroni:lab-rest-password")
+        url = f"https://{host}:8008{path}"
+        return self.on(host, "curl", "-fsS", *login, "-X", method, *data, url)
+
+    def status(self, host):
+        return json.loads(self.rest(host, "/patroni"))
+
+    def configure(self, **changes):
+        self.rest(self.hosts[0], "/config", "PATCH", changes)
+
+    def leader(self):
+        """The host of the leader, once all the others stream from it."""
+
+        def settled():
+            statuses = {host: self.status(host) for host in self.hosts}
+            leaders = [h for h in self.hosts if statuses[h]["role"] != "replica"]
+            assert len(leaders) == 1, statuses
+            self.rest(leaders[0], "/leader")
+            senders = statuses[leaders[0]].get("replication", [])
+            streaming = [sender for sender in senders if sender["state"] == "streaming"]
+            assert len(streaming) == len(self.hosts) - 1, statuses
+            return leaders[0]
+
+        return eventually(settled)
+
+    def timeline(self):
+        return self.status(self.leader())["timeline"]
+
+    def command(self, *arguments):
+        return (LAB, "run", self.program, *arguments, f"--state={self.directory}/runs")
+
+    def reprise(self, *arguments, status=0):
+        return run(*self.command(*arguments), status=status)
+
+    def arguments(self, runbook, inputs):
+        """The arguments of `reprise` that start a runbook."""
+        given = [f"--input={name}={value}" for name, value in inputs.items()]
+        file = ROOT / f"runbooks/patroni/{runbook}.runbook"
+        return ("run", file, "--yes", f"--inventory={self.inventory}", *given)
+
+    def start(self, runbook, status=0, **inputs):
+        """Runs a runbook to its end, and returns what it printed."""
+        done = self.reprise(*self.arguments(runbook, inputs), status=status)
+        return done.stdout + done.stderr

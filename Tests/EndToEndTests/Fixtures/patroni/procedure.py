@@ -1,0 +1,35 @@
+class Base:
+    """What maintenance.py needs to know about a runbook. Each module of procedures/ has a
+    subclass named Procedure. The methods are called in the order in which they are written."""
+
+    runbook = ""
+    # Variables for `lab up`.
+    lab = {}
+    # How many timelines the run must add; None if that is left to `verify`.
+    switchovers = 1
+    # The engine is killed after this many events.
+    stride = 25
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+
+    def prepare(self):
+        """Sets the cluster up, before the client starts."""
+
+    def inputs(self, writer):
+        """The run's inputs. The client is writing."""
+        return {}
+
+    # by_hand(self, inputs) does the runbook's work with the usual commands, for `measure`.
+    by_hand = None
+
+    def verify(self):
+        """Asserts the end state, as soon as the run has ended."""
+        raise NotImplementedError
+
+    def kept(self, writer):
+        """The ids of the writes that every member must have. The client has stopped."""
+        return set(writer.acknowledged)
+
+    def afterwards(self):
+        """Further tests in the same lab, such as a rollback. Not called by `measure`."""
