@@ -20,6 +20,7 @@ bootstrap:
     postgresql:
       use_pg_rewind: true
       parameters:
+        unix_socket_directories: /run/postgresql
         shared_buffers: 16MB
         archive_mode: "on"
         archive_command: pgbackrest --stanza=main archive-push %p
