@@ -9,7 +9,9 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable, Iterator
 
+import rows
 from loopback import ADDRESS, Server
 
 HERE = pathlib.Path(__file__).parent
@@ -24,26 +26,29 @@ class Taken:
     processor: float
     peak_bytes: int
     output: bytes
+    # Seconds since 1970.
+    started: float
     # With what the server and the hosts' shells used for it.
     processor_in_all: float | None = None
 
 
-def timed(arguments: list[str], directory: pathlib.Path, output: str, enter=None) -> Taken:
-    """Runs a process with its output in a file; a failure ends the benchmark."""
+def timed(arguments: list[str], directory: pathlib.Path, output: str, enter=None,
+          expected: int = 0) -> Taken:
+    """Runs a process with its output in a file; an unexpected exit status ends the benchmark."""
     target = directory / output
     with open(target, "wb") as out:
-        start = time.monotonic()
+        started, start = time.time(), time.monotonic()
         process = subprocess.Popen(
             arguments, cwd=directory, stdin=subprocess.DEVNULL, stdout=out,
             stderr=subprocess.STDOUT, preexec_fn=enter)
         _, status, usage = os.wait4(process.pid, 0)
         seconds = time.monotonic() - start
         process.returncode = os.waitstatus_to_exitcode(status)
-    if process.returncode != 0:
+    if process.returncode != expected:
         tail = target.read_bytes()[-2000:].decode(errors="replace")
         raise SystemExit(f"{arguments[0]} ended with {process.returncode}:\n{tail}")
     small = target.read_bytes() if target.stat().st_size < 1 << 20 else b""
-    return Taken(seconds, usage.ru_utime + usage.ru_stime, usage.ru_maxrss << 10, small)
+    return Taken(seconds, usage.ru_utime + usage.ru_stime, usage.ru_maxrss << 10, small, started)
 
 
 class Site:
@@ -53,24 +58,43 @@ class Site:
         self.server, self.user, self.hosts = server, user, hosts
         self.directory = server.directory / name
         self.directory.mkdir()
-        rows = [f"h{number:02}\t{ADDRESS}\t{user}\t{server.port}" for number in range(1, hosts + 1)]
+        # A directory that the hosts' user can write to.
+        self.on_host = server.home_of(user) / name
+        self.on_host.mkdir()
+        shutil.chown(self.on_host, user)
+        self._tally = self.on_host / "tally"
+        self._count = f"printf . >>{self._tally}"
+        self.names = [f"h{number:02}" for number in range(1, hosts + 1)]
+        lines = [f"{host}\t{ADDRESS}\t{user}\t{server.port}" for host in self.names]
         (self.directory / "servers.tsv").write_text(
-            "\n".join(["NAME\tADDRESS\tUSER\tPORT"] + rows) + "\n")
+            "\n".join(["NAME\tADDRESS\tUSER\tPORT"] + lines) + "\n")
 
-    def write_runbook(self, name: str, steps: list[tuple[str, str]]) -> None:
-        body = "".join(
-            f"  step {step} on all {{\n    run `{code}`\n    no rollback \"a measurement\"\n  }}\n"
-            for step, code in steps)
+    @property
+    def options(self) -> list[str]:
+        return ["--identity", self.server.identity, "--known-hosts", self.server.known_hosts,
+                "--state", "state"]
+
+    def step(self, name: str, code: str) -> str:
+        return f"step {name} on all {{ run `{code}` no rollback \"a measurement\" }}\n"
+
+    def counted_steps(self, count: int) -> str:
+        return "".join(self.step(f"s{number}", self._count) for number in range(1, count + 1))
+
+    @contextlib.contextmanager
+    def counting(self, expected: int) -> Iterator[None]:
+        """Requires that the hosts run exactly so many counted steps meanwhile."""
+        self._tally.unlink(missing_ok=True)
+        yield
+        rows.require("commands that the hosts ran", self._tally.stat().st_size, expected)
+
+    def write_body(self, name: str, body: str) -> None:
         (self.directory / f"{name}.runbook").write_text(
-            f"runbook {name} {{\n  inventory \"servers.tsv\"\n"
-            f"  hosts all where name != \"\"\n{body}}}\n")
+            f"runbook {name} {{\ninventory \"servers.tsv\"\nhosts all where name != \"\"\n{body}}}\n")
 
-    def reprise(self, name: str) -> Taken:
+    def reprise(self, name: str, status: int = 0) -> Taken:
         """A whole run with a state directory of its own, which the next one removes."""
         shutil.rmtree(self.directory / "state", ignore_errors=True)
-        return self._served(
-            [REPRISE, "run", f"{name}.runbook", "--identity", self.server.identity,
-             "--known-hosts", self.server.known_hosts, "--state", "state"], "reprise.log")
+        return self.served([REPRISE, "run", f"{name}.runbook", *self.options], "reprise.log", status)
 
     def logs(self, run: str, task: str, output: str) -> pathlib.Path:
         timed([REPRISE, "logs", run, task, "--state", "state"], self.directory, output)
@@ -78,16 +102,21 @@ class Site:
 
     def parallel_ssh(self, steps: int) -> tuple[Taken, float]:
         """The whole process, and its own time without Python's start."""
-        taken = self._served(
+        taken = self.served(
             [sys.executable, str(HERE / "parallel_ssh_steps.py"), ADDRESS, str(self.server.port),
-             self.user, self.server.identity, str(self.hosts), str(steps)],
+             self.user, self.server.identity, str(self.hosts), str(steps), self._count],
             "parallel-ssh.log")
         return taken, float(taken.output.split()[-1])
 
-    def _served(self, arguments: list[str], output: str) -> Taken:
+    def served(self, arguments: list[str], output: str, status: int = 0,
+               then: Callable[[], None] = lambda: None) -> Taken:
+        """Times a client of the server. `then` closes the connections that it leaves open."""
         self.server.settle()
         before = self.server.group.seconds()
-        taken = timed(arguments, self.directory, output, self.server.group.enter)
+        try:
+            taken = timed(arguments, self.directory, output, self.server.group.enter, status)
+        finally:
+            then()
         self.server.settle()
         if before is not None:
             taken.processor_in_all = self.server.group.seconds() - before

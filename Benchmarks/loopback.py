@@ -39,6 +39,13 @@ class Server:
     def known_hosts(self) -> str:
         return str(self.directory / "known_hosts")
 
+    @property
+    def client_options(self) -> list[str]:
+        """For OpenSSH's `ssh` and `scp`, in place of the user's own configuration."""
+        settings = [f"Port={self.port}", f"IdentityFile={self.identity}", "IdentitiesOnly=yes",
+                    f"UserKnownHostsFile={self.known_hosts}", "BatchMode=yes"]
+        return ["-F", os.devnull] + [f"-o{setting}" for setting in settings]
+
     def user(self, shell: str) -> str | None:
         """Whose login shell it is; None where nobody's is."""
         return self._users.get(shell)
@@ -46,7 +53,7 @@ class Server:
     def settle(self) -> None:
         """Waits until every session has ended."""
         children = pathlib.Path(f"/proc/{self._pid}/task/{self._pid}/children")
-        deadline = time.monotonic() + 10
+        deadline = time.monotonic() + 120
         while children.read_text().strip():
             if time.monotonic() > deadline:
                 raise SystemExit("a session of sshd does not end")
@@ -54,6 +61,9 @@ class Server:
 
     def home(self, shell: str) -> pathlib.Path:
         return _home(self.directory, shell)
+
+    def home_of(self, user: str) -> pathlib.Path:
+        return self.home(next(shell for shell, name in self._users.items() if name == user))
 
 
 def _home(directory: pathlib.Path, shell: str) -> pathlib.Path:
@@ -144,7 +154,7 @@ def _configuration(directory: pathlib.Path, port: int) -> str:
         f"PidFile {directory}/pid", f"AuthorizedKeysFile {directory}/identity.pub",
         "UsePAM no", "StrictModes no", "PasswordAuthentication no",
         "KbdInteractiveAuthentication no", "MaxStartups 1000", "MaxSessions 1000", "UseDNS no",
-        "PrintMotd no", "PrintLastLog no", "LogLevel ERROR",
+        "PrintMotd no", "PrintLastLog no", "LogLevel ERROR", "Subsystem sftp internal-sftp",
     ]
     if os.getuid() == 0:
         os.makedirs("/run/sshd", exist_ok=True)  # sshd's own directory, mostly there.

@@ -1,8 +1,6 @@
-"""Measures reprise against parallel-ssh, side by side, and prints medians and ratios.
+"""Measures reprise against other tools, side by side, and prints the table of docs/benchmarks.md.
 
-measure.py [--rounds N] [CASE…] with the cases of CASES; all of them by default. Each round runs
-both contestants, in turn the one and the other first, so that a machine that others use too
-disturbs both alike.
+measure.py [--rounds N] [CASE…] with the cases of CASES; by default all but `busy`, which takes minutes.
 """
 
 import argparse
@@ -11,19 +9,25 @@ import os
 import pathlib
 import platform
 import random
+import shutil
 import signal
 import statistics
 import sys
 
 import accounting
 import contestants
+import job
+import large_run
 import loopback
+import rows
+import scaling
 import server_work
+import upload
 
 HOSTS = 30
 PLAIN, SLOW = "/bin/sh", "/bin/bash"
-CASES = ["20", "100", "slow", "busy", "help", "memory"]
-GOALS = {"20": (0.7, 1.0), "100": (0.65, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
+CASES = ["20", "100", "slow", "busy", "job", "upload", "hosts", "rolling", "large", "memory", "help"]
+GOALS = {"20": (0.7, 1.0), "100": (0.6, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
 START_UP = 0.2
 # Start-up files that take so many seconds: one sleeps, one computes until it has used that much.
 START_UPS = {
@@ -41,29 +45,57 @@ def main() -> None:
     signal.signal(signal.SIGTERM, end)
     parser = argparse.ArgumentParser(prog="make bench")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--megabytes", type=int, default=50)
+    parser.add_argument("--megabytes", type=int, default=50, help="that each host prints in `memory`")
+    parser.add_argument("--hosts", type=int, default=500, help="for `hosts` and `rolling`")
+    parser.add_argument("--tasks", type=int, default=30_000, help="for `large`")
+    parser.add_argument("--upload-megabytes", type=int, default=500)
+    parser.add_argument("--keep", metavar="DIR", help="copy the state of `large` to this new directory")
     parser.add_argument("case", nargs="*", metavar="CASE", help=" ".join(CASES))
     options = parser.parse_args()
-    cases = options.case or CASES
+    cases = options.case or [case for case in CASES if case != "busy"]
     if unknown := set(cases) - set(CASES):
         parser.error(f"no such case: {' '.join(sorted(unknown))}")
+    if options.rounds < 1 or options.hosts < 10:
+        parser.error("it takes at least 1 round and 10 hosts")
+    if "job" in cases and not shutil.which("ansible-playbook"):
+        parser.error("`job` needs Ansible: apt-get install ansible-core")
     print(f"{platform.system()} {platform.release()}, {os.cpu_count()} cores, "
           f"load {os.getloadavg()[0]:.1f}; /bin/sh is {os.path.realpath('/bin/sh')}")
-    with accounting.group() as group, loopback.server([PLAIN, SLOW], group) as server:
-        for steps in (20, 100):
-            if str(steps) in cases and (user := known(server, PLAIN)):
-                compare(server, user, f"{HOSTS} hosts x {steps} steps", str(steps), steps,
-                        options.rounds)
-        for case, (what, code) in START_UPS.items():
-            if case in cases and (user := known(server, SLOW)):
-                # sshd's bash reads it for every command, although that is no login.
-                (server.home(SLOW) / ".bashrc").write_text(code)
-                compare(server, user, f"{HOSTS} hosts x 20 steps, a start-up file {what}", case,
-                        20, options.rounds)
-        if "help" in cases:
-            start_up(server.directory, options.rounds)
-        if "memory" in cases and (user := known(server, PLAIN)):
-            memory(server, user, options.megabytes)
+    table: list[rows.Row] = []
+    try:
+        with accounting.group() as group, loopback.server([PLAIN, SLOW], group) as server:
+            for case in dict.fromkeys(cases):
+                if user := known(server, SLOW if case in START_UPS else PLAIN):
+                    table += measure(server, user, case, options)
+    finally:
+        print(f"\n{rows.table(table)}")
+
+
+def measure(server: loopback.Server, user: str, case: str,
+            options: argparse.Namespace) -> list[rows.Row]:
+    rounds = options.rounds
+    if case in ("20", "100"):
+        return compare(server, user, f"{HOSTS} hosts × {case} steps", case, int(case), rounds)
+    if case in START_UPS:
+        what, code = START_UPS[case]
+        # sshd's bash reads it for every command, although that is no login.
+        (server.home(SLOW) / ".bashrc").write_text(code)
+        title = f"{HOSTS} hosts × 20 steps, a start-up file {what}"
+        return compare(server, user, title, case, 20, rounds)
+    if case == "job":
+        return job.measure(server, user, HOSTS, rounds)
+    if case == "upload":
+        return upload.measure(server, user, options.upload_megabytes, rounds)
+    if case in ("hosts", "rolling"):
+        return scaling.measure(server, user, case, options.hosts, rounds)
+    if case == "large":
+        found = large_run.measure(server, user, options.tasks, rounds)
+        if options.keep:
+            shutil.copytree(server.directory / "large" / "state", options.keep)
+        return found
+    if case == "memory":
+        return memory(server, user, options.megabytes)
+    return start_up(server.directory, rounds)
 
 
 def end(number: int, _: object) -> None:
@@ -79,21 +111,22 @@ def known(server: loopback.Server, shell: str) -> str | None:
 
 
 def compare(server: loopback.Server, user: str, title: str, case: str, steps: int,
-            rounds: int) -> None:
+            rounds: int) -> list[rows.Row]:
     site = contestants.Site(server, user, HOSTS, f"site-{case}")
-    site.write_runbook("steps", [(f"s{number}", "true") for number in range(1, steps + 1)])
-    ours, theirs, bare = [], [], []
-    for number in range(rounds):
-        def one() -> None:
-            ours.append(site.reprise("steps"))
+    site.write_body("steps", site.counted_steps(steps))
+    bare = []
 
-        def other() -> None:
+    def one() -> contestants.Taken:
+        with site.counting(HOSTS * steps):
+            return site.reprise("steps")
+
+    def other() -> contestants.Taken:
+        with site.counting(HOSTS * steps):
             taken, own = site.parallel_ssh(steps)
-            theirs.append(taken)
-            bare.append(own)
+        bare.append(own)
+        return taken
 
-        for turn in (one, other) if number % 2 == 0 else (other, one):
-            turn()
+    ours, theirs = rows.in_turn(rounds, one, other)
     print(f"\n{title}, {rounds} rounds")
     row("reprise", [taken.seconds for taken in ours], "s")
     row("parallel-ssh", [taken.seconds for taken in theirs], "s")
@@ -105,6 +138,8 @@ def compare(server: loopback.Server, user: str, title: str, case: str, steps: in
     ratio("against parallel-ssh without Python's start", ours, bare, goal, limit)
     if case == "slow":
         floor(site, steps, ours, theirs)
+    return [rows.compared(case, title, [taken.seconds for taken in ours], "parallel-ssh",
+                          [taken.seconds for taken in theirs], str(goal))]
 
 
 def floor(site: contestants.Site, steps: int, ours: list[contestants.Taken],
@@ -170,21 +205,23 @@ def row(name: str, values: list[float], unit: str) -> None:
           f"min {min(values):7.3f}   max {max(values):7.3f}")
 
 
-def start_up(directory: pathlib.Path, rounds: int) -> None:
+def start_up(directory: pathlib.Path, rounds: int) -> list[rows.Row]:
     pages = [contestants.help_page(directory) for _ in range(10 * rounds)]
     verdict = "goal met" if statistics.median(page.seconds for page in pages) <= 0.010 else "missed"
     print(f"\nreprise --help, {len(pages)} runs (goal 10 ms: {verdict})")
     row("reprise --help", [1000 * page.seconds for page in pages], "ms")
     row("  its processor time", [1000 * page.processor for page in pages], "ms")
+    median = statistics.median(page.seconds for page in pages)
+    return [rows.Row("help", "`reprise --help`", rows.duration(median), goal="10 ms")]
 
 
-def memory(server: loopback.Server, user: str, megabytes: int) -> None:
+def memory(server: loopback.Server, user: str, megabytes: int) -> list[rows.Row]:
     """One step prints so many MB on each host; every byte has to be in `logs`."""
     site = contestants.Site(server, user, HOSTS, "site-memory")
     data = random.Random(2).randbytes(megabytes << 20)
     source = server.directory / "data"
     source.write_bytes(data)
-    site.write_runbook("print", [("print", f"cat {source}")])
+    site.write_body("print", site.step("print", f"cat {source}"))
     taken = site.reprise("print")
     expected = hashlib.sha256(data).hexdigest()
     wrong = 0
@@ -198,6 +235,8 @@ def memory(server: loopback.Server, user: str, megabytes: int) -> None:
           f"output exact in `logs` on {HOSTS - wrong} of {HOSTS} hosts")
     if wrong:
         sys.exit("an output is not what was printed")
+    work = f"{HOSTS} hosts that print {megabytes} MB each: peak memory"
+    return [rows.Row("memory", work, f"{taken.peak_bytes / 1e6:.0f} MB", goal="150 MB")]
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""The other contestant: parallel-ssh runs `true` on HOSTS hosts, STEPS times one after the other.
+"""The other contestant: parallel-ssh runs COMMAND on HOSTS hosts, STEPS times one after the other.
 
 Prints the seconds between the client's making and the last step's end: without the start of
-Python. Used as parallel_ssh_steps.py ADDRESS PORT USER KEY HOSTS STEPS.
+Python. Used as parallel_ssh_steps.py ADDRESS PORT USER KEY HOSTS STEPS COMMAND.
 """
 
 import sys
@@ -11,12 +11,12 @@ from pssh.clients import ParallelSSHClient
 
 
 def main() -> int:
-    address, port, user, key, hosts, steps = sys.argv[1:]
+    address, port, user, key, hosts, steps, command = sys.argv[1:]
     start = time.monotonic()
     client = ParallelSSHClient(
         [address] * int(hosts), user=user, port=int(port), pkey=key, allow_agent=False)
     for _ in range(int(steps)):
-        output = client.run_command("true")
+        output = client.run_command(command)
         client.join(output)
         if any(host.exit_code != 0 for host in output):
             return 1

@@ -1,0 +1,154 @@
+"""A typical job in reprise, Ansible and pyinfra: replace a file, reload if it changed, check.
+
+Each host has a directory of its own. Its "service" reloads by appending app.conf to `loaded`, which
+afterwards proves what was written, and that it was reloaded exactly once.
+"""
+
+import json
+import os
+import pwd
+import shlex
+import shutil
+import statistics
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+import rows
+from contestants import Site, Taken
+from loopback import ADDRESS, Server
+
+
+def content(host: str) -> str:
+    return f"name = {host}\nworkers = 8\n"
+
+
+def reload_command(directory: str) -> str:
+    return f"cat {directory}/app.conf >>{directory}/loaded"
+
+
+def check_command(directory: str) -> str:
+    return f"grep -q 'workers = 8' {directory}/loaded"
+
+
+def measure(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row]:
+    site = Site(server, user, hosts, "job")
+    account = pwd.getpwnam(user)
+
+    def verified(contestant: Callable[[Site], Taken]) -> Taken:
+        for host in site.names:
+            directory = site.on_host / host
+            shutil.rmtree(directory, ignore_errors=True)
+            directory.mkdir()
+            (directory / "app.conf").write_text("workers = 4\n")
+            for path in (directory, directory / "app.conf"):
+                os.chown(path, account.pw_uid, account.pw_gid)
+        os.sync()
+        taken = contestant(site)
+        for host in site.names:
+            for name in ("app.conf", "loaded"):
+                path = site.on_host / host / name
+                rows.require(str(path), path.read_text(), content(host))
+        return taken
+
+    results = rows.in_turn(
+        rounds, lambda: verified(reprise), lambda: verified(ansible), lambda: verified(pyinfra)
+    )
+    names = ["reprise", "Ansible", "pyinfra"]
+    print(f"\nthe job on {hosts} hosts, processor time")
+    for name, series in zip(names, results):
+        in_all = statistics.median(taken.processor_in_all or 0 for taken in series)
+        print(f"  {name:<24} {in_all:6.2f} s with sshd and its shells")
+    ours, *others = [[taken.seconds for taken in series] for series in results]
+    work = f"{hosts} hosts: write a file, reload, check"
+    return [
+        rows.compared("job", work, ours, name, theirs, "0.5")
+        for name, theirs in zip(names[1:], others)
+    ]
+
+
+def reprise(site: Site) -> Taken:
+    directory = f"{site.on_host}/$host"
+    site.write_body(
+        "job",
+        f"""step configure on all {{
+          write "{directory}/app.conf" {{ content {json.dumps(content("$host"))} }}
+          apply `{reload_command(f'"{directory}"')}`
+          check `{check_command(f'"{directory}"')}`
+        }}
+        """,
+    )
+    return site.reprise("job")
+
+
+def ansible(site: Site) -> Taken:
+    """With pipelining, a fork for each host, and neither facts nor interpreter discovery."""
+    host = "{{ inventory_hostname }}"
+    directory = f"{site.on_host}/{host}"
+    play = {
+        "hosts": "all",
+        "gather_facts": False,
+        "tasks": [
+            {"copy": {"dest": f"{directory}/app.conf", "content": content(host)}, "notify": "load"},
+            {"meta": "flush_handlers"},
+            {"command": check_command(directory), "changed_when": False},
+        ],
+        "handlers": [{"name": "load", "shell": reload_command(directory)}],
+    }
+    # By default, hosts with one address would share one connection.
+    sockets = {name: site.directory / f"{name}.socket" for name in site.names}
+    inventory = {
+        "hosts": {name: {"ansible_control_path": str(path)} for name, path in sockets.items()},
+        "vars": {
+            "ansible_host": ADDRESS,
+            "ansible_port": site.server.port,
+            "ansible_user": site.user,
+            "ansible_python_interpreter": "/usr/bin/python3",
+            "ansible_ssh_common_args": shlex.join(site.server.client_options),
+        },
+    }
+    (site.directory / "play.json").write_text(json.dumps([play]))
+    (site.directory / "inventory.json").write_text(json.dumps({"all": inventory}))
+    (site.directory / "ansible.cfg").write_text(
+        f"[defaults]\nforks = {site.hosts}\nhome = {site.directory}/ansible\ntimeout = 60\n"
+        "[ssh_connection]\npipelining = True\n"
+    )
+
+    def disconnect() -> None:
+        for path in sockets.values():
+            command = ["ssh", "-F", os.devnull, "-S", str(path), "-O", "exit", ADDRESS]
+            subprocess.run(command, capture_output=True, check=False)
+
+    command = ["env", "LC_ALL=C.UTF-8", "ansible-playbook", "-i", "inventory.json", "play.json"]
+    return site.served(command, "ansible.log", then=disconnect)
+
+
+def pyinfra(site: Site) -> Taken:
+    """On all hosts at once, and with `-y`, which skips its preview of the changes."""
+    login = {
+        "ssh_hostname": ADDRESS,
+        "ssh_port": site.server.port,
+        "ssh_user": site.user,
+        "ssh_key": site.server.identity,
+        "ssh_known_hosts_file": site.server.known_hosts,
+        "ssh_strict_host_key_checking": "yes",
+        "ssh_config_file": os.devnull,
+        "ssh_allow_agent": False,
+        "ssh_look_for_keys": False,
+    }
+    directory = f"{site.on_host}/{{host.name}}"
+    (site.directory / "inventory.py").write_text(
+        f"servers = {[(name, login) for name in site.names]!r}\n"
+    )
+    (site.directory / "deploy.py").write_text(
+        "from io import StringIO\n"
+        "from pyinfra import host\n"
+        "from pyinfra.operations import files, server\n"
+        f"written = files.put(StringIO(f{content('{host.name}')!r}), f'{directory}/app.conf')\n"
+        f"server.shell(f{reload_command(directory)!r}, _if=written.did_change)\n"
+        f"server.shell(f{check_command(directory)!r})\n"
+    )
+    program = str(Path(sys.executable).with_name("pyinfra"))
+    command = [program, "-y", "--parallel", str(site.hosts), "inventory.py", "deploy.py"]
+    return site.served(command, "pyinfra.log")
