@@ -7,16 +7,19 @@ import subprocess
 import tempfile
 import threading
 
-# How long an action runs before its engine is killed.
+from lab_cluster import actions
+
+# How long a task runs before its engine is killed.
 HEAD_START = 0.3
 
 
 class InterruptedRun:
-    """Kills the engine after every `stride` events, and once during every action."""
+    """Kills the engine after every `stride` events, early in every task, and as soon as an action
+    prints something."""
 
     def __init__(self, cluster, stride):
         self.cluster, self.stride = cluster, stride
-        self.kills = self.kills_in_flight = 0
+        self.kills = 0
         self.events = []
 
     def complete(self, arguments):
@@ -26,19 +29,17 @@ class InterruptedRun:
             status, errors = self.drive(arguments, crash_after=before + allowance)
             assert self.events, errors
             run = self.events[0]["run"]
-            history = self.cluster.reprise("history", run, "--events", "--json").stdout
-            self.events = [json.loads(line) for line in history.splitlines()]
+            self.events = self.cluster.events(run)
             if self.events[-1]["event"] == "runEnded" or status != -signal.SIGKILL:
                 break
             self.kills += 1
-            self.kills_in_flight += bool(self.running())
             # A resume has events of its own, which may use up the allowance.
             progressed = any(e["event"] == "taskEnded" for e in self.events[before:])
             allowance = self.stride if progressed else allowance * 2
             arguments = ("resume", run, "--yes")
         state = json.loads(self.cluster.reprise("report", run, "--format=json").stdout)["state"]
         assert state == "succeeded", errors + self.cluster.reprise("show", run, status=None).stdout
-        started = self.tasks("attemptStarted")
+        started = [json.dumps(start["task"]) for start, _ in actions(self.events)]
         assert len(started) == len(set(started)), f"an action started twice: {started}"
 
     def drive(self, arguments, crash_after):
@@ -56,8 +57,11 @@ class InterruptedRun:
                 for line in engine.stdout:
                     if not line.endswith("\n"):
                         break
-                    self.events.append(json.loads(line))
-                    if self.events[-1]["event"] == "attemptStarted":
+                    event = json.loads(line)
+                    self.events.append(event)
+                    if event["event"] == "outputReceived" and event["offset"] == 0:
+                        engine.kill()
+                    elif event["event"] == "attemptStarted":
                         timers.append(threading.Timer(HEAD_START, engine.kill))
                         timers[-1].start()
                 engine.wait()
@@ -68,8 +72,8 @@ class InterruptedRun:
             errors.seek(0)
             return engine.wait(), errors.read()
 
-    def tasks(self, kind):
-        return [json.dumps(e["task"], sort_keys=True) for e in self.events if e["event"] == kind]
-
-    def running(self):
-        return set(self.tasks("attemptStarted")) - set(self.tasks("taskEnded"))
+    def kills_in_flight(self):
+        """Those between the start and the end of a task with an action."""
+        spans = [range(start["sequence"], end["sequence"]) for start, end in actions(self.events)]
+        resumes = [e["sequence"] for e in self.events if e["event"] == "ownerTook"]
+        return sum(any(resume in span for span in spans) for resume in resumes)

@@ -31,24 +31,34 @@ def eventually(condition, seconds=240):
     raise AssertionError(f"timeout: {condition}") from problem
 
 
+def actions(events):
+    """The first and last event of each attempt that ran an action."""
+    starts = {e["attempt"]["key"]: e for e in events if e["event"] == "attemptStarted"}
+    ends = [e for e in events if e["event"] == "exchangeEnded" and "status" in e["end"]]
+    return [(starts[end["key"]], end) for end in ends]
+
+
 class Cluster:
     def __init__(self, reprise):
         self.program = os.path.abspath(reprise)
         self.directory = Path(os.environ["PATRONI_LAB"])
         self.inventory = self.directory / "hosts.txt"
-        self.hosts = ["pg1", "pg2", "pg3"]
+        self.hosts = []
+        # The primary's host, if this is a standby cluster.
+        self.upstream = None
 
     @contextlib.contextmanager
     def running(self, variables):
         """A lab that is up already is used as it is, and stays up."""
-        if self.directory.exists():
-            yield
-            return
+        is_new = not self.directory.exists()
         try:
-            run(LAB, "up", env={**os.environ, **variables})
+            if is_new:
+                run(LAB, "up", env={**os.environ, **variables})
+            self.hosts = [line.split("@")[1] for line in self.inventory.read_text().split()]
             yield
         finally:
-            run(LAB, "down")
+            if is_new:
+                run(LAB, "down")
 
     def on(self, host, *command, **options):
         return run(LAB, "exec", host, *command, **options).stdout.strip()
@@ -68,6 +78,14 @@ class Cluster:
 
     def configure(self, **changes):
         self.rest(self.hosts[0], "/config", "PATCH", changes)
+
+    def each(self, key):
+        return [self.status(host).get(key) for host in self.hosts]
+
+    def edit(self, host, expression):
+        """Changes a member's configuration file with sed, and reloads it."""
+        self.on(host, "sed", "-i", expression, "/etc/patroni/patroni.yml")
+        self.on(host, "systemctl", "try-reload-or-restart", "patroni")
 
     def leader(self):
         """The host of the leader, once all the others stream from it."""
@@ -99,7 +117,17 @@ class Cluster:
         file = ROOT / f"runbooks/patroni/{runbook}.runbook"
         return ("run", file, "--yes", f"--inventory={self.inventory}", *given)
 
-    def start(self, runbook, status=0, **inputs):
+    def start(self, runbook, *options, status=0, **inputs):
         """Runs a runbook to its end, and returns what it printed."""
-        done = self.reprise(*self.arguments(runbook, inputs), status=status)
+        done = self.reprise(*self.arguments(runbook, inputs), *options, status=status)
         return done.stdout + done.stderr
+
+    def refuses(self, reason, runbook, *options, **inputs):
+        """The run must fail for that reason, before any action."""
+        text = self.start(runbook, *options, status=1, **inputs)
+        assert reason in " ".join(text.split()), text
+        assert not actions(self.events(runbook)), text
+
+    def events(self, name):
+        history = self.reprise("history", name, "--events", "--json").stdout
+        return [json.loads(line) for line in history.splitlines()]

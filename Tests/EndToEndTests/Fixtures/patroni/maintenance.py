@@ -33,7 +33,7 @@ def perform(procedure, act):
         assert cluster.timeline() - timeline == procedure.switchovers
     kept = procedure.kept(writer)
     assert kept
-    lost = kept - writer.stored(cluster.leader())
+    lost = kept - writer.stored(cluster.upstream or cluster.leader())
     assert not lost, f"acknowledged writes were lost: {sorted(lost)}"
     for host in cluster.hosts:
         eventually(lambda host=host: kept <= writer.stored(host))
@@ -45,10 +45,10 @@ def test(name, procedure):
     run = InterruptedRun(cluster, procedure.stride)
     with cluster.running(procedure.lab):
         writer = perform(procedure, lambda i: run.complete(cluster.arguments(procedure.runbook, i)))
-        assert run.kills >= LEAST_KILLS and run.kills_in_flight, (run.kills, run.kills_in_flight)
+        assert run.kills >= LEAST_KILLS and run.kills_in_flight(), run.kills
         procedure.afterwards()
     print(
-        f"passed: {name}: {run.kills} kills ({run.kills_in_flight} during actions)",
+        f"passed: {name}: {run.kills} kills ({run.kills_in_flight()} in steps with an action)",
         f"in {len(run.events)} events, {len(writer.acknowledged)} writes",
     )
 
@@ -78,7 +78,10 @@ def main(reprise, mode, *names):
     modules = sorted(file.stem for file in Path(__file__).parent.glob("procedures/*.py"))
     for name in names or modules:
         procedure = importlib.import_module("procedures." + name).Procedure(Cluster(reprise))
-        {"test": test, "measure": measure}[mode](name, procedure)
+        if reason := procedure.unavailable():
+            print(f"skipped: {name}: {reason}")
+        else:
+            {"test": test, "measure": measure}[mode](name, procedure)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,9 @@ class Base:
     def __init__(self, cluster):
         self.cluster = cluster
 
+    def unavailable(self):
+        """The reason, if this machine can't get what the procedure needs."""
+
     def prepare(self):
         """Sets the cluster up, before the client starts."""
 

@@ -1,6 +1,6 @@
 """A client that keeps writing to the primary, and records each acknowledged write.
 
-As a program (writer.py TABLE), it needs psycopg2 and the lab's network.
+As a program (writer.py HOST,... TABLE), it needs psycopg2 and the lab's network.
 """
 
 import itertools
@@ -14,7 +14,7 @@ from pathlib import Path
 from lab_cluster import LAB, eventually
 
 INTERVAL = 0.05
-SERVERS = "host=pg1,pg2,pg3 target_session_attrs=read-write connect_timeout=2"
+OPTIONS = "target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=5000"
 LOGIN = "dbname=postgres user=postgres password=lab-superuser-password"
 
 
@@ -27,9 +27,11 @@ class Writer:
 
     def __enter__(self):
         cluster = self.cluster
-        cluster.sql(cluster.leader(), f"CREATE TABLE {self.table} (id int PRIMARY KEY)")
+        primary = cluster.upstream or cluster.leader()
+        cluster.sql(primary, f"CREATE TABLE {self.table} (id int PRIMARY KEY)")
         patroni = Path(cluster.on("pg1", "readlink", "/usr/local/bin/patroni"))
-        command = (LAB, "run", patroni.with_name("python"), "-B", __file__, self.table)
+        hosts = cluster.upstream or ",".join(cluster.hosts)
+        command = (LAB, "run", patroni.with_name("python"), "-B", __file__, hosts, self.table)
         self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
@@ -60,14 +62,14 @@ class Writer:
         return max(times[index] - times[index - 1] for index in range(1, len(times)))
 
 
-def main(table):
+def main(hosts, table):
     import psycopg2
 
     connection = None
     for number in itertools.count():
         try:
             if connection is None:
-                connection = psycopg2.connect(f"{SERVERS} {LOGIN} tcp_user_timeout=5000")
+                connection = psycopg2.connect(f"host={hosts} {OPTIONS} {LOGIN}")
                 connection.autocommit = True
             connection.cursor().execute(f"INSERT INTO {table} VALUES (%s)", [number])
             print(number, time.time(), flush=True)
