@@ -98,8 +98,8 @@ def server(shells: list[str], group: accounting.Group):
         if process:
             process.terminate()
             process.wait()
+        _end_processes(directory)
         for user in made:
-            _end_processes(user)
             subprocess.run(["userdel", user], check=False)
         if mounted:
             subprocess.run(["umount", "-l", directory / "homes"], check=False)
@@ -138,9 +138,10 @@ def _users(directory: pathlib.Path, shells: list[str], made: list[str]) -> dict[
             continue
         name = f"rb{os.getpid()}{pathlib.Path(shell).name}"
         # `*` is a password that nobody has; a locked account could not log in with a key either.
+        # The usual system uids are those of containers' services too, and userdel refuses a uid in use.
         subprocess.run(
             ["useradd", "--system", "--no-create-home", "--home-dir", home, "--shell", shell,
-             "--password", "*", name], check=True)
+             "-K", "SYS_UID_MIN=54400", "-K", "SYS_UID_MAX=54499", "--password", "*", name], check=True)
         made.append(name)
         entry = pwd.getpwnam(name)
         os.chown(home, entry.pw_uid, entry.pw_gid)
@@ -155,6 +156,7 @@ def _configuration(directory: pathlib.Path, port: int) -> str:
         "UsePAM no", "StrictModes no", "PasswordAuthentication no",
         "KbdInteractiveAuthentication no", "MaxStartups 1000", "MaxSessions 1000", "UseDNS no",
         "PrintMotd no", "PrintLastLog no", "LogLevel ERROR", "Subsystem sftp internal-sftp",
+        f"SetEnv {_mark(directory)}",
     ]
     if os.getuid() == 0:
         os.makedirs("/run/sshd", exist_ok=True)  # sshd's own directory, mostly there.
@@ -176,12 +178,11 @@ def _await(port: int, process: subprocess.Popen, log: pathlib.Path) -> None:
     raise SystemExit(f"sshd does not listen: {log.read_text()}")
 
 
-def _end_processes(user: str) -> None:
-    """Whatever a run left of a user that was made for it, by pid."""
-    uid = pwd.getpwnam(user).pw_uid
+def _end_processes(directory: pathlib.Path) -> None:
+    """Whatever this server's sessions left. Not by uid: a container's processes may have the same."""
     for _ in range(50):
         left = [int(path.name) for path in pathlib.Path("/proc").iterdir()
-                if path.name.isdigit() and _owner(path) == uid]
+                if path.name.isdigit() and _mark(directory).encode() in _environment(path)]
         if not left:
             return
         for pid in left:
@@ -190,8 +191,12 @@ def _end_processes(user: str) -> None:
         time.sleep(0.1)
 
 
-def _owner(path: pathlib.Path) -> int | None:
+def _mark(directory: pathlib.Path) -> str:
+    return f"REPRISE_BENCHMARK={directory}"
+
+
+def _environment(process: pathlib.Path) -> list[bytes]:
     try:
-        return path.stat().st_uid
-    except FileNotFoundError:
-        return None
+        return (process / "environ").read_bytes().split(b"\0")
+    except OSError:
+        return []
