@@ -149,7 +149,7 @@ struct WithLab: SuiteTrait, TestScoping {
     let before = try LabMachine.network()
     try killedUpLeavesNothing()
     let started = Date()
-    try LabMachine.must("lab/up", within: 600)
+    print(try LabMachine.must("lab/up", within: 600))
     print("lab/up took \(Int(Date().timeIntervalSince(started))) s")
     do {
       #expect(try LabMachine.network() == before, "the lab is in the machine's own network")

@@ -13,8 +13,8 @@ if [[ $blocked =~ [^0] && -z ${LAB_UNBLOCKED:-} ]]; then
 fi
 unset field blocked LAB_UNBLOCKED
 
-for part in common packages requirements layer image disks site config hosts cluster members \
-  symptoms snapshots; do
+for part in common packages requirements layer postgres image disks site config hosts cluster \
+  members symptoms snapshots; do
   # shellcheck disable=SC1090 # each part is checked by itself
   . "$(dirname "${BASH_SOURCE[0]}")/$part.sh"
 done

@@ -11,6 +11,7 @@ LAB_CACHE=${LAB_CACHE:-/var/cache/reprise-lab}
 LAB_STORE=$LAB_STATE/store
 LAB_COMMAND=lab/$(basename "$0")
 LAB_CGROUP=/$(basename "$LAB_STATE")
+LAB_CALLER_PATH=$PATH
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C.UTF-8 LAB_STATE LAB_CACHE LAB_HOME PATH
 

@@ -34,7 +34,7 @@ copy_image() {
 # golden_key KIND: changes when the first disk of that kind has to be made anew.
 golden_key() {
   {
-    image_key
+    image_key "$1"
     cat "$LAB_HOME/lib/disks.sh"
     find "$LAB_HOME/image/$1" -type f -print0 | sort -z | xargs -0 cat
   } | sha256sum | cut -c1-16

@@ -12,7 +12,7 @@ missing_requirements() {
     echo "not Debian 12: the lab's packages come from it; use such a machine"
   fi
   if [[ $(uname -m) != x86_64 ]]; then
-    echo "not x86_64: the PostgreSQL 16 wheel is for that architecture only"
+    echo "not x86_64: the lab is built for that architecture only"
   fi
   if ! unshare --mount --net --pid --uts --ipc --fork true 2>/dev/null; then
     echo "no namespaces: unshare is refused; in a container, give it all capabilities (--privileged)"
