@@ -40,6 +40,15 @@ struct LabTests {
     try LabMachine.on(host, "until \(line); do sleep 0.2; done", within: seconds)
   }
 
+  /// The runbook for any Patroni cluster, which has to discover Docker and Raft here.
+  func diagnoseAnyCluster() throws -> LabMachine.Outcome {
+    let hosts = Self.databaseHosts.joined(separator: " ")
+    try LabMachine.on("install-01", "printf '%s\\n' \(hosts) > /root/hosts.txt")
+    return try LabMachine.run(
+      "lab/exec", "install-01", Self.reprise, "run", "patroni/diagnose", "--inventory",
+      "/root/hosts.txt", "--state", "/root/any-cluster", within: 180)
+  }
+
   @Test("a healthy cluster has one Leader and two Replicas")
   func healthy() throws {
     let status = try LabMachine.must("lab/status", within: 60)
@@ -274,6 +283,8 @@ struct LabTests {
   @Test("Option B, killed while it repairs and resumed, cures the cluster")
   func killedAndResumed() throws {
     try LabMachine.must("lab/break", "no-bootstrap-section", within: 240)
+    let found = try diagnoseAnyCluster()
+    #expect(found.status == 1 && found.output.contains("no-bootstrap-section"), "\(found)")
     let state = ["--state", "/root/killed"]
     let killed = try LabMachine.start(
       ["lab/exec", "install-01", Self.reprise, "run", "bootstrap-config", "--yes"] + state,

@@ -9,7 +9,8 @@ import os
 import sys
 from typing import Any
 
-from member import MAX_RESPONSE, Json, RestApi, load, section, split_address
+import yaml
+from member import MAX_RESPONSE, Json, RestApi, section, split_address
 
 CHANGE_TIMEOUT = 300
 
@@ -17,15 +18,19 @@ CHANGE_TIMEOUT = 300
 def effective_settings(path: str) -> Json:
     """Patroni's own reader merges directories and variables, but is slow to import."""
     try:
-        settings = load(path) if path and not os.path.isdir(path) else {}
-    except ValueError as error:
-        line = str(error).rpartition(" ")[2]
-        where = f" at line {line}" if line.isdigit() else ""
-        raise ValueError(f"{path}: invalid YAML{where}") from None
-    if settings and not any(name.startswith("PATRONI_") for name in os.environ):
-        return settings
-    reader = importlib.import_module("patroni.config").Config
-    return section(reader(path, validator=None).local_configuration)
+        if path and not os.path.isdir(path):
+            with open(path, "rb") as file:
+                settings = section(yaml.safe_load(file))
+            if not any(name.startswith("PATRONI_") for name in os.environ):
+                return settings
+        reader = importlib.import_module("patroni.config").Config
+        # Patroni 3.0 has no public accessor.
+        return section(reader(path, validator=None)._local_configuration)
+    except yaml.YAMLError as error:
+        # The error's own text quotes the line, which may hold a password.
+        mark = getattr(error, "problem_mark", None)
+        where = f"{mark.name}: invalid YAML at line {mark.line + 1}" if mark else ""
+        raise ValueError(where or f"{path}: invalid YAML") from None
 
 
 def lookup(value: Any, key: str) -> Any:

@@ -7,26 +7,30 @@ import re
 import sys
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from itertools import zip_longest
 
 
 @dataclass
 class Member:
     name: str
-    address: str
+    # Where the other members reach it, if that is known.
+    address: str = ""
     malformed: bool = False
-    # From the host. `container` is the state of the service, in Docker's words.
+    # From the service manager. `container` is the state of the service, in Docker's words.
+    manager: str = ""
     docker: str = ""
     container: str = ""
     restarts: int = 0
     mounts: list[str] = field(default_factory=list)
-    unit: str = ""
+    # From the data directory.
     owner: str = ""
+    service_owner: str = ""
     postgres: bool = False
     data: str = ""
     identifier: str = ""
     disk_paused: bool = False
-    raft_journal: bool = False
-    loop: int = 0
+    # Only quoted, in the first site's report.
+    unit: str = ""
     complaint: str = ""
     # From the configuration.
     inspected: bool = False
@@ -43,6 +47,7 @@ class Member:
     locale_known: bool = True
     raft_self: str = ""
     raft_data_dir: str = ""
+    raft_journal: bool = False
     raft_partners: list[str] = field(default_factory=list)
     closed: list[str] = field(default_factory=list)
     # From the REST API.
@@ -57,11 +62,10 @@ class Member:
     dcs_leader: str = ""
     dcs_paused: bool = False
     initialize: str = ""
-    # From examine.py. `manager` is empty if that has not run.
-    manager: str = ""
+    # From the logs, the installation, the WAL and SQL.
+    loop: int = 0
     failure: str = ""
     errors: list[str] = field(default_factory=list)
-    service_owner: str = "999:999"
     missing_program: str = ""
     watchdog_missing: str = ""
     data_dir: str = ""
@@ -117,7 +121,12 @@ class Member:
 
     @property
     def is_stopped(self) -> bool:
-        return self.container == "exited"
+        return self.container in ("exited", "created", "dead", "absent")
+
+    @property
+    def has_foreign_data(self) -> bool:
+        owner, user = (name.partition(":")[0] for name in (self.owner, self.service_owner))
+        return bool(user) and owner != user
 
     def logged(self, pattern: str) -> str:
         """The latest matching error."""
@@ -145,7 +154,9 @@ class Cluster:
         self.databases = self.where(lambda m: m.data == "database")
         self.dcs_readers = self.where(lambda m: m.dcs_read)
         self.initialize = min((m.initialize for m in self.dcs_readers), default="")
-        self.is_blank = not self.databases and self.all(lambda m: not m.postgres)
+        self.is_blank = not self.databases and self.all(
+            lambda m: not m.postgres and m.data != "unreadable"
+        )
         # The copy on a stopped member's disk may be stale: it is the last resort.
         self.is_paused = any(
             m.rest_paused or (m.dcs_paused if self.dcs_readers else m.disk_paused) for m in members
@@ -159,15 +170,18 @@ class Cluster:
 
     def closed_ports(self, targets: list[Member]) -> list[str]:
         # The ports of a container in a restart loop come and go.
-        steady = {m.address for m in targets if m.container == "running" and not m.restarts}
-        ports = sorted({port for m in self.members for port in m.closed})
-        return [port for port in ports if port.rpartition(":")[0] in steady]
+        steady = [m for m in targets if m.container == "running" and not m.restarts]
+        return [
+            port
+            for port in sorted({port for m in self.members for port in m.closed})
+            if any(port == m.raft_self or port.rpartition(":")[0] == m.address for m in steady)
+        ]
 
     def misconfigured_raft(self) -> list[Member]:
         everyone = {m.raft_self for m in self.members}
         return self.where(
             lambda m: (
-                not m.raft_self.startswith(m.address + ":")
+                (m.address and not m.raft_self.startswith(m.address + ":"))
                 or everyone - {m.raft_self, *m.raft_partners}
             )
         )
@@ -187,6 +201,6 @@ def read_cluster(addresses: dict[str, str], seen: str) -> Cluster:
     return Cluster(list(members.values()))
 
 
-def cluster_of_run(hosts: str, addresses: str) -> Cluster:
+def cluster_of_run(hosts: str, addresses: str = "") -> Cluster:
     seen = sys.stdin.buffer.read().decode(errors="replace")
-    return read_cluster(dict(zip(hosts.split(), addresses.split())), seen)
+    return read_cluster(dict(zip_longest(hosts.split(), addresses.split(), fillvalue="")), seen)

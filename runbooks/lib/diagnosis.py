@@ -13,7 +13,13 @@ from rules import Finding
 from states import state_of
 
 # States that only say that a member does not work. A fault of that member says why.
-SYMPTOMS = {"degraded", "database_without_leader", "dcs_unreadable", "rest_unreadable"}
+SYMPTOMS = {
+    "degraded",
+    "database_without_leader",
+    "data_unreadable",
+    "dcs_unreadable",
+    "rest_unreadable",
+}
 
 
 def diagnose(c: Cluster) -> list[Finding]:
@@ -21,7 +27,9 @@ def diagnose(c: Cluster) -> list[Finding]:
     if state.rule in SYMPTOMS:
         explained = {host for fault in faults for host in fault.evidence}
         state.evidence = {h: text for h, text in state.evidence.items() if h not in explained}
-    is_redundant = not state.evidence or state.rule in ("healthy", "paused")
+    for m in c.where(lambda m: c.is_blank and m.loop and m.name in state.evidence):
+        state.evidence[m.name] += '; Patroni is "waiting for leader to bootstrap"'
+    is_redundant = not state.evidence or state.rule in ("healthy", *(f.rule for f in faults))
     return faults if faults and is_redundant else [state, *faults]
 
 
@@ -42,8 +50,7 @@ def describe(finding: Finding) -> list[str]:
 
 def main() -> None:
     """Prints lines OUTPUT:TEXT."""
-    hosts, addresses = sys.argv[1:]
-    cluster = cluster_of_run(hosts, addresses)
+    cluster = cluster_of_run(sys.argv[1])
     findings = diagnose(cluster)
     repairs = choose_repairs(cluster, findings)
     proposal = "; ".join(DESCRIPTIONS[repair].format(host) for repair, host in repairs)

@@ -13,10 +13,11 @@ MAX_ERRORS = 15
 MAX_LENGTH = 400
 # Not PostgreSQL's ERROR and STATEMENT lines, which may quote data and passwords.
 ERROR = re.compile(
-    r"\b(FATAL|PANIC|CRITICAL)[:,\"]|^\w+Error: |pg_basebackup: error|could not bind"
-    r"|My wal position exceeds"
+    r"\b(FATAL|PANIC|CRITICAL)[:,\"]|^\w+Error: |(initdb|pg_basebackup): error|could not bind"
+    r"|My wal position exceeds|consider doing reinitialize"
 )
 NOISE = re.compile("database system is|administrator command|ConnectionReset|BrokenPipe|STATEMENT:")
+RECEIVER = re.compile("primary server|WAL stream")
 TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d)[.,\d]*( UTC| GMT)?")
 
 
@@ -49,6 +50,9 @@ def latest_errors(lines: list[str]) -> list[str]:
     """Oldest first. Of lines that differ only in their numbers, the last one."""
     errors: dict[str, str] = {}
     for line in lines:
+        if "starting PostgreSQL" in line:
+            # The data may have been cloned in between.
+            errors = {kind: text for kind, text in errors.items() if not RECEIVER.search(text)}
         if (found := ERROR.search(line)) and not NOISE.search(line):
             message = line[found.start() :][:MAX_LENGTH]
             kind = re.sub(r"\d+", "", message)

@@ -1,10 +1,13 @@
 """Prints all facts about a member as one line of JSON. Changes nothing.
 
-Arguments: CONFIG MANAGER SERVICE_STATE SINCE. Standard input is the service's log.
+Standard input is the service's log.
 """
 
 from __future__ import annotations
 
+import argparse
+import glob
+import importlib
 import json
 import os
 import shutil
@@ -15,7 +18,7 @@ from typing import Any
 
 from access import effective_settings, lookup, postgres_environment
 from errors import latest_errors, lines_since, postgres_logs
-from member import Json, RestApi, configuration_facts, dcs_facts, is_open, rest_facts, section
+from member import Json, RestApi, dcs_facts, is_open, rest_facts, section, split_address
 from storage import directory_facts, wal_facts
 
 DCS_DEFAULTS = {"ttl": 30, "loop_wait": 10, "retry_timeout": 10}
@@ -31,6 +34,8 @@ SELECT json_strip_nulls(json_build_object(
   'awaits_standby', writes AND standbys <> '' AND
     (SELECT count(*) FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum'))
       < coalesce(substring(standbys FROM '(\d+) *\(')::int, 1),
+  -- Patroni's crash recovery leaves .ready files even if nothing is archived.
+  'unarchived', CASE WHEN current_setting('archive_mode') = 'off' THEN 0 END,
   'archive_failed',
     (SELECT last_failed_time > coalesce(last_archived_time, '-infinity') FROM pg_stat_archiver),
   'lagging', (SELECT json_agg(application_name) FROM pg_stat_replication
@@ -77,8 +82,48 @@ def dcs_details(dcs: Any, cluster: Any) -> Json:
     return facts
 
 
+def configuration_facts(settings: Json) -> Json:
+    bootstrap = section(settings.get("bootstrap"))
+    raft = section(settings.get("raft"))
+    postgresql = section(settings.get("postgresql"))
+    options = [section(option) for option in bootstrap.get("initdb") or []]
+    wanted = [str(option["locale"]) for option in options if "locale" in option]
+    # Alpine's C library has no such program, and accepts any name.
+    can_list = wanted and shutil.which("locale")
+    known = subprocess.check_output(["locale", "-a"], text=True) if can_list else " ".join(wanted)
+    unusable = "empty" if "bootstrap" in settings else "absent"
+    return {
+        "scope": str(settings.get("scope", "")),
+        "namespace": str(settings.get("namespace", "/service/")),
+        "bootstrap": "usable" if bootstrap else unusable,
+        "bootstrap_nested": any("bootstrap" in section(v) for v in settings.values()),
+        "nofailover": bool(section(settings.get("tags")).get("nofailover")),
+        "waldir_in_data": f"{postgresql.get('data_dir')}/pg_wal"
+        in str(postgresql.get("basebackup")),
+        "raft_self": str(raft.get("self_addr", "")),
+        "raft_data_dir": str(raft.get("data_dir", "")),
+        "raft_partners": [str(peer) for peer in raft.get("partner_addrs") or []],
+        "raft_journal": bool(raft.get("data_dir") and glob.glob(f"{raft['data_dir']}/*")),
+        "locale": " ".join(wanted),
+        "locale_known": all(
+            name.lower().replace("-", "") in known.lower().replace("-", "").split()
+            for name in wanted
+        ),
+    }
+
+
+def closed_ports(partners: list[str], api: RestApi, options: argparse.Namespace) -> list[str]:
+    addresses = [split_address(partner, 0) for partner in partners]
+    endpoints = [(address, options.raft_port or port) for address, port in addresses]
+    endpoints += [(address, api.port) for address in options.peers]
+    return [f"{address}:{port}" for address, port in endpoints if not is_open(address, port)]
+
+
 def installation_facts(settings: Json) -> Json:
-    facts = {"member_name": str(settings.get("name", ""))}
+    facts = {
+        "member_name": str(settings.get("name", "")),
+        "version": importlib.import_module("patroni.version").__version__,
+    }
     name = lookup(settings, "postgresql.bin_name.pg_ctl") or "pg_ctl"
     # Without bin_dir it depends on the service's PATH, which a stopped unit does not show.
     directory = lookup(settings, "postgresql.bin_dir")
@@ -91,7 +136,8 @@ def installation_facts(settings: Json) -> Json:
     return facts
 
 
-def examine(path: str, log: list[str], since: int) -> Json:
+def examine(options: argparse.Namespace, log: list[str]) -> Json:
+    path = options.config
     try:
         settings = effective_settings(path)
     except (OSError, ValueError) as error:
@@ -102,14 +148,16 @@ def examine(path: str, log: list[str], since: int) -> Json:
     if not data.is_absolute():
         raise ValueError("a relative data_dir is not supported")
     environment = {**postgres_environment(settings), "LC_ALL": "C"}
+    api = RestApi(settings, options.rest_port)
     facts = {
         **configuration_facts(settings),
         **installation_facts(settings),
         **dcs_facts({**DCS_DEFAULTS, **settings}, dcs_details),
-        **rest_facts(RestApi(settings, 0)),
+        **rest_facts(api),
         **directory_facts(data),
     }
-    if facts["postgres"]:
+    facts["closed"] = closed_ports(facts["raft_partners"], api, options)
+    if facts["postgres"] or facts["state"] == "running":
         facts.update(sql_facts(environment, facts["disk_free"]))
     leads = facts["state"] == "running" and facts["role"] != "replica"
     facts.update(wal_facts(data, environment, not leads and facts["replication"] != "streaming"))
@@ -118,24 +166,26 @@ def examine(path: str, log: list[str], since: int) -> Json:
     files = postgres_logs(data, lookup(settings, "postgresql.config_dir") or str(data), environment)
     if directory := lookup(settings, "log.dir"):
         files.insert(0, Path(directory, "patroni.log"))
-    log += [line for file in files for line in lines_since(file, since)]
-    return {**facts, "errors": latest_errors(log)}
+    log += [line for file in files for line in lines_since(file, options.since)]
+    loop = sum("waiting for leader to bootstrap" in line for line in log)
+    return {**facts, "errors": latest_errors(log), "loop": loop}
 
 
 def main() -> None:
-    path, manager, state, since = sys.argv[1:]
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("config")
+    parser.add_argument("since", type=int, help="older log lines are ignored")
+    parser.add_argument("--rest-port", type=int, default=0)
+    parser.add_argument("--raft-port", type=int, default=0)
+    parser.add_argument("--peers", nargs="*", default=[], help="addresses with the same REST port")
+    options = parser.parse_args()
     log = sys.stdin.buffer.read().decode(errors="replace").splitlines()
-    facts: Json = {
-        "docker": "up" if manager == "docker" else "unused",
-        "manager": manager,
-        "container": state,
-    }
     try:
-        facts.update(examine(path, log, int(since)), inspected=True)
+        facts = {**examine(options, log), "inspected": True}
     except Exception as error:
         # Patroni's own errors may quote its configuration.
         is_plain = isinstance(error, (OSError, ValueError))
-        facts["failure"] = str(error) if is_plain else type(error).__name__
+        facts = {"failure": str(error) if is_plain else type(error).__name__}
     print(json.dumps(facts), flush=True)
     # The DCS client's threads cannot be stopped.
     os._exit(0)

@@ -1,4 +1,4 @@
-"""Faults that can occur together. They need the facts of examine.py; every rule is applied."""
+"""Faults that can occur together. Every rule is applied."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 
 from cluster import Cluster, Member
 from rules import Rules
-from states import OPEN_PORT, RESUME
+from states import CHOWN, OPEN_PORT, RESUME, ownership
 
 FAULTS = Rules()
 rule = FAULTS.add
@@ -30,7 +30,7 @@ def replication_error(m: Member, pattern: str) -> object:
 
 @rule(
     "Restore the DCS's quorum, or the network path to it. Do not restart or promote running "
-    "members: they recover by themselves."
+    "members: they recover by themselves. Raft needs Patroni to run on a majority of its nodes."
 )
 def dcs_unreachable(m: Member, c: Cluster) -> object:
     return m.scope and not m.dcs_read and "the DCS can't be read from here"
@@ -87,6 +87,11 @@ def watchdog_unusable(m: Member, c: Cluster) -> object:
     return m.watchdog_missing and f"the required watchdog {m.watchdog_missing} is not writable"
 
 
+@rule(CHOWN)
+def data_owner(m: Member, c: Cluster) -> object:
+    return m.has_foreign_data and ownership(m)
+
+
 @rule("Run `chmod 700` on the data directory.")
 def data_permissions(m: Member, c: Cluster) -> object:
     return m.data == "database" and m.data_mode & 0o027 and f"{m.data_dir} has mode {m.data_mode:o}"
@@ -117,6 +122,12 @@ def disk_full(m: Member, c: Cluster) -> object:
 def system_id_mismatch(m: Member, c: Cluster) -> object:
     differs = m.identifier and c.initialize.isdigit() and m.identifier != c.initialize
     return differs and f"its database is {m.identifier}, the cluster's is {c.initialize}"
+
+
+@rule("Move the data directory aside, then let Patroni clone the leader. Keep the old copy.")
+def data_damaged(m: Member, c: Cluster) -> object:
+    is_refused = c.leaders and not m.serves and m.logged("consider doing reinitialize")
+    return is_refused and f"{m.data_dir} is not empty, and has no valid pg_control"
 
 
 @rule(

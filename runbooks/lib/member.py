@@ -9,10 +9,8 @@ import argparse
 import http.client
 import importlib
 import json
-import os
 import socket
 import ssl
-import subprocess
 import sys
 import threading
 from collections.abc import Callable
@@ -82,32 +80,6 @@ class RestApi:
         return http.client.HTTPSConnection(address, self.port, timeout=TIMEOUT, context=context)
 
 
-def configuration_facts(settings: Json) -> Json:
-    bootstrap = section(settings.get("bootstrap"))
-    raft = section(settings.get("raft"))
-    postgresql = section(settings.get("postgresql"))
-    options = [section(option) for option in bootstrap.get("initdb") or []]
-    wanted = [str(option["locale"]) for option in options if "locale" in option]
-    known = subprocess.check_output(["locale", "-a"], text=True).lower()
-    unusable = "empty" if "bootstrap" in settings else "absent"
-    return {
-        "scope": str(settings.get("scope", "")),
-        "namespace": str(settings.get("namespace", "/service/")),
-        "bootstrap": "usable" if bootstrap else unusable,
-        "bootstrap_nested": any("bootstrap" in section(v) for v in settings.values()),
-        "nofailover": bool(section(settings.get("tags")).get("nofailover")),
-        "waldir_in_data": f"{postgresql.get('data_dir')}/pg_wal"
-        in str(postgresql.get("basebackup")),
-        "raft_self": str(raft.get("self_addr", "")),
-        "raft_data_dir": str(raft.get("data_dir", "")),
-        "raft_partners": [str(peer) for peer in raft.get("partner_addrs") or []],
-        "locale": " ".join(wanted),
-        "locale_known": all(
-            name.lower().replace("-", "") in known.replace("-", "").split() for name in wanted
-        ),
-    }
-
-
 def rest_facts(api: RestApi) -> Json:
     status = api.get("/patroni")
     return {
@@ -153,22 +125,6 @@ def is_open(address: str, port: int) -> bool:
     except (OSError, ValueError, OverflowError):
         return False
     return True
-
-
-def all_facts(settings: Json, api: RestApi, peers: list[str], raft_port: int) -> Json:
-    facts = configuration_facts(settings)
-    partners = [split_address(partner, 0) for partner in facts["raft_partners"]]
-    endpoints = [(address, raft_port or port) for address, port in partners]
-    endpoints += [(address, api.port) for address in peers]
-    return {
-        "inspected": True,
-        "member_name": str(settings.get("name", "")),
-        "version": importlib.import_module("patroni.version").__version__,
-        "closed": [f"{at}:{port}" for at, port in endpoints if not is_open(at, port)],
-        **facts,
-        **dcs_facts(settings),
-        **rest_facts(api),
-    }
 
 
 def status_line(api: RestApi, address: str) -> str:
@@ -219,20 +175,16 @@ def main() -> str:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--config", default="/etc/patroni/patroni.yml")
     parser.add_argument("--rest-port", type=int, default=0)
-    parser.add_argument("--raft-port", type=int, default=0)
-    parser.add_argument("query", choices=["facts", "status", "pause", "leader"])
+    parser.add_argument("query", choices=["status", "pause", "leader"])
     parser.add_argument("peers", nargs="*", help="addresses; default: this member")
     options = parser.parse_args()
     try:
         settings = load(options.config)
     except (OSError, ValueError) as error:
-        if options.query == "facts":
-            return json.dumps({"inspected": True, "config_error": str(error)})
         sys.exit(f"{options.config} : {error}")
     api = RestApi(settings, options.rest_port)
     peers = options.peers or [api.address]
     queries: dict[str, Callable[[], str]] = {
-        "facts": lambda: json.dumps(all_facts(settings, api, peers, options.raft_port)),
         "status": lambda: "\n".join(status_line(api, address) for address in peers),
         "pause": lambda: pause_state(api, peers),
         "leader": lambda: leader_address(api, peers),
@@ -241,6 +193,4 @@ def main() -> str:
 
 
 if __name__ == "__main__":
-    print(main(), flush=True)
-    # The DCS client's threads cannot be stopped, and may crash an orderly exit.
-    os._exit(0)
+    print(main())

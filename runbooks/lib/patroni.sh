@@ -20,7 +20,7 @@ python_in_member() {
     python_in_image "$@"
   fi
 }
-ask_patroni() { python_in_member "$member_py" --rest-port "$rest_port" --raft-port "$raft_port" "$@"; }
+ask_patroni() { python_in_member "$member_py" --rest-port "$rest_port" "$@"; }
 # Runs a PostgreSQL client in the container, as the superuser or as PGUSER.
 client() { timeout 20 docker exec -e PGUSER -e PGPASSWORD patroni python3 -c "$client_py" superuser "$@"; }
 

@@ -14,11 +14,16 @@ unknown = rule(
 )
 RESUME = "Find out who paused the cluster and why, then run `patronictl resume`."
 OPEN_PORT = "Check the firewall, and `listen` and `connect_address` in the configuration."
+CHOWN = "Make Patroni's user the owner of the data directory and its contents."
 BOOTSTRAP = "For a new cluster, add a top-level `bootstrap` section and restart Patroni."
 
 
 def state_of(cluster: Cluster) -> Finding:
     return next(STATES.findings(cluster))
+
+
+def ownership(m: Member) -> str:
+    return f"the data directory belongs to {m.owner}, not to {m.service_owner}"
 
 
 def condition(m: Member) -> str:
@@ -139,6 +144,11 @@ def degraded(m: Member, c: Cluster) -> object:
 # No leader, but there may be a database to lose.
 
 
+@unknown
+def data_unreadable(m: Member, c: Cluster) -> object:
+    return m.data == "unreadable" and f"Patroni's user can't read {m.data_dir}"
+
+
 @rule("Keep the empty members stopped until this one leads: they could create a new database.")
 def database_unknown_to_dcs(m: Member, c: Cluster) -> object:
     is_at_risk = not c.initialize.isdigit() and len(c.databases) < len(c.members)
@@ -169,10 +179,9 @@ def bad_locale(m: Member, c: Cluster) -> object:
     return c.all(lambda m: not m.locale_known) and f"the locale {m.locale} is not installed"
 
 
-@rule("Make Patroni's user the owner of the data directory.")
+@rule(CHOWN)
 def data_owner(m: Member, c: Cluster) -> object:
-    text = f"the data directory belongs to {m.owner}, not to {m.service_owner}"
-    return c.all(lambda m: m.owner != m.service_owner) and text
+    return c.all(lambda m: m.has_foreign_data) and ownership(m)
 
 
 @rule(OPEN_PORT)
@@ -199,18 +208,16 @@ def no_bootstrap_section(m: Member, c: Cluster) -> object:
     return cannot_bootstrap(c) and "there is no `bootstrap` section"
 
 
-# These two need a known layout: Raft at the inventory's addresses, on a mount of its own.
-
-
 @rule("List every member in the `raft` section.")
 def raft_section(m: Member, c: Cluster) -> object:
-    return not m.manager and m in c.misconfigured_raft() and "`raft` does not match the inventory"
+    return m in c.misconfigured_raft() and "`raft` does not match the inventory"
 
 
 @rule("Put `raft.data_dir` on a volume.")
 def raft_in_container_layer(m: Member, c: Cluster) -> object:
-    is_mounted = m.raft_data_dir.rstrip("/") in m.mounts
-    return not m.manager and not is_mounted and f"{m.raft_data_dir} is not a volume"
+    is_mounted = any(f"{m.raft_data_dir}/".startswith(f"{mount}/") for mount in m.mounts)
+    is_affected = m.docker == "up" and m.raft_self and not is_mounted
+    return is_affected and f"{m.raft_data_dir or 'raft.data_dir'} is not on a volume"
 
 
 @rule(

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import glob
+import json
 import os
 import re
 import subprocess
@@ -10,7 +12,7 @@ import time
 from collections import deque
 from pathlib import Path
 
-from member import Json
+from member import Json, section
 
 SCAN_SECONDS = 15
 
@@ -30,28 +32,44 @@ def postgres_runs(data: Path) -> bool:
 
 def disk_usage(path: Path) -> tuple[int, int]:
     """The used percentage of blocks or inodes, and the free bytes."""
-    disk = os.statvfs(next(p for p in (path, *path.parents) if p.exists()))
+    disk = os.statvfs(next(p for p in (path, *path.parents) if os.path.exists(p)))
     used = disk.f_blocks - disk.f_bfree
     inodes = 100 * (disk.f_files - disk.f_ffree) // max(1, disk.f_files)
     return max(inodes, 100 * used // max(1, used + disk.f_bavail)), disk.f_bavail * disk.f_frsize
 
 
+def contents(data: Path) -> str:
+    try:
+        if not os.listdir(data):
+            return "none"
+        os.stat(data / "global/pg_control")
+        # initdb writes pg_control early, and its second database only near its end.
+        return "database" if set(os.listdir(data / "base")) - {"1"} else "partial"
+    except FileNotFoundError:
+        return "partial" if os.path.exists(data) else "none"
+    except OSError:
+        return "unreadable"
+
+
 def directory_facts(data: Path) -> Json:
-    percent, free = max(disk_usage(data), disk_usage(data / "pg_wal"))
+    """Patroni may remove the directory at any moment, and its owner may be another user."""
+    user = f"{os.getuid()}:{os.getgid()}"
+    facts: Json = {"data_dir": str(data), "owner": user, "service_owner": user}
+    with contextlib.suppress(OSError):
+        status = data.stat()
+        facts.update(owner=f"{status.st_uid}:{status.st_gid}", data_mode=status.st_mode & 0o777)
+    with contextlib.suppress(OSError, ValueError):
+        dynamic = json.loads((data / "patroni.dynamic.json").read_bytes())
+        facts["disk_paused"] = bool(section(dynamic).get("pause"))
+    facts["disk_percent"], facts["disk_free"] = max(map(disk_usage, [data, data / "pg_wal"]))
     ages = []
-    for marker in data.glob("pg_wal/archive_status/*.ready"):
-        with contextlib.suppress(FileNotFoundError):
-            ages.append(int(time.time() - marker.stat().st_mtime))
-    has_database = (data / "global/pg_control").exists()
+    for marker in glob.glob(glob.escape(str(data)) + "/pg_wal/archive_status/*.ready"):
+        with contextlib.suppress(OSError):
+            ages.append(int(time.time() - os.stat(marker).st_mtime))
     return {
-        "data_dir": str(data),
-        "data": "database" if has_database else "partial" if any(data.glob("*")) else "none",
-        "data_mode": data.stat().st_mode & 0o777 if data.exists() else 0,
-        "owner": f"uid {data.stat().st_uid if data.exists() else os.getuid()}",
-        "service_owner": f"uid {os.getuid()}",
+        **facts,
+        "data": contents(data),
         "postgres": postgres_runs(data),
-        "disk_percent": percent,
-        "disk_free": free,
         "unarchived": len(ages),
         "unarchived_seconds": max(ages, default=0),
     }

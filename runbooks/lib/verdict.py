@@ -2,17 +2,50 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
 from cluster import Cluster, Member, cluster_of_run, names
+from faults import FAULTS
 from rules import Finding
 from states import state_of
 
 # Remedies, as the runbooks test them: none, rejoin members, options of the report.
 NOTHING, REJOIN, REINSTALL, REPAIR = "aucun", "membres", "A", "B A"
+
+FAULT_TEXTS = {
+    "dcs_unreachable": "l'état RAFT ne se lit pas",
+    "dcs_full": "etcd est plein",
+    "alarms_unreadable": "les alarmes d'etcd ne se lisent pas",
+    "inventory_incomplete": "RAFT connaît un membre absent de l'inventaire",
+    "duplicate_name": "deux membres portent le même nom",
+    "binaries_missing": "pg_ctl est introuvable",
+    "port_in_use": "un port est déjà pris",
+    "watchdog_unusable": "le watchdog exigé est inutilisable",
+    "data_owner": "les données n'appartiennent pas à l'utilisateur de Patroni",
+    "data_permissions": "le répertoire des données est trop ouvert",
+    "bad_parameter": "un paramètre empêche PostgreSQL de démarrer",
+    "disk_full": "le volume est presque plein",
+    "system_id_mismatch": "la base n'est pas celle du cluster",
+    "data_damaged": "pg_control est absent ou invalide",
+    "diverged": "des écritures manquent chez le Leader",
+    "too_far_behind": "le retard interdit de devenir Leader",
+    "wal_removed": "le WAL nécessaire a été supprimé",
+    "no_replication_rule": "pg_hba refuse la réplication",
+    "replication_password": "le mot de passe de réplication est refusé",
+    "leader_unreachable": "le Leader est injoignable",
+    "replay_paused": "le rejeu du WAL est en pause",
+    "replication_lag": "la réplication est en retard",
+    "no_synchronous_standby": "les commits attendent un Replica synchrone",
+    "read_only": "la base est en lecture seule",
+    "slot_retains_wal": "un slot retient du WAL",
+    "archiving_fails": "l'archivage échoue",
+    "patroni_stopped": "Patroni est arrêté",
+    "sql_unreadable": "les slots et l'archivage n'ont pas pu être vérifiés",
+}
 
 
 class Verdict(NamedTuple):
@@ -47,6 +80,11 @@ def status(m: Member) -> str:
     return f"{m.role} {m.replication or m.state}" if m.state else "muet"
 
 
+def yaml_error(m: Member) -> str:
+    found = re.search(r"invalid YAML at line (\d+)", m.config_error)
+    return f"erreur YAML ligne {found[1]}" if found else m.config_error or "lisible"
+
+
 def describe(c: Cluster, finding: Finding) -> str:
     found = c.where(lambda m: m.name in finding.evidence)
     first, hosts, each = found[0], names(found), partial(of_each, c)
@@ -72,7 +110,7 @@ def describe(c: Cluster, finding: Finding) -> str:
         "container_missing": f"pas de container patroni sur {hosts}",
         "not_inspected": f"Patroni n'a pas pu être interrogé sur {hosts}",
         "config_unreadable": "patroni.yml ne se lit pas : "
-        + each(lambda m: m.config_error or "lisible")
+        + each(yaml_error)
         + ("" if c.is_blank else ". Le corriger à la main, puis reprise run correct"),
         "rest_unreadable": f"l'API REST ne se lit pas sur {first.name}"
         f"{', où PostgreSQL tourne' if first.postgres else ''} ({first.rest_error})",
@@ -92,6 +130,7 @@ def describe(c: Cluster, finding: Finding) -> str:
         "de patroni.yml nomme pg_wal dans le répertoire que pg_basebackup remplit : aucun "
         f"Replica ne peut se cloner. Manquent : {missing}",
         "degraded": f"le Leader {leaders} sert, il manque {missing}",
+        "data_unreadable": f"le répertoire des données ne se lit pas sur {hosts}",
         "database_unknown_to_dcs": f"RAFT ne dit pas connaître la base de {databases}, un membre "
         "vide pourrait en initialiser une neuve. À la main : ôter bootstrap: de patroni.yml "
         "sur les autres membres, redémarrer Patroni partout, et remettre la section "
@@ -156,6 +195,12 @@ def in_site_terms(c: Cluster, finding: Finding) -> Verdict:
     return Verdict(cause, remedies, describe(c, finding))
 
 
+def describe_faults(faults: list[Finding]) -> str:
+    return " ; ".join(
+        f"{FAULT_TEXTS.get(f.rule, f.cause)} ({f.cause} : {' '.join(f.evidence)})" for f in faults
+    )
+
+
 def pause_note(cluster: Cluster) -> str:
     return ", en maintenance (pause)" if cluster.is_paused else ""
 
@@ -170,7 +215,14 @@ def insufficient(finding: Verdict) -> str:
 
 
 def render(c: Cluster, script_version: str) -> str:
-    finding, each = in_site_terms(c, state_of(c)), partial(of_each, c)
+    """The state alone decides the remedy: no correction of the site is meant for a fault."""
+    state, each = state_of(c), partial(of_each, c)
+    # A pause is part of the state's own text.
+    faults = [fault for fault in FAULTS.findings(c) if fault.rule != "paused"]
+    finding = in_site_terms(c, state)
+    if faults and state.rule == "healthy":
+        text = f"tous les membres servent{pause_note(c)}, mais {describe_faults(faults)}"
+        finding = Verdict(faults[0].cause, NOTHING, text)
     wrong, closed = names(c.misconfigured_raft()), closed_ports(c, c.members)
     raft = f"à revoir sur {wrong}" if wrong else f"correcte, {len(c.members)} nœuds"
     lines = {
@@ -178,6 +230,8 @@ def render(c: Cluster, script_version: str) -> str:
         "constat": finding.text,
         "remèdes": finding.remedies,
         "ne suffirait pas": insufficient(finding),
+        "défauts": describe_faults(faults) or "aucun constaté",
+        "tous servent": in_french(state.rule == "healthy"),
         "cluster": f"{each(lambda m: m.scope)} dans {each(lambda m: m.namespace)} "
         f"({c.initialize}){pause_note(c)}",
         "membres": f"{each(status)}, "

@@ -7,6 +7,9 @@ discover() {
   patroni_unit=$unit patroni_container=$container patroni_config=$config patroni_user=
   test -n "$unit$container" || patroni_unit=$(native_units)
   test -n "$patroni_unit$container" || patroni_container=$(patroni_containers)
+  if [ -z "$patroni_unit$patroni_container" ] && is_native patroni.service; then
+    patroni_unit=patroni.service
+  fi
   # shellcheck disable=SC2086 # a list of names
   set -- ${patroni_container:-$patroni_unit}
   if [ $# -ne 1 ]; then
@@ -29,30 +32,49 @@ TEXT
 )
 
 is_native() {
-  case $1:$(unit_property ExecStart "$1") in
-    *docker* | *podman* | *exporter* | *raft_controller* | *:) return 1 ;;
+  case $1:$(unit_property Type "$1"):$(unit_property ExecStart "$1") in
+    *docker* | *podman* | *exporter* | *raft_controller* | *:oneshot:* | *:) return 1 ;;
   esac
 }
 
-# Debian's package has an idle patroni.service beside the instances of patroni@.service.
+# Debian's package has an idle patroni.service, whose configuration does not exist.
+is_configured() (
+  named=$(filter "$(unit_property ExecStart "$1")" sed -En 's,.*argv\[\]=[^;]* (/[^ ;]*\.ya?ml) ;.*,\1,p')
+  test -e "${named:-/}" || test "$(unit_property MainPID "$1")" != 0
+)
+
+listed_units() {
+  filter "$(systemctl list-units --all --plain --no-legend "$1" 2>/dev/null)" cut -d' ' -f1
+}
+
+# A unit that is stopped and disabled is not listed. Debian names an instance after its file.
+usual_units() {
+  listed_units 'patroni@*.service'
+  echo patroni.service
+  for file in /etc/patroni/[0-9]*-*.yml; do
+    test ! -e "$file" || echo "patroni@$(basename "$file" .yml).service"
+  done
+}
+
 native_units() (
-  for pattern in 'patroni@*.service' '*patroni*.service'; do
-    listed=$(systemctl list-units --all --plain --no-legend "$pattern" 2>/dev/null) || exit 0
+  for candidates in "$(usual_units)" "$(listed_units '*patroni*.service')"; do
     native=
-    for candidate in $(filter "$listed" cut -d' ' -f1); do
-      if is_native "$candidate"; then native="${native:+$native }$candidate"; fi
+    for candidate in $(filter "$candidates" sort -u); do
+      if is_native "$candidate" && is_configured "$candidate"; then
+        native="${native:+$native }$candidate"
+      fi
     done
     test -z "$native" || exec echo "$native"
   done
-  # A unit that is stopped and disabled is not listed.
-  if is_native patroni.service; then echo patroni.service; fi
 )
 
-patroni_containers() {
-  listed=$(timeout 20 docker ps --all --no-trunc --format '{{.Names}} {{.Image}} {{.Command}}' 2>/dev/null) ||
-    return 0
-  filter "$listed" sed -En '/^[^ ]*(etcd|haproxy|exporter|pgbouncer)/d; /patroni/s/ .*//p'
-}
+# The usual name wins over copies that were renamed and kept.
+patroni_containers() (
+  listed=$(timeout 20 docker ps --all --no-trunc --format \
+    '{{if not (.Label "reprise")}}{{.Names}} {{.Image}} {{.Command}}{{end}}' 2>/dev/null) || exit 0
+  listed=$(filter "$listed" sed -En '/^[^ ]*(etcd|haproxy|exporter|pgbouncer)/d; /patroni/s/ .*//p')
+  filter "$listed" grep -x patroni || echo "$listed"
+)
 
 discover_unit() {
   command_line=$(filter "$(unit_property ExecStart)" sed -n 's/.*argv\[\]=\([^;]*\) ;.*/\1/p')
@@ -77,8 +99,8 @@ discover_container() {
 # find_files COMMAND_LINE: the interpreter and the configuration, as Patroni sees them.
 find_files() {
   # shellcheck disable=SC2016 # expanded by the inner shell
-  located=$(in_member sh -fc '
-    program=$(command -v patroni) file= previous=
+  located=$(inspect_member sh -fc '
+    program=$(command -v patroni) file= previous= wrapped=
     for word in $1; do
       case $previous:$word in
         patroni:/* | */patroni:/* | *.yml | *.yaml) test ! -e "$word" || file=$word ;;
@@ -86,8 +108,10 @@ find_files() {
       esac
       previous=$word
     done
+    # Without an argument, Patroni is configured by variables alone.
+    case $previous in patroni | */patroni) ;; *) wrapped=yes ;; esac
     for word in /etc/patroni/patroni.yml /etc/patroni/config.yml /etc/patroni.yml; do
-      test -n "$file" || test ! -e "$word" || file=$word
+      test -n "$file" || test -z "$wrapped" || test ! -e "$word" || file=$word
     done
     python=$(sed -n "1s,^#! *\(/[^ ]*python[^ ]*\).*,\1,p" "${program:-/dev/null}")
     echo "${python:-python3} $file"' sh "$1" </dev/null) ||
@@ -95,15 +119,25 @@ find_files() {
   patroni_python=${located%% *} patroni_config=${config:-${located#* }}
 }
 
+# Patroni's variables, each followed by a unit separator: a value may have several lines.
+member_variables() (
+  if [ "$patroni_manager" = docker ]; then
+    container_property '{{range .Config.Env}}{{.}}{{"\x1f"}}{{end}}'
+  elif ! tr '\0' '\037' 2>/dev/null <"/proc/$(unit_property MainPID)/environ"; then
+    declared=$(systemctl show -p Environment -p EnvironmentFiles -- "$patroni_unit")
+    test "$declared" = Environment= || filter "$declared" python3 -Ic "$unit_environment_py"
+  fi
+)
+
 # in_member COMMAND…: runs it as Patroni's user, with Patroni's variables, in its container if it has one.
 in_member() (
   discover || exit 2
   if [ "$patroni_manager" = systemd ]; then
     cd / || exit 2
+    variables=$(member_variables) || exit 2
     set -f
-    IFS='
-'
-    for assignment in $(tr '\0\n' '\n ' 2>/dev/null <"/proc/$patroni_pid/environ"); do
+    IFS=$(printf '\037')
+    for assignment in $variables; do
       # Root must not search a path that Patroni's user controls.
       case $assignment in
         PATH=*) set -- env "$assignment" "$@" ;;
@@ -115,7 +149,47 @@ in_member() (
   elif [ "$(container_property '{{.State.Status}}')" = running ]; then
     exec docker exec -i --user "$patroni_user" "$patroni_container" "$@"
   else
-    exec docker run -i --rm --pull never --network host --user "$patroni_user" --entrypoint env \
-      --volumes-from "$patroni_container:ro" "$(container_property '{{.Image}}')" "$@"
+    beside_member "$@"
   fi
 )
+
+# beside_member COMMAND…: runs it in a new container, with the member's volumes. They are read-only
+# unless volume_mode is rw.
+beside_member() (
+  set -f
+  IFS=$(printf '\037')
+  # Docker would create a missing source, as a directory.
+  for source in $(container_property \
+    '{{range .Mounts}}{{if eq .Type "bind"}}{{.Source}}{{"\x1f"}}{{end}}{{end}}'); do
+    test -e "$source" || { echo "the container mounts $source, which is missing" >&2; exit 2; }
+  done
+  set -- "$(container_property '{{.Image}}')" "$@"
+  for assignment in $(member_variables); do
+    case $assignment in PATRONI_*) export "${assignment?}" && set -- --env "${assignment%%=*}" "$@" ;; esac
+  done
+  # The namespace of a container that has stopped can't be joined.
+  joined=$(container_property '{{.HostConfig.NetworkMode}}')
+  case $joined in container:*) joined=host ;; esac
+  exec docker run -i --rm --pull never --label reprise=inspection --network "$joined" \
+    --user "$patroni_user" --entrypoint env --volumes-from "$patroni_container:${volume_mode:-ro}" "$@"
+)
+
+# inspect_member COMMAND…: for a command that only reads. A container in a restart loop may end under it.
+inspect_member() (
+  given=$(cat)
+  if ! printed=$(filter "$given" in_member "$@"); then
+    test "$patroni_manager" = docker || exit 2
+    printed=$(filter "$given" beside_member "$@") || exit 2
+  fi
+  printf '%s\n' "$printed"
+)
+
+patroni_runs() {
+  discover || return 2
+  if [ "$patroni_manager" = systemd ]; then
+    service_state=$(unit_property ActiveState) || return 2
+  else
+    service_state=$(container_property '{{.State.Status}}') || return 2
+  fi
+  case $service_state in inactive | failed | exited | created | dead) return 1 ;; esac
+}

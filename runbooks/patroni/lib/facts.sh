@@ -1,7 +1,21 @@
 # Collects this member's facts, as one line of JSON. Needs root.
 
-# Errors count if they are from Patroni's latest start. While it runs they must also be from the last
-# minute, because it repeats what fails.
+text_fact() {
+  printf '"%s": "%s", ' "$1" "$(printf %s "$2" | tr '\000-\037' ' ' | LC_ALL=C sed 's/["\\]/\\&/g')"
+}
+
+# Sets `service`, in Docker's words, and `restarts`.
+read_service() {
+  if [ "$patroni_manager" = docker ]; then
+    service=$(container_property '{{.State.Status}}') restarts=$(container_property '{{.RestartCount}}')
+  else
+    if patroni_runs; then service=running; else service=exited; fi
+    restarts=$(unit_property NRestarts)
+  fi
+}
+
+# Errors count if they are from Patroni's latest start. While it runs, those of the last minute count,
+# because it repeats what fails. In a restart loop that minute includes earlier starts.
 log_start() {
   if [ "$patroni_manager" = systemd ]; then
     started=$(TZ=UTC unit_property ExecMainStartTimestamp)
@@ -9,7 +23,10 @@ log_start() {
     started=$(container_property '{{.State.StartedAt}}')
   fi
   started=$(date -d "${started:-now}" +%s 2>/dev/null || date +%s) recent=$(($(date +%s) - 60))
-  if [ "$1" = running ] && [ "$started" -lt "$recent" ]; then echo "$recent"; else echo "$started"; fi
+  if [ "$service" = running ] && { [ "$started" -lt "$recent" ] || [ "${restarts:-0}" != 0 ]; }; then
+    started=$recent
+  fi
+  echo "$started"
 }
 
 service_log() {
@@ -20,16 +37,44 @@ service_log() {
   fi | tail -n 5000
 }
 
-no_facts() {
-  printf '{"docker": "unknown", "failure": "%s"}\n' "$(printf %s "$1" | tr -c 'A-Za-z0-9:,./@_-' ' ')"
+service_facts() {
+  text_fact manager "$patroni_manager"
+  text_fact container "$service"
+  if [ "$patroni_manager" = docker ]; then
+    text_fact docker up
+    mounts=$(container_property '{{range .Mounts}}{{json .Destination}},{{end}}')
+    printf '"restarts": %s, "mounts": [%s], ' "${restarts:-0}" "${mounts%,}"
+  else
+    text_fact docker unused
+  fi
 }
 
+# examine PYTHON CONFIG SINCE OPTION…: examine.py, through the function PYTHON.
+examine() (
+  python=$1
+  shift
+  "$python" -c "$modules_py" member "$member_py" access "$access_py" storage "$storage_py" \
+    errors "$errors_py" examine "$examine_py" -- "$@" 2>/dev/null
+)
+member_python() { inspect_member "$patroni_python" "$@"; }
+
+# member_facts [OPTION…]: the options are those of examine.py.
 member_facts() {
-  discover 2>/dev/null || { no_facts "$(discover 2>&1)"; return; }
-  if patroni_runs; then service=running; else service=exited; fi
-  since=$(log_start "$service")
-  service_log "$since" | in_member "$patroni_python" -c "$modules_py" member "$member_py" \
-    access "$access_py" storage "$storage_py" errors "$errors_py" examine "$examine_py" \
-    -- "$patroni_config" "$patroni_manager" "$service" "$since" 2>/dev/null ||
-    no_facts "$patroni_python failed, or is not the Python that runs Patroni"
+  printf '{'
+  if discover 2>/dev/null; then
+    read_service
+    service_facts
+    since=$(log_start)
+    if examined=$(service_log "$since" | examine member_python "$patroni_config" "$since" "$@"); then
+      printf '%s\n' "${examined#?}"
+      return
+    fi
+    text_fact failure "$patroni_python failed, or is not the Python that runs Patroni"
+  else
+    daemon=unknown
+    if command -v docker >/dev/null && ! timeout 20 docker info >/dev/null 2>&1; then daemon=down; fi
+    text_fact docker "$daemon"
+    text_fact failure "$(discover 2>&1 || :)"
+  fi
+  echo '"inspected": false}'
 }

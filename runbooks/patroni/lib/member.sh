@@ -18,12 +18,3 @@ start_patroni() {
     docker start -- "$patroni_container"
   fi
 }
-patroni_runs() {
-  discover || return 2
-  if [ "$patroni_manager" = systemd ]; then
-    service_state=$(unit_property ActiveState) || return 2
-  else
-    service_state=$(container_property '{{.State.Status}}') || return 2
-  fi
-  case $service_state in inactive | failed | exited | created | dead) return 1 ;; esac
-}

@@ -57,6 +57,8 @@ class Rules(unittest.TestCase):
         self.expect("paused", {}, "paused")
         self.expect("rest-unreadable", {}, "unknown")
         self.expect("member-cannot-rejoin", {}, "degraded", "membres")
+        self.expect("container-absent", {}, "degraded", "membres")
+        self.expect("data-owned-by-root", {}, "data-owned-by-root", "B A")
         self.blank({}, "no-bootstrap-section", "B A")
 
     def test_with_a_leader(self):
@@ -122,6 +124,26 @@ class Rules(unittest.TestCase):
         self.blank({ALL: KEY, 2: USABLE, 3: USABLE}, "raft-journal-kept", "B A")
         self.blank({ALL: {"closed": PORTS}}, "port-closed")
         self.blank({ALL: USABLE, 1: {"raft_partners": PORTS[1:2]}}, "raft-section", "A")
+
+    def test_a_fault_is_reported_and_changes_no_remedy(self):
+        self.expect("disk-full", {}, "disk-full")
+        for cause, facts in {
+            "slot-retains-wal": {"slots": ["slot backup retains 2 GB"]},
+            "archiving-fails": {"unarchived": 3, "archive_failed": True},
+            "disk-full": {"disk_percent": 99},
+            "unknown": {"sql_error": "too many clients"},
+        }.items():
+            self.led({1: facts}, cause)
+            text = "\n".join(diagnose("healthy", {1: facts}))
+            self.assertIn("tous servent : oui", text)
+            self.assertNotIn("sain", text)
+            self.led({1: facts, 3: STOPPED}, "degraded", "membres")
+            self.assertIn(f"({cause} : ", "".join(diagnose("healthy", {1: facts, 3: STOPPED})))
+            self.blank({ALL: facts}, "no-bootstrap-section", "B A")
+
+    def test_every_fault_has_a_french_text(self):
+        rules = {rule.__name__ for rule, _, _ in verdict.FAULTS.rules}
+        self.assertEqual(rules - {"paused"}, verdict.FAULT_TEXTS.keys())
 
     def test_a_log_line_cannot_pose_as_a_remedy(self):
         self.expect("paused", {ALL: {"complaint": "x\nremèdes : A"}}, "paused")
