@@ -57,7 +57,10 @@ let package = Package(
         .product(name: "Hummingbird", package: "hummingbird"),
         .product(name: "Logging", package: "swift-log"),
       ],
-      resources: [.embedInCode("Pages/page.css"), .embedInCode("Pages/page.js")]),
+      resources: [
+        .embedInCode("Pages/page.css"), .embedInCode("Pages/page.js"),
+        .embedInCode("API/openapi.yaml"),
+      ]),
     .executableTarget(
       name: "reprise",
       dependencies: libraries + [

@@ -31,7 +31,7 @@ enum Projection {
       try db.run(
         "UPDATE summary SET title = ?, hosts = ? WHERE run = ?",
         adoption.plan.title, adoption.binding.hosts.count, run)
-    case .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
+    case .stopRequested, .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused, .hostGreeted,
       .hostLost,
       .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepStarted, .stepFailed,

@@ -27,6 +27,7 @@ enum RequestRows {
     case .approve(let asked, let said): (word, step, comment) = ("approve", text(asked), said)
     case .deny(let asked, let said): (word, step, comment) = ("deny", text(asked), said)
     case .cancel: (word, step, comment) = ("cancel", nil, nil)
+    case .stop: (word, step, comment) = ("stop", nil, nil)
     }
     let id = try db.first(
       "INSERT INTO request (run, kind, step, by, comment) VALUES (?, ?, ?, ?, ?) RETURNING id",
@@ -60,6 +61,7 @@ enum RequestRows {
       case ("approve", let step?): kind = .approve(instance(step), comment: comment)
       case ("deny", let step?): kind = .deny(instance(step), comment: comment)
       case ("cancel", nil): kind = .cancel
+      case ("stop", nil): kind = .stop
       default: throw Damage(detail: "request \(id)")
       }
       return OperatorRequest(id: id, kind: kind, by: try row.text(3))

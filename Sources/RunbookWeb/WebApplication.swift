@@ -2,41 +2,49 @@ import Hummingbird
 import Runbook
 import RunbookApp
 
-/// The pages and the API of `reprise serve`. It reads runs and leaves requests for their owners,
-/// so stopping it never harms a run.
+/// The pages and the API of `reprise serve`. It reads runs, leaves requests for their owners and starts
+/// processes that outlive it, so stopping it never harms a run.
 package struct WebApplication: Sendable {
   /// A reverse proxy that authenticates users and names them in a request header.
   package typealias TrustedProxy = (address: String, header: String)
 
-  private let responder: RouterResponder<WebContext>
+  private let responder: SubPathResponder
 
-  /// - Parameter publicHost: the DNS name by which browsers reach the server, if there is one.
   @MainActor package init(
-    store: any RunStore, location: StateLocation, launcher: RunLauncher, publicHost: String?,
+    store: any RunStore, location: StateLocation, launcher: RunLauncher, publicURL: PublicURL?,
     proxy: TrustedProxy?
   ) {
-    let authenticator = Authenticator(location: location, proxy: proxy)
+    let authenticator = Authenticator(
+      invitations: InvitationStore(store, state: location.state), proxy: proxy,
+      publicURL: publicURL)
     let runs = RunCache(store: store, commands: location.commands)
+    let control = RunControl(store: store, launcher: launcher)
     let router = Router(context: WebContext.self, options: .autoGenerateHeadEndpoints)
     router.add(middleware: ResponsePolicy(commands: location.commands))
-    router.add(middleware: RequestValidator(publicHost: publicHost))
+    router.add(middleware: RequestValidator(publicURL: publicURL))
     PublicRoutes(authenticator: authenticator).register(on: router)
 
     // Middleware applies to every route that is registered after it, and to unknown paths.
     router.add(middleware: authenticator)
-    router.add(middleware: WriteGuard())
+    router.add(middleware: WriteGuard(publicURL: publicURL))
     let guests = router.group(context: Visit.self)
     RunListRoutes(runs: runs).register(on: guests)
     StartRoutes(launcher: launcher).register(on: guests)
     APIRoutes(runs: runs).register(on: guests.group("api"))
     MetricsRoutes(runs: runs).register(on: guests)
-    DecisionRoutes(store: store, launcher: launcher).register(on: guests.group("run/:run"))
 
-    let run = guests.group("run/:run").add(middleware: RunRedirect(store: store))
+    let run = guests.group("run/:run").add(middleware: RunAccess(runs: runs, redirects: true))
     RunRoutes(runs: runs, location: location).register(on: run)
     OutputRoutes(runs: runs).register(on: run)
     EventRoutes(runs: runs, authenticator: authenticator).register(on: run)
-    responder = router.buildResponder()
+    DecisionRoutes(control: control).register(on: run)
+
+    let api = guests.group("api/v1")
+    let apiRun = api.group("runs/:run").add(middleware: RunAccess(runs: runs, redirects: false))
+    StartAPI(runs: runs, launcher: launcher).register(on: api)
+    RunAPI(runs: runs, location: location).register(on: api, run: apiRun)
+    DecisionAPI(runs: runs, control: control).register(on: apiRun)
+    responder = SubPathResponder(root: publicURL?.path ?? "", next: router.buildResponder())
   }
 
   /// Starts serving. With port 0, the system chooses a free one.

@@ -23,7 +23,8 @@ struct Reprise: ParsableCommand {
     subcommands: [
       NewCommand.self, RunCommand.self, ResumeCommand.self, ListCommand.self, RunsCommand.self,
       HistoryCommand.self, LogsCommand.self, ShowCommand.self, CheckCommand.self,
-      CancelCommand.self, CloseCommand.self, ApproveCommand.self, RollbackCommand.self,
+      StopCommand.self, CancelCommand.self, CloseCommand.self, ApproveCommand.self,
+      RollbackCommand.self,
       ReportCommand.self, ServeCommand.self, InviteCommand.self,
       PlanCommand.self, GraphCommand.self, FormatCommand.self, DoctorCommand.self,
       GcCommand.self, StashCommand.self, StandbyCommand.self, CopyCommand.self,
@@ -141,7 +142,7 @@ enum Main {
   }
 
   @MainActor private static func status(of command: any Command) async -> ExitStatus {
-    Person.identify(in: command.common.location.state)
+    await Person.identify(in: command.common.location)
     do {
       let status = try await command.execute()
       if type(of: command).isOutputOnly, let reason = Output.standard.failure {

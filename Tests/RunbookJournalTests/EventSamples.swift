@@ -17,6 +17,7 @@ enum EventSamples {
     case .ownerLeft: "ownerLeft"
     case .runEnded: "runEnded"
     case .cancelRequested: "cancelRequested"
+    case .stopRequested: "stopRequested"
     case .closeRequested: "closeRequested"
     case .hostGreeted: "hostGreeted"
     case .hostLost: "hostLost"
@@ -70,7 +71,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 54
+  static let caseCount = 55
 
   private static let runs: [Event] =
     [
@@ -87,7 +88,9 @@ enum EventSamples {
       .runStarted(
         RunDescription(
           id: "7f3c", runbook: "hello", title: nil, operator: "root", machine: "install-01",
-          limit: ["db-1", "proxies"], place: "dc2")),
+          limit: ["db-1", "proxies"], place: "dc2", listedName: "examples/hello",
+          startKey: "0a-1b")),
+      .stopRequested(by: "ada"),
       .cancelRequested(by: "root@install-01"), .closeRequested(by: "root@install-01"),
     ] + reasons.map(Event.ownerLeft)
     + [.succeeded, .failed, .cancelled, .rolledBack, .rollbackFailed, .closed].map(Event.runEnded)

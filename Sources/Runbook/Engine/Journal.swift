@@ -14,7 +14,7 @@ package protocol Journal: Sendable {
     of key: AttemptKey, _ stream: OutputStream, limit: Int
   ) async throws(JournalError) -> [UInt8]
 
-  /// The pending requests of other processes (`approve`, `deny`, `cancel`). `append` marks a request as
+  /// The pending requests of other processes (`approve`, `deny`, `stop`, `cancel`). `append` marks a request as
   /// handled in the same transaction as the event that results from it.
   func requests() async throws(JournalError) -> [OperatorRequest]
 
@@ -56,6 +56,8 @@ package struct OperatorRequest: Codable, Hashable, Sendable {
     case approve(Instance, comment: String? = nil)
     case deny(Instance, comment: String? = nil)
     case cancel
+    /// Detach, as after Ctrl-C.
+    case stop
   }
   package var id: Int
   package var kind: Kind

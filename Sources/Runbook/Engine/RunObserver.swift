@@ -53,6 +53,8 @@ package struct DriveOptions: Sendable {
   package var isAttended = false
   /// This process is a standby. If it detaches or lacks something, it leaves the run to other machines.
   package var isStandby = false
+  /// Take the run over only if it still has this many events.
+  package var expectedEvents: Int?
 
   package init() {}
 }

@@ -79,6 +79,12 @@ package protocol RunStore: Sendable {
   /// Updates a receiver's position. Returns false if another process was faster.
   func move(_ receiver: ReceiverPosition, to next: ReceiverPosition) async throws(JournalError)
     -> Bool
+
+  /// A text that all machines of a PostgreSQL state share; nil if it was never set.
+  func setting(_ name: String) async throws(JournalError) -> String?
+
+  /// Changes a setting, unless another process has changed it since it was read as `old`.
+  func replaceSetting(_ name: String, old: String?, new: String) async throws(JournalError) -> Bool
 }
 
 extension RunStore {

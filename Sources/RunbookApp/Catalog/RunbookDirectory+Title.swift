@@ -4,7 +4,7 @@ import RunbookSystem
 extension RunbookDirectory {
   /// Reads a runbook's title without compiling it, so that a list appears at once.
   package func title(of name: String) -> String {
-    let file = Path.join(path, name + ".runbook")
+    guard let (_, file) = try? Self.find(name, in: path) else { return "" }
     let lines = (try? TextFile.read(file).bytes)?.split(separator: 0x0A) ?? []
     guard let header = lines.first(where: { $0.starts(with: "runbook ".utf8) }) else { return "" }
     let parts = String(decoding: header, as: UTF8.self).split(separator: "\"")

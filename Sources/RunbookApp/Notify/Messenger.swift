@@ -137,7 +137,7 @@ import RunbookSystem
     var claimed = receiver
     claimed.until = clock.now() + Self.lease
     guard try await store.move(receiver, to: claimed) else { return }
-    let page = try? Invitations(state: state).address
+    let page = try? await InvitationStore(store, state: state).read().address
     let link = page.map { $0 + Markup.address("run", receiver.run) }
     let message = notice.json(of: notices.state, link: link)
     switch await blocking({ Self.post(message, to: address) }) {

@@ -1,103 +1,141 @@
-import Glibc
 import Runbook
 import RunbookSystem
 
-/// The people who may view runs in a browser, and whether they may answer too. Each has a secret, which is
-/// part of their invitation address.
-///
-/// The list is a file beside the runs that only their user can read. Anyone who can read it could write to
-/// the journal anyway.
-package struct Invitations {
+/// The people and programs that may use `reprise serve`, with their rights. Each has a secret, which is
+/// part of their invitation address. `InvitationStore` keeps the list.
+package struct Invitations: Equatable, Sendable {
   package struct Guest: Hashable, Sendable {
     package var name: String
-    package var mayWrite: Bool
+    package var mayWrite: Bool = true
+    /// The only runbooks that the guest may see, by their names in `reprise list`. Empty means all.
+    package var runbooks: [String] = []
+    package var expires: Timestamp?
     package var secret: String
 
     /// The CSRF token that every form must send. No other site can know it.
-    package var token: String {
-      var bytes: [UInt8]? = Array("form \(secret)".utf8)
-      let hash = SHA256.hash { () throws(Never) -> [UInt8]? in
-        defer { bytes = nil }
-        return bytes
-      }
-      return hash.prefix(16).hexadecimal
+    package var token: String { SHA256.hash(Array("form \(secret)".utf8)).prefix(16).hexadecimal }
+
+    package var hasExpired: Bool { expires.map { $0 <= SystemClock().now() } ?? false }
+
+    package func maySee(runbook name: String) -> Bool {
+      runbooks.isEmpty || runbooks.contains(name)
     }
   }
 
-  private let path: String
   /// The server's base URL, as last recorded by `serve`.
   package private(set) var address: String?
   package private(set) var guests: [Guest] = []
+  /// The machines whose own list was merged into this shared one.
+  private var merged: Set<String> = []
+  /// Names whose link was revoked. A machine that is merged later must not bring it back.
+  private var revoked: Set<String> = []
 
-  /// - Parameter state: the state directory. For a database address, the local default directory is used.
-  package init(state: String) throws(CommandError) {
-    path = Path.join(state.contains("://") ? DefaultPlaces.state : state, "people")
-    guard TextFile.exists(path) else { return }
-    for line in String(decoding: try TextFile.read(path).bytes, as: UTF8.self).split(
-      separator: "\n")
-    {
+  /// 160 bits.
+  package static let secretLength = 32
+
+  /// Parses tab-separated lines. Released versions skip a guest with more than three fields, so they
+  /// never admit a limited one with full rights.
+  init(text: String) {
+    for line in text.split(separator: "\n") {
       let fields = line.split(separator: "\t", omittingEmptySubsequences: false).map(String.init)
-      if fields.count == 2, fields[0] == "address" { address = fields[1] }
-      guard fields.count == 3, fields[0].utf8.count == Self.secretLength else { continue }
-      guests.append(Guest(name: fields[2], mayWrite: fields[1] == "write", secret: fields[0]))
+      switch (fields[0], fields.count) {
+      case ("address", 2): address = fields[1]
+      case ("merged", 2): merged.insert(fields[1])
+      case ("revoked", 2): revoked.insert(fields[1])
+      case (let secret, 3...) where secret.utf8.count == Self.secretLength:
+        var guest = Guest(name: fields[2], mayWrite: fields[1] == "write", secret: secret)
+        if fields.count > 3, fields[3] != "never" {
+          guest.expires = Timestamp(milliseconds: Int(fields[3]) ?? 0)
+        }
+        guest.runbooks = Array(fields.dropFirst(4))
+        guests.append(guest)
+      default: break
+      }
     }
   }
 
-  /// The guest with this secret. Compares in constant time, so that timing reveals nothing about the secrets.
+  var text: String {
+    var lines: [[String]] = address.map { [["address", $0]] } ?? []
+    for guest in guests {
+      let limits = [guest.expires.map { String($0.milliseconds) } ?? "never"] + guest.runbooks
+      lines.append(
+        [guest.secret, guest.mayWrite ? "write" : "read", guest.name]
+          + (limits == ["never"] ? [] : limits))
+    }
+    lines += merged.sorted().map { ["merged", $0] }
+    if !merged.isEmpty { lines += revoked.sorted().map { ["revoked", $0] } }
+    return lines.map { $0.joined(separator: "\t") + "\n" }.joined()
+  }
+
+  /// Adds a machine's own list to this shared one, the first time only.
+  mutating func merge(from machine: String, _ list: () throws(CommandError) -> Invitations)
+    throws(CommandError)
+  {
+    guard merged.insert(machine).inserted else { return }
+    let local = try list()
+    address = address ?? local.address
+    guests += local.guests.filter { !revoked.contains($0.name) && !guests.contains($0) }
+  }
+
+  /// The unexpired guest with this secret. Compares in constant time, so that timing reveals nothing about
+  /// the secrets.
   package func guest(secret: String) -> Guest? {
     let given = Array(secret.utf8)
     guard given.count == Self.secretLength else { return nil }
     return guests.reduce(nil) { found, guest in
       let difference = zip(guest.secret.utf8, given).reduce(UInt8(0)) { $0 | ($1.0 ^ $1.1) }
-      return difference == 0 ? guest : found
+      return difference == 0 && !guest.hasExpired ? guest : found
     }
   }
 
-  /// A guest whom the proxy has authenticated. A read-only invitation of that name still applies.
-  package func known(_ name: String) -> Guest {
-    Guest(
-      name: name, mayWrite: guests.first { $0.name == name }?.mayWrite ?? true,
-      // Used only to derive a CSRF token that no other site can know.
-      secret: name + (guests.first?.secret ?? ""))
+  /// The invitation of this name, expired or not.
+  package func guest(named name: String) -> Guest? { guests.first { $0.name == name } }
+
+  /// A guest whom the proxy has authenticated. The limits of an invitation of that name still apply.
+  package func known(_ name: String) -> Guest? {
+    var guest = self.guest(named: name) ?? Guest(name: name, secret: "")
+    // Used only to derive a CSRF token that no other site can know.
+    guest.secret = name + (guests.first?.secret ?? "")
+    return guest.hasExpired ? nil : guest
   }
 
-  /// Invites a guest. An existing invitation with the same name and rights is reused, with its secret.
-  ///
-  /// - Parameter mayWrite: nil keeps an existing guest's rights, and lets a new guest write.
-  package mutating func invite(_ name: String, mayWrite: Bool? = nil) -> Guest {
-    let mayWrite = mayWrite ?? known(name).mayWrite
-    if let known = guests.first(where: { $0.name == name }), known.mayWrite == mayWrite {
-      return known
+  /// Invites a guest, who may do everything until `change` says otherwise. An existing invitation keeps its
+  /// secret, unless it has expired or its rights change.
+  package mutating func invite(_ name: String, change: (inout Guest) -> Void = { _ in }) -> Guest {
+    let old = guest(named: name)
+    var guest = old ?? Guest(name: name, secret: "")
+    change(&guest)
+    if guest == old { return guest }
+    if let old, !old.hasExpired, old.mayWrite == guest.mayWrite, old.runbooks == guest.runbooks {
+      for index in guests.indices where guests[index].name == name {
+        guests[index].expires = guest.expires
+      }
+      return guest
     }
-    remove(name)
+    if old != nil { remove(name) }
     var random = SystemRandomNumberGenerator()
     let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
-    let secret = String(
+    guest.secret = String(
       (0..<Self.secretLength).map { _ in alphabet.randomElement(using: &random)! })
-    let guest = Guest(name: name, mayWrite: mayWrite, secret: secret)
     guests.append(guest)
     return guest
   }
 
-  package mutating func remove(_ name: String) { guests.removeAll { $0.name == name } }
+  package mutating func remove(_ name: String) {
+    guests.removeAll { $0.name == name }
+    revoked.insert(name)
+  }
 
   package mutating func listens(on address: String) { self.address = address }
 
+  /// Whether other machines can use the recorded address.
+  package var isPublic: Bool {
+    address.map { !["http://127.", "http://[::1]", "http://localhost"].contains(where: $0.hasPrefix) }
+      ?? false
+  }
+
   /// The address that lets a guest in.
-  package func address(of guest: Guest) -> String {
-    "\(address ?? "http://127.0.0.1:7171")/enter/\(guest.secret)"
+  package func address(of guest: Guest, on server: String? = nil) -> String {
+    "\(server ?? address ?? "http://127.0.0.1:7171")/enter/\(guest.secret)"
   }
-
-  package func save() throws(CommandError) {
-    // If the state is in a database, this directory may not exist yet.
-    mkdir(Path.directory(of: path), 0o700)
-    // Create the file with mode 0600 before any secret is written to it.
-    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    if descriptor >= 0 { close(descriptor) }
-    let lines = guests.map { "\($0.secret)\t\($0.mayWrite ? "write" : "read")\t\($0.name)\n" }
-    try TextFile.write((address.map { "address\t\($0)\n" } ?? "") + lines.joined(), to: path)
-  }
-
-  /// 160 bits.
-  private static let secretLength = 32
 }

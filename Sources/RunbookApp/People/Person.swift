@@ -25,11 +25,13 @@ package struct Person: CustomStringConvertible, Sendable {
     "identify yourself: set \(variable) to the link that `reprise invite` printed for you"
 
   /// Sets `current` to the invited guest, if `REPRISE_TOKEN` has the secret of one who may answer.
-  package static func identify(in state: @autoclosure () -> String) {
+  @MainActor package static func identify(in location: StateLocation) async {
     guard !isStandby, let given = Terminal.environment(variable),
-      let secret = given.split(separator: "/").last,
-      let guest = try? Invitations(state: state()).guest(secret: String(secret)), guest.mayWrite
+      let secret = given.split(separator: "/").last
     else { return }
+    let store = location.isDatabase ? try? await location.openStore() : nil
+    let invitations = try? await InvitationStore(store, state: location.state).read()
+    guard let guest = invitations?.guest(secret: String(secret)), guest.mayWrite else { return }
     invited.withLock { $0 = Person(name: guest.name, machine: user.machine, isKnown: true) }
   }
 

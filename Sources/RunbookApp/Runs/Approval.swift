@@ -28,12 +28,14 @@ package struct Approval: Sendable {
     self.person = person
   }
 
-  /// - Parameter timeout: milliseconds to wait for the process that drives the run.
+  /// - Parameters:
+  ///   - timeout: milliseconds to wait for the process that drives the run.
+  ///   - epoch: if given, the answer is too late once another process has taken the run over.
   @MainActor package func submit(
-    to run: RunSummary, in store: any RunStore, timeout: Int
+    to run: RunSummary, in store: any RunStore, timeout: Int, epoch: Int? = nil
   ) async throws(JournalError) -> Outcome {
     if run.owner != nil {
-      let request = OwnerRequest(store: store, run: run.id, patience: timeout)
+      let request = OwnerRequest(store: store, run: run.id, patience: timeout, epoch: epoch)
       let kind: OperatorRequest.Kind =
         isGranted ? .approve(question, comment: comment) : .deny(question, comment: comment)
       switch try await request.make(kind, by: person) {
@@ -44,7 +46,8 @@ package struct Approval: Sendable {
       }
     }
     let isRecorded = try await RunSession.answer(
-      question, of: run.id, isApproved: isGranted, comment: comment, by: person, in: store)
+      question, of: run.id, isApproved: isGranted, comment: comment, by: person, in: store,
+      epoch: epoch)
     return isRecorded ? .recorded : .tooLate
   }
 }

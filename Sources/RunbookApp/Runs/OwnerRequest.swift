@@ -8,8 +8,11 @@ package struct OwnerRequest {
   package let run: String
   /// Milliseconds to wait for the answer, and again for its effect.
   package var patience = 60_000
+  /// Make the request only of the owner with this epoch, not of its successors.
+  package var epoch: Int?
 
-  package init(store: any RunStore, run: String, patience: Int = 60_000) {
+  package init(store: any RunStore, run: String, patience: Int = 60_000, epoch: Int? = nil) {
+    self.epoch = epoch
     self.store = store
     self.run = run
     self.patience = patience
@@ -45,8 +48,9 @@ package struct OwnerRequest {
   /// Whether the request still applies to the run.
   private func isOpen(_ kind: OperatorRequest.Kind) async throws(JournalError) -> Bool {
     let state = try await store.state(of: run)
-    if state.outcome != nil { return false }
+    if state.outcome != nil || state.owner.epoch != epoch ?? state.owner.epoch { return false }
     switch kind {
+    case .stop: return state.owner.stopReason == nil
     case .cancel: return state.cancelledBy == nil
     case .approve(let asked, _), .deny(let asked, _):
       return !state.questions(of: asked).isEmpty

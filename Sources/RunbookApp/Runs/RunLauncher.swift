@@ -2,155 +2,174 @@ import Glibc
 import Runbook
 import RunbookSystem
 
-/// Previews, starts and resumes runs on behalf of guests. Each run gets a process of its own, so
+/// Previews, starts and takes over runs on behalf of guests. Each run gets a process of its own, so
 /// that it outlives the server.
 @MainActor package final class RunLauncher {
   /// A runbook of the directory, with its inputs.
   package struct Request: Sendable {
-    fileprivate let arguments: [String]
+    /// The caller's words as arguments, without the server's own options.
+    package let words: [String]
   }
 
-  /// Why no run has started.
+  /// Why nothing has started.
   package struct Refusal: Error {
+    package enum Kind: Sendable {
+      case invalid, keyReused, busy, failed
+    }
+    package let kind: Kind
     package let reason: String
-  }
 
-  private enum Launch {
-    /// `eventCounts` has the runs as they were before the process started.
-    case starting(DetachedProgram, eventCounts: [String: Int])
-    case started(run: String)
+    package init(kind: Kind = .failed, reason: String) {
+      self.kind = kind
+      self.reason = reason
+    }
   }
 
   package let runbooks: RunbookDirectory
   private let store: any RunStore
   private let location: StateLocation
   private let hostFlags: [String]
-  private var launches: [[String]: Launch] = [:]
+  private let inventory: String?
+  /// Processes that have not taken up their run yet, by their arguments. A second click joins the first.
+  private var starting: [[String]: DetachedProgram] = [:]
+  private var previews: Int = 0
 
-  /// - Parameter hostFlags: the command-line options for connecting to hosts.
+  private static let mostPreviews: Int = 4
+
+  /// - Parameters:
+  ///   - hostFlags: the command-line options for connecting to hosts.
+  ///   - inventory: replaces the inventory that a runbook declares.
   package init(
-    store: any RunStore, location: StateLocation, runbooks: RunbookDirectory, hostFlags: [String]
+    store: any RunStore, location: StateLocation, runbooks: RunbookDirectory, hostFlags: [String],
+    inventory: String? = nil
   ) {
     self.store = store
     self.location = location
     self.runbooks = runbooks
     self.hostFlags = hostFlags
+    self.inventory = inventory
   }
 
-  /// Compiles a runbook. Accepts only the names in the directory, never a path.
-  package func plan(named name: String) throws(CommandError) -> Plan {
-    guard runbooks.names.contains(name) else {
-      throw .noSuchRunbook(name, directory: runbooks.path, known: runbooks.names)
+  package func names(for guest: Invitations.Guest) -> [String] {
+    runbooks.startableNames.filter(guest.maySee)
+  }
+
+  /// Compiles a runbook. Accepts only the guest's `names`, never a path.
+  package func plan(named name: String, for guest: Invitations.Guest) throws(CommandError) -> Plan {
+    let names = names(for: guest)
+    guard names.contains(name) else {
+      throw .noSuchRunbook(name, directory: runbooks.path, known: names)
     }
-    return try runbooks.load(Path.join(runbooks.path, name + ".runbook")).plan
+    let (directory, file) = try RunbookDirectory.find(name, in: runbooks.path)
+    return try directory.load(file).plan
   }
 
   package func request(
-    for name: String, inputs: [String: String], limit: String?
+    for name: String, inputs: [String: String], limit: String?, by guest: Invitations.Guest
   ) throws -> Request {
-    var arguments = [name, "--runbooks", runbooks.path] + hostFlags
-    for input in try plan(named: name).inputs {
-      guard let value = inputs[input.name], value != input.defaultValue?.inputText else { continue }
-      arguments += ["--input", "\(input.name)=\(value)"]
-    }
-    if let limit, !limit.isEmpty { arguments += ["--limit", limit] }
-    // An argument would silently end at the NUL.
-    if arguments.contains(where: { $0.utf8.contains(0) }) {
-      throw Refusal(reason: "A value must not contain a NUL character.")
-    }
-    return Request(arguments: arguments)
-  }
-
-  /// What `reprise plan` prints, with its colours and errors.
-  package func forecast(_ request: Request) async -> String {
-    let command =
-      ["LC_ALL=C.UTF-8", Self.executable, "plan", "--color", "always"] + request.arguments
-      + location.stateFlags
-    return await blocking { () -> String in
-      do throws(Program.Failure) {
-        let done = try Program.run("env", command, seconds: 120)
-        return String(decoding: done.output, as: UTF8.self) + done.errors
-      } catch {
-        if case .reason(let reason) = error { return reason }
-        return "`reprise plan` did not finish within two minutes."
+    let declared = try plan(named: name, for: guest).inputs
+    var words = [name]
+    for (input, value) in inputs.sorted(by: { $0.key < $1.key }) {
+      guard let declaration = declared.first(where: { $0.name == input }) else {
+        throw Refusal(kind: .invalid, reason: "\(name) has no input `\(input)`.")
       }
+      if value != declaration.defaultValue?.inputText { words.append("--input=\(input)=\(value)") }
     }
+    if let limit, !limit.isEmpty { words.append("--limit=" + limit) }
+    // An argument would silently end at the NUL.
+    if words.contains(where: { $0.utf8.contains(0) }) {
+      throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
+    }
+    return Request(words: words)
   }
 
-  /// Starts a run and returns its id. The same request with the same key starts only one run.
+  /// Runs `reprise plan`, with colours or as JSON.
+  package func forecast(_ request: Request, asJSON: Bool) async throws -> Program {
+    guard previews < Self.mostPreviews else {
+      throw Refusal(kind: .busy, reason: "\(Self.mostPreviews) previews are already running.")
+    }
+    previews += 1
+    defer { previews -= 1 }
+    let command =
+      ["LC_ALL=C.UTF-8", Self.executable, "plan", asJSON ? "--json" : "--color=always"]
+      + arguments(request) + location.stateFlags
+    return try await blocking { () -> Result<Program, Refusal> in
+      do throws(Program.Failure) {
+        return .success(try Program.run("env", command, seconds: 120))
+      } catch {
+        if case .reason(let reason) = error { return .failure(Refusal(reason: reason)) }
+        return .failure(Refusal(reason: "`reprise plan` did not finish within two minutes."))
+      }
+    }.get()
+  }
+
+  /// Starts a run, unless this person's key already has.
   package func start(
-    _ request: Request, as person: String, idempotencyKey: String
-  ) async throws -> String {
+    _ request: Request, as person: String, idempotencyKey: [String]
+  ) async throws -> (run: String, isNew: Bool) {
+    let key = StartKey(key: [person] + idempotencyKey, request: request.words)
+    func started() async throws -> String? {
+      guard let run = try await key.run(in: store) else { return nil }
+      if run.isSame { return run.id }
+      throw Refusal(
+        kind: .keyReused, reason: "This key has started run \(run.id), with a different request.")
+    }
+    if let run = try await started() { return (run, false) }
     // With a shared database, leave the run to a standby.
     let mode = location.isDatabase ? "--queue" : "--wait-for-answers"
-    return try await launch(
-      ["run", mode] + request.arguments, key: idempotencyKey, as: person, resuming: nil)
+    let command = ["run", mode, "--start-key", key.description] + arguments(request)
+    return try await launch(command, as: person) { _ in try await started() }
   }
 
-  package func resume(_ run: RunSummary, as person: String) async throws {
-    _ = try await launch(
-      ["resume", "--wait-for-answers", run.id] + hostFlags, key: "\(run.eventCount)", as: person,
-      resuming: run.id)
-  }
-
-  /// Starts a process unless this key already has one, and waits until it has taken up its run.
-  private func launch(
-    _ arguments: [String], key: String, as person: String, resuming resumed: String?
-  ) async throws -> String {
-    let key = [key] + arguments
-    var before = Dictionary(try await candidates(resumed).map { ($0.id, $0.eventCount) }) { $1 }
-    // No `await` until the launch is noted, so that no other request can start it too.
-    let program: DetachedProgram
-    switch launches[key] {
-    case .started(let run)?: return run
-    case .starting(let known, let counts)?: (program, before) = (known, counts)
-    case nil:
-      program = try spawn(arguments, as: person)
-      launches[key] = .starting(program, eventCounts: before)
+  /// Starts a command such as `resume` on a run without an owner. It fails if the run has changed since
+  /// `run` was read.
+  func takeOver(_ run: RunSummary, _ arguments: [String], as person: String) async throws {
+    let command =
+      arguments + [run.id, "--wait-for-answers", "--expected-events=\(run.eventCount)"] + hostFlags
+    _ = try await launch(command, as: person) { program in
+      let next = try await store.facts(of: run.id, after: run.eventCount, limit: 1).first
+      guard case .ownerTook(_, let process, _, _, _)? = next?.fact.event else { return nil }
+      guard process == program.process else { throw RunControl.Refusal.stale }
+      return run.id
     }
+  }
+
+  private func arguments(_ request: Request) -> [String] {
+    request.words + ["--runbooks", runbooks.path] + hostFlags
+      + (inventory.map { ["--inventory", $0] } ?? [])
+  }
+
+  /// Starts a process, or joins the same one of this person, and waits until it has taken up its run.
+  private func launch(
+    _ arguments: [String], as person: String, run: (DetachedProgram) async throws -> String?
+  ) async throws -> (run: String, isNew: Bool) {
+    // A guest whom the proxy has authenticated may have no invitation yet.
+    let guest = try await InvitationStore(store, state: location.state).update { $0.invite(person) }
+    let name = [person] + arguments
+    // No `await` until the process is noted, so that no other request can start it too.
+    let isNew = starting[name] == nil
+    let program = try starting[name] ?? spawn(arguments, token: guest.secret)
+    starting[name] = program
+    defer { if isNew { starting[name] = nil } }
     let clock = SystemClock()
-    let deadline = clock.now() + 20_000
+    let deadline = clock.now() + 45_000
     while clock.now() < deadline {
       let hasExited = program.hasEnded
-      let run = try await candidates(resumed).first { run in
-        if run.owner?.process == program.process, run.owner?.machine == nil { return true }
-        // After an exit, the run is already over or was queued for another machine.
-        guard hasExited else { return false }
-        if resumed != nil { return before[run.id] != run.eventCount }
-        return before[run.id] == nil && run.operator == person
-      }
-      if let run {
-        launches[key] = resumed == nil ? .started(run: run.id) : nil
-        return run.id
-      }
+      if let id = try await run(program) { return (id, isNew) }
       if hasExited {
-        // Allow the same request again once the cause is fixed.
-        launches[key] = nil
         throw Refusal(
-          reason: program.complaint.isEmpty ? "The run did not start." : program.complaint)
+          reason: program.complaint.isEmpty ? "Nothing was started." : program.complaint)
       }
       await clock.sleep(until: clock.now() + 100)
     }
     throw Refusal(
-      reason: "The run is still starting. It will appear in the list of runs; don't start it again."
-    )
+      reason: "The process is still starting. Look at the list of runs before you try again.")
   }
 
-  private func candidates(_ resumed: String?) async throws -> [RunSummary] {
-    if let resumed { return [try await store.summary(of: resumed)] }
-    return try await store.runs(limit: 50)
-  }
-
-  private func spawn(_ arguments: [String], as person: String) throws -> DetachedProgram {
-    // A guest whom the proxy has authenticated may have no invitation yet.
-    var invitations = try Invitations(state: location.state)
-    let known = invitations.guests
-    let guest = invitations.invite(person)
-    if invitations.guests != known { try invitations.save() }
+  private func spawn(_ arguments: [String], token: String) throws -> DetachedProgram {
     // Not arguments, which every user of the machine can read.
     let environment = [
-      StateLocation.stateVariable: location.state, Person.variable: guest.secret,
-      "LC_ALL": "C.UTF-8",
+      StateLocation.stateVariable: location.state, Person.variable: token, "LC_ALL": "C.UTF-8",
     ]
     do {
       return try DetachedProgram(Self.executable, arguments, environment: environment)

@@ -27,18 +27,23 @@ package struct RunSession {
   ///   - connection: the command-line options that later owners need to reach the hosts.
   ///   - place: the place that a standby must serve to take this run.
   ///   - isQueued: whether the run is left to a standby.
+  ///   - listedName: the runbook's name in `reprise list`.
+  ///   - key: only one run can start with this key.
   package static func begin(
     _ store: any RunStore, plan: Plan, sources: [String: String], binding: Binding,
     inventory: String? = nil, limit: [String] = [], connection: [String] = [],
-    place: String? = nil, isQueued: Bool = false, options: DriveOptions
+    place: String? = nil, isQueued: Bool = false, listedName: String? = nil, key: StartKey? = nil,
+    options: DriveOptions
   ) async throws(JournalError) -> RunSession {
+    let id = if let key { try await key.newRunID(in: store) } else { try await store.newRunID() }
     let description = RunDescription(
-      id: try await store.newRunID(), runbook: plan.name, title: plan.title,
+      id: id, runbook: plan.name, title: plan.title,
       operator: Person.current.name, machine: Person.current.machine,
       directory: Path.absolute(Path.directory(of: plan.origin.file)),
       inventory: inventory.map(Path.whole), connection: connection, leavesNotes: true,
       startsInDirectory: BuiltInRunbooks.file(plan.origin.file) == nil, limit: limit,
-      place: place)
+      place: place, listedName: listedName == plan.name ? nil : listedName,
+      startKey: key?.description)
     let journal = try await store.createRun(
       RunSource(description: description, plan: plan, sources: sources, binding: binding))
     let opening = RunOpening(
@@ -113,7 +118,7 @@ package struct RunSession {
   /// Records a person's answer in a run that has no owner. Returns false if the question is no longer open.
   package static func answer(
     _ question: Instance, of run: String, isApproved: Bool, comment: String? = nil,
-    by name: String = Person.current.signature, in store: any RunStore
+    by name: String = Person.current.signature, in store: any RunStore, epoch: Int? = nil
   ) async throws(JournalError) -> Bool {
     let taken = try await takeOver(run, in: store, options: DriveOptions(), by: name) {
       (state, opener) throws(NotAskedProblem) in
@@ -121,6 +126,10 @@ package struct RunSession {
         answering: question, isApproved: isApproved, comment: comment, in: state, by: opener)
     }
     guard case .success(let session) = taken else { return false }
+    if let epoch, session.before.owner.epoch != epoch {
+      await session.journal.release()
+      return false
+    }
     do throws(JournalError) {
       try await session.journal.append(session.opening.facts.map { JournalEntry($0) })
     } catch {
@@ -143,6 +152,10 @@ package struct RunSession {
     _ open: (RunState, RunOpening.Opener) throws(Problem) -> RunOpening
   ) async throws(JournalError) -> Result<RunSession, Problem> {
     let (journal, stored) = try await store.takeOver(run: run)
+    if let expected = options.expectedEvents, stored.facts.count != expected {
+      await journal.release()
+      throw .superseded(run: run, epoch: stored.epoch)
+    }
     var state = RunState(plan: stored.source.plan, binding: stored.source.binding)
     for fact in stored.facts { state.apply(fact) }
     if !state.hadEnded, EndedRuns.has(run, state.endMark) {

@@ -8,4 +8,10 @@ extension RunState {
     guard let last = files.last, files.allSatisfy({ access($0, F_OK) == 0 }) else { return nil }
     return .file(last)
   }
+
+  /// What `reprise rollback` would do, with or without `--past-point-of-no-return`.
+  package func rollbackPreview(pastPointOfNoReturn: Bool) -> RollbackPreview {
+    let isOverridden = pastPointOfNoReturn || fileOverride != nil
+    return RollbackPreview(assuming(isOverridden ? [.noReturnOverridden(by: "")] : []))
+  }
 }

@@ -59,7 +59,7 @@ extension Event {
           machine: json("machine"), directory: json("directory"), inventory: json("inventory"),
           connection: json("connection") ?? [], leavesNotes: json("leavesNotes") ?? false,
           startsInDirectory: json("startsInDirectory") ?? false, limit: json("limit") ?? [],
-          place: json("place")))
+          place: json("place"), listedName: json("listedName"), startKey: json("startKey")))
     case "ownerTook":
       let implied = try ImpliedFields.isStandby(operator: json("operator"))
       self = try .ownerTook(
@@ -67,6 +67,7 @@ extension Event {
         only: json("only"), isStandby: json("standby") ?? implied)
     case "ownerLeft": self = try .ownerLeft(StopReason(json))
     case "runEnded": self = try .runEnded(json("outcome"))
+    case "stopRequested": self = try .stopRequested(by: json("by"))
     case "cancelRequested": self = try .cancelRequested(by: json("by"))
     case "closeRequested": self = try .closeRequested(by: json("by"))
     case "hostGreeted":
@@ -170,7 +171,7 @@ extension JSONWriter {
         ("inventory", run.inventory), ("connection", run.connection.unlessEmpty),
         ("leavesNotes", run.leavesNotes ? true : nil),
         ("startsInDirectory", run.startsInDirectory ? true : nil), ("limit", run.limit.unlessEmpty),
-        ("place", run.place))
+        ("place", run.place), ("listedName", run.listedName), ("startKey", run.startKey))
     case .ownerTook(let epoch, let process, let name, let only, let isStandby):
       fields(
         ("event", "ownerTook"), ("epoch", epoch), ("process", process), ("operator", name),
@@ -180,6 +181,7 @@ extension JSONWriter {
       fields(("event", "ownerLeft"))
       fields(of: reason)
     case .runEnded(let outcome): fields(("event", "runEnded"), ("outcome", outcome))
+    case .stopRequested(let by): fields(("event", "stopRequested"), ("by", by))
     case .cancelRequested(let by): fields(("event", "cancelRequested"), ("by", by))
     case .closeRequested(let by): fields(("event", "closeRequested"), ("by", by))
     case .hostGreeted(let host, let bootID, let directoryID, let freeBytes):

@@ -4,53 +4,91 @@ import Runbook
 import RunbookApp
 import RunbookSystem
 
-/// Identifies the caller by the trusted proxy's header, a bearer token or a cookie.
+/// Identifies the caller by a bearer token, the trusted proxy's header or a cookie, and limits their rate.
 struct Authenticator: RouterMiddleware {
-  let location: StateLocation
-  let proxy: WebApplication.TrustedProxy?
+  private let invitations: InvitationStore
+  private let proxy: WebApplication.TrustedProxy?
+  private let publicURL: PublicURL?
+  private let reads: RateLimiter = RateLimiter(WebLimits.reads)
+  private let writes: RateLimiter = RateLimiter(WebLimits.writes)
+  private let strangers: RateLimiter = RateLimiter(WebLimits.strangers)
+
+  init(invitations: InvitationStore, proxy: WebApplication.TrustedProxy?, publicURL: PublicURL?) {
+    self.invitations = invitations
+    self.proxy = proxy
+    self.publicURL = publicURL
+  }
 
   func handle(
     _ request: Request, context: WebContext, next: (Request, WebContext) async throws -> Response
   ) async throws -> Response {
+    guard let caller = try await caller(of: request, from: context.peer) else {
+      return try unauthorized(request, context)
+    }
+    try (request.changesSomething ? writes : reads).admit(caller.guest.name)
     var context = context
-    context.guest = try guest(of: request, from: context.peer)
-    if context.guest == nil { return unauthorized(context) }
+    (context.guest, context.hasToken) = caller
     return try await next(request, context)
   }
 
   /// Reads the invitations each time, so that revoking one takes effect at once.
-  func guest(of request: Request, from peer: String?) throws -> Invitations.Guest? {
-    let invitations = try Invitations(state: location.state)
-    if let proxy, peer == proxy.address {
+  func caller(
+    of request: Request, from peer: String?
+  ) async throws -> (guest: Invitations.Guest, hasToken: Bool)? {
+    let isFromProxy = proxy != nil && peer == proxy?.address
+    // Any other scheme is meant for a proxy, which may also pass on a bearer token of its own.
+    let words = request.headers[.authorization]?.split(separator: " ") ?? []
+    if words.count == 2, words[0].lowercased() == "bearer",
+      !isFromProxy || words[1].utf8.count == Invitations.secretLength
+    {
+      return try await invitations.read().guest(secret: String(words[1])).map { ($0, true) }
+    }
+    if isFromProxy {
       // If the header occurs twice, one of them is not from the proxy.
-      let names = request.headers.filter { $0.name.canonicalName == proxy.header }.map(\.value)
-      return names.count == 1 && !names[0].isEmpty ? invitations.known(names[0]) : nil
+      let names = request.headers.filter { $0.name.canonicalName == proxy?.header }.map(\.value)
+      guard names.count == 1, (1...256).contains(names[0].count), !names[0].contains("\t") else {
+        return nil
+      }
+      return try await invitations.read().known(names[0]).map { ($0, false) }
     }
-    // Any other authorization scheme is meant for a proxy.
-    if let value = request.headers[.authorization], value.hasPrefix("Bearer ") {
-      return invitations.guest(secret: String(value.trimmingPrefix("Bearer ")))
-    }
-    return request.cookies[cookieName(request)].flatMap { invitations.guest(secret: $0.value) }
+    guard let secret = request.cookies[cookieName(request)]?.value else { return nil }
+    return try await invitations.read().guest(secret: secret).map { ($0, false) }
   }
 
   /// Exchanges the secret in an invitation's URL for a cookie.
-  func signIn(_ request: Request, _ context: WebContext) throws -> Response {
+  func signIn(_ request: Request, _ context: WebContext) async throws -> Response {
     let secret = try context.parameters.require("secret")
-    guard let guest = try? Invitations(state: location.state).guest(secret: secret) else {
-      return unauthorized(context)
+    guard let guest = try await invitations.read().guest(secret: secret) else {
+      return try unauthorized(request, context)
     }
+    let isSecure =
+      request.header("X-Forwarded-Proto") == "https"
+      || publicURL.map { $0.isSecure && $0.isAddressed(by: request) } ?? false
+    let root = Markup.root.get()
     // Lax: a link in a chat opens the page, but another site's form brings no cookie.
-    let attributes = "Path=/; HttpOnly; SameSite=Lax; Max-Age=31536000"
-    return .redirect(to: "/").with(
+    let attributes =
+      "Path=\(root.isEmpty ? "/" : root); HttpOnly; SameSite=Lax; Max-Age=31536000"
+      + (isSecure ? "; Secure" : "")
+    return .redirect(to: Markup.address()).with(
       .setCookie, "\(cookieName(request))=\(guest.secret); \(attributes)")
   }
 
   /// Includes the port, because browsers send a cookie to every port of a machine.
   private func cookieName(_ request: Request) -> String {
-    "reprise-" + (request.head.authority?.split(separator: ":").last ?? "").filter(\.isNumber)
+    if let publicURL, let port = publicURL.port, publicURL.isAddressed(by: request) {
+      return "reprise-\(port)"
+    }
+    return "reprise-"
+      + (request.head.authority?.split(separator: ":").last ?? "").filter(\.isNumber)
   }
 
-  private func unauthorized(_ context: WebContext) -> Response {
+  private func unauthorized(_ request: Request, _ context: WebContext) throws -> Response {
+    try strangers.admit(context.peer ?? "")
+    if request.isForAPI {
+      throw HTTPError(
+        .unauthorized, headers: [.wwwAuthenticate: "Bearer"],
+        message: "Send the token of a valid invitation as `Authorization: Bearer TOKEN`.")
+    }
     let frame = PageFrame(
       language: context.language, title: "reprise", now: SystemClock().now(), clock: .local)
     return .html(frame.page(RunsPage.forStrangers(context.language)).text, status: .unauthorized)

@@ -6,7 +6,7 @@ import Runbook
 struct RequestValidator: RouterMiddleware {
   static let languageCookie: String = "reprise-language"
 
-  let publicHost: String?
+  let publicURL: PublicURL?
 
   func handle(
     _ request: Request, context: WebContext, next: (Request, WebContext) async throws -> Response
@@ -27,14 +27,17 @@ struct RequestValidator: RouterMiddleware {
 
   private func checkFraming(of request: Request) throws {
     let headers = request.headers
-    guard [.get, .head, .post].contains(request.method) else { throw HTTPError(.methodNotAllowed) }
+    guard [.get, .head, .post].contains(request.method) else {
+      throw HTTPError(.methodNotAllowed, headers: [.allow: "GET, HEAD, POST"])
+    }
     // A proxy may pick another of two values than we do. The first `Host` is not among the fields.
     guard !headers.contains(where: { $0.name.canonicalName == "host" }),
       headers[values: .authorization].count <= 1, headers[values: .origin].count <= 1
     else { throw HTTPError(.badRequest) }
     if headers.contains(.transferEncoding) { throw HTTPError(.lengthRequired) }
     guard let length = Int(headers[.contentLength] ?? "0"), length <= WebLimits.bodyBytes else {
-      throw HTTPError(.contentTooLarge)
+      throw HTTPError(
+        .contentTooLarge, message: "A request is limited to \(WebLimits.bodyBytes >> 10) KiB.")
     }
   }
 
@@ -43,6 +46,6 @@ struct RequestValidator: RouterMiddleware {
     if host.hasPrefix("[") { return true }
     let name = host.split(separator: ":").first.map { $0.lowercased() } ?? ""
     let isNumeric = name.split(separator: ".").allSatisfy { UInt8($0) != nil }
-    return isNumeric && !name.isEmpty || name == "localhost" || name == publicHost
+    return isNumeric && !name.isEmpty || name == "localhost" || name == publicURL?.host
   }
 }

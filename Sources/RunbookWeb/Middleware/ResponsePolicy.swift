@@ -25,25 +25,14 @@ struct ResponsePolicy: RouterMiddleware {
     _ request: Request, context: WebContext, next: (Request, WebContext) async throws -> Response
   ) async -> Response {
     var response: Response
-    do { response = try await next(request, context) } catch { response = self.response(to: error) }
+    do {
+      response = try await next(request, context)
+    } catch {
+      response = RequestFailure(error, commands: commands).response(asJSON: request.isForAPI)
+    }
     for field in Self.headers where !response.headers.contains(field.name) {
       response.headers.append(field)
     }
     return request.method == .head ? response.createHeadResponse() : response
-  }
-
-  private func response(to error: any Error) -> Response {
-    switch error {
-    case let error as HTTPError:
-      return .text(error.body ?? error.status.reasonPhrase, status: error.status)
-    case let refusal as RunLauncher.Refusal: return .text(refusal.reason, status: .conflict)
-    default:
-      let error = CommandError(error)
-      let text = ErrorText(commands: commands, style: .plain).text(error)
-      switch error {
-      case .journal(.noSuchRun), .noSuchRunbook: return .text(text, status: .notFound)
-      default: return .text(text, status: .internalServerError)
-      }
-    }
   }
 }

@@ -4,15 +4,18 @@ import RunbookApp
 import RunbookStore
 import RunbookSystem
 
-/// Endpoints for programs. They share their encoders with the commands' `--json`.
+/// The read-only endpoints of the first release, in JSON Lines. They share their encoders with the commands' `--json`.
 @MainActor struct APIRoutes {
   let runs: RunCache
 
   func register(on routes: RouterGroup<Visit>) {
-    routes.get("runs") { _, _ in try await jsonLines(runs.recent().map { RunsTable.json($0) }) }
-    routes.get("run/:run") { try await tasks(of: $1.parameter("run")) }
-    routes.get("run/:run/history") { try await history(of: $1.parameter("run")) }
-    routes.get("run/:run/events") { try await events($1) }
+    routes.get("runs") { _, visit in
+      try await jsonLines(runs.recent(for: visit.guest).map { RunsTable.json($0) })
+    }
+    let run = routes.group("run/:run").add(middleware: RunAccess(runs: runs, redirects: false))
+    run.get { try await tasks(of: $1.parameter("run")) }
+    run.get("history") { try await history(of: $1.parameter("run")) }
+    run.get("events") { try await events($1) }
   }
 
   private func tasks(of run: String) async throws -> Response {
@@ -27,7 +30,7 @@ import RunbookSystem
 
   private func events(_ visit: Visit) async throws -> Response {
     let run = try visit.parameter("run")
-    let after = Int(visit.query["after"] ?? "") ?? 0
+    let after = max(0, Int(visit.query["after"] ?? "") ?? 0)
     let lines = try await runs.store.facts(of: run, after: after, limit: 10_000).map {
       String(decoding: EventCoding.line(run: run, sequence: $0.sequence, $0.fact), as: UTF8.self)
     }

@@ -2,51 +2,71 @@ import Hummingbird
 import Runbook
 import RunbookApp
 
-/// The decisions that a guest can make about a run.
+/// The forms with which a guest decides about a run.
 @MainActor struct DecisionRoutes {
-  let store: any RunStore
-  let launcher: RunLauncher
+  let control: RunControl
+
+  private static let fields: [RunDecision.Option: String] = [
+    .ignoreDrift: "ignore_drift", .allHosts: "all_hosts",
+    .pastPointOfNoReturn: "past_point_of_no_return",
+  ]
 
   func register(on routes: RouterGroup<Visit>) {
     routes.post("answer") { try await answer($1) }
-    routes.post("resume") { try await resume($1) }
+    for name in RunDecision.names {
+      routes.post(RouterPath(name)) { try await decide(name, $1) }
+    }
   }
 
   private func answer(_ visit: Visit) async throws -> Response {
-    let run = try await store.summary(of: visit.parameter("run"))
-    let state = try await store.state(of: run.id)
-    guard !run.isOver, let answer = visit.form["answer"], ["yes", "no"].contains(answer),
-      let task = state.questions.first(where: { $0.description == visit.form["task"] })
-    else { return back(to: run.id, note: "answered") }
-    guard state.mayAnswer(task.step, visit.guest.name, isKnown: true) else {
-      return back(to: run.id, note: "others")
-    }
-    let comment = (visit.form["comment"] ?? "").split(whereSeparator: \.isWhitespace)
-      .joined(separator: " ").prefix(Approval.longestComment)
-    var text = comment.isEmpty ? nil : String(comment)
-    if answer == "yes", let asked = state.index.step(task.step)?.askedValue {
-      text = visit.form["value"]
-      guard (try? asked.parse(answer: text ?? "")) != nil else {
-        return back(to: run.id, note: "invalid")
+    let form = visit.form
+    return try await redirect(visit) { run in
+      guard let task = form["task"], let word = form["answer"], ["yes", "no"].contains(word) else {
+        throw RunControl.Refusal.notAsked
       }
-    }
-    let approval = Approval(
-      of: task.instance, isGranted: answer == "yes",
-      comment: text, by: visit.guest.name)
-    switch try await approval.submit(to: run, in: store, timeout: 10_000) {
-    case .delivered, .recorded: return back(to: run.id)
-    case .tooLate: return back(to: run.id, note: "answered")
-    case .pending: return back(to: run.id, note: "late")
+      let answer = RunControl.Answer(
+        task: task, isYes: word == "yes", comment: form["comment"], value: form["value"],
+        resumes: form["resume"] == "yes")
+      return try await control.answer(answer, on: run, seen: form["seen"], by: visit.guest.name)
     }
   }
 
-  private func resume(_ visit: Visit) async throws -> Response {
-    let run = try await store.summary(of: visit.parameter("run"))
-    if run.isResumable { try await launcher.resume(run, as: visit.guest.name) }
-    return back(to: run.id)
+  private func decide(_ name: String, _ visit: Visit) async throws -> Response {
+    let (form, seen) = (visit.form, visit.form["seen"])
+    let options = Set(Self.fields.filter { form[$0.value] == "yes" }.keys)
+    // The first release's form for `resume` had no `seen`, and kept no limit.
+    let isReleasedForm = name == "resume" && seen == nil && options.isEmpty
+    let decision: RunDecision? =
+      isReleasedForm
+      ? .resumeOnAllHosts : RunDecision(name: name, task: form["task"], options: options)
+    guard let decision, seen != nil || isReleasedForm else {
+      throw HTTPError(.badRequest, message: "This form is incomplete. Reload the page.")
+    }
+    return try await redirect(visit) {
+      try await control.decide(decision, on: $0, seen: seen, by: visit.guest.name)
+    }
   }
 
-  private func back(to run: String, note: String = "") -> Response {
-    .redirect(to: Markup.address("run", run, query: [("note", note)]))
+  /// Returns to the run's page, with a note if the decision shows no effect there.
+  private func redirect(
+    _ visit: Visit, after work: (String) async throws -> RunControl.Outcome
+  ) async throws -> Response {
+    let run = try visit.parameter("run")
+    let note: String
+    do {
+      note = try await work(run) == .pending ? "late" : ""
+    } catch let refusal as RunControl.Refusal {
+      switch refusal {
+      case .stale, .notAvailable: note = "stale"
+      case .notAsked: note = "answered"
+      case .notApprover: note = "others"
+      case .invalidValue: note = "invalid"
+      }
+    } catch JournalError.owned {
+      note = "stale"
+    } catch let refusal as RunLauncher.Refusal {
+      return visit.page(refusing: refusal.reason, back: Markup.address("run", run))
+    }
+    return .redirect(to: Markup.address("run", run, query: [("note", note)]))
   }
 }

@@ -23,8 +23,15 @@ struct EventRoutes {
 
   func register(on routes: RouterGroup<Visit>) {
     routes.get("events") { request, visit in
-      let body = ResponseBody { try await stream(request, visit, to: &$0) }
-      return Response(status: .ok, headers: [.contentType: "text/event-stream"], body: body)
+      // The body is written after the request's task-local values are gone.
+      let root = Markup.root.get()
+      let body = ResponseBody { writer in
+        try await Markup.root.withValue(root) { try await stream(request, visit, to: &writer) }
+      }
+      var headers: HTTPFields = [.contentType: "text/event-stream"]
+      // Without this, nginx holds events back until its buffer is full.
+      if let name = HTTPField.Name("X-Accel-Buffering") { headers[name] = "no" }
+      return Response(status: .ok, headers: headers, body: body)
     }
   }
 
@@ -44,8 +51,9 @@ struct EventRoutes {
       let changed = parts.filter { shown[$0.key] != $0.value }
       let now = clock.now()
       if !changed.isEmpty || now >= sentAt + Self.heartbeatMilliseconds {
-        // The invitation may have been revoked since the stream began.
-        guard try authenticator.guest(of: request, from: visit.peer) == visit.guest else { break }
+        // The invitation may have expired or been revoked since the stream began.
+        let caller = try await authenticator.caller(of: request, from: visit.peer)
+        guard caller?.guest == visit.guest else { break }
         let update = PageUpdate(
           now: now.milliseconds, asOf: ClockText.local.time(now),
           parts: changed.mapValues { visit.personalized($0).text })

@@ -6,7 +6,7 @@ struct MetricsRoutes {
   let runs: RunCache
 
   func register(on routes: RouterGroup<Visit>) {
-    routes.get("metrics") { _, _ in Response.text(metrics(of: try await runs.recent())) }
+    routes.get("metrics") { Response.text(metrics(of: try await runs.all(for: $1.guest))) }
   }
 
   private func metrics(of runs: [RunSummary]) -> String {

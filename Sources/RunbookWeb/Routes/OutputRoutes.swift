@@ -21,7 +21,7 @@ import Runbook
     return visit.page(page.body, title: output.place.task.description)
   }
 
-  private func download(_ visit: Visit) async throws -> Response {
+  func download(_ visit: Visit) async throws -> Response {
     let output = try await select(visit.query, in: runs.facts(of: visit.parameter("run")).state)
     let (place, attempt) = (output.place, output.attempt)
     let name = "\(place.run)-\(place.task)-\(attempt.attempt.number).\(place.stream.rawValue)"
@@ -42,7 +42,9 @@ import Runbook
     else { throw HTTPError(.notFound, message: "This task has not started yet.") }
     let usual: OutputStream =
       attempt.error.kept > 0 && (task.hasFailed || attempt.output.kept == 0) ? .error : .output
-    let stream = query["stream"].flatMap(OutputStream.init(rawValue:)) ?? usual
+    guard let stream = query["stream"].map(OutputStream.init(rawValue:)) ?? usual else {
+      throw HTTPError(.badRequest, message: "`stream` must be output or error.")
+    }
     let place = OutputPage.Place(run: state.runID, task: task.id, key: key, stream: stream)
     return PrintedOutput(store: runs.store, place: place, attempt: attempt)
   }

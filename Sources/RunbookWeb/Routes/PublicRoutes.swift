@@ -8,6 +8,10 @@ struct PublicRoutes {
   func register(on router: Router<WebContext>) {
     router.get("page.css") { _, _ in asset(PageAssets.style, type: "text/css") }
     router.get("page.js") { _, _ in asset(PageAssets.script, type: "text/javascript") }
+    router.get("api/v1/openapi.yaml") { _, _ in
+      Response.content(
+        String(decoding: PackageResources.openapi_yaml, as: UTF8.self), type: "application/yaml")
+    }
     router.get("favicon.ico") { _, _ in Response(status: .noContent) }
     router.get("language/:language") { try chooseLanguage($1) }
     router.get("enter/:secret", use: authenticator.signIn)
@@ -21,12 +25,12 @@ struct PublicRoutes {
 
   private func chooseLanguage(_ context: WebContext) throws -> Response {
     let language = ReportWords.Language(rawValue: try context.parameters.require("language")) ?? .en
-    let back = context.query["back"] ?? "/"
+    let back = context.query["back"] ?? Markup.address()
     // Prevent an open redirect. Browsers drop invisible characters, which could leave `//site`.
     let isLocal =
       back.hasPrefix("/") && !back.hasPrefix("//") && !back.contains("\\")
       && back.utf8.allSatisfy { (0x21...0x7E).contains($0) }
-    return .redirect(to: isLocal ? back : "/").with(
+    return .redirect(to: isLocal ? back : Markup.address()).with(
       .setCookie,
       "\(RequestValidator.languageCookie)=\(language); Path=/; SameSite=Lax; Max-Age=31536000")
   }

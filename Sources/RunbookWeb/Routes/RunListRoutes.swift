@@ -12,7 +12,7 @@ import RunbookSystem
 
   private func list(_ visit: Visit) async throws -> Response {
     let filter = RunsPage.Filter(visit.query)
-    let all = try await runs.recent()
+    let all = try await runs.recent(for: visit.guest)
     var matching: [RunSummary] = []
     for run in all where filter.fits(run) {
       if !filter.host.isEmpty {

@@ -9,36 +9,50 @@ import RunbookSystem
 
   func register(on routes: RouterGroup<Visit>) {
     routes.get("start") { try await list($1) }
-    routes.get("start/:runbook") { try await form($1, forecast: nil) }
-    routes.post("start/:runbook") { try await submit($1) }
+    // A proxy may decode the slash in `patroni%2Fdiagnose`.
+    for path: RouterPath in ["start/:runbook", "start/:runbook/:nested"] {
+      routes.get(path) { try await form($1, forecast: nil) }
+      routes.post(path) { try await submit($1) }
+    }
   }
 
   private func list(_ visit: Visit) throws -> Response {
     guard visit.guest.mayWrite else { throw WriteGuard.readOnly }
-    let directory = launcher.runbooks
-    let all = directory.names.map { (name: $0, title: directory.title(of: $0)) }
+    let all = launcher.names(for: visit.guest).map {
+      (name: $0, title: launcher.runbooks.title(of: $0))
+    }
     return visit.page(StartPage.list(all, language: visit.language), title: visit.words.runs)
   }
 
   private func form(_ visit: Visit, forecast: String?) throws -> Response {
     guard visit.guest.mayWrite else { throw WriteGuard.readOnly }
-    let plan = try launcher.plan(named: visit.parameter("runbook"))
+    var plan = try launcher.plan(named: name(visit), for: visit.guest)
+    // The form is sent back to this name.
+    plan.name = name(visit)
     let body = StartPage.form(plan, given: visit.form, found: forecast, language: visit.language)
     return visit.page(visit.personalized(body), title: plan.title ?? plan.name)
   }
 
   private func submit(_ visit: Visit) async throws -> Response {
     var inputs: [String: String] = [:]
-    for (field, value) in visit.form where field.hasPrefix("input-") {
-      inputs[String(field.trimmingPrefix("input-"))] = value
+    for input in try launcher.plan(named: name(visit), for: visit.guest).inputs {
+      inputs[input.name] = visit.form["input-" + input.name]
     }
-    let request = try launcher.request(
-      for: visit.parameter("runbook"), inputs: inputs, limit: visit.form["limit"])
-    guard visit.form["do"] == "run" else {
-      return try form(visit, forecast: await launcher.forecast(request))
+    do {
+      let request = try launcher.request(
+        for: name(visit), inputs: inputs, limit: visit.form["limit"], by: visit.guest)
+      guard visit.form["do"] == "run" else {
+        let done = try await launcher.forecast(request, asJSON: false)
+        return try form(visit, forecast: String(decoding: done.output, as: UTF8.self) + done.errors)
+      }
+      // With other values the same form starts another run.
+      let key = ["form", visit.form["once"] ?? StartPage.once] + request.words
+      let started = try await launcher.start(request, as: visit.guest.name, idempotencyKey: key)
+      return .redirect(to: Markup.address("run", started.run))
+    } catch let refusal as RunLauncher.Refusal where refusal.kind != .busy {
+      return visit.page(refusing: refusal.reason, back: Markup.address("start", name(visit)))
     }
-    let run = try await launcher.start(
-      request, as: visit.guest.name, idempotencyKey: visit.form["once"] ?? StartPage.once)
-    return .redirect(to: Markup.address("run", run))
   }
+
+  private func name(_ visit: Visit) -> String { visit.path.dropFirst().joined(separator: "/") }
 }

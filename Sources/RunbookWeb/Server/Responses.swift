@@ -1,6 +1,7 @@
 import HTTPTypes
 import Hummingbird
 import NIOCore
+import Runbook
 
 extension Response {
   static func content(_ text: String, type: String, status: HTTPResponse.Status = .ok) -> Response {
@@ -16,6 +17,13 @@ extension Response {
   static func text(_ text: String, status: HTTPResponse.Status = .ok) -> Response {
     let ended = text.hasSuffix("\n") ? text : text + "\n"
     return content(ended, type: "text/plain; charset=utf-8", status: status)
+  }
+
+  static func json(_ value: JSON, status: HTTPResponse.Status = .ok) -> Response {
+    var writer = JSONWriter()
+    value.write(to: &writer)
+    let text = String(decoding: writer.bytes, as: UTF8.self) + "\n"
+    return content(text, type: "application/json", status: status)
   }
 
   func with(_ header: HTTPField.Name, _ value: String) -> Response {

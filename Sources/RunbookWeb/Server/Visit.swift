@@ -20,6 +20,7 @@ struct Visit: ChildRequestContext {
   var path: [String] { parent.path }
   var query: [String: String] { parent.query }
   var form: [String: String] { parent.form }
+  var body: [UInt8] { parent.body }
   var language: ReportWords.Language { parent.language }
   var words: ReportWords { ReportWords(language) }
   var reader: RunPage.Reader { RunPage.Reader(language: language, mayWrite: guest.mayWrite) }

@@ -1,3 +1,4 @@
+import HTTPTypes
 import Hummingbird
 import NIOCore
 import Runbook
@@ -12,11 +13,22 @@ struct WebContext: RequestContext {
   var path: [String] = []
   var query: [String: String] = [:]
   var form: [String: String] = [:]
+  /// The body of a request that changes something.
+  var body: [UInt8] = []
   var language: ReportWords.Language = .en
   var guest: Invitations.Guest?
+  /// The guest sent a bearer token. Unlike a cookie, a browser never adds one by itself.
+  var hasToken: Bool = false
 
   init(source: ApplicationRequestContextSource) {
     coreContext = CoreRequestContextStorage(source: source)
     peer = source.channel.remoteAddress?.ipAddress
   }
+}
+
+extension Request {
+  var isForAPI: Bool { uri.path.split(separator: "/").first == "api" }
+  var changesSomething: Bool { ![.get, .head].contains(method) }
+
+  func header(_ name: String) -> String? { HTTPField.Name(name).flatMap { headers[$0] } }
 }

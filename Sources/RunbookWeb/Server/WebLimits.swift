@@ -7,6 +7,13 @@ enum WebLimits {
   static let bodyBytes: Int = 64 << 10
   /// Everything that a client sends on one connection, including what is discarded.
   static let connectionBytes: Int = 1 << 20
+  /// Per guest.
+  static let reads: RateLimiter.Rate = RateLimiter.Rate(burst: 600, perSecond: 20)
+  static let writes: RateLimiter.Rate = RateLimiter.Rate(burst: 60, perSecond: 1)
+  /// Requests without a valid invitation, per client address.
+  static let strangers: RateLimiter.Rate = RateLimiter.Rate(burst: 60, perSecond: 1)
+  /// Items in one response of the API.
+  static let pageSize: (usual: Int, most: Int) = (100, 1000)
   /// For the whole request to arrive, however steadily it trickles in.
   static let requestTimeout: TimeAmount = .seconds(10)
   /// For the client to accept the next part of a response.

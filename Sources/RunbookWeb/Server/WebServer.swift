@@ -23,7 +23,7 @@ package struct WebServer: Sendable {
   private let serving: Task<Failure, Never>
 
   /// Returns once the server accepts connections.
-  init(_ responder: RouterResponder<WebContext>, host: String, port: Int) async throws(Failure) {
+  init(_ responder: SubPathResponder, host: String, port: Int) async throws(Failure) {
     // A request's path may contain an invitation's secret, so nothing is logged.
     let logger = Logger(label: "web") { _ in SwiftLogNoOpLogHandler() }
     let (ports, listening) = AsyncStream.makeStream(of: Int.self)

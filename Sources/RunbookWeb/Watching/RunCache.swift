@@ -9,18 +9,52 @@ import RunbookSystem
   private var watched: [String: WatchedFacts] = [:]
   /// The results of `store.detailed`, each valid while the run's event count is unchanged.
   private var details: [String: RunSummary] = [:]
+  private var listedNames: [String: String] = [:]
 
   init(store: any RunStore, commands: Commands) {
     self.store = store
     self.commands = commands
   }
 
-  /// The latest runs, newest first.
-  func recent() async throws -> [RunSummary] {
+  /// The latest runs that a guest may see, newest first.
+  func recent(for guest: Invitations.Guest) async throws -> [RunSummary] {
+    let runs = try await visible(to: guest, limit: guest.runbooks.isEmpty ? 1000 : .max)
+    return try await detailed(runs.prefix(1000))
+  }
+
+  /// Every run that a guest may see, newest first.
+  func all(for guest: Invitations.Guest) async throws -> [RunSummary] {
+    try await detailed(visible(to: guest, limit: .max)[...])
+  }
+
+  /// Without the details that only a run's events provide.
+  func visible(to guest: Invitations.Guest, limit: Int) async throws -> [RunSummary] {
+    let all = try await store.runs(limit: limit)
+    if guest.runbooks.isEmpty { return all }
     var runs: [RunSummary] = []
-    for run in try await store.runs(limit: 1000) { runs.append(try await detailed(run)) }
-    details = Dictionary(runs.filter { !$0.isOver }.map { ($0.id, $0) }) { $1 }
+    for run in all where guest.maySee(runbook: try await listedName(of: run)) { runs.append(run) }
     return runs
+  }
+
+  /// The name under which a run's runbook is listed. `runbook` alone would not tell `diagnose` from
+  /// `patroni/diagnose`.
+  func listedName(of run: RunSummary) async throws -> String {
+    // An id can be used again after its run was archived.
+    let key = "\(run.id) \(run.started.milliseconds)"
+    if let name = listedNames[key] { return name }
+    let name = try await store.description(of: run.id)?.listedName ?? run.runbook
+    listedNames[key] = name
+    return name
+  }
+
+  func detailed(_ runs: ArraySlice<RunSummary>) async throws -> [RunSummary] {
+    var result: [RunSummary] = []
+    for run in runs {
+      let run = try await detailed(run)
+      details[run.id] = run.isOver ? nil : run
+      result.append(run)
+    }
+    return result
   }
 
   /// The current view of a run. It is dropped once nobody has looked at it for a minute.

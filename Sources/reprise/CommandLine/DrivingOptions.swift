@@ -23,6 +23,9 @@ struct DrivingOptions: ParsableArguments {
   )
   var waitForAnswers = false
 
+  /// For `reprise serve`: a decision applies only to the run as the person saw it.
+  @Option(help: .private) var expectedEvents: Int?
+
   mutating func validate() throws {
     if let reconnectFor, Self.milliseconds(reconnectFor) == nil {
       throw ValidationError("--reconnect-for takes a number with a unit: 500ms, 30s, 5m or 2h")
@@ -43,6 +46,7 @@ struct DrivingOptions: ParsableArguments {
     options.isKnown = Person.current.isKnown
     options.isAttended = isAttended || waitForAnswers
     options.isStandby = Person.isStandby
+    options.expectedEvents = expectedEvents
     return options
   }
 

@@ -4,7 +4,7 @@ import RunbookApp
 /// Commands and options that users know from other tools, and their equivalents here.
 enum OtherToolHints {
   static let commands = [
-    "start": "run", "status": "runs", "stop": "cancel", "undo": "rollback", "version": "--version",
+    "start": "run", "status": "runs", "undo": "rollback", "version": "--version",
   ]
 
   /// Suggests a correction for `run` or `plan` arguments that the parser rejected; nil if none is known.

@@ -33,7 +33,7 @@ struct CancelCommand: Command {
     if case .ended = summary.state { return try await conclude(summary, store) }
     let request = OwnerRequest(store: store, run: summary.id)
     if let owner = summary.owner {
-      if owner.isStopped { throw summary.isOwned(by: owner) }
+      if owner.isStopped || driving.expectedEvents != nil { throw summary.isOwned(by: owner) }
       switch try await request.make(.cancel) {
       case .taken, .refused, .ownerLeft: break
       case .none(let process): return try await late(summary.id, process, store)

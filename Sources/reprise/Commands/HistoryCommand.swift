@@ -144,7 +144,7 @@ private struct EventFilter {
     case .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
     case .runStarted, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
-      .locksTaken,
+      .locksTaken, .stopRequested,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .driftIgnored, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
       return (nil, nil)

@@ -64,7 +64,7 @@ struct ListCommand: Command {
   private func tell(_ runbook: String, _ file: String, _ result: Compiler.Result, column: Int) {
     Output.standard.write(
       json
-        ? RunbookList.json(runbook, file, result) + "\n"
+        ? RunbookListing.json(runbook, file, result) + "\n"
         : RunbookList.lines(runbook, file, result, column: column, ofSite: name != nil)
           .rendered(common.style))
   }
@@ -99,29 +99,6 @@ private enum RunbookList {
     let words = firstLine(input.documentation)
     if !words.isEmpty { line.append("  " + words, .quiet) }
     return line
-  }
-
-  static func json(_ name: String, _ file: String, _ result: Compiler.Result) -> String {
-    JSONWriter.text {
-      $0.fields(
-        ("runbook", name), ("file", file), ("title", result.plan?.title),
-        ("documentation", result.plan?.documentation),
-        ("mistakes", result.diagnostics.count(where: \.isError)),
-        ("inputs", (result.plan?.inputs ?? []).map { ListedInput(input: $0) }))
-    }
-  }
-
-  private struct ListedInput: JSONWritable {
-    let input: InputDeclaration
-
-    func write(to json: inout JSONWriter) {
-      json.object {
-        $0.fields(
-          ("name", input.name), ("type", input.type.rawValue),
-          ("default", input.defaultValue.map(\.inputText)),
-          ("documentation", input.documentation))
-      }
-    }
   }
 
   private static func firstLine(_ text: String) -> String {

@@ -50,9 +50,8 @@ struct RollbackCommand: Command {
     }
     let state = try await store.state(of: summary.id)
     let override = pastPointOfNoReturn ? .flag : state.fileOverride
-    let assumed: [Event] = override == nil ? [] : [.noReturnOverridden(by: "")]
     if dryRun {
-      let preview = RollbackPreview(state.assuming(assumed))
+      let preview = state.rollbackPreview(pastPointOfNoReturn: override != nil)
       let note = Line(
         "Dry run: nothing was changed, and the hosts were not checked for newer changes.")
       Output.standard.write(
@@ -77,7 +76,8 @@ struct RollbackCommand: Command {
         again: manner.commands.beginAnew(try await store.state(of: summary.id)))
     }
     manner.output.write(
-      RollbackPreview(session.before.assuming(assumed)).warning.rendered(manner.style))
+      session.before.rollbackPreview(pastPointOfNoReturn: override != nil).warning
+        .rendered(manner.style))
     let earlier = await EarlierRuns.of(summary.runbook, in: store, but: summary.id)
     let status = try await WatchedRun(session: session, expected: earlier.lengths).drive(manner)
     if status == .done, let before = try await changedBefore(summary, store) {

@@ -3,6 +3,8 @@ import Runbook
 import RunbookApp
 import RunbookSystem
 
+extension StartKey: ExpressibleByArgument {}
+
 /// `reprise run NAME`
 struct RunCommand: Command {
   static let configuration = CommandConfiguration(
@@ -30,6 +32,8 @@ struct RunCommand: Command {
     help: ArgumentHelp(
       "With --queue: a location that the standby must serve.", valueName: "place"))
   var place: String?
+  /// For `reprise serve`.
+  @Option(help: .private) var startKey: StartKey?
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup var driving: DrivingOptions
   @OptionGroup var answers: AnswerOptions
@@ -83,7 +87,9 @@ struct RunCommand: Command {
     let session = try await RunSession.begin(
       store, plan: plan, sources: Dictionary(texts) { first, _ in first }, binding: binding,
       inventory: chosen.given.inventory, limit: chosen.limit.words, connection: chosen.hosts.kept,
-      place: place, isQueued: queue, options: manner.driveOptions)
+      place: place, isQueued: queue,
+      listedName: RunbookDirectory(path: chosen.place.directory).name(of: loaded.plan.origin.file),
+      key: startKey, options: manner.driveOptions)
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,

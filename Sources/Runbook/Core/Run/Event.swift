@@ -10,6 +10,8 @@ package enum Event: Codable, Hashable, Sendable {
   /// The owner stopped before the end of the run. Actions on the hosts keep running.
   case ownerLeft(StopReason)
   case runEnded(RunOutcome)
+  /// An operator asked the owner to detach. `ownerLeft` follows in the same commit.
+  case stopRequested(by: String)
   case cancelRequested(by: String)
   /// An operator is closing the run: running actions are terminated, and the run can't be resumed.
   case closeRequested(by: String)
@@ -133,14 +135,20 @@ package struct RunDescription: Codable, Hashable, Sendable {
   package var limit: [String]
   /// `run --queue --for`: only a standby that serves this place may take the run.
   package var place: String?
+  /// The runbook's name in `reprise list`, such as `patroni/diagnose`, if that is not `runbook`.
+  package var listedName: String?
+  /// The digest of the idempotency key with which the run was started; see `StartKey`.
+  package var startKey: String?
 
   package init(
     id: String, runbook: String, title: String?, operator: String, machine: String,
     directory: String? = nil, inventory: String? = nil, connection: [String] = [],
     leavesNotes: Bool = false, startsInDirectory: Bool = false, limit: [String] = [],
-    place: String? = nil
+    place: String? = nil, listedName: String? = nil, startKey: String? = nil
   ) {
     self.place = place
+    self.listedName = listedName
+    self.startKey = startKey
     self.limit = limit
     self.leavesNotes = leavesNotes
     self.startsInDirectory = startsInDirectory

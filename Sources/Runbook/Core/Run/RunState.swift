@@ -63,7 +63,7 @@ package struct RunState: Sendable {
       owner.apply(fact)
       lockLedger.unlocked(host, problem: problem)
     case .ownerLeft, .cancelRequested, .closeRequested, .hostLockRefused, .hostLost, .hostGivenUp,
-      .rechecked, .denied, .driftIgnored:
+      .rechecked, .denied, .driftIgnored, .stopRequested:
       owner.apply(fact)
     case .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepFailed, .groupResolved, .batchesFixed,
       .itemsFixed,

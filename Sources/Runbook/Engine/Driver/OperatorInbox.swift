@@ -53,6 +53,11 @@ final class OperatorInbox {
   func handle(_ request: OperatorRequest) {
     switch request.kind {
     case .cancel: handle(.cancel(by: request.by), request: request.id)
+    case .stop:
+      guard run.state.outcome == nil, run.end == nil else { return }
+      run.record(.stopRequested(by: request.by), request: request.id)
+      // Not queued, even under a standby: the next one would resume the run at once.
+      run.leave(.detached)
     case .approve(let asked, let comment), .deny(let asked, let comment):
       guard run.state.outcome == nil, run.end == nil else { return }
       let waiting = run.state.questions(of: asked).filter {

@@ -185,6 +185,7 @@ package struct ReportWords: Sendable {
     case .rerun: self("reran", "relancé")
     case .rollbackSkipped: self("skipped the rollback of", "ignoré le retour arrière de")
     case .reopened: self("retried", "réessayé")
+    case .stopped: self("stopped the run", "arrêté l'exécution")
     case .cancelled: self("cancelled the run", "annulé l'exécution")
     case .closed: self("closed the run", "clos l'exécution définitivement")
     case .adopted: self("adopted the edited runbook", "adopté la procédure modifiée")

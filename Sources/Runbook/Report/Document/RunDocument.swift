@@ -60,7 +60,7 @@ package struct RunDocument: Sendable {
       case confirmed, denied, accepted, rerun, reopened, cancelled, closed, adopted, driftIgnored
       /// The operator requested a rollback of the run.
       case rolledBack
-      case rollbackSkipped, answered, noReturnOverridden
+      case rollbackSkipped, answered, noReturnOverridden, stopped
     }
     package var time: Timestamp
     package var kind: Kind
@@ -103,6 +103,7 @@ package struct RunDocument: Sendable {
       case .doubtSettled(let id, .rerun, let by): decide(.rerun, id, by.rawValue)
       case .rollbackSkipped(let id, let by): decide(.rollbackSkipped, id, by)
       case .taskReopened(let id, let by): decide(.reopened, id, by)
+      case .stopRequested(let by): decide(.stopped, nil, by)
       case .cancelRequested(let by): decide(.cancelled, nil, by)
       case .closeRequested(let by): decide(.closed, nil, by)
       case .adopted(let adoption): decide(.adopted, nil, adoption.by)

@@ -183,6 +183,7 @@ package struct PlainLog: Sendable {
     case .ownerTook(let epoch, _, let name, let only, _):
       guard epoch > 1 else { return nil }
       line.append("run \(self.state.runID) resumed" + LimitText.only(only ?? []) + ", by \(name)")
+    case .stopRequested(let by): line.append("stopped by \(by)")
     case .cancelRequested(let by): line.append("cancelled by \(by)")
     case .closeRequested(let by): line.append("closed by \(by)")
     case .hostLost(let host, let reason):

@@ -89,6 +89,8 @@ package struct HistoryRows {
         by: name)
     case .ownerLeft(let reason): add(time, .event, words.stopped(reason))
     case .runEnded(let outcome): add(time, .event, words.ended(outcome))
+    case .stopRequested(let by):
+      add(time, .decision, words("stop requested", "arrêt demandé"), by: by)
     case .cancelRequested(let by): add(time, .decision, words("cancelled", "annulé"), by: by)
     case .closeRequested(let by):
       add(time, .decision, words("closed", "clos définitivement"), by: by)

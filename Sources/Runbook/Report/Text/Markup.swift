@@ -58,6 +58,9 @@ package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
 }
 
 extension Markup {
+  /// The sub-path under which the current request is served, such as `/reprise`; usually empty.
+  package static let root: TaskLocal<String> = TaskLocal(wrappedValue: "")
+
   /// A percent-encoded path and query, as `reprise serve` parses them.
   package static func address(_ path: String..., query: [(String, String)] = []) -> String {
     address(path, query)
@@ -84,7 +87,7 @@ extension Markup {
     }
     let query = query.filter { !$0.1.isEmpty }
     let place = path.isEmpty ? "/" : path.map { "/" + encoded($0) }.joined()
-    return place + (query.isEmpty ? "" : "?")
+    return root.get() + place + (query.isEmpty ? "" : "?")
       + query.map { encoded($0.0) + "=" + encoded($0.1) }.joined(separator: "&")
   }
 

@@ -1,0 +1,120 @@
+import Runbook
+
+/// Carries out a guest's decisions, for the page and the API. A run's owner gets the same requests as from
+/// the command line; for a run without one, the command itself is started.
+@MainActor package struct RunControl {
+  package enum Outcome: Sendable {
+    case recorded
+    /// The process that drives the run has not responded yet. It may still act on the request.
+    case pending
+  }
+
+  package enum Refusal: Error, Sendable {
+    /// The run has changed since the person saw it.
+    case stale
+    case notAvailable
+    case notAsked
+    case notApprover
+    case invalidValue(String)
+  }
+
+  /// A reply to a `confirm` or an `ask`.
+  package struct Answer: Sendable {
+    let task: String
+    let isYes: Bool
+    let comment: String?
+    let value: String?
+    /// After a yes, resume the run if no process drives it.
+    let resumes: Bool
+
+    package init(task: String, isYes: Bool, comment: String?, value: String?, resumes: Bool) {
+      let words = (comment ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
+      self.task = task
+      self.isYes = isYes
+      self.comment = words.isEmpty ? nil : String(words.prefix(Approval.longestComment))
+      self.value = value
+      self.resumes = resumes
+    }
+  }
+
+  private let store: any RunStore
+  private let launcher: RunLauncher
+
+  /// Milliseconds to wait for a run's owner.
+  private static let patience: Int = 10_000
+
+  package init(store: any RunStore, launcher: RunLauncher) {
+    self.store = store
+    self.launcher = launcher
+  }
+
+  /// - Parameter seen: the run's `revision` when the person decided; nil accepts any.
+  package func decide(
+    _ decision: RunDecision, on id: String, seen: String?, by person: String
+  ) async throws -> Outcome {
+    let (run, state) = try await load(id, seen: seen)
+    guard decision.applies(to: run, state) else { throw Refusal.notAvailable }
+    guard run.owner != nil else {
+      try await launcher.takeOver(run, decision.arguments(for: state), as: person)
+      return .recorded
+    }
+    let request = OwnerRequest(
+      store: store, run: id, patience: Self.patience, epoch: state.owner.epoch)
+    switch try await request.make(decision == .stop ? .stop : .cancel, by: person) {
+    case .taken:
+      // The owner exits in a moment. Wait, so that the caller sees what can be decided next.
+      _ = try await request.wait { () async throws(JournalError) in
+        try await store.summary(of: id).owner?.process != run.owner?.process
+      }
+      return .recorded
+    case .none: return .pending
+    case .refused, .ownerLeft: throw Refusal.stale
+    }
+  }
+
+  package func answer(
+    _ answer: Answer, on id: String, seen: String?, by person: String
+  ) async throws -> Outcome {
+    let (run, state) = try await load(id, seen: seen)
+    guard !run.isOver, let task = state.questions.first(where: { $0.description == answer.task })
+    else { throw Refusal.notAsked }
+    guard state.mayAnswer(task.step, person, isKnown: true) else { throw Refusal.notApprover }
+    var text = answer.comment
+    if answer.isYes, let asked = state.index.step(task.step)?.askedValue {
+      text = answer.value
+      do {
+        _ = try asked.parse(answer: text ?? "")
+      } catch {
+        throw Refusal.invalidValue(error.text)
+      }
+    }
+    let approval = Approval(of: task.instance, isGranted: answer.isYes, comment: text, by: person)
+    switch try await approval.submit(
+      to: run, in: store, timeout: Self.patience, epoch: seen == nil ? nil : state.owner.epoch)
+    {
+    case .delivered: return .recorded
+    case .pending: return .pending
+    case .tooLate: throw Refusal.notAsked
+    case .recorded:
+      if answer.isYes, answer.resumes { try await resume(id, after: state, by: person) }
+      return .recorded
+    }
+  }
+
+  /// Resumes a run after an answer, unless a standby will or somebody else already has.
+  private func resume(_ id: String, after asking: RunState, by person: String) async throws {
+    let (run, state) = try await load(id, seen: nil)
+    guard run.isResumable, run.state != .stopped(.queued),
+      state.owner.epoch == asking.owner.epoch + 1
+    else { return }
+    let arguments = RunDecision.resume(ignoresDrift: false).arguments(for: state)
+    try await launcher.takeOver(run, arguments, as: person)
+  }
+
+  private func load(_ id: String, seen: String?) async throws -> (RunSummary, RunState) {
+    let run = try await store.summary(of: id)
+    let state = try await store.state(of: id)
+    if let seen, seen != run.revision(state) { throw Refusal.stale }
+    return (run, state)
+  }
+}

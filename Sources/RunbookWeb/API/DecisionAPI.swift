@@ -1,0 +1,57 @@
+import Hummingbird
+import Runbook
+import RunbookApp
+
+/// Deciding about a run. Each request names the revision that the caller saw, and gets the run as it is
+/// afterwards.
+@MainActor struct DecisionAPI {
+  let runs: RunCache
+  let control: RunControl
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.post("answer") { try await answer($1) }
+    for name in RunDecision.names {
+      routes.post(RouterPath(name)) { try await decide(name, $1) }
+    }
+  }
+
+  private func answer(_ visit: Visit) async throws -> Response {
+    let body = try JSONBody(
+      visit, fields: ["seen", "task", "answer", "comment", "value", "resume"])
+    let (word, comment) = try (body.required("answer"), body.string("comment"))
+    guard ["yes", "no"].contains(word) else {
+      throw JSONBody.invalid("`answer` must be \"yes\" or \"no\".")
+    }
+    guard comment?.unicodeScalars.count ?? 0 <= Approval.longestComment else {
+      throw JSONBody.invalid("`comment` is limited to \(Approval.longestComment) characters.")
+    }
+    let answer = try RunControl.Answer(
+      task: body.required("task"), isYes: word == "yes", comment: comment,
+      value: body.string("value"), resumes: body.flag("resume"))
+    let outcome = try await control.answer(
+      answer, on: visit.parameter("run"), seen: body.required("seen"), by: visit.guest.name)
+    return try await response(to: outcome, visit)
+  }
+
+  private func decide(_ name: String, _ visit: Visit) async throws -> Response {
+    let known = RunDecision.Option.allCases
+    let possible = known.filter { RunDecision(name: name, task: nil, options: [$0]) != nil }
+    let takesTask = RunDecision(name: name, task: "", options: []) != nil
+    let body = try JSONBody(
+      visit, fields: Set(["seen"] + possible.map(\.rawValue) + (takesTask ? ["task"] : [])))
+    let options = try Set(possible.filter { try body.flag($0.rawValue) })
+    let seen = try body.required("seen")
+    guard
+      let decision = try RunDecision(
+        name: name, task: takesTask ? body.required("task") : nil, options: options)
+    else { throw RunControl.Refusal.notAvailable }
+    let outcome = try await control.decide(
+      decision, on: visit.parameter("run"), seen: seen, by: visit.guest.name)
+    return try await response(to: outcome, visit)
+  }
+
+  private func response(to outcome: RunControl.Outcome, _ visit: Visit) async throws -> Response {
+    let run = try await RunResource.json(of: visit.parameter("run"), in: runs, for: visit.guest)
+    return .json(run, status: outcome == .pending ? .accepted : .ok)
+  }
+}

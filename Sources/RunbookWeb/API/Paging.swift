@@ -1,0 +1,40 @@
+import Hummingbird
+import Runbook
+
+/// The `limit` and `after` of a request for a list, and the page that answers it.
+struct Paging {
+  let limit: Int
+  /// The `next` of the previous page.
+  let after: String?
+
+  init(_ visit: Visit) throws {
+    let most = WebLimits.pageSize.most
+    guard let limit = visit.query["limit"].map(Int.init) ?? WebLimits.pageSize.usual,
+      (1...most).contains(limit)
+    else { throw HTTPError(.badRequest, message: "`limit` must be an integer from 1 to \(most).") }
+    self.limit = limit
+    after = visit.query["after"]
+  }
+
+  /// For lists whose cursor is the number of items before the page.
+  func offset() throws -> Int {
+    guard let offset = Int(after ?? "0"), (0...Int(Int32.max)).contains(offset) else {
+      throw HTTPError(.badRequest, message: "`after` must be the `next` of an earlier page.")
+    }
+    return offset
+  }
+
+  /// A page of `all`. Only its own items are encoded.
+  func page<Item>(of all: [Item], json: (Item) throws -> String) throws -> Response {
+    let offset = try offset()
+    let items = try all.dropFirst(offset).prefix(limit).map(json)
+    return Self.page(items, next: offset + limit < all.count ? "\(offset + limit)" : nil)
+  }
+
+  /// - Parameter items: JSON texts, as the commands print them.
+  static func page(_ items: [String], next: String?) -> Response {
+    let cursor = JSONWriter.text { $0.fields(("next", next)) }.dropFirst()
+    let text = "{\"items\":[\(items.joined(separator: ","))]\(next == nil ? "" : ",")\(cursor)\n"
+    return .content(text, type: "application/json")
+  }
+}

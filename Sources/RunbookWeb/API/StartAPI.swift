@@ -1,0 +1,84 @@
+import HTTPTypes
+import Hummingbird
+import Runbook
+import RunbookApp
+
+/// Listing runbooks, previewing them and starting them.
+@MainActor struct StartAPI {
+  let runs: RunCache
+  let launcher: RunLauncher
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.get("runbooks") { try await list($1) }
+    routes.post("plans") { try await preview($1) }
+    routes.post("runs") { try await start($0, $1) }
+    routes.post("alertmanager") { try await alert($1) }
+  }
+
+  private func list(_ visit: Visit) throws -> Response {
+    try Paging(visit).page(of: launcher.names(for: visit.guest)) { name in
+      let (directory, file) = try RunbookDirectory.find(name, in: launcher.runbooks.path)
+      return RunbookListing.json(name, file, try directory.compile(file))
+    }
+  }
+
+  private func preview(_ visit: Visit) async throws -> Response {
+    let done = try await launcher.forecast(request(visit), asJSON: true)
+    let statuses: [ExitStatus] = [.done, .failed, .unreachable]
+    guard statuses.map(\.rawValue).contains(done.exitStatus) else {
+      throw RunLauncher.Refusal(reason: done.errors)
+    }
+    return Paging.page(done.lines.map(String.init), next: nil)
+  }
+
+  private func start(_ http: Request, _ visit: Visit) async throws -> Response {
+    let key = http.header("Idempotency-Key") ?? StartPage.once
+    guard (1...255).contains(key.count) else {
+      throw JSONBody.invalid("`Idempotency-Key` must have 1 to 255 characters.")
+    }
+    return try await start(request(visit), key: ["api", key], visit)
+  }
+
+  /// Alertmanager's webhook can't choose its body or send a key, so the query names the runbook and the
+  /// alert is the key.
+  private func alert(_ visit: Visit) async throws -> Response {
+    var inputs: [String: String] = [:]
+    for (field, value) in visit.query where !["runbook", "limit"].contains(field) {
+      guard field.hasPrefix("input.") else {
+        throw JSONBody.invalid("Unknown parameter; expected runbook, limit or input.NAME.")
+      }
+      inputs[String(field.trimmingPrefix("input."))] = value
+    }
+    guard let name = visit.query["runbook"] else {
+      throw JSONBody.invalid("The parameter `runbook` is required.")
+    }
+    let request = try launcher.request(
+      for: name, inputs: inputs, limit: limit(visit.query["limit"]), by: visit.guest)
+    guard let episode = try AlertGroup(JSONBody(visit, fields: nil)).episode else {
+      return Response(status: .noContent)
+    }
+    return try await start(request, key: ["alert"] + episode + request.words, visit)
+  }
+
+  private func start(_ request: RunLauncher.Request, key: [String], _ visit: Visit) async throws
+    -> Response
+  {
+    let (id, isNew) = try await launcher.start(request, as: visit.guest.name, idempotencyKey: key)
+    let run = try await RunResource.json(of: id, in: runs, for: visit.guest)
+    return Response.json(run, status: isNew ? .created : .ok)
+      .with(.location, Markup.address("api", "v1", "runs", id))
+  }
+
+  private func request(_ visit: Visit) throws -> RunLauncher.Request {
+    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit"])
+    return try launcher.request(
+      for: body.required("runbook"), inputs: body.scalars("inputs"),
+      limit: limit(body.string("limit")), by: visit.guest)
+  }
+
+  /// A script's unset variable must not mean all hosts.
+  private func limit(_ text: String?) throws -> String? {
+    if text == "" { throw JSONBody.invalid("`limit` names no host.") }
+    return text
+  }
+}

@@ -1,0 +1,536 @@
+openapi: 3.0.3
+info:
+  title: Reprise
+  version: "1"
+  description: |
+    Start runs, read them and decide about them. Get a token with `reprise invite NAME --token`.
+    Fields are only ever added, so ignore those that you don't know. The items of lists are what the
+    commands print with `--json`.
+servers:
+  - url: .
+security:
+  - token: []
+paths:
+  /runbooks:
+    get:
+      operationId: listRunbooks
+      summary: The runbooks that the caller may see, with their inputs
+      parameters: &paging
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/after"
+      responses:
+        "200":
+          description: A page of `reprise list --json`
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Runbook"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        4XX: &error {$ref: "#/components/responses/Error"}
+        5XX: *error
+  /plans:
+    post:
+      operationId: plan
+      summary: Preview a run; its checks run on the hosts, and nothing changes
+      requestBody: {$ref: "#/components/requestBodies/Start"}
+      responses:
+        "200": {$ref: "#/components/responses/Verdicts"}
+        4XX: *error
+        5XX: *error
+  /runs:
+    get:
+      operationId: listRuns
+      summary: Runs, newest first
+      parameters:
+        - $ref: "#/components/parameters/limit"
+        - {name: after, in: query, description: The `next` of the previous page, schema: {type: string}}
+        - {name: runbook, in: query, description: A name from `/runbooks`, schema: {type: string}}
+      responses:
+        "200":
+          description: A page of `reprise runs --json`
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/RunSummary"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        4XX: *error
+        5XX: *error
+    post:
+      operationId: start
+      summary: Start a run
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          description: A caller's key starts one run, for as long as that run is stored.
+          schema: {type: string, minLength: 1, maxLength: 255}
+      requestBody: {$ref: "#/components/requestBodies/Start"}
+      responses:
+        "200": {$ref: "#/components/responses/AlreadyStarted"}
+        "201": {$ref: "#/components/responses/Started"}
+        4XX: *error
+        5XX: *error
+  /alertmanager:
+    post:
+      operationId: alert
+      summary: Alertmanager's webhook; starts one run each time that a group of alerts begins to fire
+      description: Give inputs as further parameters, named `input.NAME`.
+      parameters:
+        - {name: runbook, in: query, required: true, schema: {type: string}}
+        - {name: limit, in: query, schema: {$ref: "#/components/schemas/Limit"}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [groupKey, alerts]
+              properties:
+                groupKey: {type: string}
+                alerts:
+                  type: array
+                  items:
+                    type: object
+                    required: [status, startsAt]
+                    properties:
+                      status: {type: string, example: firing}
+                      startsAt: {type: string}
+      responses:
+        "200": {$ref: "#/components/responses/AlreadyStarted"}
+        "201": {$ref: "#/components/responses/Started"}
+        "204": {description: No alert is firing}
+        4XX: *error
+        5XX: *error
+  /runs/{run}:
+    parameters: &run
+      - $ref: "#/components/parameters/run"
+    get:
+      operationId: getRun
+      summary: A run, with its revision, its questions and the decisions that are available
+      responses:
+        "200": {$ref: "#/components/responses/Run"}
+        4XX: *error
+        5XX: *error
+  /runs/{run}/tasks:
+    parameters: *run
+    get:
+      operationId: listTasks
+      summary: Every task with its state, as `reprise show --json`
+      parameters: *paging
+      responses:
+        "200":
+          description: A page of tasks
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items]
+                properties:
+                  items:
+                    type: array
+                    items:
+                      type: object
+                      required: [run, step, state]
+                      properties:
+                        run: {type: string}
+                        step: {type: string}
+                        host: {type: string}
+                        batch: {type: array, items: {type: integer}}
+                        state: {type: string}
+                        attempts: {type: integer}
+                        durationMilliseconds: {type: integer}
+                        failure: {type: string}
+                  next: {$ref: "#/components/schemas/Next"}
+        4XX: *error
+        5XX: *error
+  /runs/{run}/history:
+    parameters: *run
+    get:
+      operationId: listHistory
+      summary: Attempts and decisions in order, as `reprise history --json`
+      parameters: *paging
+      responses:
+        "200":
+          description: A page of history
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items]
+                properties:
+                  items:
+                    type: array
+                    items:
+                      type: object
+                      required: [run, time, kind]
+                      properties:
+                        run: {type: string}
+                        time: {type: string, format: date-time}
+                        kind: {type: string}
+                        step: {type: string}
+                        host: {type: string}
+                        state: {type: string}
+                        exitStatus: {type: integer}
+                        note: {type: string}
+                        by: {type: string}
+                        comment: {type: string}
+                  next: {$ref: "#/components/schemas/Next"}
+        4XX: *error
+        5XX: *error
+  /runs/{run}/events:
+    parameters: *run
+    get:
+      operationId: listEvents
+      summary: The journal; to follow a run, pass the last `sequence` as `after`
+      parameters: *paging
+      responses:
+        "200":
+          description: A page of `reprise history --events --json`
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items]
+                properties:
+                  items:
+                    type: array
+                    items:
+                      type: object
+                      required: [run, sequence, time, event]
+                      properties:
+                        run: {type: string}
+                        sequence: {type: integer}
+                        time: {type: string, format: date-time}
+                        event: {type: string}
+                  next: {$ref: "#/components/schemas/Next"}
+        4XX: *error
+        5XX: *error
+  /runs/{run}/report:
+    parameters: *run
+    get:
+      operationId: getReport
+      summary: Tasks, checks, outputs, inputs and decisions, as `reprise report --format json`
+      responses:
+        "200":
+          description: The report
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [run, runbook, state, tasks, outputs]
+                properties:
+                  run: {type: string}
+                  runbook: {type: string}
+                  state: {type: string}
+                  tasks: {type: array, items: {type: object}}
+                  outputs: {type: array, items: {type: object}}
+        4XX: *error
+        5XX: *error
+  /runs/{run}/output:
+    parameters: *run
+    get:
+      operationId: getOutput
+      summary: What the last attempt of a task printed, byte for byte
+      parameters:
+        - {name: task, in: query, required: true, schema: {$ref: "#/components/schemas/Task"}}
+        - name: stream
+          in: query
+          description: By default `error` if the task has failed or printed nothing else.
+          schema: {type: string, enum: [output, error]}
+      responses:
+        "200":
+          description: The bytes
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        4XX: *error
+        5XX: *error
+  /runs/{run}/answer:
+    parameters: *run
+    post:
+      operationId: answer
+      summary: Answer a question
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [seen, task, answer]
+              additionalProperties: false
+              properties:
+                seen: {$ref: "#/components/schemas/Revision"}
+                task: {$ref: "#/components/schemas/Task"}
+                answer: {type: string, enum: ["yes", "no"]}
+                comment: {type: string, maxLength: 1000}
+                value: {type: string, description: For an `ask`}
+                resume: {type: boolean, description: "After a yes, resume the run if it is stopped"}
+      responses: &decided
+        "200": {$ref: "#/components/responses/Run"}
+        "202": {$ref: "#/components/responses/Pending"}
+        4XX: *error
+        5XX: *error
+  /runs/{run}/stop:
+    parameters: *run
+    post:
+      operationId: stop
+      summary: Start nothing new; running actions continue on their hosts
+      requestBody: {$ref: "#/components/requestBodies/Seen"}
+      responses: *decided
+  /runs/{run}/cancel:
+    parameters: *run
+    post:
+      operationId: cancel
+      summary: Terminate the running actions; the run can still be resumed or rolled back
+      requestBody: {$ref: "#/components/requestBodies/Seen"}
+      responses: *decided
+  /runs/{run}/close:
+    parameters: *run
+    post:
+      operationId: close
+      summary: End the run permanently and release its locks
+      requestBody: {$ref: "#/components/requestBodies/Seen"}
+      responses: *decided
+  /runs/{run}/resume:
+    parameters: *run
+    post:
+      operationId: resume
+      summary: Continue the run, and retry what has failed
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [seen]
+              additionalProperties: false
+              properties:
+                seen: {$ref: "#/components/schemas/Revision"}
+                ignoreDrift: {type: boolean, description: As `reprise resume --ignore-drift`}
+                allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
+      responses: *decided
+  /runs/{run}/rollback:
+    parameters: *run
+    get:
+      operationId: previewRollback
+      summary: What a rollback would and would not undo
+      parameters:
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/after"
+        - {name: pastPointOfNoReturn, in: query, schema: {type: boolean}}
+      responses:
+        "200": {$ref: "#/components/responses/Verdicts"}
+        4XX: *error
+        5XX: *error
+    post:
+      operationId: rollback
+      summary: Undo the run
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [seen]
+              additionalProperties: false
+              properties:
+                seen: {$ref: "#/components/schemas/Revision"}
+                pastPointOfNoReturn: {type: boolean}
+      responses: *decided
+  /runs/{run}/accept:
+    parameters: *run
+    post:
+      operationId: accept
+      summary: Accept a task in doubt as done, and resume
+      requestBody: {$ref: "#/components/requestBodies/SeenTask"}
+      responses: *decided
+  /runs/{run}/rerun:
+    parameters: *run
+    post:
+      operationId: rerun
+      summary: Start a task in doubt again, and resume
+      requestBody: {$ref: "#/components/requestBodies/SeenTask"}
+      responses: *decided
+  /runs/{run}/skip-rollback:
+    parameters: *run
+    post:
+      operationId: skipRollback
+      summary: Leave the change of a task whose rollback is stuck, and resume
+      requestBody: {$ref: "#/components/requestBodies/SeenTask"}
+      responses: *decided
+components:
+  securitySchemes:
+    token: {type: http, scheme: bearer}
+  parameters:
+    run: {name: run, in: path, required: true, description: The whole id, schema: {type: string}}
+    limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+    after:
+      name: after
+      in: query
+      description: The `next` of the previous page
+      schema: {type: integer, minimum: 0, maximum: 2147483647}
+  requestBodies:
+    Start:
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [runbook]
+            additionalProperties: false
+            properties:
+              runbook: {type: string, description: A name from `/runbooks`}
+              inputs:
+                type: object
+                additionalProperties:
+                  anyOf: [{type: string}, {type: number}, {type: boolean}]
+              limit: {$ref: "#/components/schemas/Limit"}
+    Seen:
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [seen]
+            additionalProperties: false
+            properties:
+              seen: {$ref: "#/components/schemas/Revision"}
+    SeenTask:
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [seen, task]
+            additionalProperties: false
+            properties:
+              seen: {$ref: "#/components/schemas/Revision"}
+              task: {$ref: "#/components/schemas/Task"}
+  responses:
+    Run:
+      description: The run as it is now
+      content: &runContent
+        application/json:
+          schema: {$ref: "#/components/schemas/Run"}
+    Pending: {description: The run's process has not responded within 10 seconds; it may still act, content: *runContent}
+    Started: {description: The new run, content: *runContent}
+    AlreadyStarted: {description: The run that this key has started before, content: *runContent}
+    Verdicts:
+      description: A verdict for each task, as `--json` prints them
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [items]
+            properties:
+              items:
+                type: array
+                items:
+                  type: object
+                  required: [verdict]
+                  properties:
+                    step: {type: string}
+                    host: {type: string}
+                    verdict: {type: string}
+              next: {$ref: "#/components/schemas/Next"}
+    Error:
+      description: |
+        400 `invalidRequest`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
+        409 `stale`, `notAvailable`, `notAsked`, `invalidValue`, `invalidInput`, `invalidRunbook`, `keyReused`,
+        `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error, message]
+            properties:
+              error: {type: string}
+              message: {type: string}
+  schemas:
+    Next: {type: string, description: Pass it as `after`. The last page has none.}
+    Limit: {type: string, minLength: 1, description: "Hosts or groups, separated by commas"}
+    Task: {type: string, description: "`STEP`, `STEP@HOST` or `STEP@HOST#BATCH`"}
+    Revision:
+      type: string
+      description: Identifies the state that the caller saw. A decision with an older one is refused as `stale`.
+    Runbook:
+      type: object
+      required: [runbook, mistakes, inputs]
+      properties:
+        runbook: {type: string}
+        title: {type: string}
+        documentation: {type: string}
+        mistakes: {type: integer}
+        inputs:
+          type: array
+          items:
+            type: object
+            required: [name, type]
+            properties:
+              name: {type: string}
+              type: {type: string}
+              default: {type: string}
+              documentation: {type: string}
+    RunSummary:
+      type: object
+      required: [run, runbook, state, started, last, by, hosts, isResumable]
+      properties:
+        run: {type: string}
+        runbook: {type: string}
+        title: {type: string}
+        state:
+          type: string
+          enum: [running, interrupted, stopped, succeeded, failed, cancelled, rolledBack, rollbackFailed, closed]
+        reason: {type: string}
+        started: {type: string, format: date-time}
+        last: {type: string, format: date-time}
+        by: {type: string}
+        hosts: {type: integer}
+        isResumable: {type: boolean}
+        isWaiting: {type: boolean}
+        isRollingBack: {type: boolean}
+    Run:
+      allOf:
+        - $ref: "#/components/schemas/RunSummary"
+        - type: object
+          required: [listedName, revision, questions, doubts, decisions]
+          properties:
+            listedName: {type: string, description: The runbook's name in `/runbooks`}
+            revision: {$ref: "#/components/schemas/Revision"}
+            questions:
+              type: array
+              items:
+                type: object
+                required: [task, text, type, mayAnswer]
+                properties:
+                  task: {$ref: "#/components/schemas/Task"}
+                  text: {type: string}
+                  type: {type: string, description: "`confirm`, or the type of the value that is asked for"}
+                  mayAnswer: {type: boolean}
+            doubts:
+              type: array
+              items:
+                type: object
+                required: [task, reason]
+                properties:
+                  task: {$ref: "#/components/schemas/Task"}
+                  reason: {type: string}
+            decisions:
+              type: array
+              description: To make one, post its other fields and `seen` to `/runs/{run}/{decision}`.
+              items:
+                type: object
+                required: [decision]
+                properties:
+                  decision:
+                    type: string
+                    enum: [stop, cancel, resume, rollback, close, accept, rerun, skip-rollback]
+                  task: {$ref: "#/components/schemas/Task"}
+                  ignoreDrift: {type: boolean}
+                  allHosts: {type: boolean}
+                  pastPointOfNoReturn: {type: boolean}

@@ -1,0 +1,43 @@
+import Hummingbird
+import Runbook
+import RunbookApp
+
+/// Admits a request only to a run that the guest may see. To the guest, other runs don't exist.
+struct RunAccess: RouterMiddleware {
+  let runs: RunCache
+  /// Redirect `/run/RUNBOOK/…` to that runbook's latest run, so that the URL can be bookmarked. A decision
+  /// always needs the id.
+  let redirects: Bool
+
+  func handle(
+    _ request: Request, context: Visit, next: (Request, Visit) async throws -> Response
+  ) async throws -> Response {
+    let name = try context.parameter("run")
+    if RunID.isValid(name), let run = try await summary(of: name),
+      try await maySee(run, context.guest)
+    {
+      return try await next(request, context)
+    }
+    guard redirects, !request.changesSomething, let run = try await latest(name, for: context.guest)
+    else { throw JournalError.noSuchRun(name, suggestions: []) }
+    let path: [String] = ["run", run.id] + context.path.dropFirst(2)
+    return .redirect(to: Markup.address(path, query: context.query))
+  }
+
+  private func maySee(_ run: RunSummary, _ guest: Invitations.Guest) async throws -> Bool {
+    guest.runbooks.isEmpty ? true : guest.maySee(runbook: try await runs.listedName(of: run))
+  }
+
+  private func summary(of id: String) async throws(JournalError) -> RunSummary? {
+    do throws(JournalError) {
+      return try await runs.store.summary(of: id)
+    } catch .noSuchRun {
+      return nil
+    }
+  }
+
+  private func latest(_ name: String, for guest: Invitations.Guest) async throws -> RunSummary? {
+    if guest.runbooks.isEmpty { return try await runs.store.find(name) }
+    return try await runs.visible(to: guest, limit: .max).first { $0.runbook == name }
+  }
+}

@@ -1,0 +1,26 @@
+import Hummingbird
+import Runbook
+
+/// Says why a decision or a start came to nothing, in the words of the command that refused it.
+enum RefusalPage {
+  static func body(_ reason: String, back: String, language: ReportWords.Language) -> Markup {
+    let words = ReportWords(language)
+    return """
+      <h1>\(title(language))</h1><pre role="alert">\(reason)</pre>
+      <p><a href="\(back)">\(words("Back", "Retour"))</a></p>
+      """
+  }
+
+  static func title(_ language: ReportWords.Language) -> String {
+    ReportWords(language)("Nothing was started", "Rien n'a été lancé")
+  }
+}
+
+extension Visit {
+  func page(refusing reason: String, back: String) -> Response {
+    var response = page(
+      RefusalPage.body(reason, back: back, language: language), title: RefusalPage.title(language))
+    response.status = .conflict
+    return response
+  }
+}

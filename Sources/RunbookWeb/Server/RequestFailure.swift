@@ -1,0 +1,72 @@
+import HTTPTypes
+import Hummingbird
+import Runbook
+import RunbookApp
+
+/// An error as a client learns of it.
+struct RequestFailure {
+  let status: HTTPResponse.Status
+  /// A stable word for programs.
+  let code: String
+  let message: String
+  private(set) var headers: HTTPFields = [:]
+
+  init(_ error: any Error, commands: Commands) {
+    switch error {
+    case let error as HTTPError:
+      (status, message) = (error.status, error.body ?? error.status.reasonPhrase)
+      code = Self.codes[error.status] ?? "invalidRequest"
+      headers = error.headers
+    case let refusal as RunControl.Refusal: (status, code, message) = Self.parts(of: refusal)
+    case let refusal as RunLauncher.Refusal:
+      message = refusal.reason
+      switch refusal.kind {
+      case .invalid: (status, code) = (.conflict, "invalidInput")
+      case .keyReused: (status, code) = (.conflict, "keyReused")
+      case .failed: (status, code) = (.conflict, "notStarted")
+      case .busy:
+        (status, code) = (.tooManyRequests, "tooManyRequests")
+        headers = [.retryAfter: "5"]
+      }
+    default:
+      let error = CommandError(error)
+      message = ErrorText(commands: commands, style: .plain).text(error)
+      switch error {
+      case .journal(.noSuchRun), .journal(.ambiguousRun), .noSuchRunbook:
+        (status, code) = (.notFound, "notFound")
+      case .journal(.owned), .journal(.superseded): (status, code) = (.conflict, "stale")
+      case .journal(.copied), .journal(.outdated): (status, code) = (.conflict, "notAvailable")
+      case .mistakes: (status, code) = (.conflict, "invalidRunbook")
+      case .journal(.away), .journal(.busy): (status, code) = (.serviceUnavailable, "unavailable")
+      default: (status, code) = (.internalServerError, "internal")
+      }
+    }
+  }
+
+  func response(asJSON: Bool) -> Response {
+    let text = String(message.reversed().drop(while: \.isNewline).reversed())
+    var response: Response =
+      asJSON
+      ? .json(["error": .string(code), "message": .string(text)], status: status)
+      : .text(text, status: status)
+    response.headers.append(contentsOf: headers)
+    return response
+  }
+
+  private static let codes: [HTTPResponse.Status: String] = [
+    .unauthorized: "unauthorized", .forbidden: "forbidden", .notFound: "notFound",
+    .contentTooLarge: "tooLarge", .tooManyRequests: "tooManyRequests",
+  ]
+
+  private static func parts(of refusal: RunControl.Refusal) -> (HTTPResponse.Status, String, String)
+  {
+    switch refusal {
+    case .stale: (.conflict, "stale", "The run has changed since you read it. Nothing was done.")
+    case .notAvailable:
+      (.conflict, "notAvailable", "That decision is not available in the run's current state.")
+    case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")
+    case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
+    case .invalidValue(let reason): (.conflict, "invalidValue", "Invalid answer: \(reason).")
+    }
+  }
+}
