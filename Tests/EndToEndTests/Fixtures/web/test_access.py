@@ -1,0 +1,135 @@
+"""Every route against every kind of caller."""
+
+import hashlib
+import json
+import re
+from urllib.parse import urlencode
+
+import yaml
+from served import ROOT, ServedTest
+
+CALLERS = ("none", "expired", "read-only", "limited", "other origin", "writer")
+# The status for each of them. "Limited" may use another runbook of the same plain name. "Other origin"
+# is a writer's browser on a foreign page; it may read, since a browser hides the response from that page.
+PUBLIC = (200,) * 6
+LIST = (401, 401, 200, 200, 200, 200)
+READ = (401, 401, 200, 404, 200, 200)
+FORM = (401, 401, 403, 404, 200, 200)
+
+
+def write(status):
+    return (401, 401, 403, 404, 403, status)
+
+
+DECISIONS = "answer stop cancel resume rollback close accept rerun skip-rollback".split()
+PAGES = """/step?step=a /history /report /graph /graph.svg /output?task=a /download?task=a /events
+  """.split()
+RESOURCES = "/tasks /history /events /report /rollback /output?task=a".split()
+ROUTES = {
+    **{("GET", path): PUBLIC for path in ("/page.css", "/page.js", "/api/v1/openapi.yaml")},
+    ("GET", "/favicon.ico"): (204,) * 6,
+    ("GET", "/language/fr"): (303,) * 6,
+    ("GET", "/enter/SECRET"): (401, 401, 303, 303, 303, 303),
+    **{("GET", path): LIST for path in "/ /metrics /api/runs /api/v1/runs /api/v1/runbooks".split()},
+    ("GET", "/start"): (401, 401, 403, 200, 200, 200),
+    ("GET", "/start/work"): FORM,
+    ("GET", "/start/private/work"): FORM,
+    ("POST", "/start/work"): write(200),
+    ("POST", "/start/private/work"): write(200),
+    **{("GET", f"/run/RUN{path}"): READ for path in ["", *PAGES]},
+    **{("POST", f"/run/RUN/{name}"): write(303) for name in DECISIONS},
+    **{("GET", f"/api/run/RUN{path}"): READ for path in ("", "/history", "/events")},
+    **{("GET", f"/api/v1/runs/RUN{path}"): READ for path in ["", *RESOURCES]},
+    # The writer gets as far as the check of the revision.
+    **{("POST", f"/api/v1/runs/RUN/{name}"): write(409) for name in DECISIONS},
+    ("POST", "/api/v1/plans"): write(200),
+    ("POST", "/api/v1/alertmanager?runbook=work"): write(204),
+    ("POST", "/api/v1/runs"): write(201),
+}
+
+
+def request_body(path, secret):
+    name = path.split("?")[0].rsplit("/", 1)[1]
+    fields = {"seen": "0"} if name in DECISIONS else {"runbook": "work"}
+    if name in ("answer", "accept", "rerun", "skip-rollback"):
+        fields["task"] = "go"
+    if name == "answer":
+        fields["answer"] = "yes"
+    if name == "alertmanager":
+        fields = {"groupKey": "", "alerts": []}
+    if path.startswith("/api/"):
+        return json.dumps(fields)
+    return urlencode({**fields, "token": hashlib.sha256(f"form {secret}".encode()).hexdigest()[:32]})
+
+
+class Access(ServedTest):
+    def test_every_route_against_every_caller(self):
+        place = self.place
+        for name in ("work", "team/work", "private/work"):
+            place.write(name, 'step a { run `echo hi` rollback `true` }\nstep go { confirm "Go?" }')
+        place.reprise("run", "work", status=75)
+        run = place.runs()[0]["run"]
+        place.serve()
+        secrets = [
+            "",
+            place.invite("expired", "--expires=1ms").token,
+            place.invite("audit", "--read-only").token,
+            place.invite("limited", "--runbook=team/work").token,
+            place.invite("victim").token,
+            place.invite("writer").token,
+        ]
+        history = place.reprise("history", run, "--events")
+        for number, ((method, route), statuses) in enumerate(ROUTES.items()):
+            for caller, secret, status in zip(CALLERS, secrets, statuses):
+                origin = "http://evil.example" if caller == "other origin" else place.url
+                # Strangers are limited by address.
+                client = place.client(secret, source=f"127.0.1.{number + 1}")
+                path = route.replace("RUN", run).replace("SECRET", secret or "x")
+                body = request_body(path, secret) if method == "POST" else None
+                with self.subTest(route=f"{method} {route}", caller=caller):
+                    with client.open(method, path, body, {"Origin": origin}) as response:
+                        self.assertEqual(response.status, status)
+                        self.assertIsNone(response.headers["Access-Control-Allow-Origin"])
+                        if status >= 400 and path.startswith("/api/"):
+                            self.assertEqual(set(json.load(response)), {"error", "message"})
+                        elif caller == "limited" and statuses == LIST:
+                            self.assertNotRegex(response.read().decode(), f'\\b{run}\\b|"work"')
+        self.assertEqual(place.reprise("history", run, "--events"), history)
+        self.assertEqual([one["by"].split("@")[0] for one in place.runs()[:-1]], ["writer"])
+
+        limited = place.client(secrets[3])
+        own = limited.start("team/work")
+        self.assertEqual([one["run"] for one in limited.items("/runs")], [own["run"]])
+        self.assertEqual(limited.send("GET", "/run/work").headers["Location"], f"/run/{own['run']}")
+        cookie = {"Cookie": f"reprise-{limited.url.port}={secrets[5]}", "Origin": place.url}
+        place.client(headers=cookie).api("/runs", {"runbook": "work"}, 403)
+
+    def test_the_table_has_every_route(self):
+        paths = {(method, path.split("?")[0]) for method, path in ROUTES}
+        sources = ROOT / "Sources/RunbookWeb"
+        for path, item in yaml.safe_load((sources / "API/openapi.yaml").read_text())["paths"].items():
+            for method in item.keys() - {"parameters"}:
+                self.assertIn((method.upper(), "/api/v1" + path.replace("{run}", "RUN")), paths)
+        code = "".join(file.read_text() for file in sources.rglob("*.swift"))
+        routes = re.findall(r'\b(?:router|routes|run)\.(get|post)\("([^"]+)"', code)
+        self.assertGreater(len(routes), 25)
+        for method, name in routes:
+            pattern = "/" + re.sub(r":\w+", "[^/]+", name) + "$"
+            found = [path for verb, path in paths if verb == method.upper() and re.search(pattern, path)]
+            self.assertTrue(found, f"{method} {name} is not in the table")
+
+    def test_an_invitation_keeps_its_limits_until_they_are_changed(self):
+        place = self.place
+        place.serve()
+        first = place.invite("ada", "--runbook=incident", "--expires=1h")
+        self.assertEqual(place.invite("ada").token, first.token)
+        self.assertEqual(place.invite("ada", "--expires=2h").token, first.token)
+        self.assertRegex(place.reprise("invite"), r"ada  only incident  expires \d")
+        self.assertNotEqual(place.invite("ada", "--all-runbooks").token, first.token)
+        first.api("/runs", status=401)
+        expired = place.invite("ada", "--expires=1ms")
+        self.assertIn("has expired", place.reprise("invite", "ada", status=64))
+        place.invite("ada", "--expires=never").api("/runs")
+        expired.api("/runs", status=401)
+        for option in ("--runbook=", "--expires=5", "--expires=0s"):
+            place.reprise("invite", "bob", option, status=64)

@@ -1,0 +1,99 @@
+"""Each decision is recorded with its person, and applies only to the state that they saw."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+from served import REPRISE, ServedTest, eventually
+
+# The action ends with its directory, should the test fail.
+SLOW = """step slow {
+  run `echo x >>began; while test -e slow.runbook && ! test -e end; do sleep 0.1; done`
+  rollback `true`
+}"""
+
+
+class Decisions(ServedTest):
+    def setUp(self):
+        super().setUp()
+        self.place.write("slow", SLOW)
+        self.place.serve()
+        self.ada = self.place.invite("ada")
+
+    def slow(self):
+        run = self.ada.start("slow")
+        eventually((self.place.runbooks / "began").exists)
+        return self.ada.api(f"/runs/{run['run']}")
+
+    def decisions(self, run):
+        found = self.ada.api(f"/runs/{run['run']}/report")["decisions"]
+        return [(one["decision"], one["by"].split("@")[0]) for one in found]
+
+    def test_a_stopped_run_reattaches_to_its_action(self):
+        running = self.slow()
+        self.assertEqual([one["decision"] for one in running["decisions"]], ["stop", "cancel"])
+        self.assertEqual(self.ada.decide(running, "close", 409)["error"], "notAvailable")
+        self.ada.decide(running, "stop")
+        self.ada.decide(self.ada.wait(running, "stopped"), "resume")
+        # That was another process's run.
+        self.assertEqual(self.ada.decide(running, "cancel", 409)["error"], "stale")
+        (self.place.runbooks / "end").touch()
+        self.ada.wait(running, "succeeded")
+        self.assertEqual((self.place.runbooks / "began").read_text(), "x\n")
+        self.assertEqual(self.decisions(running), [("stopped", "ada")])
+
+    def test_cancel_and_close(self):
+        run = self.slow()
+        self.ada.decide(run, "cancel")
+        self.ada.decide(self.ada.wait(run, "cancelled"), "close")
+        self.ada.wait(run, "closed")
+        self.assertEqual(self.decisions(run), [("cancelled", "ada"), ("closed", "ada")])
+
+    def test_the_command_line_stops_a_run_and_the_api_cancels_it(self):
+        process = self.place.spawn(REPRISE, "run", "slow")
+        eventually((self.place.runbooks / "began").exists)
+        self.assertIn("To resume:", self.place.reprise("stop", "slow"))
+        self.assertEqual(process.wait(60), 75)
+        self.assertIn("stop requested, by ", self.place.reprise("history", "slow"))
+        self.assertIn("No process is running", self.place.reprise("stop", "slow"))
+        run = self.ada.wait(self.place.runs()[0], "stopped")
+        self.ada.decide(run, "cancel")
+        self.ada.wait(run, "cancelled")
+
+    def test_only_one_of_two_conflicting_decisions_applies(self):
+        self.place.write("fails", "step a { run `false` rollback `true` }")
+        run = self.ada.wait(self.ada.start("fails"), "failed")
+        body = f'{{"seen": "{run["revision"]}"}}'
+
+        def decide(name):
+            return self.ada.send("POST", f"/api/v1/runs/{run['run']}/{name}", body).status
+
+        with ThreadPoolExecutor() as pool:
+            self.assertEqual(sorted(pool.map(decide, ["resume", "rollback"])), [200, 409])
+        events = self.ada.items(f"/runs/{run['run']}/events")
+        self.assertEqual(sum(event["event"] == "ownerTook" for event in events), 2)
+
+    def test_a_yes_resumes_a_stopped_run(self):
+        self.place.write("asks", 'step a { confirm "A?" }\nstep b { confirm "B?" by "dba" }')
+        self.place.reprise("run", "asks", status=75)
+        run = self.ada.wait(self.place.runs()[0], "stopped")
+        self.ada.decide(run, "answer", task="a", answer="yes", resume=True)
+        run = self.ada.wait(run, lambda now: now.get("isWaiting") and now["questions"])
+        self.assertEqual([(q["task"], q["mayAnswer"]) for q in run["questions"]], [("b", False)])
+        refused = self.ada.decide(run, "answer", 403, task="b", answer="yes")
+        self.assertEqual(refused["error"], "notApprover")
+
+    def test_rerun_starts_a_task_in_doubt_once_more(self):
+        action = "echo x >>began; test -e again || { touch again; kill -KILL $PPID; }"
+        self.place.write("lost", f"step a {{ run `{action}` rollback `true` }}")
+        run = self.ada.wait(self.ada.start("lost"), "stopped")
+        self.assertEqual(self.ada.decide(run, "rerun", 409, task="b")["error"], "notAvailable")
+        self.ada.decide(run, "rerun", task="a")
+        self.ada.wait(run, "succeeded")
+        self.assertEqual((self.place.runbooks / "began").read_text(), "x\nx\n")
+
+    def test_a_stuck_rollback_can_be_skipped(self):
+        self.place.write("stuck", "step a { run `true` rollback `false` }")
+        run = self.ada.wait(self.ada.start("stuck"), "succeeded")
+        self.ada.decide(run, "rollback")
+        self.ada.decide(self.ada.wait(run, "rollbackFailed"), "skip-rollback", task="a")
+        self.ada.wait(run, "rolledBack")
+        self.assertEqual(self.decisions(run), [("rolledBack", "ada"), ("rollbackSkipped", "ada")])
