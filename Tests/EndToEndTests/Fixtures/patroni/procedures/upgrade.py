@@ -1,0 +1,120 @@
+"""From 14 to 15, the last version that Debian's pgBackRest supports."""
+
+import json
+
+from lab_cluster import LAB, eventually, run
+from replacing import Replacing
+
+DATABASES = ["app", 'it\'s a "db" $HOME', "host=elsewhere", "-café"]
+BY_HAND = """
+    old=/var/lib/postgresql/14/main new=/var/lib/postgresql/15/main bin=/usr/lib/postgresql
+    as() { runuser -u postgres -- "$@"; }
+    cd /var/lib/postgresql
+    as $bin/15/bin/initdb -D $new.staged --data-checksums --locale C.UTF-8
+    patronictl pause --wait
+    sed -i s,postgresql/14/,postgresql/15/, /etc/patroni/patroni.yml
+    as psql -c CHECKPOINT
+    as $bin/14/bin/pg_ctl stop -D $old
+    systemctl restart patroni
+    as $bin/15/bin/pg_upgrade --link --jobs 2 -b $bin/14/bin -B $bin/15/bin -d $old -D $new.staged
+    as cp $old/*.conf $new.staged
+    mv $new.staged $new
+    etcdctl del /service/main/initialize
+    patronictl restart --force main "$(hostname)"
+"""
+
+
+class Procedure(Replacing):
+    runbook = "upgrade"
+    lab = {"LAB_POSTGRES": "14"}
+    stride = 40
+    version = 15
+
+    def unavailable(self):
+        for version in (self.lab.get("LAB_POSTGRES", "15"), str(self.version)):
+            if version != "15":
+                done = run(LAB.parents[1] / "postgres", version, status=None)
+                if done.returncode == 69:
+                    return done.stderr.strip()
+
+    def in_database(self, host, name, statement):
+        psql = ("psql", "-XAtq", "-h", "/run/postgresql", "-c", statement)
+        return self.postgres(host, "env", f"PGDATABASE={name}", *psql)
+
+    def prepare(self):
+        cluster = self.cluster
+        run(LAB, "install", str(self.version))
+        self.leader = cluster.leader()
+        for name in DATABASES:
+            cluster.sql(self.leader, 'CREATE DATABASE "{}"'.format(name.replace('"', '""')))
+            self.in_database(
+                self.leader,
+                name,
+                "CREATE EXTENSION hstore VERSION '1.4';"
+                "CREATE TABLE items WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 1000) n",
+            )
+        cluster.sql(self.leader, "ALTER SYSTEM SET random_page_cost = 1.5")
+
+    def inputs(self, writer):
+        return {"version": self.version}
+
+    def by_hand(self, inputs):
+        cluster = self.cluster
+        cluster.on(self.leader, "sh", "-ec", BY_HAND)
+        edit = ("sed", "-i", "s,postgresql/14/,postgresql/15/,", "/etc/patroni/patroni.yml")
+        eventually(lambda: cluster.rest(self.leader, "/primary"))
+        for name in DATABASES:
+            self.in_database(self.leader, name, "ALTER EXTENSION hstore UPDATE; ANALYZE")
+        for host in cluster.hosts:
+            cluster.on(host, *edit, "/etc/pgbackrest.conf")
+            if host != self.leader:
+                self.postgres(
+                    host,
+                    "/usr/lib/postgresql/14/bin/pg_ctl",
+                    "stop",
+                    "-D",
+                    "/var/lib/postgresql/14/main",
+                )
+                cluster.on(host, "systemctl", "restart", "patroni")
+        self.postgres(self.leader, "pgbackrest", "--stanza=main", "stanza-upgrade")
+        cluster.on(self.leader, "patronictl", "resume", "--wait")
+        self.backrest("backup")
+
+    def verify(self):
+        cluster = self.cluster
+        assert cluster.leader() == self.leader
+        assert {number // 10000 for number in cluster.each("server_version")} == {self.version}
+        query = """SELECT (SELECT installed_version = default_version FROM pg_available_extensions
+            WHERE name = 'hstore'), (SELECT count(*) FROM items),
+            (SELECT cardinality(histogram_bounds::text::int[]) FROM pg_stats WHERE tablename = 'items')"""
+        for name in DATABASES:
+            assert self.in_database(self.leader, name, query) == "t|1000|101"
+        assert cluster.sql(self.leader, "SHOW random_page_cost") == "1.5"
+        self.assert_archiving()
+
+    def assert_archiving(self):
+        self.backrest("check")
+        stanza = json.loads(self.backrest("info", "--output=json"))[0]
+        assert stanza["db"][-1]["version"] == "15"
+        assert stanza["backup"][-1]["database"]["id"] == stanza["db"][-1]["id"]
+
+    def afterwards(self):
+        cluster = self.cluster
+        self.assert_healthy()
+        before = self.state()
+        cluster.reprise("rollback", "upgrade", "--yes", status=1)
+        done = cluster.reprise(
+            "rollback", "upgrade", "--yes", "--past-point-of-no-return", status=1
+        )
+        assert "may have been written to" in done.stdout + done.stderr
+        assert self.state() == before
+        cluster.reprise("close", "upgrade", "--yes")
+
+        cluster.refuses("it runs PostgreSQL 15", "upgrade", version=15)
+        cluster.refuses("PostgreSQL 17 is not in", "upgrade", version=17)
+        run(LAB, "install", "18")
+        cluster.refuses("use no --limit", "upgrade", "--limit=pg1,pg2", version=18)
+        self.fails_and_changes_nothing("can't archive PostgreSQL 18", version=18)
+        cluster.on(self.leader, "patronictl", "switchover", "--force", "--candidate", "pg3")
+        assert cluster.leader() == "pg3"
+        self.backrest("check")
