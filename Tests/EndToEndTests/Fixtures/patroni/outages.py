@@ -22,9 +22,11 @@ OUTAGES = {
     "wal-removed": ("wal-removed", "reinit@pg3"),
     "too-far-behind": ("too-far-behind patroni-stopped", "lead@pg1"),
     "no-synchronous-standby": ("no-synchronous-standby patroni-stopped", "start@pg2 start@pg3"),
+    "restart-loop": ("port-in-use", ""),
     **{
         cause: (cause + " patroni-stopped", "")
-        for cause in "system-id-mismatch diverged duplicate-name config-unreadable port-in-use".split()
+        for cause in """system-id-mismatch diverged duplicate-name config-unreadable port-in-use
+        data-owner""".split()
     },
     **{
         cause: (cause, "")

@@ -3,42 +3,8 @@
 # NAME produces an outage and waits for its symptom. fix-NAME applies the remedy that the diagnosis
 # recommends; an outage without one is for patroni/repair.
 # shellcheck disable=SC2317 # the functions are called by name
-set -eu
-lab=$(dirname "$0")/../../../../lab/patroni/lab
-data=/var/lib/postgresql/15/main bin=/usr/lib/postgresql/15/bin yml=/etc/patroni/patroni.yml
-began=$(date +%s)
-
-on() { "$lab" exec "$@"; }
-each() { for host in pg3 pg2 pg1; do on "$host" "$@"; done; }
-start() { for host; do on "$host" systemctl start patroni; done; }
-stop() { for host; do on "$host" systemctl stop patroni; done; }
-sql() { on "$1" env -C / runuser -u postgres -- "$bin/psql" -XAtqc "$2"; }
-holds() { [[ $(sql "$1" "SELECT $2") == t ]]; }
-rest() { on "$1" curl -fsS -u patroni:lab-rest-password "https://$1:8008$2" "${@:3}"; }
-reports() { on "$1" curl -s "https://$1:8008/patroni" | grep -q "$2"; }
-configure() { rest pg1 /config -X PATCH -d "$1"; }
-parameter() { configure "{\"postgresql\": {\"parameters\": {\"$1\": $2}}}"; }
-eventually() {
-  until "$@" >/dev/null 2>&1; do
-    ((SECONDS < 240)) || { echo "timeout: $*" >&2; exit 1; }
-    sleep 1
-  done
-}
-logs() { eventually on "$1" journalctl -u patroni --since "@$began" --grep "$2"; }
-exits() { eventually on "$1" systemctl is-failed patroni; }
-edit() { stop pg3; on pg3 sed -i.orig "$1" $yml; start pg3; }
-revert() { stop pg3; on pg3 mv $yml.orig $yml; start pg3; }
-clone() { stop "$1"; on "$1" rm -r $data; start "$1"; }
-write_wal() { for _ in $(seq "$1"); do sql pg1 'SELECT txid_current(); SELECT pg_switch_wal()'; done; }
-disconnect() { sql pg1 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication'; }
-archived() { holds pg1 "count(*) = 0 FROM pg_ls_archive_statusdir() WHERE name ~ 'ready'"; }
-leads() { rest "$1" /primary || { rest "$1" /failover -d "{\"candidate\": \"$1\"}" && false; }; }
-settle() {
-  "$lab" wait
-  eventually configure '{"synchronous_mode": null}'
-  eventually leads pg1
-  for host in pg2 pg3; do eventually reports $host streaming; done
-}
+# shellcheck source=Tests/EndToEndTests/Fixtures/patroni/hosts.sh
+. "$(dirname "$0")/hosts.sh"
 
 healthy() { :; }
 replica-stopped() { stop pg3; }
@@ -160,14 +126,26 @@ bad-parameter() {
 }
 fix-bad-parameter() { revert; }
 
-port-in-use() {
+occupy_port() {
   stop pg3
   on pg3 systemd-run --unit other python3 -m http.server --directory /home 8008
   eventually on pg3 curl http://pg3:8008
   start pg3
-  exits pg3
 }
+port-in-use() { occupy_port; exits pg3; }
 fix-port-in-use() { on pg3 systemctl stop other; start pg3; }
+
+# With Restart=on-failure, a start that takes a few seconds never reaches systemd's limit.
+restart-loop() {
+  service pg3 loop Restart=on-failure RestartSec=3
+  occupy_port
+  logs pg3 'Address already in use'
+}
+fix-restart-loop() { service pg3 loop; fix-port-in-use; }
+
+# As after a restore by root.
+data-owner() { stop pg3; on pg3 chown -R root: $data; }
+fix-data-owner() { on pg3 chown -R postgres: $data; start pg3; }
 
 leader-unreachable() {
   on pg3 ip route add prohibit 192.0.2.11

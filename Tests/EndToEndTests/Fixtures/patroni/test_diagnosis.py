@@ -10,12 +10,13 @@ from diagnosis import diagnose
 from errors import latest_errors, lines_since
 from outages import HERE, OUTAGES, ROOT
 from repairs import choose_repairs
+from unit_environment import variables
 
 
 def judge(recording, **changes):
     seen = (HERE / f"facts/{recording}.tsv").read_text()
     seen += "".join(f"{host}\t{json.dumps(facts)}\n" for host, facts in changes.items())
-    cluster = read_cluster(dict.fromkeys(["pg1", "pg2", "pg3"], ""), seen)
+    cluster = read_cluster({line.split("\t")[0]: "" for line in seen.splitlines()}, seen)
     findings = diagnose(cluster)
     repairs = choose_repairs(cluster, findings)
     return " ".join(f.cause for f in findings), " ".join(map("@".join, repairs))
@@ -28,6 +29,32 @@ class Diagnosis(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual(judge(name), expected)
                 self.assertIn(f"`{expected[0].split()[0]}`", guide)
+
+    def test_recordings_from_docker_and_raft(self):
+        """They are from the first site's lab, and named after the argument of lab/break."""
+        for name, expected in {
+            "healthy": ("healthy", ""),
+            "member-stopped": ("patroni-stopped", "start@db-slave-01"),
+            "paused": ("paused", "resume@db-master-01"),
+            "member-cannot-rejoin": ("data-damaged", ""),
+            "no-bootstrap-section": ("no-bootstrap-section", ""),
+            "raft-journal-kept": ("stale-initialize-key", ""),
+            "initdb-killed": ("initdb-killed", ""),
+            "raft-in-container-layer": ("raft-in-container-layer", ""),
+        }.items():
+            self.assertEqual(judge("docker/" + name), expected, name)
+
+    def test_variables_of_a_stopped_unit(self):
+        with tempfile.NamedTemporaryFile("w") as file:
+            file.write('# A=0\nA = a b \nB=\'x\ny: "1"\'\nC="\\$1 \\n"\nD=one\\\ntwo\n')
+            file.flush()
+            found = variables(
+                'Environment=A=old E=a=b "F=p\\$ \\"q\\""\n'
+                f"EnvironmentFiles={file.name} (ignore_errors=no)\n"
+                "EnvironmentFiles=/missing (ignore_errors=yes)\n"
+            )
+        expected = ["a b", 'x\ny: "1"', "$1 \\n", "onetwo", "a=b", 'p$ "q"']
+        self.assertEqual(found, dict(zip("ABCDEF", expected)))
 
     def test_healthy_needs_every_source(self):
         for facts, cause in (
@@ -56,6 +83,10 @@ class Diagnosis(unittest.TestCase):
     def test_a_member_that_streams_has_recovered(self):
         errors = ["FATAL: WAL stream: segment has already been removed"]
         self.assertEqual(judge("healthy", pg3={"errors": errors}), ("healthy", ""))
+
+    def test_a_new_server_makes_replication_errors_obsolete(self):
+        lines = ["OSError: in use", "FATAL:  WAL stream: removed", "LOG:  starting PostgreSQL 15"]
+        self.assertEqual(latest_errors(lines), lines[:1])
 
     def test_old_lines_and_statements_are_not_evidence(self):
         with tempfile.NamedTemporaryFile("w") as log:
