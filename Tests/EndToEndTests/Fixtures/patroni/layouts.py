@@ -37,7 +37,7 @@ def interrupted(cluster):
 
 
 def repair_with_kills(cluster, name):
-    repair = InterruptedRun(cluster, 10)
+    repair = InterruptedRun(cluster, 5, every_task=False)
     repair.complete(cluster.arguments("repair", {"patience": "3m"}))
     assert repair.kills >= 10, repair.kills
     print(f"passed: {name}: {repair.kills} kills ({repair.kills_in_flight()} during actions)")
