@@ -14,11 +14,11 @@ HEAD_START = 0.3
 
 
 class InterruptedRun:
-    """Kills the engine after every `stride` events, early in every task, and as soon as an action
-    prints something."""
+    """Kills the engine after every `stride` events, as soon as an action prints something, and
+    optionally early in every task."""
 
-    def __init__(self, cluster, stride):
-        self.cluster, self.stride = cluster, stride
+    def __init__(self, cluster, stride, every_task):
+        self.cluster, self.stride, self.every_task = cluster, stride, every_task
         self.kills = 0
         self.events = []
 
@@ -61,7 +61,7 @@ class InterruptedRun:
                     self.events.append(event)
                     if event["event"] == "outputReceived" and event["offset"] == 0:
                         engine.kill()
-                    elif event["event"] == "attemptStarted":
+                    elif event["event"] == "attemptStarted" and self.every_task:
                         timers.append(threading.Timer(HEAD_START, engine.kill))
                         timers[-1].start()
                 engine.wait()

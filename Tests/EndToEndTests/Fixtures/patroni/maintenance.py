@@ -42,7 +42,7 @@ def perform(procedure, act):
 
 def test(name, procedure):
     cluster = procedure.cluster
-    run = InterruptedRun(cluster, procedure.stride)
+    run = InterruptedRun(cluster, procedure.stride, procedure.kills_every_task)
     with cluster.running(procedure.lab):
         writer = perform(procedure, lambda i: run.complete(cluster.arguments(procedure.runbook, i)))
         assert run.kills >= LEAST_KILLS and run.kills_in_flight(), run.kills

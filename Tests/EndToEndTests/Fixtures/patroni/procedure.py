@@ -9,6 +9,8 @@ class Base:
     switchovers = 1
     # The engine is killed after this many events.
     stride = 25
+    # Whether it is also killed early in every task.
+    kills_every_task = True
 
     def __init__(self, cluster):
         self.cluster = cluster

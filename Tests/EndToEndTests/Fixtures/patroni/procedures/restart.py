@@ -16,7 +16,8 @@ class Procedure(Base):
     def prepare(self):
         self.former = self.cluster.leader()
         self.replicas = [host for host in self.cluster.hosts if host != self.former]
-        self.set_pending(120)
+        self.raised = int(self.cluster.sql(self.former, "SHOW max_connections")) + 10
+        self.set_pending(self.raised)
 
     def maintain(self, host):
         self.cluster.on(host, "patronictl", "restart", "--force", "main", host)
@@ -36,7 +37,7 @@ class Procedure(Base):
         assert max(times) == times[self.cluster.hosts.index(self.former)], times
 
     def verify(self):
-        self.assert_applied(120)
+        self.assert_applied(self.raised)
         self.assert_order()
 
     def afterwards(self):

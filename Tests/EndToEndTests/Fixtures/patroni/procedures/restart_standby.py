@@ -8,6 +8,8 @@ from procedures import restart
 class Procedure(restart.Procedure):
     by_hand = None
     switchovers = 0
+    stride = 16
+    kills_every_task = False
 
     def list_hosts(self, *hosts):
         self.cluster.hosts = list(hosts)
