@@ -204,7 +204,11 @@ def private_server(
 
         try:
             wait_for(has_settled, float("inf"))
-            require(server.poll() is None, f"PostgreSQL has exited:\n{tail(read(log.name), 12)}")
+            if server.poll() is not None:
+                # What follows the fatal error is only the shutdown.
+                before, fatal, after = read(log.name).partition("FATAL:")
+                reason = before + fatal + after.partition("\n")[0]
+                raise Refusal(f"PostgreSQL has exited:\n{tail(reason, 12)}")
             yield home
         finally:
             server.send_signal(signal.SIGINT)

@@ -15,6 +15,7 @@ from aftercare import Aftercare
 from replacement import perform
 from server import (
     JOBS,
+    Refusal,
     attempt,
     private_options,
     private_server,
@@ -30,6 +31,17 @@ from upgrade_plan import UpgradePlan
 
 LIBRARIES = """SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid = prolang
     WHERE lanname = 'c' AND p.oid >= 16384"""
+
+
+def explain(printed: str, home: str) -> str:
+    """pg_upgrade's message, and last the cause, from files that a rollback removes."""
+    causes = []
+    for name in dict.fromkeys(re.findall(r'[^\s"]+\.(?:txt|log)\b', printed)):
+        if os.path.isfile(file := os.path.join(home, name)):
+            text = read(file)
+            errors = re.findall(r".*(?:ERROR|FATAL): .*", text)
+            causes += errors[-3:] if name.endswith(".log") else [tail(text)]
+    return "\n".join([tail(printed, 12), *causes])
 
 
 class Upgrade(UpgradePlan, Aftercare):
@@ -57,6 +69,7 @@ class Upgrade(UpgradePlan, Aftercare):
         self._try_libraries()
         self._try_backrest()
         if self.is_primary:
+            self.archives()
             self._pg_upgrade(self.data.present, "--check")
             write(self._unused_mark, "")
         else:
@@ -148,11 +161,8 @@ class Upgrade(UpgradePlan, Aftercare):
                 env={name: environment[name] for name in kept if name in environment},
                 cwd=home,
             )
-            # A rollback removes the files that pg_upgrade's message refers to.
-            named = dict.fromkeys(re.findall(r'[^\s"]+\.(?:txt|log)\b', done.stdout))
-            files = [os.path.join(home, name) for name in named]
-            details = "\n".join(tail(read(file), 15) for file in files if os.path.isfile(file))
-            require(done.returncode == 0, f"{tail(done.stdout + done.stderr, 12)}\n{details}")
+            if done.returncode:
+                raise Refusal(explain(done.stdout + done.stderr, home))
 
     def stop(self) -> None:
         """A replica first receives everything: its data is the last copy of the old version."""
