@@ -7,7 +7,7 @@ from procedures import restart
 class Procedure(restart.Procedure):
     lab = {"LAB_PATRONI": "3.3.2", "LAB_VARIANTS": "raft", "LAB_MEMBERS": "5"}
     by_hand = None
-    stride = 35
+    stride = 22
     kills_every_task = False
 
     def prepare(self):

@@ -8,7 +8,7 @@ from procedures import restart
 class Procedure(restart.Procedure):
     by_hand = None
     switchovers = 0
-    stride = 16
+    stride = 12
     kills_every_task = False
 
     def list_hosts(self, *hosts):

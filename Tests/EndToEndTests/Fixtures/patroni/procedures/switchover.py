@@ -3,7 +3,7 @@ from procedure import Base
 
 class Procedure(Base):
     runbook = "switchover"
-    stride = 20
+    stride = 8
 
     def inputs(self, writer):
         self.former = self.cluster.leader()
