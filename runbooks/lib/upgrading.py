@@ -35,7 +35,7 @@ LIBRARIES = """SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid
 
 def explain(printed: str, home: str) -> str:
     """pg_upgrade's message, and last the cause, from files that a rollback removes."""
-    causes = []
+    causes: list[str] = []
     for name in dict.fromkeys(re.findall(r'[^\s"]+\.(?:txt|log)\b', printed)):
         if os.path.isfile(file := os.path.join(home, name)):
             text = read(file)
