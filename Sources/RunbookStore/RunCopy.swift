@@ -64,7 +64,7 @@ extension DatabaseStore {
       [took, .ownerLeft(.copied(to: place))].map { JournalEntry(Fact(time: time, event: $0)) })
   }
 
-  private func copyRows(
+  func copyRows(
     _ run: String, to target: DatabaseStore, _ place: String
   ) async throws(JournalError) {
     let number = try await read { db in try RunRows(of: run, db).number }
@@ -80,10 +80,7 @@ extension DatabaseStore {
         guard head == nil || isBack && head?.hash == left?.head else {
           throw JournalError.other("\(PostgresAddress.shown(place)) already has a run \(run)")
         }
-        for table in ["event", "output", "request", "summary", "held", "told", "head"] {
-          try db.run("DELETE FROM \(table) WHERE run = ?", there)
-        }
-        try db.run("DELETE FROM run WHERE number = ?", there)
+        try RunRemoval.remove(there, db)
       }
       try copied.insert(nil, db)
       return try RunRows(of: run, db).number

@@ -29,7 +29,7 @@ struct Reprise: ParsableCommand {
       PlanCommand.self, GraphCommand.self, FormatCommand.self, DoctorCommand.self,
       GcCommand.self, StashCommand.self, StandbyCommand.self, CopyCommand.self,
       CompletionCommand.self, TestCommand.self, LspCommand.self, McpCommand.self,
-      AllowCommand.self, HostsCommand.self,
+      AllowCommand.self, HostsCommand.self, ArchiveCommand.self,
     ])
 }
 

@@ -1,7 +1,7 @@
 /// The storage of runs, used by all commands. Any number of processes may use it at once.
 ///
 /// To follow a run, poll from the last sequence number or output position received.
-package protocol RunStore: Sendable {
+package protocol RunStore: ArchiveSource {
   /// Runs, newest first.
   func runs(limit: Int) async throws(JournalError) -> [RunSummary]
 

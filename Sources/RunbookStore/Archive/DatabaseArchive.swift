@@ -1,0 +1,103 @@
+import Glibc
+import Runbook
+
+extension DatabaseStore {
+  package func isStored(in directory: String) -> Bool {
+    guard let path = (backend as? SQLiteBackend)?.connection.path else { return false }
+    var (own, other) = (stat(), stat())
+    return stat(path, &own) == 0 && stat(StateDirectory(path: directory).database, &other) == 0
+      && (own.st_dev, own.st_ino) == (other.st_dev, other.st_ino)
+  }
+
+  package func archive(in directory: String) async throws(JournalError) -> any RunArchive {
+    guard !isStored(in: directory) else { throw .other("\(directory) is the state itself") }
+    let target = try await DatabaseStore.open(forWriting: true, at: directory)
+    return DatabaseArchive(source: self, target: target, directory: directory)
+  }
+}
+
+private struct DatabaseArchive: RunArchive {
+  let source: DatabaseStore
+  let target: DatabaseStore
+  let directory: String
+
+  func move(_ run: RunSummary) async throws(JournalError) -> ArchiveObstacle? {
+    let (here, there): (any Ownership, any Ownership)
+    do throws(JournalError) {
+      there = try await own(run.id, in: target)
+      here = try await own(run.id, in: source)
+    } catch {
+      if case .owned = error { return .owned }
+      throw error
+    }
+    let result: Result<ArchiveObstacle?, JournalError>
+    do throws(JournalError) {
+      result = .success(try await move(run, as: here))
+    } catch {
+      result = .failure(error)
+    }
+    try await source.thread.run { () throws(JournalError) in
+      here.release()
+      there.release()
+    }
+    return try result.get()
+  }
+
+  func finish() async throws(JournalError) {
+    try await target.thread.run { [backend = target.backend] () throws(JournalError) in
+      try (backend as? SQLiteBackend).map(SQLiteSpace.init)?.emptyLog()
+    }
+  }
+
+  private func own(
+    _ run: String, in store: DatabaseStore
+  ) async throws(JournalError) -> any Ownership {
+    try await store.thread.run { () throws(JournalError) in
+      try store.backend.own(run, isNew: false)
+    }
+  }
+
+  private func move(
+    _ run: RunSummary, as owner: any Ownership
+  ) async throws(JournalError) -> ArchiveObstacle? {
+    let id = run.id
+    guard case .intact(let events, let hash) = try await source.verify(id) else { return .damaged }
+    // A rollback has started since the run was selected.
+    guard events == run.eventCount else { return .owned }
+    let archived = try await target.read { db in
+      try RunRows.number(of: id, db).flatMap { try RunRows.head($0, db) }
+    }
+    if let archived, try await has(source, id, event: archived.events, archived.hash) {
+      try await target.write { db in try RunRemoval.remove(RunRows(of: id, db).number, db) }
+      try await source.copyRows(id, to: target, directory)
+    } else if archived == nil {
+      try await source.copyRows(id, to: target, directory)
+    }
+    // The archive may have more events: the run can be rolled back there.
+    guard try await has(target, id, event: events, hash), case .intact = try await target.verify(id)
+    else { return .conflict }
+    let isSQLite = source.backend is SQLiteBackend
+    return try await source.write { db -> ArchiveObstacle? in
+      // A transaction is retried if its acknowledgement was lost.
+      guard let number = try RunRows.number(of: id, db) else { return nil }
+      guard try owner.assert(number, db), try RunRows.head(number, db)?.hash == hash else {
+        return .owned
+      }
+      // Debian's SQLite would write zeros for every deleted page to the log, on a disk that may be full.
+      if isSQLite { try db.run("PRAGMA secure_delete = FAST") }
+      try RunRemoval.remove(number, db)
+      return nil
+    }
+  }
+
+  private func has(
+    _ store: DatabaseStore, _ run: String, event sequence: Int, _ hash: [UInt8]
+  ) async throws(JournalError) -> Bool {
+    try await store.read { db in
+      try db.first(
+        "SELECT hash FROM event WHERE run = ? AND sequence = ?", RunRows(of: run, db).number,
+        sequence
+      ) { $0.bytes(0) } == hash
+    }
+  }
+}
