@@ -1,7 +1,7 @@
 # make demo corrects the reported cluster in the lab, with a kill and a resume in the middle (where the
 # machine can't carry the lab it says why and does the same with hello); make test runs the tests, make soak
 # all that they sample; make release builds the one file that is copied to a site, make install puts it in
-# place here, make package makes a .deb of it; make bench measures reprise against parallel-ssh (Python 3.11,
+# place here, make package makes a .deb of it; make bench measures reprise against other tools (Python 3.11,
 # the network once); make lab brings up the reported environment (root, Debian 12).
 
 .PHONY: demo test soak soak-runs fuzz-host release install package bench fuzz lint \
