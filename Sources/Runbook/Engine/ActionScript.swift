@@ -22,7 +22,7 @@ extension ExchangeBuilder {
     switch program {
     case .runbook(let code): return script(code, id, step)
     case .builtIn(let function, let library, let content):
-      var own = Exchange.Script(text: library.map(ActionScript.text).joined())
+      var own = Exchange.Script(text: ScriptLinker.link(library, for: function))
       switch content {
       case .code(let code)?:
         let body = script(code, id, step)
@@ -173,24 +173,20 @@ enum ActionScript {
 
   /// The `apply` of a phase: runs its code where a file of the phase has changed.
   static func apply(_ script: Exchange.Script) -> Exchange.Script {
-    Exchange.Script(text: text(PackageResources.files_sh) + ":").applied(by: script)
+    calling(":").applied(by: script)
   }
 
   static func lock(isRelease: Bool) -> Exchange.Script {
-    Exchange.Script(
-      text: text(PackageResources.files_sh) + text(PackageResources.lock_sh)
-        + (isRelease ? "reprise_unlock" : "reprise_lock"))
+    calling(isRelease ? "reprise_unlock" : "reprise_lock", PackageResources.lock_sh)
   }
 
   /// - Parameter call: a function of `left.sh`.
   static func left(_ call: String) -> Exchange.Script {
-    Exchange.Script(text: text(PackageResources.files_sh) + text(PackageResources.left_sh) + call)
+    calling(call, PackageResources.left_sh)
   }
 
   static var report: Exchange.Script {
-    Exchange.Script(
-      text: text(PackageResources.files_sh) + text(PackageResources.inode_sh)
-        + text(PackageResources.report_sh) + "reprise_report_write")
+    calling("reprise_report_write", PackageResources.inode_sh, PackageResources.report_sh)
   }
 
   /// The name of an action's backup on the host. Unique per run and task, because two hosts of an inventory
@@ -201,8 +197,10 @@ enum ActionScript {
     return "reprise-\(run)-" + String(name.map { $0 == "/" ? "." : $0 })
   }
 
-  fileprivate static func text(_ bytes: [UInt8]) -> String {
-    String(decoding: bytes, as: UTF8.self)
+  /// - Parameter library: the files that `call` needs after `files.sh`.
+  private static func calling(_ call: String, _ library: [UInt8]...) -> Exchange.Script {
+    Exchange.Script(
+      text: ScriptLinker.link([PackageResources.files_sh] + library, for: call) + call)
   }
 }
 

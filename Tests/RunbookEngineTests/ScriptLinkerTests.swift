@@ -1,0 +1,60 @@
+import RunbookTestSupport
+import Testing
+
+@testable import Runbook
+
+@Suite struct ScriptLinkerTests {
+  @Test func keepsWhatTheCallAndTheTopLevelReach() {
+    let first = """
+      # Mentions unused.
+      start=$(early)
+      early() { :; }
+      unused() {
+        entry
+      }
+      entry() (
+        # Nor does this make unused needed.
+        each helper
+      ) 2> /dev/null
+
+      each() { "$1"; }
+      helper() { echo first; }
+      """
+    let library = [first, "helper() { echo second; }"].map { Array($0.utf8) }
+    #expect(
+      ScriptLinker.link(library, for: "entry 1") == """
+        start=$(early)
+        early() { :; }
+        entry() (
+        each helper
+        ) 2> /dev/null
+        each() { "$1"; }
+        helper() { echo first; }
+        helper() { echo second; }
+
+        """)
+    #expect(ScriptLinker.link(library, for: "").contains("unused() {"))
+  }
+
+  /// Fails if a file breaks the layout that the linker relies on.
+  @Test func theShellSeesTheSameFunctionsInTheEnginesFiles() async throws {
+    let files = [
+      PackageResources.files_sh, PackageResources.inode_sh, PackageResources.write_sh,
+      PackageResources.upload_sh, PackageResources.tree_sh, PackageResources.line_sh,
+      PackageResources.difference_sh, PackageResources.stash_sh, PackageResources.lock_sh,
+      PackageResources.left_sh, PackageResources.report_sh, PackageResources.handover_sh,
+    ]
+    for file in files {
+      let whole = String(decoding: file, as: UTF8.self)
+      let names = whole.matches(of: /(?m)^(\w+)\(\)/).map { String($0.1) }
+      func definitions(_ text: String) async throws -> [[Substring]] {
+        let result = try await SpawnedProcess.shell(text + "\ndeclare -f", "/bin/bash")
+        #expect(result.status == 0, "\(result.text)")
+        return result.text.split(separator: "\n").map { $0.split(separator: " ") }
+      }
+      let linked = ScriptLinker.link([file], for: names.joined(separator: " "))
+      #expect(try await definitions(linked) == definitions(whole))
+      _ = try await definitions(ScriptLinker.link([file], for: "true"))
+    }
+  }
+}
