@@ -28,7 +28,13 @@ _bring() {
       ;;
   esac
   printf '%s O %s\n' "$_N" $((_have * 65536))
-  _said=$({ head -c "$_rest" | LC_ALL=C dd bs=65536 seek="$_have" conv=notrunc of="$_f"; } 2>&1)
+  set -- bs=65536 seek="$_have" conv=notrunc of="$_f"
+  # Where dd can count bytes, it saves a second pipe, which head would fill in small pieces.
+  if dd status=none iflag=count_bytes,fullblock count=0 </dev/null 2>/dev/null; then
+    _said=$(LC_ALL=C dd "$@" status=none iflag=count_bytes,fullblock count="$_rest" 2>&1)
+  else
+    _said=$({ head -c "$_rest" | LC_ALL=C dd "$@"; } 2>&1)
+  fi
   _x=$?
   _have=0
   [ ! -e "$_f" ] || _have=$(wc -c <"$_f")

@@ -20,11 +20,12 @@ struct CutUploadTests {
     #!/bin/sh
     case $* in *conv=notrunc*) ;; *) exec /usr/bin/dd "$@" ;; esac
     for word; do
-      case $word in seek=*) seek=${word#seek=} ;; of=*) of=${word#of=} ;; esac
+      case $word in seek=*) seek=${word#seek=} ;; of=*) of=${word#of=} ;; count=*) count=${word#count=} ;; esac
     done
     /usr/bin/dd bs=65536 seek="$seek" conv=notrunc of="$of" count=64 iflag=fullblock
     while test -d "\(bin)" && ! test -e "\(bin)/go"; do sleep 0.1; done
-    exec /usr/bin/dd bs=65536 seek=$((seek + 64)) conv=notrunc of="$of"
+    exec /usr/bin/dd bs=65536 seek=$((seek + 64)) conv=notrunc of="$of" \\
+      count=$((count - \(lot))) iflag=count_bytes,fullblock
     """.write(toFile: "\(bin)/dd", atomically: true, encoding: .utf8)
     try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: "\(bin)/dd")
     try await Site.run(

@@ -162,6 +162,22 @@ struct HostFileTests {
     #expect(text == "second\n-r--------\napp/file can't be read\n")
   }
 
+  @Test(arguments: ["", "openssl() { return 1; }"])
+  func aLargeUploadIsVerifiedWithOrWithoutOpenSSL(_ tool: String) async throws {
+    let text = try await run(
+      "files inode write upload", "sh",
+      #"""
+      \#(tool)
+      content() { cat; }
+      reprise_path=$PWD/app/file reprise_local=big reprise_size=8000000
+      reprise_sha256=$(head -c 8000000 /dev/zero | sha256sum | cut -c 1-64)
+      yes | head -c 8000000 | reprise_upload 2> state/said || echo "$? $(ls -A app)"
+      head -c 8000000 /dev/zero | reprise_upload > state/said
+      wc -c < app/file
+      """#)
+    #expect(text == "74 \n8000000\n")
+  }
+
   @Test(arguments: shells)
   func reportsThatAreWrittenAtTheSameTimeKeepAllSections(_ shell: String) async throws {
     let text = try await run(

@@ -105,16 +105,16 @@ reprise_foresee() {
 
 # Refuses what the action would refuse, as far as that is known without creating a file.
 reprise_foresee_obstacles() {
+  reprise_look "$_file"
   if [ "$reprise_uid" -ne 0 ]; then
     _groups=$(id -G)
     if [ -g "$_parent" ]; then _groups="$_groups $(stat -c %g -- "$_parent")"; fi
-    reprise_look "$_file"
     case "$_owner: $_groups " in
       "$reprise_uid:"*" $_group "*) ;;
       *) reprise_owner_obstacle "$_file" ;;
     esac
   fi
-  reprise_check_rename "$_file" "$_path"
+  reprise_check_rename "$_file" "$_path" "$_links"
   reprise_require_no_obstacle "$_path"
 }
 

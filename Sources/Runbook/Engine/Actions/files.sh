@@ -12,7 +12,13 @@
 #   - It has a function that exits with 1 if someone has changed its files since. A rollback asks that first.
 #
 # Variable names start with `_`, to avoid clashes with runbook code that runs in the same shell.
+#
+# ScriptLinker.swift removes what a call does not need, and states the layout that it relies on.
+#
+# Starting processes is most of an action's cost. So the functions that every `write` calls set variables instead of
+# printing, and test with a builtin whether a command is needed.
 
+_digested='' _has_gnu_cp='' _own_store=''
 reprise_uid=$(id -u)
 reprise_start=$PWD
 for reprise_summer in cksum md5sum ''; do
@@ -24,13 +30,55 @@ if [ -z "$reprise_summer" ]; then
 fi
 
 # Prints a one-word checksum of standard input. It detects accidents, not forgery.
-reprise_digest() { "$reprise_summer" | tr ' ' -; }
+reprise_digest() {
+  reprise_set_digest "$("$reprise_summer")"
+  printf '%s\n' "$_digest"
+}
 
-# Sets _mode (as `ls` prints it), _owner and _group (numbers) of $1 itself, not of what it points to.
+# Sets _digest to the checksum of the file $1.
+reprise_digest_file() { reprise_set_digest "$("$reprise_summer" < "$1")"; }
+
+# Sets _digest to the checksum of two lines. The latest one is cached.
+reprise_digest_lines() {
+  if [ "$_digested" != "${#1} $1$2" ]; then
+    _lines_sum=$(printf '%s\n' "$1" "$2" | "$reprise_summer")
+    _digested="${#1} $1$2"
+  fi
+  reprise_set_digest "$_lines_sum"
+}
+
+reprise_set_digest() {
+  _digest=$1
+  while [ "${_digest#* }" != "$_digest" ]; do _digest=${_digest%% *}-${_digest#* }; done
+}
+
+# Sets _word to the word number $1 of the text $2.
+reprise_word() {
+  _word=$1
+  set -f
+  # shellcheck disable=SC2086 # split on purpose
+  set -- $2
+  set +f
+  eval "_word=\${$_word-}"
+}
+
+# Succeeds if any of the arguments exists, even as a broken link.
+reprise_any_exists() {
+  for _any in "$@"; do
+    if [ -e "$_any" ] || [ -L "$_any" ]; then return 0; fi
+  done
+  return 1
+}
+
+reprise_remove() { if reprise_any_exists "$@"; then rm -f -- "$@"; fi; }
+
+reprise_make_private() { [ -d "$1" ] || (umask 077 && mkdir -p -- "$1"); }
+
+# Sets _mode (as `ls` prints it), _links, _owner, _group (numbers) and _bytes of $1 itself, not of what it points to.
 reprise_look() {
   # shellcheck disable=SC2046,SC2012 # only the first words are looked at, and no name is among them
   set -- $(ls -ldn -- "$1")
-  _mode=$1 _owner=$3 _group=$4
+  _mode=$1 _links=$2 _owner=$3 _group=$4 _bytes=$5
 }
 
 # Prints the owner of $1 in the form that `as` accepts.
@@ -41,10 +89,13 @@ reprise_owner_of() {
 
 # Whether cp can copy extended attributes: if it accepts the options, it only misses the operands.
 reprise_has_gnu_cp() {
-  case $(LC_ALL=C cp --attributes-only --preserve=xattr 2>&1) in
-    *'missing file operand'*) return 0 ;;
-    *) return 1 ;;
-  esac
+  if [ -z "$_has_gnu_cp" ]; then
+    case $(LC_ALL=C cp --attributes-only --preserve=xattr 2>&1) in
+      *'missing file operand'*) _has_gnu_cp=yes ;;
+      *) _has_gnu_cp=no ;;
+    esac
+  fi
+  [ "$_has_gnu_cp" = yes ]
 }
 
 # Requires that $1, which is the file _path or a copy of it, is a regular file.
@@ -211,7 +262,7 @@ reprise_enter_closed() {
   fi
   cd -P -- "./$_closed" || exit
   reprise_look .
-  if ! reprise_is_outside .. || [ -n "$(ls -A)" ]; then _mode=other; fi
+  if ! reprise_is_outside .. || reprise_any_exists ./* ./.[!.]* ./..?*; then _mode=other; fi
   case $_owner$_mode in
     "$reprise_uid"drwx--[-S]---*) ;;
     *)
@@ -310,8 +361,12 @@ reprise_sync() { sync "$@" 2> /dev/null || sync; }
 # Sets _store to this user's backup directory. Creates it if $1 is not empty.
 reprise_find_store() {
   _store=${XDG_STATE_HOME:-${HOME-}/.local/state}/reprise/kept-files
-  if [ -n "${1-}" ]; then (umask 077 && mkdir -p -- "$_store") 2> /dev/null || :; fi
-  if reprise_is_own "$_store"; then return 0; fi
+  if [ -n "${1-}" ]; then reprise_make_private "$_store" 2> /dev/null || :; fi
+  if [ "$_own_store" = "$_store" ] && [ -d "$_store" ]; then return 0; fi
+  if reprise_is_own "$_store"; then
+    _own_store=$_store
+    return 0
+  fi
   # Service accounts often have no writable home, so use /var/tmp. If another user has taken the name there,
   # add a random suffix.
   _store=/var/tmp/reprise-kept-$reprise_uid
@@ -345,7 +400,8 @@ reprise_is_own() {
 
 # Sets _kept to this step's backup directory for the path or pattern $1. Creates it if $2 is not empty.
 reprise_find_kept() {
-  _key=$(printf '%s\n' "$reprise_mark" "$1" | reprise_digest)
+  reprise_digest_lines "$reprise_mark" "$1"
+  _key=$_digest
   reprise_each_store reprise_look_for_kept
   if [ -n "$_is_found" ]; then return 0; fi
   reprise_find_store "${2-}" 2> /dev/null || _store=/nonexistent
@@ -374,7 +430,10 @@ reprise_each_store() {
 
 # A backup must leave 32 MiB free. If the disk of _store is close to that, switches to /var/tmp if it has more.
 reprise_prefer_free_store() {
-  df -Pk -- "$_store" /var/tmp 2> /dev/null |
+  _disks=$(LC_ALL=C df -Pk -- "$_store" /var/tmp 2> /dev/null) || :
+  reprise_word 11 "$_disks"
+  if [ "$_word" -ge 65536 ] 2> /dev/null; then return 0; fi
+  printf '%s\n' "$_disks" |
     awk 'NR == 2 { own = $4 } NR == 3 { better = own < 65536 && $4 > own + 1024 } END { exit !better }' || return 0
   _spare=/var/tmp/reprise-kept-$reprise_uid
   mkdir -m 0700 -- "$_spare" 2> /dev/null || :
@@ -389,7 +448,7 @@ reprise_look_for_kept() {
 reprise_make_kept() {
   [ "$_store" != /nonexistent ] || return 1
   _kept=$_store/$reprise_run/$_key
-  (umask 077 && mkdir -p -- "$_kept") && printf '%s\n' "$reprise_mark" > "$_kept/mark" && return
+  reprise_make_private "$_kept" && printf '%s\n' "$reprise_mark" > "$_kept/mark" && return
   reprise_tidy_kept
   return 1
 } 2> /dev/null
@@ -405,13 +464,14 @@ reprise_note_nothing() {
 # named kept-files/owed/NOTE.NUMBER.RUN: one for each `apply` and each run that changed the file.
 reprise_find_note() {
   reprise_find_store "${2-}"
-  _note=$_store/owed/$(printf '%s\n' "${host-}" "$1" | reprise_digest)
+  reprise_digest_lines "${host-}" "$1"
+  _note=$_store/owed/$_digest
 }
 
 # Marks each `apply` in reprise_owed (one mark per line) as pending for the file $1. Pass $2 if the file is
 # about to change. Without $2, does so only if an earlier change has not been applied.
 reprise_owe() {
-  printf '%s\n' "${reprise_owed-}" | (
+  [ -z "${reprise_owed-}" ] || printf '%s\n' "$reprise_owed" | (
     _number=0
     while IFS= read -r reprise_mark; do
       if [ -z "$reprise_mark" ]; then continue; fi

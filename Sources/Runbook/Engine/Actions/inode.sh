@@ -13,8 +13,19 @@ reprise_require_no_obstacle() {
   reprise_refuse "$1 can't be replaced: $_obstacle"
 }
 
-# Prints those chattr flags of $1 that are among the letters $2.
-reprise_flags_of() { { lsattr -d -- "$1" 2> /dev/null || :; } | sed 's/ .*//;q' | tr -cd "$2"; }
+# Sets _attributes to the chattr flags of $1, as lsattr prints them.
+reprise_read_attributes() {
+  _attributes=$(lsattr -d -- "$1" 2> /dev/null) || :
+  _attributes=${_attributes%% *}
+}
+
+# Sets _flags to those of _attributes that a new file can be given.
+reprise_pick_flags() {
+  _flags=
+  for _flag in A c C d j m s S t u x; do
+    case $_attributes in *"$_flag"*) _flags=$_flags$_flag ;; esac
+  done
+}
 
 # Creates the empty file $1 with the flags $2. Some flags take effect only on an empty file.
 reprise_create() {
@@ -31,7 +42,7 @@ reprise_xattrs_of() {
 # checked afterwards.
 reprise_copy_permissions() {
   if reprise_has_gnu_cp; then
-    chmod -- u+w "$2"
+    [ -w "$2" ] || chmod -- u+w "$2"
     cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2"
     return
   fi
@@ -51,8 +62,8 @@ reprise_copy_permissions() {
 # Gives $2 the metadata of $1, with the owner $3 (UID:GID) if given. Call it after writing the content:
 # a write clears capabilities and set-ID bits.
 reprise_copy_metadata() {
-  reprise_look "$1"
-  _ids=${3:-$_owner:$_group} _old_mode=$_mode
+  if [ "$1" = ./.reprise-old ]; then reprise_recall_snapshot; else reprise_look "$1"; fi
+  _ids=${3:-$_owner:$_group} _old_mode=$_mode _old_links=$_links _old_bytes=$_bytes
   chown -- "$_ids" "$2" 2> /dev/null || :
   reprise_copy_permissions "$1" "$2" || _obstacle="its ACL, capabilities or extended attributes would be lost"
   reprise_regular "$2"
@@ -81,26 +92,33 @@ reprise_snapshot() {
   fi
   reprise_create ./.reprise-old ''
   reprise_copy_metadata "../$_name" ./.reprise-old
-  _flags=$(reprise_flags_of "../$_name" AcCdjmsStux)
-  reprise_check_rename "../$_name" "$1"
+  _snapshot_mode=$_mode _snapshot_owner=$_owner _snapshot_group=$_group _snapshot_bytes=$_old_bytes
+  reprise_check_rename "../$_name" "$1" "$_old_links"
+  reprise_pick_flags
 }
 
-# Looks for what rules out replacing $1, whose full path is $2, by a rename.
+# Sets what `reprise_look ./.reprise-old` would set of its mode and owner.
+reprise_recall_snapshot() { _mode=$_snapshot_mode _owner=$_snapshot_owner _group=$_snapshot_group; }
+
+# Looks for what rules out replacing $1, whose full path is $2 and which has $3 names, by a rename.
 reprise_check_rename() {
-  _links=$(stat -c %h -- "$1")
-  if [ "$_links" -gt 1 ]; then
-    _obstacle="it has $_links hard links, and the other names would keep the old content"
+  if [ "$3" -gt 1 ]; then
+    _obstacle="it has $3 hard links, and the other names would keep the old content"
   fi
-  case $(reprise_flags_of "$1" ia) in
+  reprise_read_attributes "$1"
+  case $_attributes in
     *i*) _obstacle="it is immutable (chattr -i removes the flag)" ;;
-    a) _obstacle="it is append-only (chattr -a removes the flag)" ;;
+    *a*) _obstacle="it is append-only (chattr -a removes the flag)" ;;
   esac
   if reprise_is_mount_point "$2"; then _obstacle="it is a mount point; change it in place with \`run\`"; fi
 }
 
 reprise_is_mount_point() {
-  _escaped=$(printf '%s\n' "$1" | sed 's/\\/\\134/g; s/ /\\040/g; s/	/\\011/g') \
-    awk '$5 == ENVIRON["_escaped"] { found = 1 } END { exit !found }' /proc/self/mountinfo 2> /dev/null
+  _escaped=$1
+  case $1 in
+    *\\* | *' '* | *'	'*) _escaped=$(printf '%s\n' "$1" | sed 's/\\/\\134/g; s/ /\\040/g; s/	/\\011/g') ;;
+  esac
+  _escaped=$_escaped awk '$5 == ENVIRON["_escaped"] { found = 1 } END { exit !found }' /proc/self/mountinfo 2> /dev/null
 }
 
 # Gives the new file $1 the owner $2, and restores what chown clears. Set-ID bits pass to another owner only

@@ -7,9 +7,17 @@
 
 # shellcheck disable=SC2154 # `_path`, `_name` and `reprise_…` come from write.sh and the engine
 
+# Whether the file is large enough to repay the start of openssl, which uses the processor's SHA instructions.
+# Debian's sha256sum does not, and takes several times as long. A broken configuration can disable openssl.
+reprise_prefers_openssl() {
+  [ "${reprise_size:-0}" -ge 8000000 ] && openssl dgst -sha256 -r < /dev/null > /dev/null 2>&1
+}
+
 # Prints the SHA-256 of standard input, with whichever tool the host has.
 reprise_sha256_of() {
-  if command -v sha256sum > /dev/null; then
+  if reprise_prefers_openssl; then
+    openssl dgst -sha256 -r
+  elif command -v sha256sum > /dev/null; then
     sha256sum
   elif command -v shasum > /dev/null; then
     shasum -a 256
@@ -38,7 +46,11 @@ reprise_is_it() {
 content() { if [ -n "$reprise_is_here" ]; then cat -- "$_file"; else cat; fi; }
 
 reprise_verify() {
-  if ! reprise_is_it "./$_name"; then
+  # The file goes to the disk while it is hashed, which leaves little for the sync before the rename.
+  _verdict=0
+  reprise_sync "./$_name" | reprise_is_it "./$_name" || _verdict=$?
+  if [ "$_verdict" -gt 1 ]; then exit "$_verdict"; fi
+  if [ "$_verdict" -eq 1 ]; then
     echo "the received file differs from $reprise_local as it was when the upload started" \
       "($(($(wc -c < "./$_name"))) bytes of $reprise_size); $_path was not changed" >&2
     exit 74

@@ -72,20 +72,20 @@ reprise_directory() {
   fi
 }
 
-# Content, mode and owner of $1 on one line.
-reprise_state_of() {
-  if [ -L "$1" ] || [ ! -f "$1" ]; then
-    echo "no file"
-    return
-  fi
+# Sets _state to the content, mode and owner of $1, on one line.
+reprise_read_state() {
+  _state='no file'
+  if [ -L "$1" ] || [ ! -f "$1" ]; then return 0; fi
   reprise_look "$1"
-  printf '%s %s %s %s\n' "$(reprise_digest < "$1")" "$_mode" "$_owner" "$_group"
+  reprise_digest_file "$1"
+  _state="$_digest $_mode $_owner $_group"
 }
 
 # Enters a new private directory beside the target, in which the new file is built.
 reprise_begin() {
   cd -P -- "$_parent" || exit
-  if [ -n "$(reprise_flags_of . ia)" ]; then reprise_refuse "$_directory is immutable or append-only (see lsattr -d)"; fi
+  reprise_read_attributes .
+  case $_attributes in *[ia]*) reprise_refuse "$_directory is immutable or append-only (see lsattr -d)" ;; esac
   reprise_clear_closed ".reprise-$_key"
   reprise_enter_closed ".reprise-$_key"
   trap reprise_leave_closed EXIT
@@ -109,14 +109,16 @@ reprise_has_changed() {
 # Backs up the file before the first change.
 reprise_keep() {
   if [ -e "$_kept/path" ]; then return 0; fi
-  rm -rf -- "$_kept/was.part" "$_kept/was"
+  if reprise_any_exists "$_kept/was.part" "$_kept/was"; then rm -rf -- "$_kept/was.part" "$_kept/was"; fi
   # Earlier versions kept the old file beside the new one.
   _beside=$_file.$reprise_mark
   _old=$_file
   if [ -e "$_beside" ] || [ -e "$_beside.absent" ]; then _old=$_beside; fi
   if [ -e "$_old" ]; then
-    _needed=$(du -sk -- "$_old" | awk '{ print $1 }')
-    _free=$(df -Pk -- "$_kept" | awk 'NR == 2 { print $4 }')
+    reprise_word 1 "$(du -sk -- "$_old")"
+    _needed=$_word
+    reprise_word 11 "$(LC_ALL=C df -Pk -- "$_kept")"
+    _free=$_word
     if [ "$_free" -lt "$((_needed + 32768))" ]; then
       reprise_tidy_kept
       echo "refused: the old $_path can't be kept for a rollback: it needs $_needed KiB, and of the $_free" \
@@ -128,23 +130,27 @@ reprise_keep() {
     cp -a -- "$_old" "$_kept/was.part/"
     if [ "$_old" != "$_file" ]; then mv -- "$_kept/was.part/${_old##*/}" "$_kept/was.part/$_name"; fi
     reprise_regular "$_kept/was.part/$_name"
-    if [ "$_old" = "$_file" ]; then reprise_keep_metadata; fi
-    reprise_sync "$_kept/was.part/$_name"
-    mv -- "$_kept/was.part" "$_kept/was"
+    set -- "$_kept/was.part/$_name"
+    if [ "$_old" = "$_file" ]; then
+      reprise_keep_metadata
+      set -- "$@" "$_kept/before" "$_kept/flags"
+    fi
   fi
-  rm -f -- "$_kept/nothing"
+  reprise_remove "$_kept/nothing"
   reprise_record_directory "$_parent"
   printf '%s\n' "$_path" > "$_kept/path.part"
-  reprise_sync "$_kept/path.part"
+  reprise_sync "$@" "$_kept/path.part"
+  if [ "$#" -gt 0 ]; then mv -- "$_kept/was.part" "$_kept/was"; fi
   mv -- "$_kept/path.part" "$_kept/path"
   reprise_sync "$_kept"
-  rm -f -- "$_beside" "$_beside.absent" "$_beside.new" "$_beside.part"
+  reprise_remove "$_beside" "$_beside.absent" "$_beside.new" "$_beside.part"
 }
 
 # Completes the backup with what `cp -a` drops silently.
 reprise_keep_metadata() {
   # Otherwise a rollback would give one user's content another user's permissions.
-  if [ "$(stat -c %u -- "$_kept/was.part/$_name")" != "$(stat -c %u ./.reprise-old)" ]; then
+  reprise_recall_snapshot
+  if [ "$(stat -c %u -- "$_kept/was.part/$_name")" != "$_owner" ]; then
     reprise_tidy_kept
     reprise_refuse "the backup of $_path has another owner: the file was swapped, or $_store can't store owners"
   fi
@@ -152,15 +158,16 @@ reprise_keep_metadata() {
     reprise_tidy_kept
     reprise_refuse "$_store can't hold the ACL or extended attributes of $_path for a rollback"
   fi
-  reprise_look ./.reprise-old
-  echo "$(reprise_digest < "$_kept/was.part/$_name") $_mode $_owner $_group" > "$_kept/before"
+  reprise_digest_file "$_kept/was.part/$_name"
+  echo "$_digest $_mode $_owner $_group" > "$_kept/before"
   echo "$_flags" > "$_kept/flags"
-  reprise_sync "$_kept/before" "$_kept/flags"
 }
 
-# Whether the target already is in the state _left. Its owner counts only if the step names one.
+# Whether the target already is in the state _left, which was just read. Its owner counts only if the step names one.
 reprise_is_current() {
-  _now=$(reprise_state_of "../$_name")
+  if [ -e ./.reprise-old ] && [ "$_snapshot_bytes" != "$_bytes" ]; then return 1; fi
+  reprise_read_state "../$_name"
+  _now=$_state
   if [ -n "$reprise_owner" ]; then [ "$_now" = "$_left" ]; else [ "${_now% * *}" = "${_left% * *}" ]; fi
 }
 
@@ -213,7 +220,8 @@ reprise_write() {
       fi
     fi
   fi
-  _left=$(reprise_state_of "./$_name")
+  reprise_read_state "./$_name"
+  _left=$_state
   if ! reprise_has_changed && reprise_is_current; then
     echo "$_path already has this content"
     reprise_note_nothing "$reprise_path"
@@ -236,11 +244,13 @@ reprise_write() {
 
 # Whether the file is as it was before this step. Sets _now to its state.
 reprise_is_original() {
-  _now=$(reprise_state_of "$_file")
+  reprise_read_state "$_file"
+  _now=$_state
   if [ -s "$_kept/before" ]; then
     [ "$(cat -- "$_kept/before")" = "$_now" ]
   elif [ -d "$_kept/was" ]; then
-    [ "$(reprise_state_of "$_kept/was/$_name")" = "$_now" ]
+    reprise_read_state "$_kept/was/$_name"
+    [ "$_state" = "$_now" ]
   else
     [ ! -e "$_file" ] && [ ! -L "$_file" ]
   fi
