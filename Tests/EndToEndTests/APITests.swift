@@ -21,12 +21,14 @@ struct APITests {
 
   @Test(arguments: [
     "test_incident", "test_decisions", "test_starting", "test_proxy", "test_access", "test_limits",
-    "test_alertmanager", "test_schema",
+    "test_alertmanager", "test_schema", "test_stored",
   ])
   func scripts(module: String) async throws { try await run(module) }
 
-  @Test(.enabled(if: PostgresServer.isInstalled, "needs PostgreSQL"))
-  func invitationsAndKeysWorkOnEveryMachine() async throws {
-    try await run("test_shared", state: PostgresServer.shared.database("shared\(getpid())"))
+  @Test(
+    .enabled(if: PostgresServer.isInstalled, "needs PostgreSQL"),
+    arguments: ["test_shared", "test_stored"])
+  func scriptsWithPostgreSQL(module: String) async throws {
+    try await run(module, state: PostgresServer.shared.database(module))
   }
 }

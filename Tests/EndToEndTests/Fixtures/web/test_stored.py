@@ -1,0 +1,73 @@
+"""Runs that an earlier version started with a key and stopped on request, and its invitations.
+
+RECORD=VERSION saves those of the current program; for PostgreSQL, SHARED_STATE names an empty database.
+"""
+
+import os
+import shutil
+import sqlite3
+import subprocess
+import unittest
+from contextlib import closing
+
+from served import HERE, Place
+
+STORED = HERE.parent / "stored/served"
+STATE = os.environ.get("SHARED_STATE")
+REQUEST, KEY = {"runbook": "team/asks"}, {"Idempotency-Key": "stored"}
+TOKEN = "0" * 32
+
+
+class Stored(unittest.TestCase):
+    def place(self):
+        place = Place(self, **({"REPRISE_STATE": STATE} if STATE else {}))
+        place.write("team/asks", 'step go { confirm "Continue?" }')
+        (place.directory / "state").mkdir(mode=0o700)
+        return place
+
+    def record(self, version):
+        place = self.place()
+        state = place.directory / "state"
+        (state / "people").write_text(f"{TOKEN}\twrite\tada\t4102444800000\tteam/asks\n")
+        place.serve()
+        ada = place.client(TOKEN)
+        run = ada.api("/runs", REQUEST, 201, KEY)
+        if STATE:
+            ada.decide(ada.wait(run, "stopped"), "resume")
+        ada.decide(ada.wait(run, lambda now: now.get("isWaiting")), "stop")
+        ada.wait(run, "stopped")
+        place.reprise("invite", os.environ.get("USER", "root"), "--remove")
+        if STATE:
+            dump = subprocess.check_output(["pg_dump", "--no-owner", "-x", STATE], text=True)
+            # Older versions of psql don't know these lines.
+            lines = [line for line in dump.splitlines(True) if "restrict " not in line[:12]]
+            (STORED / f"{version}.pgsql").write_text("".join(lines))
+            return
+        shutil.copy(state / "people", STORED / f"{version}.people")
+        with closing(sqlite3.connect(state / "reprise.sqlite")) as db:
+            db.execute("VACUUM INTO ?", (str(STORED / f"{version}.sqlite"),))
+
+    def load(self, file, place):
+        if STATE:
+            drop = "DROP SCHEMA IF EXISTS reprise CASCADE"
+            psql = ["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-c", drop, "-f", file, STATE]
+            subprocess.run(psql, check=True, capture_output=True)
+        else:
+            shutil.copy(file, place.directory / "state/reprise.sqlite")
+            shutil.copy(file.with_suffix(".people"), place.directory / "state/people")
+
+    def test_they_open_whole(self):
+        if version := os.environ.get("RECORD"):
+            self.record(version)
+        files = list(STORED.glob("*.pgsql" if STATE else "*.sqlite"))
+        self.assertTrue(files)
+        for file in files:
+            place = self.place()
+            self.load(file, place)
+            self.assertIn("ada  only team/asks  expires 2", place.reprise("invite"))
+            self.assertIn("stop requested, by ada", place.reprise("history", "asks"))
+            place.serve()
+            ada = place.client(TOKEN)
+            run = ada.api("/runs", REQUEST, 200, KEY)
+            ada.decide(run, "answer", task="go", answer="yes", resume=True)
+            ada.wait(run, "succeeded")
