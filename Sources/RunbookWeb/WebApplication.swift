@@ -20,8 +20,9 @@ package struct WebApplication: Sendable {
     let runs = RunCache(store: store, commands: location.commands)
     let control = RunControl(store: store, launcher: launcher)
     let router = Router(context: WebContext.self, options: .autoGenerateHeadEndpoints)
+    let routes = RouteTable()
     router.add(middleware: ResponsePolicy(commands: location.commands))
-    router.add(middleware: RequestValidator(publicURL: publicURL))
+    router.add(middleware: RequestValidator(publicURL: publicURL, routes: routes))
     PublicRoutes(authenticator: authenticator).register(on: router)
 
     // Middleware applies to every route that is registered after it, and to unknown paths.
@@ -44,6 +45,7 @@ package struct WebApplication: Sendable {
     StartAPI(runs: runs, launcher: launcher).register(on: api)
     RunAPI(runs: runs, location: location).register(on: api, run: apiRun)
     DecisionAPI(runs: runs, control: control).register(on: apiRun)
+    routes.fill(from: router)
     responder = SubPathResponder(root: publicURL?.path ?? "", next: router.buildResponder())
   }
 

@@ -48,7 +48,7 @@ package struct InvitationStore: Sendable {
 
   private func merged(_ shared: String?) throws(CommandError) -> Invitations {
     var invitations = Invitations(text: shared ?? "")
-    try invitations.merge(from: Person.current.machine, readFile)
+    try invitations.merge(from: Person.current.machine + ":" + Path.whole(path), readFile)
     return invitations
   }
 

@@ -7,11 +7,13 @@ struct RequestValidator: RouterMiddleware {
   static let languageCookie: String = "reprise-language"
 
   let publicURL: PublicURL?
+  let routes: RouteTable
 
   func handle(
     _ request: Request, context: WebContext, next: (Request, WebContext) async throws -> Response
   ) async throws -> Response {
     try checkFraming(of: request)
+    try checkMethod(of: request)
     guard let host = request.head.authority, isOurs(host) else {
       throw HTTPError(
         .forbidden, message: "Unknown host name. Set the public URL with `reprise serve --url`.")
@@ -27,9 +29,6 @@ struct RequestValidator: RouterMiddleware {
 
   private func checkFraming(of request: Request) throws {
     let headers = request.headers
-    guard [.get, .head, .post].contains(request.method) else {
-      throw HTTPError(.methodNotAllowed, headers: [.allow: "GET, HEAD, POST"])
-    }
     // A proxy may pick another of two values than we do. The first `Host` is not among the fields.
     guard !headers.contains(where: { $0.name.canonicalName == "host" }),
       headers[values: .authorization].count <= 1, headers[values: .origin].count <= 1
@@ -39,6 +38,14 @@ struct RequestValidator: RouterMiddleware {
       throw HTTPError(
         .contentTooLarge, message: "A request is limited to \(WebLimits.bodyBytes >> 10) KiB.")
     }
+  }
+
+  private func checkMethod(of request: Request) throws {
+    let known = routes.methods(for: request)
+    let allowed = known.isEmpty ? [.get, .head, .post] : known
+    if allowed.contains(request.method) { return }
+    let names = allowed.map(\.rawValue).sorted().joined(separator: ", ")
+    throw HTTPError(.methodNotAllowed, headers: [.allow: names], message: "Use \(names).")
   }
 
   /// An IP address is always safe. Another site can point its DNS name here to read our pages.

@@ -1,19 +1,30 @@
-"""Points half of schemathesis' requests at a real run, and spreads them over the rate limits."""
+"""Points some of schemathesis' requests at real things, and spreads them over the rate limits."""
 
 import itertools
 import os
+from collections import Counter
 
 import schemathesis
 
-TOKENS = os.environ["TOKENS"].split()
-tokens = itertools.cycle(TOKENS)
-is_real = itertools.cycle([True, False])
+tokens = itertools.cycle(os.environ["TOKENS"].split())
+REAL = {"run": os.environ["RUN"], "runbook": "work", "task": "a"}
+calls = Counter()
+
+
+@schemathesis.auth(refresh_interval=None)
+class Tokens:
+    def get(self, case, context):
+        return next(tokens)
+
+    def set(self, case, data, context):
+        case.headers["Authorization"] = f"Bearer {data}"
 
 
 @schemathesis.hook
 def before_call(context, case, kwargs):
-    if "run" in (case.path_parameters or {}) and next(is_real):
-        case.path_parameters["run"] = os.environ["RUN"]
-    for headers in (case.headers or {}, kwargs.get("headers") or {}):
-        if headers.get("Authorization") == f"Bearer {TOKENS[0]}":
-            headers["Authorization"] = f"Bearer {next(tokens)}"
+    calls[case.operation.label] += 1
+    if calls[case.operation.label] % 2 or not case.meta.generation.mode.is_positive:
+        return
+    for fields in (case.path_parameters, case.query, case.body):
+        if isinstance(fields, dict):
+            fields.update({name: value for name, value in REAL.items() if name in fields})

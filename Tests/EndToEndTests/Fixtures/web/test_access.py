@@ -30,7 +30,9 @@ ROUTES = {
     ("GET", "/favicon.ico"): (204,) * 6,
     ("GET", "/language/fr"): (303,) * 6,
     ("GET", "/enter/SECRET"): (401, 401, 303, 303, 303, 303),
-    **{("GET", path): LIST for path in "/ /metrics /api/runs /api/v1/runs /api/v1/runbooks".split()},
+    **{
+        ("GET", path): LIST for path in "/ /metrics /api/runs /api/v1/runs /api/v1/runbooks".split()
+    },
     ("GET", "/start"): (401, 401, 403, 200, 200, 200),
     ("GET", "/start/work"): FORM,
     ("GET", "/start/private/work"): FORM,
@@ -59,7 +61,9 @@ def request_body(path, secret):
         fields = {"groupKey": "", "alerts": []}
     if path.startswith("/api/"):
         return json.dumps(fields)
-    return urlencode({**fields, "token": hashlib.sha256(f"form {secret}".encode()).hexdigest()[:32]})
+    return urlencode(
+        {**fields, "token": hashlib.sha256(f"form {secret}".encode()).hexdigest()[:32]}
+    )
 
 
 class Access(ServedTest):
@@ -107,7 +111,9 @@ class Access(ServedTest):
     def test_the_table_has_every_route(self):
         paths = {(method, path.split("?")[0]) for method, path in ROUTES}
         sources = ROOT / "Sources/RunbookWeb"
-        for path, item in yaml.safe_load((sources / "API/openapi.yaml").read_text())["paths"].items():
+        for path, item in yaml.safe_load((sources / "API/openapi.yaml").read_text())[
+            "paths"
+        ].items():
             for method in item.keys() - {"parameters"}:
                 self.assertIn((method.upper(), "/api/v1" + path.replace("{run}", "RUN")), paths)
         code = "".join(file.read_text() for file in sources.rglob("*.swift"))
@@ -115,7 +121,9 @@ class Access(ServedTest):
         self.assertGreater(len(routes), 25)
         for method, name in routes:
             pattern = "/" + re.sub(r":\w+", "[^/]+", name) + "$"
-            found = [path for verb, path in paths if verb == method.upper() and re.search(pattern, path)]
+            found = [
+                path for verb, path in paths if verb == method.upper() and re.search(pattern, path)
+            ]
             self.assertTrue(found, f"{method} {name} is not in the table")
 
     def test_an_invitation_keeps_its_limits_until_they_are_changed(self):

@@ -33,7 +33,9 @@ class Incident(ServedTest):
         ada.decide(run, "rollback")
 
         self.assertEqual(ada.wait(run, "rolledBack")["decisions"], [])
-        self.assertEqual([file.name for file in self.place.runbooks.iterdir()], ["incident.runbook"])
+        self.assertEqual(
+            [file.name for file in self.place.runbooks.iterdir()], ["incident.runbook"]
+        )
         decisions = ada.api(f"{path}/report")["decisions"]
         self.assertEqual(
             [(one["decision"], one["by"].split("@")[0]) for one in decisions],

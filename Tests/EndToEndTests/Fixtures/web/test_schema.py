@@ -28,10 +28,15 @@ class Schema(ServedTest):
         examples = "100" if os.environ.get("REPRISE_SOAK") else "5"
         done = subprocess.run(
             [
-                *(TOOLS / "bin/schemathesis", "--no-color", "run", f"{place.url}/api/v1/openapi.yaml"),
+                *(
+                    TOOLS / "bin/schemathesis",
+                    "--no-color",
+                    "run",
+                    f"{place.url}/api/v1/openapi.yaml",
+                ),
                 *(f"--url={place.url}/api/v1", "--checks=all", "--seed=1", "--request-timeout=60"),
                 *(f"--max-examples={examples}", "--phases=coverage,fuzzing"),
-                *("--suppress-health-check=all", f"--header=Authorization: Bearer {tokens[0]}"),
+                "--suppress-health-check=all",
             ],
             cwd=place.directory,
             env={
@@ -46,4 +51,4 @@ class Schema(ServedTest):
             text=True,
         )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"Tested: 20\b")
+        self.assertRegex(done.stdout, r"Tested: 21\b")
