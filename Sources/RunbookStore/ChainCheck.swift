@@ -13,12 +13,12 @@ struct ChainCheck {
   private(set) var sequence = 0
   private(set) var hash: [UInt8]
 
-  mutating func take(_ row: EventRow) throws(ChainBreach) {
+  mutating func take(_ row: BorrowedEventRow) throws(ChainBreach) {
     guard row.sequence == sequence + 1 else { throw .missing(sequence + 1) }
     let expected = HashChain.next(
       after: hash, sequence: row.sequence, time: row.time, event: row.body,
       outputDigest: row.output)
-    guard expected == row.hash else { throw .event(row.sequence) }
+    guard expected.elementsEqual(row.hash) else { throw .event(row.sequence) }
     sequence = row.sequence
     hash = expected
   }

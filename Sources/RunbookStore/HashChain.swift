@@ -19,8 +19,8 @@ enum HashChain {
     return SHA256.hash(message)
   }
 
-  static func next(
-    after hash: [UInt8], sequence: Int, time: Int, event: [UInt8], outputDigest: [UInt8]?
+  static func next<Bytes: Collection<UInt8>>(
+    after hash: [UInt8], sequence: Int, time: Int, event: Bytes, outputDigest: Bytes?
   ) -> [UInt8] {
     var message: [UInt8] = []
     message.reserveCapacity(2 * SHA256.size + 24 + event.count)
@@ -36,8 +36,6 @@ enum HashChain {
 
 extension [UInt8] {
   fileprivate mutating func append(number: Int) {
-    for shift in stride(from: 56, through: 0, by: -8) {
-      append(UInt8(truncatingIfNeeded: number >> shift))
-    }
+    Swift.withUnsafeBytes(of: Int64(number).bigEndian) { append(contentsOf: $0) }
   }
 }

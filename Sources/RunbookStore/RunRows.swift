@@ -116,7 +116,7 @@ struct RunRows {
     return (check, isLast)
   }
 
-  private func verifyOutput(of row: EventRow) throws {
+  private func verifyOutput(of row: BorrowedEventRow) throws {
     guard let digest = row.output else { return }
     guard
       case .outputReceived(let key, let stream, let generation, let offset, _) = try row.fact()
@@ -124,7 +124,7 @@ struct RunRows {
     else { throw ChainBreach.event(row.sequence) }
     let name = OutputName(run: number, key: key, stream: stream)
     let bytes = try OutputRows.piece(of: name, generation: generation, offset: offset, db)
-    guard let bytes, SHA256.hash(bytes) == digest else {
+    guard let bytes, SHA256.hash(bytes).elementsEqual(digest) else {
       throw ChainBreach.output(event: row.sequence)
     }
   }
@@ -138,7 +138,9 @@ struct RunRows {
   }
 
   /// Events in order until `take` returns false.
-  private func forEachEvent(after sequence: Int, _ take: (EventRow) throws -> Bool) throws {
+  private func forEachEvent(
+    after sequence: Int, _ take: (BorrowedEventRow) throws -> Bool
+  ) throws {
     try db.forEach(
       """
       SELECT sequence, time, body, output, hash FROM event
@@ -146,9 +148,9 @@ struct RunRows {
       """, number, sequence
     ) { row in
       try take(
-        EventRow(
-          sequence: try row.count(0), time: try row.int(1), body: row.bytes(2),
-          output: try row.optional(3, row.bytes), hash: row.bytes(4)))
+        BorrowedEventRow(
+          sequence: try row.count(0), time: try row.int(1), body: row.buffer(2),
+          output: row.isNull(3) ? nil : row.buffer(3), hash: row.buffer(4)))
     }
   }
 }
@@ -161,9 +163,18 @@ struct EventRow: Sendable {
   /// SHA-256 of the output that belongs to the event.
   var output: [UInt8]?
   var hash: [UInt8]
+}
+
+/// An `EventRow` whose bytes still belong to the database; valid until the statement advances.
+struct BorrowedEventRow {
+  var sequence: Int
+  var time: Int
+  var body: UnsafeRawBufferPointer
+  var output: UnsafeRawBufferPointer?
+  var hash: UnsafeRawBufferPointer
 
   func fact() throws -> Fact {
-    Fact(time: Timestamp(milliseconds: time), event: try EventCoding.decode(body))
+    Fact(time: Timestamp(milliseconds: time), event: try EventCoding.decode(buffer: body))
   }
 }
 

@@ -28,15 +28,21 @@ package enum EventCoding {
   ///
   /// - Throws: `unknown` if a newer version wrote the event, `malformed` for damaged bytes.
   package static func decode(_ bytes: some Collection<UInt8>) throws(EventCodingError) -> Event {
-    let json: JSON
+    try Array(bytes).withUnsafeBytes { bytes in
+      Result { () throws(EventCodingError) in try decode(buffer: bytes) }
+    }.get()
+  }
+
+  static func decode(buffer: UnsafeRawBufferPointer) throws(EventCodingError) -> Event {
     do {
-      json = try JSONReader.parse(bytes)
+      return try JSONReader.read(buffer) { try Event(Fields($0, of: "event")) }
+    } catch let error as EventCodingError {
+      throw error
     } catch let error as JSONSyntaxError {
       throw .malformed("\(error.reason) at byte \(error.offset)")
     } catch {
       throw .malformed("\(error)")
     }
-    return try Event(Fields(json, of: "event"))
   }
 }
 
@@ -50,7 +56,20 @@ package enum EventCodingError: Error, Hashable, Sendable {
 extension Event {
   init(_ json: Fields) throws(EventCodingError) {
     let name: String = try json("event")
+    // Cases are tried in order, so the events of every task come first.
     switch name {
+    case "attemptStarted": self = try .attemptStarted(json("task"), json("attempt"))
+    case "exchangeEnded":
+      self = try .exchangeEnded(
+        key: json("key"), json("end"), mayLackOutput: json("mayLackOutput"))
+    case "taskEnded": self = try .taskEnded(json("task"), json("outcome"))
+    case "outputReceived":
+      self = try .outputReceived(
+        key: json("key"), json("stream"), generation: json.count("generation"),
+        offset: json.count("offset"), length: json.count("length"))
+    case "probeAnswered":
+      self = try .probeAnswered(
+        key: json("key"), json("answer"), logOffset: json.count("logOffset"))
     case "runStarted":
       self = try .runStarted(
         RunDescription(
@@ -97,28 +116,17 @@ extension Event {
         FileDigest(size: json.count("size"), sha256: json("sha256"), mode: json("mode")))
     case "rollbackStarted": self = try .rollbackStarted(json("scope"))
     case "rollbackEnded": self = try .rollbackEnded(json("scope"), succeeded: json("succeeded"))
-    case "attemptStarted": self = try .attemptStarted(json("task"), json("attempt"))
     case "secretsSealed":
       let (secrets, checks): ([SecretID], [Int]) = (try json("secrets"), try json("checks"))
       self = try .secretsSealed(
         key: json("key"),
         SecretSeal(
           salt: json("salt"), checks: Dictionary(zip(secrets, checks)) { first, _ in first }))
-    case "outputReceived":
-      self = try .outputReceived(
-        key: json("key"), json("stream"), generation: json.count("generation"),
-        offset: json.count("offset"), length: json.count("length"))
     case "outputSkipped":
       self = try .outputSkipped(
         key: json("key"), json("stream"), generation: json.count("generation"),
         offset: json.count("offset"), length: json.count("length"), reason: json("reason") ?? .limit
       )
-    case "probeAnswered":
-      self = try .probeAnswered(
-        key: json("key"), json("answer"), logOffset: json.count("logOffset"))
-    case "exchangeEnded":
-      self = try .exchangeEnded(
-        key: json("key"), json("end"), mayLackOutput: json("mayLackOutput"))
     case "polled": self = try .polled(json("task"), json("end"), answers: json("answers"))
     case "retryScheduled":
       self = try .retryScheduled(
@@ -130,7 +138,6 @@ extension Event {
       self = try .outputLost(json("task"), name: json("name"), problem: json("problem"))
     case "outputUnreadable":
       self = try .outputUnreadable(json("task"), name: json("name"), problem: json("problem"))
-    case "taskEnded": self = try .taskEnded(json("task"), json("outcome"))
     case "rollbackTaskEnded": self = try .rollbackTaskEnded(json("task"), json("outcome"))
     case "doubtRaised": self = try .doubtRaised(json("task"), json("doubt"))
     case "compared": self = try .compared(json("task"), json("end"), answers: json("answers"))

@@ -3,7 +3,7 @@ import Runbook
 
 /// `{"path":…,"batch":[…]}`
 extension Instance: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     self = try Instance(json("path"), batch: json("batch") ?? [])
   }
@@ -14,7 +14,7 @@ extension Instance: JSONPart {
 
 /// `{"step":…,"host":…,"batch":[…]}`
 extension TaskID: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     self = try TaskID(json("step"), host: json("host"), batch: json("batch") ?? [])
   }
@@ -24,7 +24,7 @@ extension TaskID: JSONPart {
 }
 
 extension Attempt: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     self = try Attempt(key: json("key"), number: json.count("number"), purpose: json("purpose"))
   }
@@ -35,7 +35,7 @@ extension Attempt: JSONPart {
 
 /// `{"type":"duration","value":1500}`
 extension Value: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     switch try json("type") as ValueType {
     case .string: self = try .string(json("value"))
@@ -102,7 +102,7 @@ extension JSONWriter {
 
 /// `{"outcome":"failed","failure":{…}}`, `{"outcome":"accepted","by":…}`
 extension TaskOutcome: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     let name: String = try json("outcome")
     switch name {
@@ -129,7 +129,7 @@ extension TaskOutcome: JSONPart {
 
 /// `{"failure":"check","number":2}`: `number` is the case's own value, counted from 0.
 extension Failure: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     let name: String = try json("failure")
     switch name {
@@ -172,8 +172,8 @@ private struct Printed: JSONPart {
 
   init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
-    if case .string(let text) = json {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
+    if let text = json.string {
       bytes = Array(text.utf8)
     } else {
       guard let data = Data(base64Encoded: try Fields(json, of: key)("base64") as String) else {
@@ -194,7 +194,7 @@ private struct Printed: JSONPart {
 /// `{"stage":"check","index":0,"answer":"holds","status":0,"timedOut":false,"text":…,
 /// "errorText":…,"truncated":false,"duration":12}`
 extension ProbeAnswer: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     let (text, errorText): (Printed, Printed) = (try json("text"), try json("errorText"))
     self = try ProbeAnswer(
@@ -216,7 +216,7 @@ extension ProbeAnswer: JSONPart {
 /// `{"verdict":"checkFailed","number":1,"status":0,"timedOut":false,"cancelled":false,
 /// "outputSize":…,"errorSize":…,"logSize":…}`
 extension ExchangeEnd: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     self = try ExchangeEnd(
       verdict: Verdict(json), status: json("status"), timedOut: json("timedOut"),
@@ -324,7 +324,7 @@ private struct Renaming: JSONPart {
 }
 
 extension Renaming {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
     self = try Renaming(old: json("old"), new: json("new"))
   }
@@ -338,7 +338,7 @@ private struct Rerun: JSONPart {
 }
 
 extension Rerun {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     self = try Rerun(task: Fields(json, of: key)("task"))
   }
   package func write(to json: inout JSONWriter) { json.object { $0.fields(("task", task)) } }

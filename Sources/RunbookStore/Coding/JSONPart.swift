@@ -6,7 +6,7 @@ protocol JSONPart: JSONWritable {
   /// Returns nil if `json` has the wrong type.
   ///
   /// - Parameter key: the field's name, for error messages.
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError)
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError)
   /// The value of an absent field; nil if the field is required.
   static var missing: Self? { get }
 }
@@ -19,20 +19,20 @@ extension JSONPart {
 ///
 ///     let attempt = try Attempt(key: json("key"), number: json.count("number"), purpose: json("purpose"))
 struct Fields {
-  private let members: [JSON.Member]
+  private let object: JSONView
   private let owner: StaticString
 
-  init(_ json: JSON, of owner: StaticString) throws(EventCodingError) {
-    guard case .object(let members) = json else { throw .malformed("\(owner) is not an object") }
-    (self.members, self.owner) = (members, owner)
+  init(_ json: JSONView, of owner: StaticString) throws(EventCodingError) {
+    guard json.isObject else { throw .malformed("\(owner) is not an object") }
+    (object, self.owner) = (json, owner)
   }
 
   func callAsFunction<Part: JSONPart>(_ key: StaticString) throws(EventCodingError) -> Part {
-    guard let member = members.first(where: { $0.key == key }) else {
+    guard let member = object.member(key) else {
       if let missing = Part.missing { return missing }
       throw .malformed("\(owner) lacks \(key)")
     }
-    guard let part = try Part(member.value, of: key) else {
+    guard let part = try Part(member, of: key) else {
       throw .malformed("\(key) of \(owner) has the wrong type")
     }
     return part
@@ -48,38 +48,31 @@ struct Fields {
   }
 }
 
-private func == (text: String, key: StaticString) -> Bool {
-  var text = text
-  return text.withUTF8 { text in
-    key.withUTF8Buffer { text.count == $0.count && text.elementsEqual($0) }
-  }
-}
-
 extension String: JSONPart {
-  init?(_ json: JSON, of key: StaticString) {
-    guard case .string(let text) = json else { return nil }
+  init?(_ json: JSONView, of key: StaticString) {
+    guard let text = json.string else { return nil }
     self = text
   }
 }
 
 extension Int: JSONPart {
-  init?(_ json: JSON, of key: StaticString) {
-    guard case .int(let number) = json else { return nil }
+  init?(_ json: JSONView, of key: StaticString) {
+    guard let number = json.int else { return nil }
     self = number
   }
 }
 
 extension Bool: JSONPart {
-  init?(_ json: JSON, of key: StaticString) {
-    guard case .bool(let truth) = json else { return nil }
+  init?(_ json: JSONView, of key: StaticString) {
+    guard let truth = json.bool else { return nil }
     self = truth
   }
 }
 
 extension Optional: JSONPart where Wrapped: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     self = .none
-    if json == .null { return }
+    if json.isNull { return }
     guard let value = try Wrapped(json, of: key) else { return nil }
     self = .some(value)
   }
@@ -87,8 +80,8 @@ extension Optional: JSONPart where Wrapped: JSONPart {
 }
 
 extension Array: JSONPart where Element: JSONPart {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
-    guard case .array(let elements) = json else { return nil }
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
+    guard let elements = json.elements else { return nil }
     self = []
     reserveCapacity(elements.count)
     for element in elements {
@@ -100,8 +93,8 @@ extension Array: JSONPart where Element: JSONPart {
 
 /// An enum by its raw value.
 extension JSONPart where Self: RawRepresentable<String> {
-  init?(_ json: JSON, of key: StaticString) throws(EventCodingError) {
-    guard case .string(let name) = json else { return nil }
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
+    guard let name = json.string else { return nil }
     guard let value = Self(rawValue: name) else { throw .unknown(what: "\(key)", name: name) }
     self = value
   }

@@ -1,68 +1,106 @@
 /// Parses JSON bytes; strict, bounded in depth, without I/O.
 package struct JSONReader {
   private let bytes: UnsafeBufferPointer<UInt8>
-  private var position = 0
+  private var position: Int
+  private var tokens: [JSONView.Token] = []
   private static let deepest = 64
 
   /// Parses exactly one value.
   package static func parse(_ bytes: some Collection<UInt8>) throws -> JSON {
-    let parsed = try bytes.withContiguousStorageIfAvailable { try parse(buffer: $0) }
-    if let parsed { return parsed }
-    return try Array(bytes).withUnsafeBufferPointer { try parse(buffer: $0) }
+    try Array(bytes).withUnsafeBytes { try read($0) { $0.json } }
   }
 
-  private static func parse(buffer: UnsafeBufferPointer<UInt8>) throws -> JSON {
-    var reader = JSONReader(bytes: buffer)
-    let value = try reader.value(depth: 0)
-    reader.skipSpace()
-    guard reader.position == buffer.count else { throw reader.error("more than one value") }
-    return value
-  }
-
-  private init(bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
-
-  private mutating func value(depth: Int) throws -> JSON {
-    guard depth < Self.deepest else { throw error("nested too deeply") }
-    skipSpace()
-    switch peek {
-    case UInt8(ascii: "{"): return .object(try members(depth: depth))
-    case UInt8(ascii: "["): return .array(try elements(depth: depth))
-    case UInt8(ascii: "\""): return .string(try string())
-    case UInt8(ascii: "t"): return try word("true", .bool(true))
-    case UInt8(ascii: "f"): return try word("false", .bool(false))
-    case UInt8(ascii: "n"): return try word("null", .null)
-    default: return try number()
+  /// Checks that the bytes are exactly one value, and lends it to `body` without building a tree.
+  package static func read<Success>(
+    _ bytes: UnsafeRawBufferPointer, _ body: (JSONView) throws -> Success
+  ) throws -> Success {
+    try bytes.withMemoryRebound(to: UInt8.self) { bytes in
+      try tokens(of: bytes).withUnsafeBufferPointer { tokens in
+        try body(JSONView(bytes: bytes, token: tokens.baseAddress!))
+      }
     }
   }
 
-  private mutating func members(depth: Int) throws -> [JSON.Member] {
-    position += 1
-    var members: [JSON.Member] = []
+  private static func tokens(of bytes: UnsafeBufferPointer<UInt8>) throws -> [JSONView.Token] {
+    var reader = JSONReader(bytes: bytes, position: 0)
+    reader.tokens.reserveCapacity(32)
+    try reader.value(depth: 0)
+    reader.skipSpace()
+    guard reader.position == bytes.count else { throw reader.error("more than one value") }
+    return reader.tokens
+  }
+
+  /// The string whose opening quote is at `position`; nil if it is invalid.
+  static func string(at position: Int, in bytes: UnsafeBufferPointer<UInt8>) -> String? {
+    var reader = JSONReader(bytes: bytes, position: position)
+    return try? reader.string()
+  }
+
+  private init(bytes: UnsafeBufferPointer<UInt8>, position: Int) {
+    self.bytes = bytes
+    self.position = position
+  }
+
+  private mutating func value(depth: Int) throws {
+    guard depth < Self.deepest else { throw error("nested too deeply") }
     skipSpace()
-    if take(UInt8(ascii: "}")) { return members }
+    switch peek {
+    case UInt8(ascii: "{"): try members(depth: depth)
+    case UInt8(ascii: "["): try elements(depth: depth)
+    case UInt8(ascii: "\""): try stringToken()
+    case UInt8(ascii: "t"): try word("true", .bool(true))
+    case UInt8(ascii: "f"): try word("false", .bool(false))
+    case UInt8(ascii: "n"): try word("null", .null)
+    default: try number()
+    }
+  }
+
+  private mutating func members(depth: Int) throws {
+    position += 1
+    let own = tokens.count
+    tokens.append(.object(size: 1))
+    skipSpace()
+    if take(UInt8(ascii: "}")) { return }
     repeat {
       skipSpace()
-      let key = try string()
+      try stringToken()
       skipSpace()
       guard take(UInt8(ascii: ":")) else { throw error("expected a colon") }
-      members.append(JSON.Member(key: key, value: try value(depth: depth + 1)))
+      try value(depth: depth + 1)
       skipSpace()
     } while take(UInt8(ascii: ","))
     guard take(UInt8(ascii: "}")) else { throw error("unterminated object") }
-    return members
+    tokens[own] = .object(size: tokens.count - own)
   }
 
-  private mutating func elements(depth: Int) throws -> [JSON] {
+  private mutating func elements(depth: Int) throws {
     position += 1
-    var elements: [JSON] = []
+    let own = tokens.count
+    tokens.append(.array(size: 1))
     skipSpace()
-    if take(UInt8(ascii: "]")) { return elements }
+    if take(UInt8(ascii: "]")) { return }
     repeat {
-      elements.append(try value(depth: depth + 1))
+      try value(depth: depth + 1)
       skipSpace()
     } while take(UInt8(ascii: ","))
     guard take(UInt8(ascii: "]")) else { throw error("unterminated array") }
-    return elements
+    tokens[own] = .array(size: tokens.count - own)
+  }
+
+  private mutating func stringToken() throws {
+    let start = position
+    if peek == UInt8(ascii: "\"") {
+      for end in start + 1..<bytes.count {
+        let byte = bytes[end]
+        if byte == UInt8(ascii: "\"") {
+          position = end + 1
+          return tokens.append(.plain(start: start + 1, count: end - start - 1))
+        }
+        if byte < 0x20 || byte >= 0x80 || byte == UInt8(ascii: "\\") { break }
+      }
+    }
+    _ = try string()
+    tokens.append(.string(quote: start))
   }
 
   private mutating func string() throws -> String {
@@ -129,24 +167,38 @@ package struct JSONReader {
     return code
   }
 
-  private mutating func number() throws -> JSON {
+  private mutating func number() throws {
     let start = position
-    while let byte = peek, Self.numeric.contains(byte) { position += 1 }
+    var isSmallInt = true
+    var small = 0
+    while let byte = peek, Self.isNumeric(byte) {
+      isSmallInt = isSmallInt && Self.isDigit(byte) && position - start < 18
+      if isSmallInt { small = 10 * small + Int(byte - UInt8(ascii: "0")) }
+      position += 1
+    }
+    if isSmallInt, position > start { return tokens.append(.int(small)) }
     let text = String(decoding: bytes[start..<position], as: UTF8.self)
-    if let number = Int(text), text.first != "+" { return .int(number) }
+    if let number = Int(text), text.first != "+" { return tokens.append(.int(number)) }
     position = start
     guard text.first != "+", Double(text) != nil else { throw error("expected a value") }
     position += text.utf8.count
-    return .number(text)
+    tokens.append(.number(start: start, count: position - start))
   }
 
-  private static let numeric = Set("+-.eE0123456789".utf8)
+  private static func isDigit(_ byte: UInt8) -> Bool { byte &- UInt8(ascii: "0") < 10 }
 
-  private mutating func word(_ word: StaticString, _ value: JSON) throws -> JSON {
+  private static func isNumeric(_ byte: UInt8) -> Bool {
+    switch Unicode.Scalar(byte) {
+    case "+", "-", ".", "e", "E": true
+    default: isDigit(byte)
+    }
+  }
+
+  private mutating func word(_ word: StaticString, _ token: JSONView.Token) throws {
     let matches = word.withUTF8Buffer { bytes[position...].starts(with: $0) }
     guard matches else { throw error("expected a value") }
     position += word.utf8CodeUnitCount
-    return value
+    tokens.append(token)
   }
 
   private func text(_ bytes: some Collection<UInt8>) throws -> String {
@@ -154,15 +206,15 @@ package struct JSONReader {
     return text
   }
 
-  private var peek: UInt8? { position < bytes.count ? bytes[position] : nil }
+  @inline(__always) private var peek: UInt8? { position < bytes.count ? bytes[position] : nil }
 
-  private mutating func take(_ byte: UInt8) -> Bool {
+  @inline(__always) private mutating func take(_ byte: UInt8) -> Bool {
     guard peek == byte else { return false }
     position += 1
     return true
   }
 
-  private mutating func skipSpace() {
+  @inline(__always) private mutating func skipSpace() {
     while let byte = peek, byte == 0x20 || byte == 0x0A || byte == 0x09 || byte == 0x0D {
       position += 1
     }
