@@ -27,6 +27,21 @@ struct CrashPointTests {
     #expect(fleet.cleanedUp == ["db1", "db2", "db3", "local"])
   }
 
+  /// With this many hosts, answers wait for each other before they are committed.
+  @Test(arguments: [5, 34, 63, 92, 121])
+  func noActionStartsTwiceAfterACrashAmongManyHosts(_ crash: Int) async throws {
+    let fleet = SimulatedFleet { host, _, _ in
+      SimulatedFleet.Result(output: "printed", looks: host.hasSuffix("1") ? 2 : 0)
+    }
+    let simulation = try Simulation(Self.runbook, hosts: 12, fleet: fleet)
+    await simulation.journal.crash(at: crash)
+    #expect(try await simulation.drive() == .journalFailed(.other("crash")))
+    await simulation.journal.crash(at: nil)
+    #expect(try await simulation.drive() == .ended(.succeeded))
+    #expect(fleet.started.count == 5 * 12 + 1)
+    #expect(fleet.started.values.allSatisfy { $0 == 1 })
+  }
+
   @Test func noActionStartsTwiceAfterACrashAtAnyEvent() async throws {
     let whole = try Simulation(Self.runbook)
     _ = try await whole.drive()

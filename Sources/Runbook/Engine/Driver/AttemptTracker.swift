@@ -344,7 +344,9 @@ final class AttemptTracker {
   func endOverdueAttempts(awakeSince: Timestamp) {
     let now = context.clock.now()
     for (key, follower) in followers
-    where !follower.isOver && follower.state != .heldBack {
+    where now >= follower.since + Self.enforcement && !follower.isOver
+      && follower.state != .heldBack
+    {
       guard let attempt = run.state.attempts[key],
         let step = run.state.index.step(attempt.task.step),
         let timeout = attempt.isOverdue

@@ -4,7 +4,8 @@ struct DriverTimer {
   /// may still be unread, so a stall does not count towards the hosts' deadlines.
   private(set) var awakeSince: Timestamp
   private var lastTick: Timestamp
-  private var armed: Timestamp?
+  /// The deadlines that a task is sleeping for.
+  private var armed: [Timestamp] = []
   private let context: DriverContext
 
   init(_ context: DriverContext) {
@@ -15,8 +16,8 @@ struct DriverTimer {
 
   /// Arms the timer for `time`, unless it will fire by then anyway.
   mutating func wake(at time: Timestamp, _ group: inout DiscardingTaskGroup) {
-    if let armed, armed <= time { return }
-    armed = time
+    if armed.contains(where: { $0 <= time }) { return }
+    armed.append(time)
     group.addTask { [context] in
       await context.clock.sleep(until: time)
       context.mailbox.put(.timer(time))
@@ -25,7 +26,7 @@ struct DriverTimer {
 
   mutating func fired(for deadline: Timestamp?) {
     // Compare with the timer's deadline, not with the clock: a sleep may end a little early.
-    if deadline == armed { armed = nil }
+    armed.removeAll { $0 == deadline }
   }
 
   /// Called at least every second, so a long gap means that the driver was stalled.

@@ -19,6 +19,7 @@ package actor RunDriver {
   private let reports: ReportWriter
   private let commands: AsyncStream<OperatorCommand>
   private var timer: DriverTimer
+  private var pacer: TurnPacer = .init()
 
   package var state: RunState { run.state }
 
@@ -79,6 +80,10 @@ package actor RunDriver {
     -> DriveEnd?
   {
     for input in inputs { take(input) }
+    if run.end == nil, let later = pacer.pause(after: inputs, at: context.clock.now()) {
+      timer.wake(at: later, &group)
+      return nil
+    }
     if hosts.awaitsKnownHosts, run.end == nil {
       if let failed = await run.commit() { return .journalFailed(failed) }
       checkDeadlines(&group)
@@ -102,6 +107,7 @@ package actor RunDriver {
     if let end = run.end { return end }
     if let outcome = run.state.outcome { return await finish(outcome, last) }
     act(on: decisions.effects, fresh: fresh, &group)
+    pacer.turned(effects: decisions.effects.count, at: context.clock.now())
     checkDeadlines(&group)
     return nil
   }
