@@ -21,7 +21,7 @@ import Testing
   @Test func tellsAttemptsAndPeopleInTheOrderInWhichThingsHappened() {
     let rows = HistoryRows(story().facts).all
     #expect(
-      HistoryTable.lines(rows, clock: .utc).golden == """
+      Array(HistoryTable.lines(rows, clock: .utc)).golden == """
         time      step     host  state      took  attempt  exit
         22:13:20  run started, by root@install-01
         22:13:21  install  a     ✓ done     1.5s        1     0
@@ -30,6 +30,28 @@ import Testing
         22:14:22  resumed (process 4712), by eve@install-01
         22:14:22  install  b     retried, by eve@install-01
         22:14:22  install  b     ▶ running              1        since then
+        """)
+  }
+
+  @Test func aLateRowWidensItsColumnsAndANewDayIsNamed() {
+    func row(_ hours: Int, _ step: String, _ host: String, took: Int) -> HistoryRow {
+      var row = HistoryRow(Timestamp(milliseconds: hours * 3_600_000), .attempt)
+      (row.step, row.host, row.state, row.duration) = (step, host, .done, took)
+      return row
+    }
+    let rows = [
+      row(22, "a", "db", took: 5), row(23, "a", "db", took: 5), row(24, "install", "db", took: 5),
+      row(25, "a", "proxy-1", took: 5), row(26, "a", "db", took: 125_000),
+    ]
+    #expect(
+      Array(HistoryTable.lines(rows, clock: .utc)).golden == """
+        time      step     host     state     took  attempt  exit
+        22:00:00  a        db       ✓ done     5ms
+        23:00:00  a        db       ✓ done     5ms
+        1970-01-02
+        00:00:00  install  db       ✓ done     5ms
+        01:00:00  a        proxy-1  ✓ done     5ms
+        02:00:00  a        db       ✓ done  2m 05s
         """)
   }
 

@@ -241,7 +241,7 @@ struct CrashPairTests {
     }
     var result = Result(
       outcome: state.outcome, started: started.withLock { $0 },
-      tasks: state.tasks.mapValues(state.shown),
+      tasks: Dictionary(uniqueKeysWithValues: state.tasks.map { ($0, state.shown($1)) }),
       outputs: state.outputs)
     for task in state.tasks.values {
       for key in task.attempts {

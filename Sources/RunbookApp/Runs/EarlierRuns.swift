@@ -27,9 +27,9 @@ import Runbook
     }
     let model = own.first { $0.state == .ended(.succeeded) } ?? own.first
     guard let model, model.eventCount <= mostEvents else { return result }
-    var facts: [Fact] = []
-    _ = try? await store.forEachFact(of: model.id) { facts.append($0.fact) }
-    result.lengths = LiveProgress.lengths(of: facts)
+    var lengths = StepLengths()
+    _ = try? await store.forEachFact(of: model.id) { lengths.take($0.fact) }
+    result.lengths = lengths.longest
     return result
   }
 }

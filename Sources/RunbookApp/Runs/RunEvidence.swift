@@ -6,14 +6,14 @@ extension RunStore {
   /// Best effort: a failure is still reported if its output can't be read.
   @MainActor package func evidence(of state: RunState) async -> ClosingText.Evidence {
     var evidence = ClosingText.Evidence()
-    let failed = state.tasks.values.filter(\.hasFailed)
+    let failed = state.tasks(where: \.hasFailed)
       .sorted { ($0.endOrder ?? 0) < ($1.endOrder ?? 0) }
     for task in failed.prefix(32) {
       guard case .failed(.action)? = task.outcome else { continue }
       evidence.tails[task.id] = await lastLines(of: task, .forward, state)
       if await hasWritten(task, state) { evidence.written.insert(task.id) }
     }
-    for task in state.tasks.values.prefix(while: { _ in evidence.undoTails.count < 32 }) {
+    for task in state.tasks(where: \.isUndoneBadly) {
       guard case .ended(.failed(.action)) = task.undo else { continue }
       evidence.undoTails[task.id] = await lastLines(of: task, .rollback, state)
     }

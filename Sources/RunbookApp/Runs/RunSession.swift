@@ -172,7 +172,8 @@ package struct RunSession {
         RunSession(
           store: store, journal: journal, before: state, eventCount: stored.facts.count,
           opening: opening, options: options,
-          isRollbackRequested: isRollbackRequested(stored.facts + opening.facts)
+          isRollbackRequested: opening.state.rollbacks[Instance("")] != nil
+            && isRollbackRequested(stored.facts + opening.facts)
         ))
     } catch {
       await journal.release()

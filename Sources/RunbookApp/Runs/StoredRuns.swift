@@ -10,23 +10,35 @@ extension RunStore {
     return state
   }
 
-  /// The facts of a run in order, read in pages.
+  /// The facts of a run in order, read in pages. The next page is read while `body` takes this one.
   @MainActor package func forEachFact(
     of run: String, _ body: (StoredFact) throws(JournalError) -> Void
   ) async throws(JournalError) {
-    var sequence = 0
-    while true {
-      let page = try await facts(of: run, after: sequence, limit: 1000)
+    var page = try await facts(of: run, after: 0, limit: 1000)
+    while let last = page.last?.sequence {
+      async let next = self.page(of: run, after: last)
       for fact in page { try body(fact) }
-      guard let last = page.last else { return }
-      sequence = last.sequence
+      page = try await next.get()
+    }
+  }
+
+  private func page(of run: String, after sequence: Int) async -> Result<[StoredFact], JournalError>
+  {
+    do {
+      return .success(try await facts(of: run, after: sequence, limit: 1000))
+    } catch {
+      return .failure(error)
     }
   }
 
   /// Adds the details that only the events provide. Skips runs that are over or have very many events.
-  @MainActor package func detailed(_ run: RunSummary) async throws(JournalError) -> RunSummary {
+  ///
+  /// - Parameter known: the run's state, if the caller has read it already.
+  @MainActor package func detailed(
+    _ run: RunSummary, state known: RunState? = nil
+  ) async throws(JournalError) -> RunSummary {
     if run.isOver || run.eventCount > 100_000 { return run }
-    let state = try await state(of: run.id)
+    let state = if let known { known } else { try await self.state(of: run.id) }
     var run = run
     run.isWaiting = run.owner != nil && !state.questions.isEmpty
     run.isRollingBack = state.isRollingBack

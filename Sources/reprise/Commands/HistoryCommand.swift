@@ -83,11 +83,11 @@ struct HistoryCommand: Command {
   ) async throws(JournalError) {
     var fold = HistoryRows()
     try await store.forEachFact(of: summary.id) { fold.take($0.fact) }
-    let rows = fold.all.filter { row in
-      if let step, !(row.step.map { TaskName(step).fits(TaskID($0)) } ?? false) { return false }
-      if let host, row.host != host { return false }
-      return true
+    var rows = fold.all
+    if let name = step.map(TaskName.init) {
+      rows = rows.filter { $0.step.map { name.fits(TaskID($0)) } ?? false }
     }
+    if let host { rows = rows.filter { $0.host == host } }
     if json {
       for row in rows where Output.standard.isOpen {
         Output.standard.write(HistoryTable.json(row, run: summary.id) + "\n")
@@ -100,8 +100,17 @@ struct HistoryCommand: Command {
       " \(summary.word) · \(ClockText.local.dateAndTime(summary.started)) · by \(summary.by)")
     let head = Line(
       title: summary.title ?? summary.runbook, facts, width: common.tableWidth)
-    let lines = [head] + HistoryTable.lines(rows, clock: .local)
-    Output.standard.write(lines.rendered(common.style, width: common.tableWidth))
+    // In pieces, so that a pager shows the first screen before the rest is laid out.
+    let (style, width) = (common.style, common.tableWidth)
+    var lines = [head]
+    for line in HistoryTable.lines(rows, clock: .local) {
+      lines.append(line)
+      guard lines.count == 200 else { continue }
+      Output.standard.write(lines.rendered(style, width: width))
+      guard Output.standard.isOpen else { return }
+      lines = []
+    }
+    Output.standard.write(lines.rendered(style, width: width))
   }
 }
 

@@ -49,9 +49,8 @@ struct ReportCommand: Command {
         detail: "run \(summary.id) has no event with the given head")
     }
     let document = try await store.document(of: summary, state: common.location.shownState)
-    let declared = try await store.state(of: summary.id).plan.reports.first?.language
     let words = ReportWords(
-      language ?? declared.flatMap { ReportWords.Language(rawValue: $0) } ?? .en)
+      language ?? document.declaredLanguage.flatMap { ReportWords.Language(rawValue: $0) } ?? .en)
     let text: String
     switch format {
     case .markdown: text = MarkdownReport.render(document, words, time: SessionReporter.local)

@@ -113,27 +113,22 @@ struct ResumeCommand: Command {
       }
       if let stop = try agree(to: read, state, manner) { return stop }
       edited = read
-    } else if let state = try? await store.state(of: summary.id),
-      let read = try? EditedRunbook.of(
-        state, inputs: given.values(), inventory: given.inventory, runsAnsible: false),
-      !read.review(state, rerun: [], accepted: []).difference.isEmpty
-    {
-      let file = state.plan.origin.file
-      let line = Line(
-        "\(file) or its inventory has changed; run \(summary.id) continues with the original. To see the changes:  "
-      )
-      Output.error.write(
-        line.ending(with: manner.commands.resume(summary.id, " --adopt"))
-          .rendered(common.errorStyle))
     }
     let resumeOptions = GivenOptions(
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, approved: approve,
       skippedRollbacks: skipRollback.map { TaskName($0) },
       ignoresDrift: ignoreDrift, only: only?.sorted(), edited: edited)
+    let resumed: Result<RunSession, ResumeProblem>
+    do {
+      resumed = try await RunSession.resume(
+        store, run: summary.id, resumeOptions.of, options: manner.driveOptions)
+    } catch {
+      await mentionEdits(of: summary, known: nil, manner, store)
+      throw error
+    }
+    await mentionEdits(of: summary, known: try? resumed.get().before, manner, store)
     let session: RunSession
-    switch try await RunSession.resume(
-      store, run: summary.id, resumeOptions.of, options: manner.driveOptions)
-    {
+    switch resumed {
     case .success(let taken): session = taken
     case .failure(.isDone): return alreadyDone(summary, manner)
     case .failure(.isRolledBack): throw try await rolledBack(summary, manner, store)
@@ -194,23 +189,52 @@ struct ResumeCommand: Command {
     ).drive(manner)
   }
 
+  /// Without `--adopt`, says if the runbook has been edited since the run started.
+  ///
+  /// - Parameter known: the run's state, if it has been read already.
+  @MainActor private func mentionEdits(
+    of run: RunSummary, known: RunState?, _ manner: WatchedRun.Manner, _ store: any RunStore
+  ) async {
+    if adopt { return }
+    var state = known
+    if state == nil { state = try? await store.state(of: run.id) }
+    guard let state,
+      let read = try? EditedRunbook.of(
+        state, inputs: given.values(), inventory: given.inventory, runsAnsible: false),
+      !read.review(state, rerun: [], accepted: []).difference.isEmpty
+    else { return }
+    let file = state.plan.origin.file
+    let line = Line(
+      "\(file) or its inventory has changed; run \(run.id) continues with the original. To see the changes:  "
+    )
+    Output.error.write(
+      line.ending(with: manner.commands.resume(run.id, " --adopt")).rendered(common.errorStyle))
+  }
+
   /// The run to resume. Without a name it is the last active run, if that is resumable and was
   /// active within 24 hours: an old run must not be resumed by accident. Otherwise lists the
   /// resumable runs and returns nil.
   @MainActor private func chosenRun(_ store: any RunStore) async throws -> RunSummary? {
     let last = try await store.find(run)
     if run != nil { return last }
+    // In a shared state, never default to somebody else's run.
+    let isRecent =
+      SystemClock().now() < last.lastEvent + 24 * 3_600_000
+      && (!common.location.isDatabase || last.by == Person.current.description)
+    let candidates = try await store.runs(limit: 1000).filter(\.isResumable)
+    // Only a failed run can be a dead end, and finding out means reading all its events.
+    if isRecent, candidates.contains(where: { $0.id == last.id }),
+      last.state != .ended(.failed) || candidates.count == 1
+    {
+      return last
+    }
     var open: [RunSummary] = []
-    for candidate in try await store.runs(limit: 1000) where candidate.isResumable {
+    for candidate in candidates {
       if candidate.state == .ended(.failed), try await store.state(of: candidate.id).isDeadEnd {
         continue
       }
       open.append(candidate)
     }
-    // In a shared state, never default to somebody else's run.
-    let isRecent =
-      SystemClock().now() < last.lastEvent + 24 * 3_600_000
-      && (!common.location.isDatabase || last.by == Person.current.description)
     // If no run is resumable, return the last one, so that the caller explains why it is not.
     if open.isEmpty || isRecent && open.contains(where: { $0.id == last.id }) { return last }
     let state = isRecent ? last.word : "of \(ClockText.local.dateAndMinute(last.lastEvent))"

@@ -31,7 +31,7 @@ struct ShowCommand: Command {
       }
       return .done
     }
-    let row = try await store.detailed(summary)
+    let row = try await store.detailed(summary, state: state)
     var facts = Line(" · run \(summary.id) · ")
     facts.append(row.shown.glyph)
     facts.append(" \(row.word) · \(ClockText.local.dateAndTime(summary.started)) · by \(row.by)")

@@ -43,7 +43,7 @@ extension RunState {
 
   /// The host to connect to. Once a `reconnect` has started there, under any owner, no older login will do.
   func loginTarget(_ name: String?) -> Host? {
-    var host = name.flatMap { binding.host($0) }
+    var host = name.flatMap { self.host(named: $0) }
     let steps = Set(index.steps.lazy.filter { $0.action == .reconnect }.map(\.path))
     if !steps.isEmpty,
       attempts.values.contains(where: { $0.task.host == name && steps.contains($0.task.step) })

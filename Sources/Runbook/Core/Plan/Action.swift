@@ -1,6 +1,6 @@
 /// What a step does, as plans store it. Its behaviour is in its `kind`, whose properties it exposes.
 @dynamicMemberLookup
-package enum Action: Codable, Hashable, Sendable {
+package indirect enum Action: Codable, Hashable, Sendable {
   package enum Content: Codable, Hashable, Sendable {
     case code(Code)
     case text(Template)

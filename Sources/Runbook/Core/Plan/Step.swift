@@ -70,8 +70,8 @@ package enum Rollback: Codable, Hashable, Sendable {
   /// `no rollback "why"`.
   case refused(String)
   /// A case rather than a flag, so that a version without it can't read the plan and roll back past it.
-  case noReturn(PointOfNoReturn)
-  case code(Code, checks: [Check])
+  indirect case noReturn(PointOfNoReturn)
+  indirect case code(Code, checks: [Check])
   /// `write`, `stash` and `upload` undo themselves.
   case byAction
 }

@@ -1,7 +1,9 @@
 /// What happened. A run is the fold over its events; they are only ever appended.
+///
+/// An enum is as large as its largest case, so large and rare cases are `indirect`, here and in the run's state.
 package enum Event: Codable, Hashable, Sendable {
   // The run and the processes that drive it.
-  case runStarted(RunDescription)
+  indirect case runStarted(RunDescription)
   /// A process took the run over. Only that process appends events until the next `ownerTook`.
   ///
   /// - Parameter only: `resume --limit`: nothing starts on other hosts until the next owner.
@@ -49,10 +51,10 @@ package enum Event: Codable, Hashable, Sendable {
   case itemsFixed(Instance, items: [String], body: [String])
   /// Pins the local file of an `upload` when its first task starts. Every host and every later attempt must
   /// get this content.
-  case fileFixed(StepPath, path: String, FileDigest)
+  indirect case fileFixed(StepPath, path: String, FileDigest)
   case rollbackStarted(Instance)
   /// Before a rollback, the host checked whether the task's files are still as the task left them.
-  case compared(TaskID, ExchangeEnd, answers: [ProbeAnswer])
+  indirect case compared(TaskID, ExchangeEnd, answers: [ProbeAnswer])
   case rollbackEnded(Instance, succeeded: Bool)
   /// The rollback has undone everything after a point of no return, and goes no further.
   case rollbackHalted(Instance, at: StepPath)
@@ -70,7 +72,7 @@ package enum Event: Codable, Hashable, Sendable {
   case probeAnswered(key: AttemptKey, ProbeAnswer, logOffset: Int)
   case exchangeEnded(key: AttemptKey, ExchangeEnd, mayLackOutput: Bool)
   /// The checks of a task were asked again, without an action.
-  case polled(TaskID, ExchangeEnd, answers: [ProbeAnswer])
+  indirect case polled(TaskID, ExchangeEnd, answers: [ProbeAnswer])
   /// An attempt failed; `retry` allows another one at that time.
   case retryScheduled(TaskID, at: Timestamp, after: Failure)
   case outputSet(TaskID, name: String, value: Value)
@@ -86,7 +88,7 @@ package enum Event: Codable, Hashable, Sendable {
   /// The outcome can't be known; the check or a person decides.
   case doubtRaised(TaskID, Doubt)
   /// A resume repeated the lasting checks of a task that had succeeded.
-  case rechecked(TaskID, ExchangeEnd, answers: [ProbeAnswer])
+  indirect case rechecked(TaskID, ExchangeEnd, answers: [ProbeAnswer])
   /// A lasting output was read again and has changed.
   case rediscovered(TaskID, name: String, value: Value)
 
@@ -107,7 +109,7 @@ package enum Event: Codable, Hashable, Sendable {
   /// - Parameter file: the `overridden by` file that existed; nil if the operator gave the flag.
   case noReturnOverridden(by: String, file: String? = nil)
   /// From here on the run follows an edited runbook.
-  case adopted(Adoption)
+  indirect case adopted(Adoption)
 }
 
 /// The run's identity and settings, recorded in its first event.
@@ -283,7 +285,7 @@ package enum TaskOutcome: Codable, Hashable, Sendable {
   /// The outcome was in doubt, but the checks hold.
   case doneByCheck
   /// The outcome was in doubt, and a person accepted the task as done.
-  case accepted(by: String)
+  indirect case accepted(by: String)
   /// `unless` held: the action was not needed.
   case satisfied
   case failed(Failure)
@@ -297,7 +299,7 @@ package enum TaskOutcome: Codable, Hashable, Sendable {
 }
 
 /// Why a task or step failed.
-package enum Failure: Codable, Hashable, Sendable {
+package indirect enum Failure: Codable, Hashable, Sendable {
   case require(Int)
   case unlessCannotTell(Int)
   case action(status: Int, timedOut: Bool)

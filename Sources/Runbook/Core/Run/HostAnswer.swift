@@ -64,9 +64,9 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
     /// The action succeeded, but check number N did not hold on the first try.
     case checkFailed(Int)
     /// The code of output number N failed, or its value could not be kept, and why (a full disk).
-    case outputFailed(Int, reason: String? = nil)
+    indirect case outputFailed(Int, reason: String? = nil)
     /// The action was not started, and why (no space for the claim, no interpreter, …).
-    case notStarted(String)
+    indirect case notStarted(String)
     /// Another process holds the claim. The engine must request the status, not start the action.
     case alreadyClaimed
     /// Set by the engine: the action succeeded, but the wrapper died before it had run all checks and

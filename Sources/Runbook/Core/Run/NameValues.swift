@@ -121,10 +121,11 @@ extension RunState {
       return hosts.map { $0[keyPath: word] }.joined(separator: " ")
     }
     let names = names(in: group, at: place)
-    if word == \.name || names.isEmpty { return names.joined(separator: " ") }
-    let addresses = Dictionary(binding.hosts.lazy.map { ($0.name, $0.address) }) { first, _ in first
+    if names == binding.groups[group], let known = hostIndex.groupTexts[group] {
+      return word == \.name ? known.names : known.addresses
     }
-    return names.map { addresses[$0] ?? "" }.joined(separator: " ")
+    if word == \.name { return names.joined(separator: " ") }
+    return names.map { host(named: $0)?.address ?? "" }.joined(separator: " ")
   }
 
   /// Like `members`, but for a `from output` group that is not resolved yet, the hosts that the output names.
@@ -172,10 +173,14 @@ extension RunState {
   package func value(
     of reference: OutputReference, host: String?, at place: Instance?
   ) -> Value? {
-    for slot in slots(of: reference, host: host, at: place) {
+    value(in: slots(of: reference, host: host, at: place)) ?? reference.defaultValue
+  }
+
+  private func value(in slots: [OutputSlot]) -> Value? {
+    for slot in slots {
       if let value = outputs[slot] { return value }
     }
-    return reference.defaultValue
+    return nil
   }
 
   /// The slots to search for an output's value, last writer first: the last alternative with a value is the
@@ -224,8 +229,10 @@ extension RunState {
   /// One `HOST<tab>LINE` for each line of each host's value, in inventory order.
   private func valuesByHost(of reference: OutputReference, at place: Instance?) -> String {
     var lines: [String] = []
+    var slots = slots(of: reference, host: nil, at: place)
     for host in binding.hosts {
-      guard let value = value(of: reference, host: host.name, at: place) else { continue }
+      for position in slots.indices where reference.isByHost { slots[position].host = host.name }
+      guard let value = value(in: slots) ?? reference.defaultValue else { continue }
       for line in value.environmentText.split(separator: "\n", omittingEmptySubsequences: false) {
         lines.append(host.name + "\t" + line)
       }
@@ -234,7 +241,7 @@ extension RunState {
   }
 
   private func hostVariables(of name: String?) -> [String: String] {
-    guard let name, let host = binding.host(name) else { return [:] }
+    guard let name, let host = self.host(named: name) else { return [:] }
     var values: [String: String] = [:]
     for (column, value) in host.columns { values["host_" + column] = value }
     values["host"] = host.name

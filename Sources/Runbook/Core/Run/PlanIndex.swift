@@ -4,12 +4,12 @@
 /// adopts an edited runbook.
 package struct PlanIndex: Sendable {
   package enum Kind: Sendable {
-    case step(Step)
+    indirect case step(Step)
     /// The runbook itself, a phase, a used part or an alternative.
     case sequence(onFailure: FailurePolicy, when: Expression?, environment: Int?)
     /// `after[i]`: positions of the children that child i waits for.
     case parallel(after: [[Int]])
-    case loop(Loop)
+    indirect case loop(Loop)
     case firstOf
   }
 
@@ -102,6 +102,12 @@ package struct PlanIndex: Sendable {
   package func step(_ path: StepPath) -> Step? {
     guard let id = stepNodes[path], case .step(let step) = nodes[id].kind else { return nil }
     return step
+  }
+
+  /// Reads from a step without copying all of it, for code that runs for every task.
+  func part<Part>(of path: StepPath, _ read: (Step) -> Part?) -> Part? {
+    guard let id = stepNodes[path], case .step(let step) = nodes[id].kind else { return nil }
+    return read(step)
   }
 
   /// Whether the node is a direct child of a `first of`.

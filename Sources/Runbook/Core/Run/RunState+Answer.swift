@@ -26,8 +26,7 @@ extension RunState {
 
   /// Whether the task is a `confirm` that still accepts an answer, possibly in advance.
   package func isUnanswered(_ task: TaskState) -> Bool {
-    guard index.step(task.id.step)?.question != nil else { return false }
-    return task.confirmedBy == nil && task.outcome == nil
+    task.outcome == nil && task.confirmedBy == nil && index.step(task.id.step)?.question != nil
   }
 
   /// Whether a person may answer what a step asks.

@@ -1,5 +1,10 @@
 /// Queries about the work that a run's tasks have left.
 extension RunState {
+  /// Like `tasks.values.filter`, which is much slower when another module calls it.
+  package func tasks(where isWanted: (TaskState) -> Bool) -> [TaskState] {
+    tasks.values.filter(isWanted)
+  }
+
   /// Tasks whose `rollback at end` is still pending, because the block has not ended or the
   /// host failed in it.
   package var owedAtEnd: [TaskID] {
@@ -30,12 +35,14 @@ extension RunState {
 
   /// Tasks that succeeded, have not been undone, and have a lasting check.
   func lastingTasks() -> Set<TaskID> {
-    var result: Set<TaskID> = []
-    for (id, task) in tasks where task.outcome?.isGood ?? false {
-      guard case .none = task.undo, !isUndone(id), let step = index.step(id.step) else { continue }
-      if step.checks.contains(where: { $0.isLasting && $0.isAskedOnHost }) { result.insert(id) }
-    }
-    return result
+    let lasting = index.steps.filter { $0.checks.contains { $0.isLasting && $0.isAskedOnHost } }
+    if lasting.isEmpty { return [] }
+    let paths = Set(lasting.map(\.path))
+    return Set(
+      tasks.values.filter { task in
+        paths.contains(task.id.step) && task.outcome?.isGood == true && task.undo == .none
+          && !isUndone(task.id)
+      }.map(\.id))
   }
 
   /// Whether the task's last attempt has no known end, and an owner has already given up waiting for it.

@@ -8,6 +8,7 @@ package struct RunState: Sendable {
   package private(set) var plan: Plan
   package private(set) var binding: Binding
   package private(set) var index: PlanIndex
+  private(set) var hostIndex: HostIndex
   /// Steps that an adopted runbook removed. History and reports still show what they did.
   package private(set) var removedSteps: [Step] = []
   /// The original names of steps that an adopted runbook renamed. Backups on the hosts use these names.
@@ -29,6 +30,7 @@ package struct RunState: Sendable {
     self.plan = plan
     self.binding = binding
     index = PlanIndex(plan)
+    hostIndex = HostIndex(binding, locks: plan.locks)
   }
 
   /// The marker that the run leaves on its hosts after a final outcome. It is the start time, because a run
@@ -80,7 +82,8 @@ package struct RunState: Sendable {
       taskLedger.update(id) { $0.compared(answers) }
     case .attemptStarted(let id, let attempt):
       attemptLedger.start(attempt, of: id, on: hostLedger.hosts[id.host], at: time)
-      taskLedger.update(id) { $0.start(attempt, of: index.step(id.step), at: time) }
+      let condition = index.part(of: id.step) { $0.condition }
+      taskLedger.update(id) { $0.start(attempt, where: condition, at: time) }
     case .secretsSealed, .outputReceived, .outputSkipped: attemptLedger.apply(fact)
     case .probeAnswered(let key, let answer, _):
       attemptLedger.apply(fact)
@@ -89,9 +92,11 @@ package struct RunState: Sendable {
     case .exchangeEnded(let key, let end, _):
       attemptLedger.apply(fact)
       guard let known = attemptLedger.attempts[key] else { break }
-      taskLedger.update(known.task) {
-        $0.ended(end, known.attempt.purpose, of: index.step(known.task.step), at: time)
+      let purpose = known.attempt.purpose
+      let checks = index.part(of: known.task.step) {
+        purpose == .forward ? $0.checks : $0.rollbackChecks
       }
+      taskLedger.update(known.task) { $0.ended(end, purpose, checks: checks ?? [], at: time) }
     case .polled(let id, let end, let answers):
       let isSeamless = tasks[id].map { self.isSeamless($0, answers, at: time) } ?? false
       taskLedger.update(id) { $0.polled(end, answers, isSeamless: isSeamless, at: time) }
@@ -242,6 +247,7 @@ package struct RunState: Sendable {
     let new = StepRenaming(names: adoption.renamed)
     if let inventory = adoption.inventory { description?.inventory = inventory }
     (plan, binding, index) = (adoption.plan, adoption.binding, PlanIndex(adoption.plan))
+    hostIndex = HostIndex(binding, locks: plan.locks)
     // An approval is void if the question, or the people who may answer it, changed.
     for (id, task) in tasks where task.confirmedBy != nil && task.outcome == nil {
       if before.step(id.step)?.action != index.step(new(id.step))?.action
@@ -306,13 +312,13 @@ extension RunState {
   package var foundGroups: [Instance: [String]] { scopeLedger.foundGroups }
   package var files: [FileSlot: FileDigest] { scopeLedger.files }
 
-  package var tasks: [TaskID: TaskState] { taskLedger.tasks }
+  package var tasks: StateTable<TaskState> { taskLedger.tasks }
   var unfinishedTasks: [TaskState] { taskLedger.unfinished.compactMap { tasks[$0] } }
   func tasks(inBatch batch: [Int]) -> [TaskID] { taskLedger.tasks(inBatch: batch) }
   package var doubts: [(task: TaskID, doubt: Doubt)] { taskLedger.doubts }
   package var previouslyExcluded: Set<TaskID> { taskLedger.previouslyExcluded }
 
-  package var attempts: [AttemptKey: AttemptState] { attemptLedger.attempts }
+  package var attempts: StateTable<AttemptState> { attemptLedger.attempts }
   package var inFlight: Set<AttemptKey> { attemptLedger.inFlight }
   package var secretSalt: Int? { attemptLedger.secretSalt }
 

@@ -1,13 +1,13 @@
 /// What is known of a task. Data of a phase lives in its case.
-package struct TaskState: Hashable, Sendable {
+package struct TaskState: Hashable, Identifiable, Sendable {
   package enum Phase: Hashable, Sendable {
     case toCome
     /// The last attempt's exchange is on its way, or on the host.
     case inFlight
     /// The checks are polled until they hold or their time runs out.
-    case polling(since: Timestamp, Polling)
+    indirect case polling(since: Timestamp, Polling)
     /// A further attempt starts at that time, unless the run is undone before.
-    case pausing(until: Timestamp, after: Failure)
+    indirect case pausing(until: Timestamp, after: Failure)
     case inDoubt(Doubt)
     case ended(TaskOutcome)
   }
@@ -27,9 +27,9 @@ package struct TaskState: Hashable, Sendable {
   package enum RollbackProgress: Hashable, Sendable {
     case none
     case inFlight
-    case polling(since: Timestamp, check: Int)
+    indirect case polling(since: Timestamp, check: Int)
     /// The rollback's outcome is in doubt, and the rollback's checks decide it.
-    case settling(since: Timestamp, Doubt)
+    indirect case settling(since: Timestamp, Doubt)
     case inDoubt(Doubt)
     case ended(TaskOutcome)
   }
@@ -45,46 +45,23 @@ package struct TaskState: Hashable, Sendable {
   var attemptsBeforeRerun: Int = 0
   /// The task's action has or may have started, so a rollback must include the task.
   package var isTouched = false
-  /// The step's `where` at the time the last forward attempt started.
-  var condition: Expression?
   /// The order in which this task ended among all tasks of the run. Rollback goes in reverse order.
   package var endOrder: Int?
   package var startedAt: Timestamp?
   package var endedAt: Timestamp?
-  /// When the rollback ended, its checks included.
-  package var undoneAt: Timestamp?
   /// The last answer of each question of the step.
   package var lastAnswers: [ProbeAnswer] = []
-  /// The last answer of each check of its rollback.
-  package var undoAnswers: [ProbeAnswer] = []
   /// In preparation for a rollback, the host has checked whether the task's files have changed since.
   package var isCompared = false
   /// A person has settled a doubt about the rollback, for example to undo the task despite changed files.
   package var isDecided = false
   /// An operator has chosen to run the rollback although it reads a `LostOutput`.
   var ignoresLostOutputs: Bool = false
-  /// Who skipped the rollback. It then counts as ended, but the task's change stays.
-  package var rollbackSkippedBy: String?
   /// Answers counted while polling, for screens.
   package var pollCount = 0
-  package var lastPollAt: Timestamp?
-  /// How the last poll ended; nil before the first one.
-  package var lastPoll: ExchangeEnd?
-  /// The time since which all checks have held without a break. Valid only if they held in the last poll.
-  package var heldSince: Timestamp?
-  package var confirmedBy: String?
   /// The task failed after the run was cancelled. Such a failure does not trigger `on failure`.
   package var wasCancelled = false
-  /// Outputs that the present attempt has set.
-  package var outputsSet: Set<String> = []
-  /// Fingerprints of the values that the task gave its secret outputs, by name.
-  package var secretChecks: [String: Int] = [:]
-  /// The secret outputs that had another value when they were last reloaded.
-  var changedSecrets: Set<String> = []
-  /// An output could not be read as a value; ends the attempt.
-  package var outputFailure: Failure?
-  /// The values that the last forward attempt saw, for lasting outputs that have changed since.
-  var earlierOutputs: [OutputSlot: Value] = [:]
+  var details: TaskDetails = .usual
 
   package init(_ id: TaskID) { self.id = id }
 
@@ -147,7 +124,7 @@ package struct TaskState: Hashable, Sendable {
 }
 
 /// What is known of an attempt: how much of its output is journaled, and how it ended.
-package struct AttemptState: Hashable, Sendable {
+package struct AttemptState: Hashable, Identifiable, Sendable {
   package var task: TaskID
   package var attempt: Attempt
   package var startedAt: Timestamp
@@ -169,6 +146,7 @@ package struct AttemptState: Hashable, Sendable {
   package var error = StreamState()
   package var logOffset = 0
 
+  package var id: AttemptKey { attempt.key }
   package var isInFlight: Bool { end == nil }
 
   package subscript(stream: OutputStream) -> StreamState {

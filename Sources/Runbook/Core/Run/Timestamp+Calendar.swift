@@ -12,7 +12,14 @@ extension Timestamp {
 
   /// `21:27:16`
   var timeOfDay: String {
-    Date.ISO8601FormatStyle().time(includingFractionalSeconds: false).format(date)
+    let seconds = (milliseconds - startOfDay.milliseconds) / 1000
+    func two(_ number: Int) -> String { (number < 10 ? "0" : "") + String(number) }
+    return two(seconds / 3600) + ":" + two(seconds / 60 % 60) + ":" + two(seconds % 60)
+  }
+
+  var startOfDay: Timestamp {
+    let day = 86_400_000
+    return self + -((milliseconds % day + day) % day)
   }
 
   /// The formatter truncates a binary fraction. Without the extra quarter, about every second time would be

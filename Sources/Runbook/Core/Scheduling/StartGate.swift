@@ -37,7 +37,7 @@ struct StartGate {
 
   /// The given-up hosts that the run still needs. A task that may fail without its host does not count.
   func blockingHosts(in state: RunState) -> Set<String?> {
-    let givenUp = Set(state.owner.connections.keys.filter(state.owner.hasGivenUp))
+    let givenUp = Set(state.owner.giveUpCauses.keys.filter(state.owner.hasGivenUp))
       .filter { host in host.map { state.owner.only?.contains($0) ?? true } ?? true }
     if givenUp.isEmpty { return [] }
     var needed = Set(state.hostsToLock.map(Optional.some)).union(state.awaitedRechecks.map(\.host))

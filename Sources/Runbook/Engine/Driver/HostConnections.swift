@@ -78,7 +78,7 @@ final class HostConnections {
   func reconnectKnownHosts(_ group: inout DiscardingTaskGroup) -> Timestamp? {
     let met = run.state.hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp
-        && (host == nil || host.flatMap { run.state.binding.host($0) } != nil)
+        && (host == nil || host.flatMap { run.state.host(named: $0) } != nil)
     }
     guard !met.isEmpty else { return nil }
     hostsToMeet = Set(met.keys)

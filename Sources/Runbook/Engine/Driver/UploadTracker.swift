@@ -135,7 +135,7 @@ final class UploadTracker {
         context.observe(.bringing(id, count, of: digest.size))
         return permit.isValid
       }, begins: { permit.begins(at: $0) })
-    let target = id.host.flatMap { run.state.binding.host($0) }
+    let target = id.host.flatMap { run.state.host(named: $0) }
     group.addTask { [context] in
       do throws(UploadProblem) {
         try await context.transport.bring(uploadData, to: target)

@@ -52,7 +52,8 @@ struct ReportPage {
     documentation = document.documentation
     events = words("\(document.events) events", "\(document.events) événements")
     chainHead = document.chainHead.map { (words("chain head", "tête de chaîne"), $0) }
-    blocks = [.items(facts)]
+    let tests = self.tests
+    blocks = [.items(facts(tests: tests))]
     add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
     add(words("Results", "Constats"), .items(results))
     add("Tests", .table(["", "test", words("hosts", "hôtes"), words("found", "constaté")], tests))
@@ -101,7 +102,7 @@ struct ReportPage {
     }
   }
 
-  private var facts: [ReportBlock.Item] {
+  private func facts(tests: [[ReportBlock.Cell]]) -> [ReportBlock.Item] {
     var items = [
       item(
         words("Run", "Exécution"), "\(document.description.id) (\(document.description.runbook))"),
@@ -175,9 +176,11 @@ struct ReportPage {
 
   /// One row per step with a `check`: its result on all hosts, or that it never ran.
   private var tests: [[ReportBlock.Cell]] {
-    steps(where: { $0.isChecked && !$0.hasMovedAway }).map { tasks in
+    let checks = Dictionary(
+      grouping: document.checks.filter { $0.stage == .check }, by: \.task.step)
+    return steps(where: { $0.isChecked && !$0.hasMovedAway }).map { tasks in
       let step = tasks[0]
-      let answers = document.checks.filter { $0.stage == .check && $0.task.step == step.task.step }
+      let answers = checks[step.task.step] ?? []
       let name = ReportBlock.Cell(step.title ?? step.task.step)
       // The engine decides an expression itself, so no host's answer shows that it failed.
       let failed = tasks.filter { if case .failed(.check, _) = $0.state { true } else { false } }

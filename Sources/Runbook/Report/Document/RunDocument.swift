@@ -114,6 +114,8 @@ package struct RunDocument: Sendable {
 
   package var description: RunDescription
   package var documentation: String
+  /// The language of the runbook's own report, if it has one.
+  package var declaredLanguage: String?
   package var hosts: [String]
   package var inputs: [RunInput]
   package var started: Timestamp?
@@ -142,6 +144,7 @@ package struct RunDocument: Sendable {
       state.description
       ?? RunDescription(id: "", runbook: state.plan.name, title: nil, operator: "", machine: "")
     documentation = state.plan.documentation
+    declaredLanguage = state.plan.reports.first?.language
     hosts = state.binding.hosts.map(\.name)
     inputs = RunInput.all(of: state)
     started = state.startedAt
@@ -153,21 +156,19 @@ package struct RunDocument: Sendable {
     for fact in facts { decided.take(fact) }
     let picture = RunPicture(state)
     let moved = MovedTasks(state, facts: facts)
-    for step in state.index.steps + state.removedSteps where isTold(step, state) {
-      add(step, picture, moved)
+    let reached = Dictionary(grouping: state.steps.keys, by: \.path)
+    // A step that an adopted runbook has removed is reported only if the run had reached it.
+    for step in state.index.steps + state.removedSteps.filter({ reached[$0.path] != nil }) {
+      add(step, reached[step.path] ?? [], picture, moved)
     }
     failures = Self.failures(state)
   }
 
-  /// A step that an adopted runbook has removed is reported only if the run had reached it.
-  private func isTold(_ step: Step, _ state: RunState) -> Bool {
-    state.index.step(step.path) != nil || state.steps.keys.contains { $0.path == step.path }
-  }
-
-  private mutating func add(_ step: Step, _ picture: RunPicture, _ moved: MovedTasks) {
+  private mutating func add(
+    _ step: Step, _ reached: [Instance], _ picture: RunPicture, _ moved: MovedTasks
+  ) {
     let state = picture.state
-    let instances = state.steps.keys.filter { $0.path == step.path }
-      .sorted { $0.batch.lexicographicallyPrecedes($1.batch) }
+    let instances = reached.sorted { $0.batch.lexicographicallyPrecedes($1.batch) }
     if instances.isEmpty {
       rows.append(row(TaskID(step.path), step, nil, Self.unmet(step, picture), state))
     }
@@ -183,7 +184,7 @@ package struct RunDocument: Sendable {
         var earlier = row(task.id, step, task, result.state, state)
         earlier.hasMovedAway = true
         earlier.ended = result.time
-        earlier.length = state.forwardAttempts(of: task).last.map {
+        earlier.length = state.lastForwardAttempt(of: task).map {
           max(0, result.time.milliseconds - $0.startedAt.milliseconds)
         }
         rows.append(earlier)
@@ -213,7 +214,7 @@ package struct RunDocument: Sendable {
   private func row(
     _ id: TaskID, _ step: Step, _ task: TaskState?, _ rowState: RowState, _ state: RunState
   ) -> TaskRow {
-    let last = task.flatMap { state.forwardAttempts(of: $0).last }
+    let last = task.flatMap { state.lastForwardAttempt(of: $0) }
     let now = ended ?? state.lastEventAt ?? Timestamp(milliseconds: 0)
     var undo: RowState?
     switch task?.undo {
@@ -293,9 +294,11 @@ extension RunDocument {
   /// The failures in step order, including tasks that were rolled back later. Cancelled tasks don't count.
   package static func failures(_ state: RunState) -> [FailureRow] {
     var rows: [FailureRow] = []
+    let failed = Dictionary(
+      grouping: state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }, by: \.id.step)
+    let failedSteps = state.steps.filter { $0.value.failure != nil }
     for step in state.index.steps + state.removedSteps {
-      let tasks = state.tasks.values.filter { $0.id.step == step.path }
-        .sorted { $0.id.description < $1.id.description }
+      let tasks = (failed[step.path] ?? []).sorted { $0.id.description < $1.id.description }
       for task in tasks {
         if case .ended(.failed(let failure)) = task.phase, !task.wasCancelled {
           add(row(failure, of: task, step, state, isRollback: false), to: &rows)
@@ -304,7 +307,7 @@ extension RunDocument {
           add(row(failure, of: task, step, state, isRollback: true), to: &rows)
         }
       }
-      for (instance, known) in state.steps where instance.path == step.path {
+      for (instance, known) in failedSteps where instance.path == step.path {
         guard let failure = known.failure else { continue }
         rows.append(
           FailureRow(
@@ -349,20 +352,16 @@ extension RunDocument {
 extension RunDocument {
   /// The steps that were left out. A scope that was left out entirely is named instead of its steps.
   package var leftOut: [String] {
-    var shown: [String] = []
-    for row in rows where row.state == .leftOut {
-      let parts = row.task.step.split(separator: "/").map(String.init)
-      let prefixes = parts.indices.map { parts[...$0].joined(separator: "/") }
-      let scope = prefixes.first { prefix in
-        rows.allSatisfy {
-          $0.state == .leftOut
-            || $0.task.step != prefix && !$0.task.step.hasPrefix(prefix + "/")
-        }
-      }
-      let name = scope ?? row.task.step
-      if !shown.contains(name) { shown.append(name) }
+    func prefixes(of step: StepPath) -> [String] {
+      let parts = step.split(separator: "/")
+      return parts.indices.map { parts[...$0].joined(separator: "/") }
     }
-    return shown
+    let skipped = rows.filter { $0.state == .leftOut }.map(\.task.step).withoutRepeats
+    if skipped.isEmpty { return [] }
+    let others = Set(rows.lazy.filter { $0.state != .leftOut }.map(\.task.step))
+    let needed = Set(others.flatMap(prefixes))
+    return skipped.map { step in prefixes(of: step).first { !needed.contains($0) } ?? step }
+      .withoutRepeats
   }
 
   /// The state of a step that the run has not reached.

@@ -89,7 +89,7 @@ struct CheckText {
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
     if let duration = answer.duration { parts.append(DurationText.of(duration)) }
     if task.pollCount > 0, let last = task.lastPollAt, answer.stage == .check,
-      let began = state.forwardAttempts(of: task).last?.endedAt
+      let began = state.lastForwardAttempt(of: task)?.endedAt
     {
       let span = last.milliseconds - began.milliseconds
       parts.append("tried \(task.pollCount + 1) times in \(DurationText.elapsed(span + 500))")

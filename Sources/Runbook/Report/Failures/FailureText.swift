@@ -61,7 +61,8 @@ package struct FailureText {
     for task in state.tasks.values where task.hasFailed {
       ends[task.id.instance] = min(ends[task.id.instance] ?? .max, task.endOrder ?? .max)
     }
-    let ended = state.inInventoryOrder(Array(state.tasks.values), by: \.id.host).enumerated()
+    let failed = state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }
+    let ended = state.inInventoryOrder(failed, by: \.id.host).enumerated()
       .sorted { a, b in
         let (first, second) = (
           ends[a.element.id.instance] ?? .max, ends[b.element.id.instance] ?? .max
@@ -123,8 +124,9 @@ package struct FailureText {
   /// Hosts whose tasks had to be left out, each with its steps.
   private func unreachable() -> [UnreachableText.Entry] {
     var entries: [String?: UnreachableText.Entry] = [:]
+    let failed = Dictionary(grouping: state.tasks.values.filter(\.hasFailed), by: \.id.step)
     for step in state.index.steps {
-      for task in state.tasks.values where task.id.step == step.path {
+      for task in failed[step.path] ?? [] {
         guard case .unreachable(let reason)? = failure(of: task, isRollback: false) else {
           continue
         }

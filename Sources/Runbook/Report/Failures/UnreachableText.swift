@@ -85,9 +85,7 @@ extension RunState {
   func inInventoryOrder<Element>(
     _ elements: [Element], by host: (Element) -> String?
   ) -> [Element] {
-    let places = Dictionary(
-      binding.hosts.enumerated().map { ($0.element.name, $0.offset) }
-    ) { first, _ in first }
+    let places = hostIndex.positions
     func place(_ element: Element) -> Int { host(element).map { places[$0] ?? .max } ?? -1 }
     return elements.enumerated()
       .sorted { (place($0.element), $0.offset) < (place($1.element), $1.offset) }

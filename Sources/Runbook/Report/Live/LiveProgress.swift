@@ -62,23 +62,3 @@ package struct LiveProgress: Sendable {
     }
   }
 }
-
-extension LiveProgress {
-  /// How long each step of an earlier run took on its slowest host.
-  package static func lengths(of facts: some Sequence<Fact>) -> [StepPath: Int] {
-    var starts: [TaskID: Timestamp] = [:]
-    var result: [StepPath: Int] = [:]
-    for fact in facts {
-      switch fact.event {
-      case .attemptStarted(let id, let attempt) where attempt.purpose == .forward:
-        starts[id] = fact.time
-      case .taskEnded(let id, .done):
-        guard let start = starts[id] else { continue }
-        result[id.step] = max(
-          result[id.step] ?? 0, fact.time.milliseconds - start.milliseconds)
-      default: break
-      }
-    }
-    return result
-  }
-}

@@ -76,8 +76,7 @@ package struct HostGroups {
     if tasks.allSatisfy({ $0.id.batch == tasks[0].id.batch }) {
       line.append(state.itemSuffix([tasks[0].id]))
     }
-    let longest = tasks.max { length($0) < length($1) }
-    if let longest, let time = time(shown, longest) { line.append(" " + time, .quiet) }
+    if let longest = longest(of: tasks), let time = time(shown, longest) { line.append(" " + time, .quiet) }
     return line
   }
 
@@ -90,11 +89,14 @@ package struct HostGroups {
   }
 
   private func slowest(_ tasks: [TaskState]) -> Line? {
-    guard tasks.count > 1, let task = tasks.max(by: { length($0) < length($1) }) else { return nil }
+    guard tasks.count > 1, let task = longest(of: tasks) else { return nil }
     return Line("longest " + state.hostName(task.id), .quiet)
   }
 
-  private func length(_ task: TaskState) -> Int { known(task) ?? 0 }
+  private func longest(of tasks: [TaskState]) -> TaskState? {
+    let lengths = tasks.map { known($0) ?? 0 }
+    return lengths.indices.max { lengths[$0] < lengths[$1] }.map { tasks[$0] }
+  }
 
   private func known(_ task: TaskState) -> Int? {
     state.shown(task) == .rolledBack

@@ -8,7 +8,7 @@ struct RunExcerpt {
     var startedAt: Timestamp?
   }
 
-  private(set) var tasks: [TaskID: TaskState] = [:]
+  private(set) var tasks: StateTable<TaskState> = .init()
   private(set) var steps: [Instance: StepState] = [:]
   private(set) var leftOutScopes: Set<Instance> = []
   private(set) var iterations: [Instance: [Iteration]] = [:]
@@ -31,7 +31,7 @@ struct RunExcerpt {
     if state.leftOutScopes.contains(place) { leftOutScopes.insert(place) }
     for host in steps[place]?.hosts ?? [] {
       let id = TaskID(place.path, host: host, batch: place.batch)
-      tasks[id] = state.tasks[id]
+      if let task = state.tasks[id] { tasks.insert(task) }
     }
   }
 

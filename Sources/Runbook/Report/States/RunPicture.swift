@@ -37,43 +37,45 @@ package struct RunPicture {
   init(_ state: RunState, _ excerpt: RunExcerpt) {
     self.excerpt = excerpt
     self.state = state
-    var tasks: [StepPath: [TaskState]] = [:]
-    for task in excerpt.tasks.values { tasks[task.id.step, default: []].append(task) }
+    let all = excerpt.tasks.values
+    var places: [StepPath: [(host: Int, task: Int)]] = [:]
+    for position in all.indices {
+      let id = all[position].id
+      let host = id.host.flatMap { state.hostIndex.positions[$0] } ?? -1
+      places[id.step, default: []].append((host, position))
+    }
+    var withoutTasks: [StepPath: ShownState] = [:]
+    for (place, step) in excerpt.steps where withoutTasks[place.path] != .failed {
+      if step.isLeftOut { withoutTasks[place.path] = .leftOut }
+      if step.failure != nil { withoutTasks[place.path] = .failed }
+    }
     let empty = NodePicture(state: .toCome, start: nil, end: nil, steps: [:], tasks: [])
     nodes = Array(repeating: empty, count: state.index.nodes.count)
     // Children come after their parents: from the end, every child is known before its parent.
     for node in state.index.nodes.reversed() {
       if case .step(let step) = node.kind {
-        nodes[node.id] = picture(of: step, tasks[step.path] ?? [])
+        let tasks = (places[step.path] ?? []).sorted { a, b in
+          a.host == b.host
+            ? all[a.task].id.batch.lexicographicallyPrecedes(all[b.task].id.batch) : a.host < b.host
+        }.map { all[$0.task] }
+        nodes[node.id] = picture(of: step, tasks, orElse: withoutTasks[step.path] ?? .toCome)
       } else {
         nodes[node.id] = picture(ofScope: node)
       }
     }
   }
 
-  private func picture(of step: Step, _ tasks: [TaskState]) -> NodePicture {
-    let order = Dictionary(
-      state.binding.hosts.enumerated().map { ($0.element.name, $0.offset) }
-    ) { first, _ in first }
-    let sorted = tasks.sorted { a, b in
-      let first = a.id.host.flatMap { order[$0] } ?? -1
-      let second = b.id.host.flatMap { order[$0] } ?? -1
-      return first == second ? a.id.batch.lexicographicallyPrecedes(b.id.batch) : first < second
-    }
-    var shown: ShownState
-    if tasks.isEmpty {
-      let own = excerpt.steps.filter { $0.key.path == step.path }.values
-      shown = .toCome
-      if own.contains(where: \.isLeftOut) { shown = .leftOut }
-      if own.contains(where: { $0.failure != nil }) { shown = .failed }
-    } else {
+  /// - Parameter orElse: the state of the step if it has no tasks.
+  private func picture(of step: Step, _ tasks: [TaskState], orElse: ShownState) -> NodePicture {
+    var shown = orElse
+    if !tasks.isEmpty {
       let toCome: [ShownState] =
         state.hostsToCome(step, in: excerpt.iterations) > 0 ? [.toCome] : []
       shown = combined(tasks.map { state.shown($0) } + toCome)
     }
     return NodePicture(
       state: shown, start: tasks.compactMap(\.startedAt).min(),
-      end: tasks.compactMap(\.endedAt).max(), steps: [shown: 1], tasks: sorted)
+      end: tasks.compactMap(\.endedAt).max(), steps: [shown: 1], tasks: tasks)
   }
 
   private mutating func picture(ofScope node: PlanIndex.Node) -> NodePicture {

@@ -76,7 +76,7 @@ extension RunState {
     }
     // The time at which an operator accepted the task says nothing about the action's duration.
     if task.outcome?.isAccepted ?? false { return nil }
-    guard let last = forwardAttempts(of: task).last else { return nil }
+    guard let last = lastForwardAttempt(of: task) else { return nil }
     let end = task.outcome == nil ? now : task.endedAt ?? now
     return max(0, end.milliseconds - last.startedAt.milliseconds)
   }
@@ -110,10 +110,15 @@ extension RunState {
   }
 
   /// How often the task's action was tried, not counting rollback attempts.
-  package func attemptCount(of task: TaskState) -> Int { forwardAttempts(of: task).count }
+  package func attemptCount(of task: TaskState) -> Int {
+    task.attempts.count { attempts[$0]?.attempt.purpose == .forward }
+  }
 
-  func forwardAttempts(of task: TaskState) -> [AttemptState] {
-    task.attempts.compactMap { attempts[$0] }.filter { $0.attempt.purpose == .forward }
+  func lastForwardAttempt(of task: TaskState) -> AttemptState? {
+    for key in task.attempts.reversed() {
+      if let attempt = attempts[key], attempt.attempt.purpose == .forward { return attempt }
+    }
+    return nil
   }
 
   private func atWork(undoing task: TaskState) -> Bool {
@@ -169,9 +174,10 @@ extension RunState {
     if itemNumber(at: id.instance) != nil {
       return TaskID(step, host: id.host, batch: id.batch).description
     }
-    let siblings = tasks.keys.filter { $0.step == id.step }.count
-    guard siblings > 1, let host = id.host else { return step }
-    return step + "@" + host
+    guard let host = id.host else { return step }
+    let hasSiblings =
+      steps[id.instance]?.hosts.count ?? 0 > 1 || tasks.keys.count { $0.step == id.step } > 1
+    return hasSiblings ? step + "@" + host : step
   }
 
   /// The id that `resume` and the others are called with.

@@ -66,6 +66,7 @@ package struct HistoryRows {
   /// All rows, with those of attempts that are still in flight at the end.
   package var all: [HistoryRow] {
     let open = flights.values.filter { !$0.isInDoubt }.sorted { $0.started < $1.started }
+    if open.isEmpty { return rows }
     return rows
       + open.map { flight in
         row(flight.id, flight, .running, at: flight.started, note: words("since then", "depuis"))

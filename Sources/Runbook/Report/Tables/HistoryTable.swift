@@ -1,17 +1,48 @@
 /// The history of a run as a table: what happened, when, where, for how long.
 package enum HistoryTable {
-  package static func lines(_ rows: [HistoryRow], clock: ClockText) -> [Line] {
-    var table = TextTable(
-      header: ["time", "step", "host", "state", "took", "attempt", "exit", ""],
-      rightAligned: [4, 5, 6])
-    var day: String?
-    for row in rows {
-      let date = String(clock.dateAndTime(row.time).prefix(10))
-      if date != day, day != nil { table.add([Line(date, .quiet)]) }
-      day = date
-      table.add(cells(row, clock))
+  /// The lines are laid out as they are asked for.
+  package static func lines(_ rows: [HistoryRow], clock: ClockText) -> some Sequence<Line> {
+    let header = ["time", "step", "host", "state", "took", "attempt", "exit", ""]
+    var table = TextTable(header: header, rightAligned: [4, 5, 6])
+    for row in samples(of: rows) { table.add(cells(row, clock)) }
+    let layout = table.layout
+    return (-1..<rows.count).lazy.flatMap { position -> [Line] in
+      guard position >= 0 else { return [layout(header.map { Line($0, .quiet) })] }
+      let row = rows[position]
+      let line = layout(cells(row, clock))
+      if position == 0 || clock.isSameDay(row.time, rows[position - 1].time) { return [line] }
+      return [layout([Line(String(clock.dateAndTime(row.time).prefix(10)), .quiet)]), line]
     }
-    return table.lines
+  }
+
+  /// Rows that need the same columns as all of them: those that bring a new step, host or result.
+  private static func samples(of rows: [HistoryRow]) -> [HistoryRow] {
+    struct Place: Hashable {
+      var step: StepPath?
+      var batch: [Int]
+      var items: [String]
+    }
+    struct Ending: Hashable {
+      var state: ShownState?
+      var isRollback: Bool
+      var durationWidth: Int?
+      var attempt: Int?
+      var status: Int?
+    }
+    var places: Set<Place> = []
+    var hosts: Set<String?> = []
+    var endings: Set<Ending> = []
+    return rows.filter { row in
+      guard row.state != nil else { return true }
+      let place = Place(step: row.step, batch: row.batch, items: row.items)
+      let ending = Ending(
+        state: row.state, isRollback: row.kind == .rollback,
+        durationWidth: row.duration.map { DurationText.of($0).utf8.count }, attempt: row.attempt,
+        status: row.status)
+      let isNewPlace = places.insert(place).inserted
+      let isNewHost = hosts.insert(row.host).inserted
+      return endings.insert(ending).inserted || isNewPlace || isNewHost
+    }
   }
 
   private static func cells(_ row: HistoryRow, _ clock: ClockText) -> [Line] {

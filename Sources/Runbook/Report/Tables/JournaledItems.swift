@@ -20,6 +20,7 @@ struct JournaledItems {
 
   /// Outermost first.
   func items(of path: String, batch: [Int]) -> [String] {
+    if batch.isEmpty { return [] }
     let loops = bodies.filter { $0.key == path || $0.value.contains(path) }.keys
     return batch.indices.flatMap { depth in
       loops.compactMap { loop -> String? in

@@ -11,7 +11,10 @@ package struct TextTable {
 
   package mutating func add(_ cells: [Line]) { rows.append(cells) }
 
-  package var lines: [Line] {
+  package var lines: [Line] { rows.map(layout) }
+
+  /// Lays out any row in the columns that the added rows need.
+  var layout: ([Line]) -> Line {
     let count = rows.map(\.count).max() ?? 0
     let widths = (0..<count).map { column in
       rows.map { row in
@@ -20,7 +23,7 @@ package struct TextTable {
         return column < row.count && isMeasured ? row[column].width : 0
       }.max() ?? 0
     }
-    return rows.map { row in
+    return { [rightAligned] row in
       var line = Line()
       var column = 0
       for (index, cell) in row.enumerated() {

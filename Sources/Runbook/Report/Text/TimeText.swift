@@ -49,6 +49,10 @@ package struct ClockText: Sendable {
     (time + offset(time)).timeOfDay
   }
 
+  func isSameDay(_ first: Timestamp, _ second: Timestamp) -> Bool {
+    (first + offset(first)).startOfDay == (second + offset(second)).startOfDay
+  }
+
   /// `2026-11-23 22:07`
   package func dateAndMinute(_ time: Timestamp) -> String {
     String(dateAndTime(time).dropLast(3))

@@ -1,6 +1,6 @@
 /// Every attempt of the run: how much of its output is journaled, and how it ended.
 struct AttemptLedger: Sendable {
-  private(set) var attempts: [AttemptKey: AttemptState] = [:]
+  private(set) var attempts: StateTable<AttemptState> = .init()
   private(set) var secretSalt: Int?
   private(set) var inFlight: Set<AttemptKey> = []
   /// How many attempts have started.
@@ -11,14 +11,14 @@ struct AttemptLedger: Sendable {
     var state = AttemptState(task: id, attempt: attempt, startedAt: time)
     state.bootID = host?.bootID
     state.directoryID = host?.directoryID
-    attempts[attempt.key] = state
+    attempts.insert(state)
     inFlight.insert(attempt.key)
   }
 
   mutating func apply(_ fact: Fact) {
     switch fact.event {
     case .secretsSealed(let key, let seal):
-      attempts[key]?.seal = seal
+      attempts.update(key) { $0.seal = seal }
       secretSalt = seal.salt
     case .outputReceived(let key, let stream, let generation, let offset, let length):
       received(
@@ -26,14 +26,18 @@ struct AttemptLedger: Sendable {
     case .outputSkipped(let key, let stream, let generation, let offset, let length, let reason):
       received(
         key, stream, generation: generation, offset: offset, length: length, isKept: false)
-      if reason == .lost { attempts[key]?[stream].isCut = true }
+      if reason == .lost { attempts.update(key) { $0[stream].isCut = true } }
     case .probeAnswered(let key, let answer, let logOffset):
-      attempts[key]?.answers.append(answer)
-      attempts[key]?.logOffset = logOffset
+      attempts.update(key) {
+        $0.answers.append(answer)
+        $0.logOffset = logOffset
+      }
     case .exchangeEnded(let key, let end, let mayLackOutput):
-      attempts[key]?.end = end
-      attempts[key]?.endedAt = fact.time
-      attempts[key]?.mayLackOutput = mayLackOutput
+      attempts.update(key) {
+        $0.end = end
+        $0.endedAt = fact.time
+        $0.mayLackOutput = mayLackOutput
+      }
       inFlight.remove(key)
     default: break
     }
@@ -42,8 +46,10 @@ struct AttemptLedger: Sendable {
   /// Stops waiting for an attempt whose outcome can't be known.
   mutating func abandon(_ key: AttemptKey, _ doubt: Doubt) {
     inFlight.remove(key)
-    attempts[key]?.wasInDoubt = true
-    if doubt == .overdue { attempts[key]?.isOverdue = true }
+    attempts.update(key) {
+      $0.wasInDoubt = true
+      if doubt == .overdue { $0.isOverdue = true }
+    }
   }
 
   /// Stops waiting for the attempts of a task that has been decided.
@@ -53,20 +59,18 @@ struct AttemptLedger: Sendable {
   mutating func followAgain(_ keys: [AttemptKey]) { inFlight.formUnion(keys) }
 
   mutating func rename(_ new: StepRenaming) {
-    for (key, attempt) in attempts { attempts[key]?.task = new(attempt.task) }
+    for key in attempts.keys { attempts.update(key) { $0.task = new($0.task) } }
   }
 
   private mutating func received(
     _ key: AttemptKey, _ stream: OutputStream, generation: Int, offset: Int, length: Int,
     isKept: Bool
   ) {
-    attempts[key]?[stream].generation = generation
-    attempts[key]?[stream].offset = offset + length
-    attempts[key]?[stream].followsGap = !isKept
-    if isKept {
-      attempts[key]?[stream].kept += length
-    } else {
-      attempts[key]?[stream].skipped += length
+    attempts.update(key) {
+      $0[stream].generation = generation
+      $0[stream].offset = offset + length
+      $0[stream].followsGap = !isKept
+      if isKept { $0[stream].kept += length } else { $0[stream].skipped += length }
     }
   }
 }

@@ -31,15 +31,12 @@ extension RunState {
   }
 
   /// Every host that a lock is held on.
-  package var hostsWithLocks: [String] {
-    let names = Set(plan.locks.compactMap(\.group).flatMap { members(of: $0, at: nil) })
-    return binding.hosts.map(\.name).filter(names.contains)
-  }
+  package var hostsWithLocks: [String] { hostIndex.withLocks }
 
   /// The hosts on which this owner has yet to take the locks. After a refusal or a cancel, only those where
   /// locking may be in progress: it must finish before the locks can be released.
   package var hostsToLock: [String] {
-    guard !plan.locks.isEmpty else { return [] }
+    guard owner.lockedHosts.count < hostsWithLocks.count else { return [] }
     return hostsWithLocks.filter { owner.only?.contains($0) ?? true }.filter {
       !owner.lockedHosts.contains($0) && !owner.unlockedHosts.contains($0)
         && owner.refusedLocks[$0] == nil

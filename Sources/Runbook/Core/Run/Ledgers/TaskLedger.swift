@@ -1,10 +1,10 @@
 /// Every task of the run, and the order in which they ended.
 struct TaskLedger: Sendable {
-  private(set) var tasks: [TaskID: TaskState] = [:]
+  private(set) var tasks: StateTable<TaskState> = .init()
   /// The `excludedTasks` tasks, collected each time the run was resumed after it had ended.
   private(set) var previouslyExcluded: Set<TaskID> = []
-  /// A superset of the tasks in doubt, which saves scanning all tasks.
-  private var perhapsInDoubt: Set<TaskID> = []
+  /// The tasks in doubt, which saves scanning all tasks.
+  private var inDoubt: Set<TaskID> = []
   private var ends: Int = 0
   /// The tasks without an outcome.
   private(set) var unfinished: Set<TaskID> = []
@@ -17,7 +17,7 @@ struct TaskLedger: Sendable {
 
   /// Tasks whose outcome waits for a person.
   var doubts: [(task: TaskID, doubt: Doubt)] {
-    perhapsInDoubt.compactMap { id in
+    inDoubt.compactMap { id in
       tasks[id]?.doubt.map { (id, $0) }
     }
   }
@@ -25,25 +25,33 @@ struct TaskLedger: Sendable {
   mutating func add(_ step: Instance, hosts: [String?]) {
     for host in hosts {
       let id = TaskID(step.path, host: host, batch: step.batch)
-      update(id) { _ in }
+      if !tasks.keys.contains(id) { add(id) }
     }
   }
 
+  private mutating func add(_ id: TaskID) {
+    tasks.insert(TaskState(id))
+    unfinished.insert(id)
+    for depth in id.batch.indices { byBatch[Array(id.batch[...depth]), default: []].append(id) }
+  }
+
   mutating func update(_ id: TaskID, _ change: (inout TaskState) -> Void) {
-    if !id.batch.isEmpty, tasks[id] == nil {
-      for depth in id.batch.indices { byBatch[Array(id.batch[...depth]), default: []].append(id) }
-    }
-    var hasEnded = false
-    defer { if hasEnded { unfinished.remove(id) } else { unfinished.insert(id) } }
-    func isInDoubt(_ task: inout TaskState) -> Bool {
+    var before = (hasEnded: false, isInDoubt: false)
+    var after = before
+    let isKnown = tasks.update(id) { task in
+      before = (task.outcome != nil, task.doubt != nil)
       change(&task)
-      hasEnded = task.outcome != nil
-      return task.doubt != nil
+      after = (task.outcome != nil, task.doubt != nil)
     }
-    if isInDoubt(&tasks[id, default: TaskState(id)]) {
-      perhapsInDoubt.insert(id)
-    } else if !perhapsInDoubt.isEmpty {
-      perhapsInDoubt.remove(id)
+    guard isKnown else {
+      add(id)
+      return update(id, change)
+    }
+    if after.hasEnded != before.hasEnded {
+      if after.hasEnded { unfinished.remove(id) } else { unfinished.insert(id) }
+    }
+    if after.isInDoubt != before.isInDoubt {
+      if after.isInDoubt { inDoubt.insert(id) } else { inDoubt.remove(id) }
     }
   }
 
@@ -81,7 +89,8 @@ struct TaskLedger: Sendable {
   }
 
   mutating func remove(_ ids: Set<TaskID>) {
-    for id in ids { tasks[id] = nil }
+    tasks = StateTable(tasks.values.filter { !ids.contains($0.id) })
+    inDoubt.subtract(ids)
     unfinished.subtract(ids)
     byBatch = byBatch.mapValues { $0.filter { !ids.contains($0) } }
   }
@@ -89,7 +98,7 @@ struct TaskLedger: Sendable {
   /// For a resume after the run has ended: failed rollbacks start again, and excluded tasks may start.
   mutating func reopenFailures(excluded: [TaskID]) {
     previouslyExcluded.formUnion(excluded)
-    for (id, task) in tasks where task.isUndoneBadly { tasks[id]?.undo = .none }
+    for (id, task) in tasks where task.isUndoneBadly { update(id) { $0.undo = .none } }
   }
 
   /// For a rollback of the whole run: retries task rollbacks that failed under earlier owners, not this one.
@@ -105,7 +114,8 @@ struct TaskLedger: Sendable {
   /// Prepares all tasks for a new owner. Returns the abandoned attempts that may still be running.
   mutating func takeOver(in index: PlanIndex, at now: Timestamp) -> [AttemptKey] {
     var running: [AttemptKey] = []
-    for (id, task) in tasks {
+    // Tasks that are simply over stay untouched, so that copies of the state keep sharing them.
+    for (id, task) in tasks where task.outcome == nil || task.undo != .none || task.isCompared {
       if task.mayBeRunning, let key = task.attempts.last { running.append(key) }
       update(id) { $0.takeOver(of: index.step(id.step), at: now) }
     }
@@ -113,16 +123,16 @@ struct TaskLedger: Sendable {
   }
 
   mutating func rename(_ new: StepRenaming) {
-    var renamed: [TaskID: TaskState] = [:]
+    var renamed = StateTable<TaskState>()
     for var task in tasks.values {
       task.id = new(task.id)
       task.earlierOutputs = Dictionary(task.earlierOutputs.map { (new($0), $1) }) { $1 }
-      renamed[task.id] = task
+      renamed.insert(task)
     }
     tasks = renamed
     unfinished = Set(unfinished.map { new($0) })
     byBatch = byBatch.mapValues { $0.map { new($0) } }
-    perhapsInDoubt = Set(perhapsInDoubt.map { new($0) })
+    inDoubt = Set(inDoubt.map { new($0) })
     previouslyExcluded = Set(previouslyExcluded.map { new($0) })
   }
 }

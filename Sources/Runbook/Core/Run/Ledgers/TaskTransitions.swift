@@ -1,12 +1,12 @@
 /// How events move one task from phase to phase. `step` is nil if an adopted runbook removed the step.
 extension TaskState {
-  mutating func start(_ attempt: Attempt, of step: Step?, at time: Timestamp) {
+  mutating func start(_ attempt: Attempt, where condition: Expression?, at time: Timestamp) {
     attempts.append(attempt.key)
     rollbackSkippedBy = nil
     switch attempt.purpose {
     case .forward:
       phase = .inFlight
-      condition = step?.condition
+      self.condition = condition
       isCompared = false
       isDecided = false
       attemptsInSeries += 1
@@ -38,10 +38,9 @@ extension TaskState {
 
   /// The exchange is over. `TaskScheduler` decides what its end means.
   mutating func ended(
-    _ end: ExchangeEnd, _ purpose: Attempt.Purpose, of step: Step?, at time: Timestamp
+    _ end: ExchangeEnd, _ purpose: Attempt.Purpose, checks: [Check], at time: Timestamp
   ) {
-    let checks = purpose == .forward ? step?.checks : step?.rollbackChecks
-    let polled = Self.polledCheck(end, among: checks ?? [])
+    let polled = Self.polledCheck(end, among: checks)
     let isHolding = polled != nil && end.verdict == .complete
     let isInterrupted = end.wasInterrupted
     switch purpose {

@@ -1,0 +1,60 @@
+/// Large values by their id, in the order in which they were added.
+///
+/// A `Dictionary` would reserve room for up to three times as many values, and copy all of them when it grows or
+/// when a copy of it changes. Here the values lie in small pages, which copies of the table share.
+package struct StateTable<Value: Identifiable & Sendable>: Sendable where Value.ID: Sendable {
+  package struct Values: RandomAccessCollection, Sendable {
+    fileprivate var pages: [[Value]] = []
+    package fileprivate(set) var endIndex: Int = 0
+    package var startIndex: Int { 0 }
+
+    package subscript(position: Int) -> Value { pages[position / pageSize][position % pageSize] }
+  }
+
+  package private(set) var values: Values = .init()
+  private var positions: [Value.ID: Int] = [:]
+
+  package var keys: Dictionary<Value.ID, Int>.Keys { positions.keys }
+  package var count: Int { positions.count }
+  package var isEmpty: Bool { positions.isEmpty }
+
+  package subscript(id: Value.ID) -> Value? { positions[id].map { values[$0] } }
+
+  /// Adds the value, or replaces the one with its id.
+  mutating func insert(_ value: Value) {
+    if update(value.id, { $0 = value }) { return }
+    if count.isMultiple(of: pageSize) {
+      values.pages.append([])
+      if !isEmpty { values.pages[count / pageSize].reserveCapacity(pageSize) }
+    }
+    values.pages[count / pageSize].append(value)
+    positions[value.id] = values.endIndex
+    values.endIndex += 1
+  }
+
+  /// Changes a value in place, but never its id. Returns false if there is none.
+  @discardableResult
+  mutating func update(_ id: Value.ID, _ change: (inout Value) -> Void) -> Bool {
+    guard let position = positions[id] else { return false }
+    change(&values.pages[position / pageSize][position % pageSize])
+    return true
+  }
+}
+
+private var pageSize: Int { 64 }
+
+extension StateTable: Sequence {
+  init(_ values: some Sequence<Value>) {
+    for value in values { insert(value) }
+  }
+
+  package func makeIterator() -> LazyMapSequence<Values, (key: Value.ID, value: Value)>.Iterator {
+    values.lazy.map { (key: $0.id, value: $0) }.makeIterator()
+  }
+}
+
+extension StateTable: Equatable where Value: Equatable {
+  package static func == (a: Self, b: Self) -> Bool {
+    a.count == b.count && a.values.allSatisfy { b[$0.id] == $0 }
+  }
+}
