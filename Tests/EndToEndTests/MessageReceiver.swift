@@ -9,6 +9,8 @@ final class MessageReceiver: Sendable {
   struct Message: Sendable {
     var path: String
     var fields: [String: String]
+    var size: Int
+    var time = ContinuousClock.now
     subscript(_ name: String) -> String { fields[name] ?? "" }
   }
 
@@ -23,15 +25,26 @@ final class MessageReceiver: Sendable {
   private let server: WebServer
 
   /// - Parameter port: 0 for any that is free.
-  init(port: Int = 0, status: Int = 200) async throws {
+  convenience init(port: Int = 0, status: Int = 200) async throws {
+    try await self.init(port: port) { _, _ in (status, [:]) }
+  }
+
+  /// - Parameter respond: gets each message and the number of those before it.
+  init(
+    port: Int = 0, respond: @escaping @Sendable (Message, Int) -> (Int, HTTPFields)
+  ) async throws {
     let router = Router(context: WebContext.self)
     let receive: @Sendable (Request, WebContext) async throws -> Response = { [box] request, _ in
       let body = Data(try await request.body.collect(upTo: 1 << 20).readableBytesView)
       let object = try? JSONSerialization.jsonObject(with: body) as? [String: String]
       let path = request.uri.path
       box.arguments.withLock { $0 += Self.allArguments() }
-      box.messages.withLock { $0.append(Message(path: path, fields: object ?? [:])) }
-      return Response(status: .init(code: status))
+      let message = Message(path: path, fields: object ?? [:], size: body.count)
+      let (status, headers) = box.messages.withLock {
+        $0.append(message)
+        return respond(message, $0.count - 1)
+      }
+      return Response(status: .init(code: status), headers: headers)
     }
     router.post("/", use: receive).post("**", use: receive)
     server = try await WebServer(router.buildResponder(), host: "127.0.0.1", port: port)

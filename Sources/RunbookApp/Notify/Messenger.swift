@@ -11,6 +11,7 @@ import RunbookSystem
 @MainActor package final class Messenger {
   private let store: any RunStore
   private let state: String
+  private let precedence: Int
   private let say: (String) -> Void
   private let clock = SystemClock()
   private var runs: [String: Notices] = [:]
@@ -18,6 +19,8 @@ import RunbookSystem
   private var atWork: Set<[String]> = []
   /// Receivers whose address can't be read on this machine, and when to try again.
   private var resting: [[String]: Timestamp] = [:]
+  /// Addresses that have sent `Retry-After`, which holds for the messages of all runs.
+  private var throttled: [String: Timestamp] = [:]
   /// Runs whose owner died, and when this process first noticed.
   private var lost: [String: Timestamp] = [:]
   /// Problems already reported, so that each is reported once.
@@ -32,8 +35,12 @@ import RunbookSystem
 
   /// - Parameters:
   ///   - state: the location of the state, used to find the web page's address for links.
+  ///   - precedence: milliseconds for which a message that fails with status 500 holds back the next.
   ///   - say: reports to the operator why messages can't be sent.
-  package init(_ store: any RunStore, state: String, say: @escaping (String) -> Void) {
+  package init(
+    _ store: any RunStore, state: String, precedence: Int = 60_000, say: @escaping (String) -> Void
+  ) {
+    self.precedence = precedence
     self.store = store
     self.state = state
     self.say = say
@@ -134,25 +141,53 @@ import RunbookSystem
       resting[[receiver.run, String(receiver.number)]] = clock.now() + 60_000
       return
     }
+    if let until = throttled[address], until > clock.now() {
+      told.until = until
+      _ = try await store.move(receiver, to: told)
+      return
+    }
     var claimed = receiver
     claimed.until = clock.now() + Self.lease
     guard try await store.move(receiver, to: claimed) else { return }
-    let page = try? await InvitationStore(store, state: state).read().address
-    let link = page.map { $0 + Markup.address("run", receiver.run) }
-    let message = notice.json(of: notices.state, link: link)
-    switch await blocking({ Self.post(message, to: address) }) {
-    case .arrived: told.event = notice.event
+    let age = clock.now().milliseconds - notice.time.milliseconds
+    // Back off: the older the message, the longer the pause.
+    let pause = min(max(age / 2, 2_000), 600_000)
+    let failed = "webhook delivery failed: the receiver in \(declared.origin.place)"
+    switch await post(notice, of: notices, to: address) {
     case .lacksCurl:
       lacksCurl = true
       complain(once: "notifications can't be sent (`notify`): curl is not installed")
-    case .problem(let problem):
-      let place = declared.origin.place
-      complain(once: "webhook delivery failed: the receiver in \(place) \(problem); retrying for up to a day")
-      // Back off: the older the message, the longer the pause.
-      let age = clock.now().milliseconds - notice.time.milliseconds
-      told.until = clock.now() + min(max(age / 2, 2_000), 600_000)
+    case .noResponse(let problem):
+      complain(once: "\(failed) \(problem); retrying for up to a day")
+      told.until = clock.now() + pause
+    case .responded(let response) where response.isAccepted: told.event = notice.event
+    case .responded(let response) where response.isRefusal:
+      complain(once: "\(failed) responded with status \(response.status); the message is dropped")
+      told.event = notice.event
+    case .responded(let response):
+      // Status 500 may be about this message or about the receiver. Only the next message can tell.
+      if response.status == 500, response.retryAfter == nil, age > precedence,
+        let later = notices.all.first(where: { $0.event > notice.event }),
+        case .responded(let next) = await post(later, of: notices, to: address), next.isAccepted
+      {
+        complain(once: "\(failed) responded with status 500; the message is dropped")
+        told.event = later.event
+        break
+      }
+      complain(once: "\(failed) responded with status \(response.status); retrying for up to a day")
+      told.until = clock.now() + (response.retryAfter.map { max($0, 1_000) } ?? pause)
+      if response.retryAfter != nil { throttled[address] = told.until }
     }
     _ = try await store.move(claimed, to: told)
+  }
+
+  private func post(
+    _ notice: Notice, of notices: Notices, to address: String
+  ) async -> Webhook.Outcome {
+    let page = try? await InvitationStore(store, state: state).read().address
+    let link = page.map { $0 + Markup.address("run", notices.state.runID) }
+    let message = ChatMessage(notice, of: notices.state, link: link)
+    return await blocking { Webhook(address: address).post(message) }
   }
 
   private func complain(once text: String) {
@@ -191,51 +226,5 @@ import RunbookSystem
           + "an HTTP or HTTPS URL")
     }
     return isWhole ? address : nil
-  }
-
-  private enum Sending {
-    case arrived, lacksCurl
-    /// A description that reveals nothing of the address.
-    case problem(String)
-  }
-
-  /// Passes the address to curl on standard input: it may be secret, and anyone can read a
-  /// process's arguments.
-  nonisolated private static func post(_ message: String, to address: String) -> Sending {
-    func quoted(_ text: String) -> String {
-      "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
-    }
-    let options = """
-      url = \(quoted(address))
-      header = "Content-Type: application/json"
-      data-raw = \(quoted(message))
-      output = "/dev/null"
-      write-out = "%{http_code}"
-      max-time = 10
-      proto = "=http,https"
-      globoff
-      silent
-
-      """
-    do throws(Program.Failure) {
-      let curl = try Program.run(
-        "curl", ["--disable", "--config", "-"], input: Array(options.utf8), seconds: 15)
-      let status = String(decoding: curl.output, as: UTF8.self)
-      switch curl.exitStatus {
-      case 0:
-        return status.hasPrefix("2") ? .arrived : .problem("responded with status \(status)")
-      case 6: return .problem("has a host name that can't be resolved")
-      case 7: return .problem("can't be reached")
-      case 28: return .problem("is not responding")
-      case 35, 60: return .problem("has an untrusted certificate")
-      case let code: return .problem("can't be contacted: curl exited with status \(code)")
-      }
-    } catch {
-      switch error {
-      case .notInstalled: return .lacksCurl
-      case .late: return .problem("is not responding")
-      case .reason(let reason): return .problem("can't be contacted: \(reason)")
-      }
-    }
   }
 }

@@ -137,25 +137,7 @@ package struct Notices: Sendable {
   private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp) -> Notice {
     let text = [state.plan.title ?? state.plan.name, "run \(state.runID)", words]
       .joined(separator: " · ")
-    // The text may include a host's output, which must not trigger mentions in a chat.
-    let calls = ["<!", "<@", "<#", "@channel", "@here", "@all", "@everyone"]
-    let quiet = calls.reduce(Printable.text(text)) { text, call in
-      text.replacing(call, with: "\(call.prefix(1))\u{2060}\(call.dropFirst())")
-    }
-    return Notice(event: event, kind: kind, time: time, text: quiet)
-  }
-}
-
-extension Notice {
-  /// The payload to send; a chat needs only `text`.
-  ///
-  /// - Parameter link: the run's page, where one is known.
-  package func json(of state: RunState, link: String?) -> String {
-    JSONWriter.text {
-      $0.fields(
-        ("text", text + (link.map { "\n" + $0 } ?? "")), ("id", "\(state.runID)-\(event)"),
-        ("event", kind.rawValue), ("run", state.runID), ("runbook", state.plan.name),
-        ("title", state.plan.title), ("time", time.rfc3339), ("link", link))
-    }
+    // The text may include a host's output.
+    return Notice(event: event, kind: kind, time: time, text: ChatText.inert(Printable.text(text)))
   }
 }
