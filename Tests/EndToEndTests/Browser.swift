@@ -43,6 +43,8 @@ final class Browser {
         "capabilities": [
           "alwaysMatch": [
             "goog:chromeOptions": ["args": arguments], "goog:loggingPrefs": ["browser": "ALL"],
+            // The certificate of a test's proxy is self-signed.
+            "acceptInsecureCerts": true,
           ]
         ]
       ])
@@ -68,6 +70,17 @@ final class Browser {
     throw TestFailure("the page never says \(words): \(text)")
   }
 
+  /// Waits until an element has the words, whatever its style does to their case.
+  func see(_ words: String, in selector: String) async throws {
+    var text = ""
+    for _ in 0..<600 {
+      text = try await run("return document.querySelector('\(selector)')?.textContent") as? String ?? ""
+      if text.contains(words) { return }
+      try await Task.sleep(for: .milliseconds(50))
+    }
+    throw TestFailure("\(selector) never says \(words): \(text)")
+  }
+
   /// The text of one element.
   func text(_ selector: String) async throws -> String {
     try await run("return document.querySelector('\(selector)').innerText") as? String ?? ""
@@ -83,14 +96,55 @@ final class Browser {
     _ = try await run("document.querySelector('\(selector)').click()")
   }
 
+  /// Clicks with a real pointer, as soon as the element accepts that, and waits for the next page.
+  func press(_ selector: String) async throws {
+    _ = try await run("window.isOld = true")
+    var problem = ""
+    for _ in 0..<300 {
+      do {
+        _ = try await ask("POST", "/element/\(element(selector))/click", [:])
+      } catch {
+        problem = "\(error)"
+      }
+      if try await run("return !window.isOld && document.readyState == 'complete'") as? Bool == true {
+        return
+      }
+      try await Task.sleep(for: .milliseconds(100))
+      if try await run("return !window.isOld") as? Bool == true { return }
+    }
+    throw TestFailure("\(selector) can't be pressed: \(problem)\n\(try await text("body"))")
+  }
+
+  /// The texts of all elements that match.
+  func texts(_ selector: String) async throws -> [String] {
+    try await run("return [...document.querySelectorAll('\(selector)')].map(one => one.innerText)")
+      as? [String] ?? []
+  }
+
+  /// Who decided what on a run's page, newest first and without the name of the machine.
+  func decisions() async throws -> [String] {
+    try await texts("#said p").map { $0.replacing(/@\S+/, with: "") }
+  }
+
+  func resize(width: Int) async throws {
+    let metrics: [String: Any] = [
+      "width": width, "height": 900, "deviceScaleFactor": 1, "mobile": false,
+    ]
+    _ = try await ask(
+      "POST", "/goog/cdp/execute", ["cmd": "Emulation.setDeviceMetricsOverride", "params": metrics])
+  }
+
   /// WebDriver's code for the Enter key.
   static let enter = "\u{E007}"
 
   /// Presses real keys, so that the browser's default actions apply.
   func type(_ keys: String, into selector: String) async throws {
+    _ = try await ask("POST", "/element/\(element(selector))/value", ["text": keys])
+  }
+
+  private func element(_ selector: String) async throws -> String {
     let found = try await ask("POST", "/element", ["using": "css selector", "value": selector])
-    let element = try #require((found as? [String: String])?.values.first)
-    _ = try await ask("POST", "/element/\(element)/value", ["text": keys])
+    return try #require((found as? [String: String])?.values.first)
   }
 
   func complaints() async throws -> [String] {

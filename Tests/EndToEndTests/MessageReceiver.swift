@@ -47,7 +47,8 @@ final class MessageReceiver: Sendable {
       return Response(status: .init(code: status), headers: headers)
     }
     router.post("/", use: receive).post("**", use: receive)
-    server = try await WebServer(router.buildResponder(), host: "127.0.0.1", port: port)
+    let responder = SubPathResponder(root: "", next: router.buildResponder())
+    server = try await WebServer(responder, host: "127.0.0.1", port: port)
   }
 
   var port: Int { server.port }

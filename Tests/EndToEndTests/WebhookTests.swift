@@ -54,7 +54,7 @@ struct WebhookTests {
     #expect(messages[1].time - messages[0].time > .milliseconds(3900))
   }
 
-  @Test(.timeLimit(.minutes(1))) @MainActor
+  @Test(.timeLimit(.minutes(1)))
   func aMessageThatKeepsFailingIsOvertaken() async throws {
     let chat = try await MessageReceiver { message, _ in
       (message["event"] == "begins" ? 500 : 200, [:])
@@ -66,12 +66,12 @@ struct WebhookTests {
     #expect(Set(chat.messages.map { $0["event"] }) == ["begins"])
     let state = place.directory + "/state"
     let store = try await DatabaseStore.open(forWriting: true, at: state)
-    let messenger = Messenger(store, state: state, precedence: 0) { _ in }
-    messenger.start(isUrgent: true)
+    let messenger = await Messenger(store, state: state, precedence: 0) { _ in }
+    await messenger.start(isUrgent: true)
     #expect(await waitUntil(.seconds(30)) { chat.messages.last?["event"] == "ends" })
     await messenger.finish(chat.messages.last?["run"] ?? "")
     await chat.stop()
-    #expect(try await store.untold().allSatisfy { $0.event == $0.last })
+    #expect(chat.messages.suffix(2).map { $0["event"] } == ["begins", "ends"])
   }
 
   @Test(

@@ -92,7 +92,8 @@ import Testing
         == canonical(JSONSerialization.jsonObject(with: Data(expected.utf8))))
   }
 
-  @Test(arguments: [ChatMessage.Service.slack, .mattermost, .teams, .other], ["\"", "<*", "\u{301}"])
+  @Test(
+    arguments: [ChatMessage.Service.slack, .mattermost, .teams, .other], ["\"", "<*", "\u{301}"])
   func aLongTextKeepsItsEnds(service: ChatMessage.Service, filler: String) throws {
     let shown = try text("Drop " + String(repeating: filler, count: 53_000) + " now?", for: service)
     #expect(shown.utf8.starts(with: "Drop ".utf8) && shown.hasSuffix(" now?"))

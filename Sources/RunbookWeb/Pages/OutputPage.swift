@@ -73,7 +73,7 @@ struct OutputPage {
   var body: Markup {
     let id = place.task
     guard let task = state.tasks[id], let step = state.index.step(id.step) else { return "" }
-    let back = Markup.address("run", place.run)
+    let stepPage = Markup.address("run", place.run, "step", query: [("step", id.step)])
     let attempts = task.attempts.compactMap { key in state.attempts[key].map { (key, $0) } }
     let choices = attempts.flatMap { key, attempt in
       OutputStream.allCases.compactMap { stream -> Markup? in
@@ -89,7 +89,7 @@ struct OutputPage {
             : words("standard error", "erreur standard"))
         let current: Markup = other == place ? " aria-current=\"true\"" : ""
         return """
-          <li><a href="\(other.address())"\(current)>\(name)</a> <span class="quiet">\(Words.size(size))</span></li>
+          <li><a href="\(other.address())"\(current)>\(name) <span class="quiet">\(Words.size(size))</span></a></li>
           """
       }
     }
@@ -97,28 +97,23 @@ struct OutputPage {
     let checks = RunDocument.checks(of: task, step).map { check -> Markup in
       let sign = check.answer == .holds ? ShownState.done : .failed
       let found = check.found.isEmpty ? words.found(check) : check.found
-      return """
-        <li>\(sign.glyph.markup) <code>\(check.text)</code> \
-        <pre>\(found)</pre></li>
-        """
+      let printed: Markup = found.isEmpty ? "" : "<pre>\(found)</pre>"
+      return "<li>\(Markup.sign(sign, words))<div><code>\(check.text)</code>\(printed)</div></li>"
     }
-    let evidence: Markup? =
-      checks.isEmpty
-      ? nil
-      : "<h2>\(words("Checks", "Ses contrôles"))</h2><ul class=\"checks\">\(checks)</ul>"
+    let evidence: Markup = checks.isEmpty ? "" : "<ul class=\"signed\">\(checks)</ul>"
+    let host = id.host.map { words(" on ", " sur ") + $0 } ?? ""
     return """
-      <p><a href="\(back)">← \(state.plan.title ?? state.plan.name)</a></p>
-      <h1>\(Markup.sign(shown, words)) \(id.description)</h1>
-      <p class="quiet">\(step.title ?? "") \(words.shown(shown)) · \(step.origin.place)</p>
-      \(evidence)<h2>\(words("Output", "Sortie"))</h2>
-      <ul class="filter">\(choices)</ul>\(search)\(links)\(output)\(links)
+      \(RunHeader.markup(state, current: nil, words))
+      <div class="heading" id="task"><h1>\(Markup.sign(shown, words)) \(step.title ?? step.name)\(host)\(state.itemSuffix([id]))</h1>
+      <p class="quiet">\(words.shown(shown)) · <a href="\(stepPage)">\(id.step)</a> · \(step.origin.place)</p></div>
+      <section id="checks">\(Markup.panel(words("Checks", "Contrôles"), evidence))</section>
+      <div class="panel"><h2>\(words("Output", "Sortie"))</h2>
+      <ul class="filter" id="streams">\(choices)</ul>\(search)\(links)\(output)\(links)</div>
       """
   }
 
   private var search: Markup {
-    func hidden(_ name: String, _ value: String) -> Markup {
-      "<input type=\"hidden\" name=\"\(name)\" value=\"\(value)\">"
-    }
+    let hidden = Markup.hidden
     let lost: Markup? =
       !wanted.isEmpty && afterFound == nil
       ? "<p class=\"attention\" role=\"status\">\(isNextSearch ? words("no more matches", "rien de plus") : words("not found", "introuvable"))\(words.colon) \(wanted)</p>"

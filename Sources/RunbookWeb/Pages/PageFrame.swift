@@ -7,7 +7,7 @@ struct PageFrame {
   var language: ReportWords.Language
   var title: String
   /// This page's address, to return to after a change of language.
-  var place = "/"
+  var place = Markup.address()
   var now: Timestamp
   var clock: ClockText
   /// The address of the live updates, and the last event that the page already reflects.
@@ -34,11 +34,13 @@ struct PageFrame {
       <html lang="\(language.rawValue)"><head><meta charset="utf-8">
       <meta name="viewport" content="width=device-width, initial-scale=1">
       <title>\(title)</title>
-      <link rel="stylesheet" href="/page.css?\(PageAssets.version)">
-      <script src="/page.js?\(PageAssets.version)" defer></script></head>
+      <link rel="icon" href="\(Markup.address("favicon.ico"))">
+      <link rel="stylesheet" href="\(Markup.address("page.css"))?\(PageAssets.version)">
+      <script src="\(Markup.address("page.js"))?\(PageAssets.version)" defer></script></head>
       <body data-name="\(title)" data-now="\(now.milliseconds)" data-asof="\(clock.time(now))" \
       data-lost="\(lost)"\(live)>
-      <header><a href="/"><b>\(words("Runs", "Exécutions"))</b></a> <span class="quiet">\(person)</span>
+      <header><a class="brand" href="\(Markup.address())">Reprise</a>
+      <a href="\(Markup.address())">\(words.runs)</a><span class="person">\(person)</span>
       <a lang="\(other.rawValue)" href="\(Markup.address("language", other.rawValue, query: [("back", place)]))">\
       \(other == .en ? "English" : "Français")</a></header>
       <div id="link" role="status"></div>

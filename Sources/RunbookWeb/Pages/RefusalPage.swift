@@ -6,8 +6,9 @@ enum RefusalPage {
   static func body(_ reason: String, back: String, language: ReportWords.Language) -> Markup {
     let words = ReportWords(language)
     return """
-      <h1>\(title(language))</h1><pre role="alert">\(reason)</pre>
-      <p><a href="\(back)">\(words("Back", "Retour"))</a></p>
+      <article class="card confirmation attention"><h1>\(title(language))</h1>
+      <pre role="alert">\(reason)</pre>
+      <div class="buttons"><a class="button" href="\(back)">\(words("Back", "Retour"))</a></div></article>
       """
   }
 

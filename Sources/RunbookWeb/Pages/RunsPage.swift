@@ -47,7 +47,8 @@ struct RunsPage {
     let words = ReportWords(reader.language)
     let start: Markup? =
       reader.mayWrite
-      ? "<p><a href=\"/start\">\(words("Start a runbook", "Lancer une procédure"))</a></p>" : nil
+      ? "<a class=\"button primary\" href=\"\(Markup.address("start"))\">\(words("Start a runbook", "Lancer une procédure"))</a>"
+      : nil
     let open = runs.filter { Filter.state(of: $0) == "open" }
     let others = runs.filter { Filter.state(of: $0) != "open" }
     let rows = (open + others).prefix(most).map { row($0, words, now: now, clock: clock) }
@@ -56,23 +57,23 @@ struct RunsPage {
       "failed": words("failed", "en échec"), "other": words("others", "autres"),
     ]
     func names(_ all: [String]) -> [(String, String)] { Set(all).sorted().map { ($0, $0) } }
+    let headings = [
+      words("Runbook", "Procédure"), words("State", "État"), words("Started", "Début"),
+      words("Duration", "Durée"), words("By", "Par"), words("Hosts", "Hôtes"),
+      words("Run", "Exécution"),
+    ]
     let table: Markup =
       rows.isEmpty
-      ? "<p>\(words("No matching runs.", "Aucune exécution de ce genre."))</p>"
-      : """
-      <div class="table"><table class="runs"><thead><tr><th>\(words("state", "état"))</th>
-      <th>\(words("runbook", "procédure"))</th><th>\(words("when", "quand"))</th><th>\(words("took", "durée"))</th>
-      <th>\(words("by", "par"))</th><th>\(words("hosts", "hôtes"))</th><th>\(words("run", "exécution"))</th></tr></thead>
-      <tbody>\(rows)</tbody></table></div>
-      """
+      ? "<p class=\"panel quiet\">\(words("No matching runs.", "Aucune exécution de ce genre."))</p>"
+      : .table(headings, rows, class: "stacked runs")
     return """
-      <h1>\(words.runs)</h1>\(start)
-      <form class="filter" method="get" action="/">
-      \(choice("runbook", words("runbook", "procédure"), names(all.map(\.runbook)), filter.runbook))
-      \(choice("state", words("state", "état"), Filter.states.map { ($0, states[$0] ?? $0) }, filter.state))
-      \(choice("person", words("person", "personne"), names(all.map(\.operator)), filter.person))
+      <div class="heading split"><h1>\(words.runs)</h1>\(start)</div>
+      <form class="filter" method="get" action="\(Markup.address())">
+      \(choice("runbook", words("All runbooks", "Toutes les procédures"), names(all.map(\.runbook)), filter.runbook))
+      \(choice("state", words("All states", "Tous les états"), Filter.states.map { ($0, states[$0] ?? $0) }, filter.state))
+      \(choice("person", words("Everyone", "Tout le monde"), names(all.map(\.operator)), filter.person))
       <label><span class="visually-hidden">\(words("host", "hôte"))</span>
-      <input name="host" value="\(filter.host)" placeholder="\(words("host", "hôte"))" size="12"></label>
+      <input name="host" value="\(filter.host)" placeholder="\(words("Host", "Hôte"))" size="12"></label>
       <button>\(words("Filter", "Filtrer"))</button></form>
       <div id="list">\(table)</div>
       """
@@ -81,9 +82,9 @@ struct RunsPage {
   static func forStrangers(_ language: ReportWords.Language) -> Markup {
     let words = ReportWords(language)
     return """
-      <h1>\(words("Invitation required", "Qui êtes-vous ?"))</h1>
+      <div class="panel narrow"><h1>\(words("Invitation required", "Qui êtes-vous ?"))</h1>
       <p>\(words("Ask someone with access to the server to create a link for you with", "Demandez votre adresse : quelqu'un qui travaille sur cette machine l'obtient avec"))
-      <code>reprise invite NAME</code></p>
+      <code>reprise invite NAME</code></p></div>
       """
   }
 
@@ -105,11 +106,11 @@ struct RunsPage {
     let end = run.owner == nil ? run.ended ?? run.lastEvent : now
     let length = DurationText.of(end.milliseconds - run.started.milliseconds)
     return """
-      <tr><td class="\(run.shown.glyph.tone.name)">\(words.status(run))</td>
-      <td><a href="\(Markup.address("run", run.id))"><b>\(run.title ?? run.runbook)</b></a> \
+      <tr><td><a href="\(Markup.address("run", run.id))"><b>\(run.title ?? run.runbook)</b></a> \
       <span class="quiet">\(run.title == nil ? "" : run.runbook)</span></td>
-      <td>\(clock.dateAndMinute(run.started))</td><td>\(length)</td><td>\(run.by)</td>
-      <td>\(run.hostCount == 0 ? "" : "\(run.hostCount)" as String)</td><td><code>\(run.id)</code></td></tr>
+      <td><span class="badge \(run.shown.glyph.tone.name)">\(run.shown.glyph.markup) \(words.plainStatus(run))</span></td>
+      <td class="time">\(clock.dateAndMinute(run.started))</td><td class="time">\(length)</td><td>\(run.by)</td>
+      <td class="time">\(run.hostCount == 0 ? "" : "\(run.hostCount)" as String)</td><td><code>\(run.id)</code></td></tr>
       """
   }
 }

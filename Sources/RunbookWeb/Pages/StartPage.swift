@@ -8,11 +8,12 @@ enum StartPage {
     let words = ReportWords(language)
     let rows = runbooks.map { runbook -> Markup in
       """
-      <li><a href="\(Markup.address("start", runbook.name))"><b>\(runbook.name)</b></a> \(runbook.title)</li>
+      <li><a href="\(Markup.address("start", runbook.name))"><b>\(runbook.name)</b> <span>\(runbook.title)</span></a></li>
       """
     }
     return """
-      <h1>\(words("Start a runbook", "Lancer une procédure"))</h1><ul>\(rows)</ul>
+      <div class="heading"><h1>\(words("Start a runbook", "Lancer une procédure"))</h1></div>
+      <ul class="panel catalog">\(rows)</ul>
       """
   }
 
@@ -35,22 +36,23 @@ enum StartPage {
       <details><summary>\(words("Site-wide inputs", "Paramètres de tout le site"))</summary>
       \(others.map { field($0, given, words) })</details>
       """
-    let forecast: Markup? = found.map {
-      "<h2>\(words("What it would do", "Ce qu'elle ferait"))</h2>\(Markup.terminal($0))"
-    }
+    let forecast = Markup.panel(
+      words("What it would do", "Ce qu'elle ferait"), found.map(Markup.terminal) ?? "")
     let run: Markup =
       found == nil
-      ? "" : "<button name=\"do\" value=\"run\" class=\"yes\">\(words("Run it", "Lancer"))</button>"
+      ? ""
+      : "<button name=\"do\" value=\"run\" class=\"primary\">\(words("Start the run", "Lancer l'exécution"))</button>"
     return """
-      <h1>\(plan.title ?? plan.name)</h1><p>\(plan.documentation)</p>
-      <form method="post" class="start" action="\(Markup.address("start", plan.name))">
+      <div class="heading"><p><a href="\(Markup.address("start"))">← \(words("All runbooks", "Toutes les procédures"))</a></p>
+      <h1>\(plan.title ?? plan.name)</h1><p class="quiet">\(plan.documentation)</p></div>
+      <div class="start"><form method="post" class="panel" action="\(Markup.address("start", plan.name))">
       <input type="hidden" name="token" value="\(RunPage.token)">
       <input type="hidden" name="once" value="\(once)">
       \(main.map { field($0, given, words) })\(more)
-      <p><label>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))<br>
-      <input name="limit" value="\(given["limit"] ?? "")"></label></p>
-      <p class="filter"><button name="do" value="plan">\(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>
-      \(run)</p></form>\(forecast)
+      <label class="field"><b>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))</b>
+      <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>
+      <div class="buttons"><button name="do" value="plan"\(found == nil ? " class=\"primary\"" : "" as Markup)>\
+      \(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>\(run)</div></form>\(forecast)</div>
       """
   }
 
@@ -81,7 +83,7 @@ enum StartPage {
     case .string: control = "<input name=\"\(name)\" value=\"\(value)\"\(required)>"
     }
     return """
-      <p><label><b>\(input.name)</b> <span class="quiet">\(input.documentation)</span><br>\(control)</label></p>
+      <label class="field"><b>\(input.name)</b> <span class="quiet">\(input.documentation)</span>\(control)</label>
       """
   }
 }

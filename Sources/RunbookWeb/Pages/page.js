@@ -31,17 +31,44 @@
       if (!next.hasAttribute(name) && !isTheirs(name)) old.removeAttribute(name);
     for (const { name, value } of next.attributes)
       if (old.getAttribute(name) !== value && !isTheirs(name)) old.setAttribute(name, value);
-    const before = [...old.childNodes], after = [...next.childNodes];
-    after.forEach((node, position) => {
-      const known = before[position];
-      if (!known) old.append(node);
-      // A new question replaces the element, so that a comment typed for the previous one is dropped.
-      else if (known.nodeName !== node.nodeName || known.dataset?.key !== node.dataset?.key)
-        known.replaceWith(node);
-      else if (node.nodeType === Node.ELEMENT_NODE) change(known, node);
+    // Elements with a key keep their identity, so a typed comment stays with its own question.
+    const key = node => node.dataset?.key;
+    const keys = new Set([...next.childNodes].map(key));
+    for (const node of [...old.childNodes]) if (key(node) !== undefined && !keys.has(key(node))) node.remove();
+    let known = old.firstChild;
+    for (const node of [...next.childNodes]) {
+      if (known?.nodeName !== node.nodeName || key(known) !== key(node)) {
+        old.insertBefore(node, known);
+        continue;
+      }
+      if (node.nodeType === Node.ELEMENT_NODE) change(known, node);
       else if (known.data !== node.data) known.data = node.data;
-    });
-    before.slice(after.length).forEach(node => node.remove());
+      known = known.nextSibling;
+    }
+    while (known) {
+      const obsolete = known;
+      known = known.nextSibling;
+      obsolete.remove();
+    }
+  };
+
+  // A button that has just appeared, moved or changed its meaning is dimmed, and ignores the pointer
+  // for a second: the click was aimed at whatever was there before.
+  const hold = button => {
+    const held = { pointerEvents: "none", opacity: 0.35 };
+    button.animate([held, held], 1000);
+  };
+  const buttons = () => new Map([...document.querySelectorAll(".decide")].map(button => [button, {
+    top: button.getBoundingClientRect().top,
+    meaning: `${button.textContent} ${button.form?.elements.seen.value}`,
+  }]));
+  const guarded = update => {
+    const before = buttons();
+    update();
+    for (const [button, { top, meaning }] of buttons()) {
+      const old = before.get(button);
+      if (old?.meaning !== meaning || Math.abs(old.top - top) > 8) hold(button);
+    }
   };
   const fill = (id, markup) => {
     const old = document.getElementById(id), next = old.cloneNode(false);
@@ -67,6 +94,19 @@
     else select();
   });
 
+  // A comment survives a refused answer, which loads the page again.
+  const drafts = () => document.querySelectorAll(".question textarea");
+  const draftKey = field => `${location.pathname} ${field.closest(".question").dataset.key}`;
+  for (const field of drafts()) {
+    if (location.search.includes("note=")) field.value = sessionStorage.getItem(draftKey(field)) ?? "";
+    sessionStorage.removeItem(draftKey(field));
+  }
+  document.addEventListener("submit", () => {
+    for (const field of drafts()) sessionStorage.setItem(draftKey(field), field.value);
+  });
+  // The second half of a double click must not confirm.
+  document.querySelectorAll(".confirmation .decide").forEach(hold);
+
   const link = document.getElementById("link");
   const say = text => { if (link.textContent !== text) link.textContent = text; };
   let asOf = page.asof;
@@ -80,10 +120,12 @@
     const message = JSON.parse(event.data);
     ahead = message.now - heard;
     asOf = message.asOf;
-    say("");
     if (event.lastEventId) last = event.lastEventId;
-    for (const [id, markup] of Object.entries(message.parts ?? {})) fill(id, markup);
-    settle();
+    guarded(() => {
+      say("");
+      for (const [id, markup] of Object.entries(message.parts ?? {})) fill(id, markup);
+      settle();
+    });
   };
   const leave = () => { stream?.close(); stream = undefined; clearTimeout(again); };
   const lose = () => {
@@ -126,8 +168,8 @@
     if (more.dataset.more) output.dataset.more = more.dataset.more;
     else delete output.dataset.more;
     if (isAtEnd) output.scrollTop = output.scrollHeight;
-    // Also update the task's state and its list of streams.
-    for (const part of ["h1", "h1 + p", "ul.filter"])
+    // Also update the task's state, its checks and its streams.
+    for (const part of ["#task", "#checks", "#streams"])
       change(document.querySelector(part), next.querySelector(part));
   };
 

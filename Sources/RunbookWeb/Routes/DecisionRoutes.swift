@@ -6,11 +6,6 @@ import RunbookApp
 @MainActor struct DecisionRoutes {
   let control: RunControl
 
-  private static let fields: [RunDecision.Option: String] = [
-    .ignoreDrift: "ignore_drift", .allHosts: "all_hosts",
-    .pastPointOfNoReturn: "past_point_of_no_return",
-  ]
-
   func register(on routes: RouterGroup<Visit>) {
     routes.post("answer") { try await answer($1) }
     for name in RunDecision.names {
@@ -33,7 +28,7 @@ import RunbookApp
 
   private func decide(_ name: String, _ visit: Visit) async throws -> Response {
     let (form, seen) = (visit.form, visit.form["seen"])
-    let options = Set(Self.fields.filter { form[$0.value] == "yes" }.keys)
+    let options = Set(RunDecision.Option.allCases.filter { form[$0.field] == "yes" })
     // The first release's form for `resume` had no `seen`, and kept no limit.
     let isReleasedForm = name == "resume" && seen == nil && options.isEmpty
     let decision: RunDecision? =

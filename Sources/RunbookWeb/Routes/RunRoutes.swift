@@ -19,14 +19,17 @@ import RunbookSystem
     routes.get("report") { try await report($1) }
     routes.get("graph") { try await graph($1) }
     routes.get("graph.svg") { try await image($1) }
+    for name in RunDecision.names {
+      routes.get(RouterPath(name)) { try await confirmation(of: name, $1) }
+    }
   }
 
   private func overview(_ visit: Visit) async throws -> Response {
     let id = try visit.parameter("run")
     let run = try await runs.facts(of: id)
     let body = RunPage.body(
-      run.parts(for: visit.reader, hasClocks: false), of: id, title: run.title,
-      note: visit.query["note"] ?? "", language: visit.language)
+      run.parts(for: visit.reader, hasClocks: false), of: run.state,
+      note: visit.query["note"] ?? "", visit.words)
     let stream = (Markup.address("run", id, "events"), run.event)
     return visit.page(visit.personalized(body), title: run.title, stream: stream)
   }
@@ -34,16 +37,29 @@ import RunbookSystem
   private func step(_ visit: Visit) async throws -> Response {
     let run = try await runs.facts(of: visit.parameter("run"))
     guard let path = visit.query["step"],
-      let body = StepPage.body(path, run.state, language: visit.language, now: SystemClock().now())
+      let body = StepPage.body(path, run.view(for: visit.reader))
     else { throw HTTPError(.notFound, message: "The run has no such step.") }
     return visit.page(body, title: path)
+  }
+
+  private func confirmation(of name: String, _ visit: Visit) async throws -> Response {
+    guard visit.guest.mayWrite else { throw WriteGuard.readOnly }
+    let view = try await runs.facts(of: visit.parameter("run")).view(for: visit.reader)
+    guard let decision = DecisionOption.decision(named: name, visit.query) else {
+      throw HTTPError(.notFound, message: "There is no such decision to confirm.")
+    }
+    guard let option = DecisionOption(decision, view) else {
+      return .redirect(to: Markup.address("run", view.run, query: [("note", "stale")]))
+    }
+    let body = ConfirmationPage(view: view, option: option).body
+    return visit.page(visit.personalized(body), title: option.text.label)
   }
 
   private func history(_ visit: Visit) async throws -> Response {
     let run = try await runs.facts(of: visit.parameter("run"))
     var rows = HistoryRows(visit.language)
     try await runs.store.forEachFact(of: run.summary.id) { rows.take($0.fact) }
-    let body = StepPage.history(rows.all, run.state, language: visit.language, clock: .local)
+    let body = HistoryPage.body(rows.all, run.state, visit.words, clock: .local)
     return visit.page(body, title: run.title)
   }
 
@@ -57,7 +73,7 @@ import RunbookSystem
   private func graph(_ visit: Visit) async throws -> Response {
     let run = try await runs.facts(of: visit.parameter("run"))
     let isDrawn = await svg(of: run.state.plan) != nil
-    let body = StepPage.graph(run.state, isDrawn: isDrawn, language: visit.language)
+    let body = GraphPage.body(run.state, isDrawn: isDrawn, visit.words)
     return visit.page(body, title: run.title)
   }
 

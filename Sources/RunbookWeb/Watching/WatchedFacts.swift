@@ -18,10 +18,11 @@ import RunbookSystem
   private(set) var summary: RunSummary
   private(set) var state: RunState
   private var decisions = RunDocument.Decisions()
+  private var timeline: RunTimeline = RunTimeline()
   private var liveProgress: LiveProgress
   private var evidence = ClosingText.Evidence()
-  /// The tasks that the evidence is about.
-  private var troubled: Set<TaskID> = []
+  /// The tasks that the evidence is about, and how many attempts they had made.
+  private var troubled: [TaskID: Int] = [:]
   /// Incremented on every change that may be visible.
   private var version = 0
   private var drawn: [RunPage.Reader: (version: Int, at: Timestamp, parts: [String: Markup])] = [:]
@@ -59,16 +60,16 @@ import RunbookSystem
     {
       return known.parts
     }
-    var known = RunPage.Circumstances(summary: summary, now: now)
-    known.decisions = decisions.all
-    known.liveProgress = liveProgress
-    known.evidence = evidence
-    known.commands = commands
-    known.clock = .local
-    let page = RunPage(state, known, for: reader, hasClocks: hasClocks)
-    let parts = Dictionary(page.parts.map { ($0.id, $0.markup) }) { first, _ in first }
+    let parts = RunPage.parts(view(for: reader, hasClocks: hasClocks))
     if hasClocks { drawn[reader] = (version, now, parts) }
     return parts
+  }
+
+  func view(for reader: RunPage.Reader, hasClocks: Bool = false) -> RunView {
+    let context = RunView.Context(
+      summary: summary, decisions: decisions.all, timeline: timeline, liveProgress: liveProgress,
+      evidence: evidence, commands: commands, clock: .local, now: clock.now())
+    return RunView(state, context, for: reader, hasClocks: hasClocks)
   }
 
   private func read() async throws(JournalError) {
@@ -80,6 +81,7 @@ import RunbookSystem
       for stored in page {
         state.apply(stored.fact)
         decisions.take(stored.fact)
+        timeline.take(stored.fact, state)
         liveProgress.take(stored.fact.event)
         if case .outputReceived(let key, let stream, let generation, let offset, let length) =
           stored.fact.event
@@ -97,7 +99,9 @@ import RunbookSystem
     if now != summary { version += 1 }
     summary = now
     try await readLastLines(printed)
-    let troubled = Set(state.tasks.values.filter(\.hasFailed).map(\.id) + state.doubts.map(\.task))
+    let failed = state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }
+    let tasks = failed + state.doubts.compactMap { state.tasks[$0.task] }
+    let troubled = Dictionary(tasks.map { ($0.id, $0.attempts.count) }) { $1 }
     if troubled != self.troubled {
       self.troubled = troubled
       evidence = await store.evidence(of: state)

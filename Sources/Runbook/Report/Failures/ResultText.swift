@@ -4,9 +4,7 @@ struct ResultText {
 
   /// `    cause         no-bootstrap-section`
   var lines: [Line] {
-    let results = state.index.steps.flatMap { step in
-      step.outputs.compactMap { output in value(output.name, of: step).map { (output.name, $0) } }
-    }
+    let results = state.results
     let column = 6 + (results.map { Printable.width($0.0) }.max() ?? 0)
     return results.map { name, value in
       var line = Line("    ")
@@ -16,11 +14,19 @@ struct ResultText {
       return line
     }
   }
+}
 
-  private func value(_ name: String, of step: Step) -> String? {
-    let places = [nil] + state.binding.hosts.map { Optional($0.name) }
+extension RunState {
+  package var results: [(name: String, value: String)] {
+    index.steps.flatMap { step in
+      step.outputs.compactMap { output in result(output.name, of: step).map { (output.name, $0) } }
+    }
+  }
+
+  private func result(_ name: String, of step: Step) -> String? {
+    let places = [nil] + binding.hosts.map { Optional($0.name) }
     let values = places.compactMap { place in
-      state.outputs[OutputSlot(step: step.path, name: name, host: place)]?.environmentText
+      outputs[OutputSlot(step: step.path, name: name, host: place)]?.environmentText
     }.filter { !$0.isEmpty }
     guard values.count == 1, !values[0].contains(where: \.isNewline) else { return nil }
     return values[0]

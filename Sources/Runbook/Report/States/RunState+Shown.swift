@@ -157,7 +157,7 @@ extension RunState {
   package var isRollingBack: Bool { outcome == nil && rollbacks.values.contains(.underway) }
 
   /// Whether a rollback in progress covers this task.
-  func isRollingBack(_ id: TaskID) -> Bool {
+  package func isRollingBack(_ id: TaskID) -> Bool {
     guard isRollingBack, let step = index.node(of: id.step) else { return false }
     return rollbacks.contains { scope, rollback in
       guard rollback == .underway, let node = index.node(named: scope.path) else { return false }

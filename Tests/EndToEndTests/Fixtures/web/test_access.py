@@ -39,6 +39,12 @@ ROUTES = {
     ("POST", "/start/work"): write(200),
     ("POST", "/start/private/work"): write(200),
     **{("GET", f"/run/RUN{path}"): READ for path in ["", *PAGES]},
+    **{("GET", f"/run/RUN/{name}"): FORM for name in ("cancel", "resume", "rollback", "close")},
+    # These don't apply to the run, so their confirmation pages lead back to it.
+    **{
+        ("GET", f"/run/RUN/{path}"): (401, 401, 403, 404, 303, 303)
+        for path in ("stop", "accept?task=go", "rerun?task=go", "skip-rollback?task=go")
+    },
     **{("POST", f"/run/RUN/{name}"): write(303) for name in DECISIONS},
     **{("GET", f"/api/run/RUN{path}"): READ for path in ("", "/history", "/events")},
     **{("GET", f"/api/v1/runs/RUN{path}"): READ for path in ["", *RESOURCES]},

@@ -1,0 +1,48 @@
+import Runbook
+import RunbookApp
+
+/// Asks before a destructive decision, and shows what it would affect. The page has no live updates:
+/// if the run changes meanwhile, the decision is refused.
+struct ConfirmationPage {
+  let view: RunView
+  let option: DecisionOption
+
+  private var words: ReportWords { view.words }
+
+  var body: Markup {
+    """
+    \(RunHeader.markup(view.state, current: nil, words))
+    <article class="card confirmation bad"><h1>\(option.text.label)\(words("?", " ?"))</h1>
+    <p>\(option.text.explanation)</p>
+    <p class="quiet">\(words("Current state", "État actuel"))\(words.colon) \(words.plainStatus(view.summary))</p>
+    \(consequences)<div class="buttons">\(option.form)\
+    <a class="button" href="\(Markup.address("run", view.run))">\(words("Back to the run", "Retour à l'exécution"))</a>\
+    </div></article>
+    """
+  }
+
+  private var consequences: Markup {
+    switch option.decision {
+    case .rollback(let isOverride):
+      let preview = view.state.rollbackPreview(pastPointOfNoReturn: isOverride)
+      return RollbackList(view: view, preview: preview).markup
+    case .cancel, .close:
+      let running = view.state.inFlight.compactMap { view.state.attempts[$0]?.task }
+      return list(words("Will be killed", "Sera tué"), running)
+    case .rerun:
+      return list(words("Affects", "Concerne"), option.tasks)
+        + DoubtCards(view: view).evidence(option.tasks[0])
+    case .skipRollback: return list(words("Will not be undone", "Ne sera pas défait"), option.tasks)
+    case .resume: return FailureCards(view: view).drift
+    case .stop, .accept, .resumeOnAllHosts: return ""
+    }
+  }
+
+  private func list(_ heading: String, _ ids: [TaskID]) -> Markup {
+    let steps = Dictionary(grouping: ids.sorted { $0.description < $1.description }, by: \.step)
+    let items = steps.sorted { $0.key < $1.key }.map { step, ids -> Markup in
+      "<li><b>\(view.name(of: step))</b>\(view.place(of: ids))</li>"
+    }
+    return items.isEmpty ? "" : "<h2>\(heading)</h2><ul class=\"spaced\">\(items)</ul>"
+  }
+}

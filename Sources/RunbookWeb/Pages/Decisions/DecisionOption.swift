@@ -1,0 +1,93 @@
+import Runbook
+import RunbookApp
+
+/// A decision that the reader can make: a button beside its explanation.
+struct DecisionOption {
+  let decision: RunDecision
+  /// The tasks that the decision is about.
+  let tasks: [TaskID]
+  let text: DecisionText
+  private let view: RunView
+
+  /// Nil if the decision is not available.
+  init?(_ decision: RunDecision, _ view: RunView) {
+    if let name = decision.task {
+      let offered = view.available.filter { $0.name == decision.name }.compactMap(\.task)
+      tasks = name.fitting(view.state.tasks.keys)
+        .filter { id in offered.contains { $0.fits(id) && $0.step == id.step } }
+        .sorted { $0.description < $1.description }
+      if tasks.isEmpty { return nil }
+    } else {
+      guard view.available.contains(decision) else { return nil }
+      tasks = []
+    }
+    self.decision = decision
+    self.view = view
+    text = DecisionText(decision, tasks: tasks, view)
+  }
+
+  /// Those of the decisions that are available.
+  static func list(_ decisions: [RunDecision], _ view: RunView) -> Markup {
+    let items = decisions.compactMap { DecisionOption($0, view)?.item }
+    return items.isEmpty ? "" : "<ul class=\"options\">\(items)</ul>"
+  }
+
+  /// The decision that the address of a confirmation page names.
+  static func decision(named name: String, _ query: [String: String]) -> RunDecision? {
+    let options = RunDecision.Option.allCases.filter { query[$0.field] == "yes" }
+    return RunDecision(name: name, task: query["task"], options: Set(options))
+  }
+
+  /// The form that makes the decision.
+  var form: Markup {
+    let style = isDestructive ? "danger primary" : isRecommended ? "primary" : ""
+    let hidden = fields.map { Markup.hidden($0.0, $0.1) }
+    return view.form(
+      decision.name, "\(hidden)<button class=\"decide \(style)\">\(text.label)</button>")
+  }
+
+  private var item: Markup {
+    let link: Markup = """
+      <a class="button decide danger" href="\(Markup.address("run", view.run, decision.name, query: fields))">\(text.label)…</a>
+      """
+    // The label is part of the key, so that a button whose meaning changes counts as a new one.
+    return """
+      <li data-key="\(text.label) \(decision.task?.description ?? "")" data-decision="\(decision.name)">\
+      \(isDestructive ? link : form)<p>\(text.explanation)</p></li>
+      """
+  }
+
+  private var fields: [(String, String)] {
+    [
+      decision.task.map { ("task", $0.description) },
+      decision.option.map { ($0.field, "yes") },
+    ]
+    .compactMap(\.self)
+  }
+
+  /// It may lose work or repeat a change, so it needs a confirmation.
+  private var isDestructive: Bool {
+    switch decision {
+    case .stop, .accept, .resumeOnAllHosts: false
+    case .resume(let ignoresDrift): ignoresDrift
+    case .cancel, .rollback, .close, .rerun, .skipRollback: true
+    }
+  }
+
+  /// Resuming is the obvious next step, unless a question or a doubt has to be decided first.
+  private var isRecommended: Bool {
+    decision == .resume(ignoresDrift: false) && view.state.question == nil
+      && view.state.doubts.allSatisfy(\.doubt.mayBeRunning)
+  }
+}
+
+extension RunDecision.Option {
+  /// The name of the form field that asks for the option with the value `yes`.
+  var field: String {
+    switch self {
+    case .ignoreDrift: "ignore_drift"
+    case .allHosts: "all_hosts"
+    case .pastPointOfNoReturn: "past_point_of_no_return"
+    }
+  }
+}

@@ -1,0 +1,212 @@
+import Runbook
+import RunbookApp
+
+/// What a decision is called and what it does, given the state of the run.
+struct DecisionText {
+  let label: String
+  let explanation: String
+
+  init(_ decision: RunDecision, tasks: [TaskID], _ view: RunView) {
+    let words = view.words
+    let task = tasks.first.flatMap { view.state.tasks[$0] }
+    (label, explanation) =
+      switch decision {
+      case .stop:
+        (
+          words("Stop", "Arrêter"),
+          words(
+            "Starts nothing new. Running actions continue on their hosts, and you can resume later.",
+            "Ne lance plus rien. Les actions en cours continuent, et l'exécution peut reprendre.")
+        )
+      case .cancel:
+        (
+          words("Cancel the run", "Annuler l'exécution"),
+          words(
+            "Kills its running actions. Its changes stay; you can still resume or roll back.",
+            "Tue ses actions en cours. Ses changements restent ; reprise et retour arrière restent possibles."
+          )
+        )
+      case .resume(ignoresDrift: false): Self.resume(view.state, words)
+      case .resumeOnAllHosts:
+        (
+          words("Resume on all hosts", "Reprendre sur tous les hôtes"),
+          words(
+            "Also continues on the hosts outside the limit \(view.state.limitWords.joined(separator: ", ")).",
+            "Continue aussi sur les hôtes hors de la limite \(view.state.limitWords.joined(separator: ", "))."
+          )
+        )
+      case .resume(ignoresDrift: true):
+        (
+          words("Resume anyway", "Reprendre malgré tout"),
+          words(
+            "Continues although completed steps could not be verified again.",
+            "Continue bien que des étapes terminées n'aient pas pu être revérifiées.")
+        )
+      case .rollback(pastPointOfNoReturn: false)
+      where !view.state.barrier().isEmpty && view.state.fileOverride == nil:
+        (
+          words("Roll back", "Revenir en arrière"),
+          words(
+            "Reverts only the changes made after the point of no return.",
+            "Ne défait que les changements postérieurs au point de non-retour.")
+        )
+      case .rollback(pastPointOfNoReturn: false):
+        (
+          words("Roll back", "Revenir en arrière"),
+          words(
+            "Reverts the run's changes, the latest first.",
+            "Défait les changements de l'exécution, en commençant par le dernier.")
+        )
+      case .rollback(pastPointOfNoReturn: true):
+        (
+          words("Force a full rollback", "Forcer le retour arrière"),
+          words(
+            "Also reverts the steps before the point of no return, against the runbook's advice.",
+            "Défait aussi les étapes avant le point de non-retour, contre l'avis de la procédure.")
+        )
+      case .close:
+        (
+          words("Close the run", "Clore l'exécution"),
+          words(
+            "Ends it permanently and releases its locks. Its changes stay, and it can't be resumed.",
+            "La termine définitivement et libère ses verrous. Ses changements restent ; elle ne peut plus reprendre."
+          )
+        )
+      case .accept: Self.accept(task, view)
+      case .rerun: Self.rerun(task, view)
+      case .skipRollback:
+        (
+          words("Skip this rollback", "Ignorer ce retour arrière"),
+          words(
+            "Leaves the change\(view.place(of: tasks)) in place, and rolls back the earlier steps.",
+            "Laisse le changement\(view.place(of: tasks)) en place, et défait les étapes précédentes."
+          )
+        )
+      }
+  }
+
+  private static func resume(_ state: RunState, _ words: ReportWords) -> (String, String) {
+    let resume = words("Resume", "Reprendre")
+    if !state.doubts.isEmpty {
+      return (
+        words("Check again", "Revérifier"),
+        words(
+          "Resumes, and stops again unless the host or a check settles the doubt.",
+          "Reprend, et s'arrête de nouveau si ni l'hôte ni un contrôle ne lève le doute.")
+      )
+    }
+    switch state.rollbacks[Instance("")] {
+    case .underway?, .failed?:
+      return (
+        words("Resume the rollback", "Reprendre le retour arrière"),
+        words(
+          "Continues the rollback where it stopped, retrying what failed.",
+          "Continue le retour arrière là où il s'est arrêté, en réessayant ce qui a échoué.")
+      )
+    case .halted?:
+      return (
+        words("Run forward again", "Repartir en avant"),
+        words(
+          "Repeats the steps that were rolled back, then continues.",
+          "Refait les étapes défaites, puis continue.")
+      )
+    case .succeeded?, nil: break
+    }
+    if state.question != nil || state.owner.denied != nil {
+      return (
+        resume, words("Continues, and waits for an answer.", "Continue, et attend une réponse.")
+      )
+    }
+    if !state.reopenable.isEmpty {
+      return (
+        words("Retry and resume", "Réessayer et reprendre"),
+        words(
+          "Runs the failed tasks again, then continues. Nothing that succeeded is repeated.",
+          "Relance les tâches en échec, puis continue. Rien de ce qui a réussi n'est refait.")
+      )
+    }
+    return (
+      resume,
+      words(
+        "Continues where it stopped. Nothing that succeeded is repeated.",
+        "Continue là où elle s'est arrêtée. Rien de ce qui a réussi n'est refait.")
+    )
+  }
+
+  private static func accept(_ task: TaskState?, _ view: RunView) -> (String, String) {
+    let words = view.words
+    if task?.doubt == .changed {
+      return (
+        words("Keep the files", "Garder les fichiers"),
+        words(
+          "Leaves them as they are now, and rolls back the rest.",
+          "Les laisse en l'état, et défait le reste.")
+      )
+    }
+    if let task, task.undo != .none {
+      return (
+        words("Accept as undone", "Considérer comme défait"),
+        words(
+          "Choose this if you have verified that the change is gone. The rollback continues.",
+          "Si vous avez vérifié que le changement a disparu. Le retour arrière continue.")
+      )
+    }
+    return (
+      words("Accept as done", "Considérer comme fait"),
+      isRollingBack(task, view.state)
+        ? words(
+          "Counts the action as completed, and rolls it back.",
+          "Compte l'action comme terminée, et la défait.")
+        : words(
+          "Choose this if you have verified that it completed. The run resumes after it.",
+          "Si vous avez vérifié que l'action a abouti. L'exécution reprend après elle.")
+    )
+  }
+
+  private static func rerun(_ task: TaskState?, _ view: RunView) -> (String, String) {
+    let words = view.words
+    if task?.doubt == .changed {
+      return (
+        words("Restore the originals", "Restaurer les originaux"),
+        words(
+          "Replaces the modified files, and keeps a copy of them.",
+          "Remplace les fichiers modifiés, et en garde une copie.")
+      )
+    }
+    if task?.doubt == .valueLost {
+      return (
+        words("Undo it anyway", "Défaire malgré tout"),
+        words(
+          "Runs its rollback with the default or current value instead of the lost one.",
+          "Lance son retour arrière avec la valeur par défaut ou actuelle, au lieu de la valeur perdue."
+        )
+      )
+    }
+    if let task, task.undo != .none {
+      return (
+        words("Undo it again", "Défaire de nouveau"),
+        words(
+          "Starts its rollback again, which may already have taken effect.",
+          "Relance son retour arrière, qui a peut-être déjà pris effet.")
+      )
+    }
+    if isRollingBack(task, view.state) {
+      return (
+        words("Undo it", "Défaire"),
+        words(
+          "Rolls the action back, whether or not it completed.",
+          "Défait l'action, qu'elle ait abouti ou non.")
+      )
+    }
+    return (
+      words("Run it again", "Relancer l'action"),
+      words(
+        "Starts the action again and resumes the run. It may then take effect twice.",
+        "Relance l'action et reprend l'exécution. Elle peut alors prendre effet deux fois.")
+    )
+  }
+
+  private static func isRollingBack(_ task: TaskState?, _ state: RunState) -> Bool {
+    task.map { state.isRollingBack($0.id) } ?? false
+  }
+}

@@ -1,0 +1,52 @@
+import Runbook
+
+/// What happened in a run, newest first.
+enum HistoryPage {
+  private static let mostRows: Int = 1000
+
+  static func body(
+    _ rows: [HistoryRow], _ state: RunState, _ words: ReportWords, clock: ClockText
+  ) -> Markup {
+    var day = ""
+    let lines = rows.suffix(mostRows).reversed().map { row -> Markup in
+      let date = String(clock.dateAndTime(row.time).prefix(10))
+      let heading: Markup = date == day ? "" : "<tr><th colspan=\"5\">\(date)</th></tr>"
+      day = date
+      let by =
+        (row.by.map { words("by ", "par ") + $0 } ?? "")
+        + (row.comment.map { words.colon + " " + $0 } ?? "")
+      let undoing = row.kind == .rollback ? words("rollback", "retour arrière") : ""
+      return """
+        \(heading)<tr class="\(row.kind.rawValue)"><td class="time">\(clock.time(row.time))</td>\
+        <td>\(row.state.map { Markup.sign($0, words) }) \(step(of: row, state))</td><td>\(row.host ?? "")</td>\
+        <td>\([undoing, row.note, by].filter { !$0.isEmpty }.joined(separator: ", "))</td>\
+        <td class="time">\(row.duration.map(DurationText.of) ?? "")</td></tr>
+        """
+    }
+    let rest: Markup? =
+      rows.count > mostRows
+      ? """
+      <p><code>\(Commands().history(state.runID))</code> \
+      \(words("has all \(rows.count)", "a les \(rows.count) lignes"))</p>
+      """ : nil
+    let headings = [
+      words("Time", "Heure"), words("Step", "Étape"), words("Host", "Hôte"),
+      words("Event", "Événement"), words("Duration", "Durée"),
+    ]
+    return """
+      \(RunHeader.markup(state, current: .history, words))\
+      \(Markup.table(headings, lines, class: "stacked history"))\(rest)
+      """
+  }
+
+  private static func step(of row: HistoryRow, _ state: RunState) -> Markup {
+    guard let path = row.step else { return "" }
+    let id = TaskID(path, host: row.host, batch: row.batch)
+    let name = path + state.itemSuffix([id])
+    guard state.index.step(path) != nil, state.tasks[id]?.attempts.isEmpty == false else {
+      return "\(name)"
+    }
+    let address = Markup.address("run", state.runID, "output", query: [("task", id.description)])
+    return "<a href=\"\(address)\">\(name)</a>"
+  }
+}

@@ -1,0 +1,97 @@
+import Runbook
+import RunbookApp
+
+/// What went wrong: failed steps and rollbacks, drift, and hosts that can't be reached.
+struct FailureCards {
+  let view: RunView
+
+  private var state: RunState { view.state }
+  private var words: ReportWords { view.words }
+
+  var markup: Markup { "\(unreachable)\(drift)\(view.failures.prefix(20).map(card))" }
+
+  /// What failed and why, with a long list of hosts shortened.
+  func headline(_ row: RunDocument.FailureRow) -> (what: String, why: String) {
+    var row = row
+    if row.hosts.count > 6 { row.hosts = [words.list(row.hosts, most: 6)] }
+    return words.headline(row)
+  }
+
+  private func card(_ row: RunDocument.FailureRow) -> Markup {
+    let (what, why) = headline(row)
+    var items: [(term: String, value: Markup)] = []
+    if !row.asked.isEmpty {
+      items.append((words("Check", "Contrôle"), "<code>\(row.asked)</code>"))
+    }
+    if let found = words.found(row) {
+      items.append((words("Found", "Constaté"), "<samp>\(String(found.prefix(300)))</samp>"))
+    }
+    let remedies = row.remedies.filter { !$0.hasPrefix("reprise logs ") }
+    var lines = remedies.prefix(6).map { remedy -> Markup in "<p>\(remedy)</p>" }
+    if case let rest = remedies.count - 6, rest > 0 {
+      lines.append("<p>\(words("and \(rest) more", "et \(rest) autres"))</p>")
+    }
+    if !lines.isEmpty { items.append((words("To do", "À faire"), "\(lines)")) }
+    let evidence = view.context.evidence
+    let tail = (row.isRollback ? evidence.undoTails : evidence.tails)
+      .filter { $0.key.step == row.step && $0.key.host.map(row.hosts.contains) ?? true }
+      .min { $0.key.description < $1.key.description }
+    if let (id, printed) = tail {
+      items.append(
+        (
+          words("Output", "Sortie"),
+          "<pre>\(printed.joined(separator: "\n"))</pre>\(view.outputLink(id))"
+        ))
+    }
+    return card(
+      what + words.colon + " " + why, key: what, Markup.definitions(items) + skipOption(row))
+  }
+
+  private func skipOption(_ row: RunDocument.FailureRow) -> Markup {
+    guard row.isRollback else { return "" }
+    let ids = (view.picture(of: row.step)?.tasks ?? [])
+      .filter { $0.isUndoneBadly && $0.id.host.map(row.hosts.contains) ?? true }.map(\.id)
+    let names = ids.count > 6 ? [row.step] : ids.map(\.description)
+    return DecisionOption.list(names.map { .skipRollback(TaskName($0)) }, view)
+  }
+
+  var drift: Markup {
+    guard view.summary.state == .stopped(.drifted) else { return "" }
+    let ids = state.owner.drifted.keys.sorted { $0.description < $1.description }
+    let items = ids.prefix(20).map { id -> (term: String, value: Markup) in
+      var found: [Markup] = []
+      if var task = state.tasks[id], let step = state.index.step(id.step) {
+        task.lastAnswers = state.owner.drifted[id] ?? []
+        found = RunDocument.checks(of: task, step).filter { $0.answer != .holds }.map {
+          "<p><code>\($0.text)</code> <samp>\(words.found($0))</samp></p>"
+        }
+      }
+      let unknown = words("could not be checked again", "n'a pas pu être revérifié")
+      return (id.description, found.isEmpty ? "\(unknown)" : "\(found)")
+    }
+    return card(
+      words("Completed steps no longer pass their checks", "Des étapes terminées ne tiennent plus"),
+      key: "drift", .definitions(items))
+  }
+
+  private var unreachable: Markup {
+    guard case .stopped(.hostUnreachable(let hosts)) = view.summary.state else { return "" }
+    let items = hosts.prefix(20).map { host -> (term: String, value: Markup) in
+      guard case .givenUp(let reason, let remedy)? = state.owner.connections[host] else {
+        return (Words.host(host), "\(words("no response", "pas de réponse"))")
+      }
+      return (Words.host(host), "<p>\(reason)</p><p class=\"quiet\">\(remedy ?? "")</p>")
+    }
+    let count = words.count(hosts.count, "host")
+    return card(
+      words("Can't reach \(count)", "Impossible de joindre \(count)"), key: "unreachable",
+      .definitions(items))
+  }
+
+  private func card(_ title: String, key: String, _ content: Markup) -> Markup {
+    """
+    <article class="card failure bad" data-key="\(key)">\
+    <h2>\(Markup.sign(.failed, words)) \(title)</h2>\(content)</article>
+    """
+  }
+}

@@ -1,0 +1,83 @@
+import Runbook
+
+/// The overview of a run: which parts it has, and where they stand.
+enum RunPage {
+  /// The viewer of a page.
+  struct Reader: Hashable, Sendable {
+    var language: ReportWords.Language
+    var mayWrite: Bool
+  }
+
+  /// A placeholder for the reader's token. Text can't imitate it, because `<` would be escaped.
+  static let token: Markup = "<token>"
+
+  /// The parts that change as the run proceeds, by the ids of the elements that they fill.
+  static func parts(_ view: RunView) -> [String: Markup] {
+    let words = view.words
+    let inputs = view.state.question == nil ? InputList(view: view).markup : ""
+    return [
+      "now": StatusBanner(view: view).markup,
+      "question": QuestionCards(view: view).markup,
+      "trouble": DoubtCards(view: view).markup + FailureCards(view: view).markup,
+      "actions": .panel("Actions", ActionList(view: view).markup),
+      "timeline": .panel(words("Timeline", "Chronologie"), TimelineChart(view).markup),
+      "steps": .panel(words("Steps", "Étapes"), StepGrid(view).markup),
+      "said": .panel(words("Decisions", "Décisions"), DecisionLog(view: view).markup),
+      "results": .panel(words("Results", "Résultats"), results(view)),
+      "inputs": .panel(words("Inputs", "Paramètres"), inputs),
+    ]
+  }
+
+  /// - Parameter note: the key of a message that explains why the reader's decision shows no effect.
+  static func body(
+    _ parts: [String: Markup], of state: RunState, note: String, _ words: ReportWords
+  ) -> Markup {
+    let alert: Markup? = text(ofNote: note, words).map {
+      "<p class=\"note\" role=\"alert\">\($0)</p>"
+    }
+    func sections(_ ids: String...) -> [Markup] {
+      ids.map { "<section id=\"\($0)\">\(parts[$0])</section>" }
+    }
+    let links = [
+      ("actions", "Actions"), ("steps", words("Steps", "Étapes")),
+      ("timeline", words("Timeline", "Chronologie")), ("said", words("Decisions", "Décisions")),
+      ("results", words("Results", "Résultats")), ("inputs", words("Inputs", "Paramètres")),
+    ].map { id, name -> Markup in "<a href=\"#\(id)\">\(name)</a>" }
+    return """
+      \(RunHeader.markup(state, current: .overview, words))\(alert)\(sections("now"))
+      <nav class="sections" aria-label="\(words("On this page", "Sur cette page"))">\(links)</nav>
+      <div class="columns"><div>\(sections("question", "trouble", "steps", "timeline", "results"))</div>
+      <div>\(sections("actions", "said", "inputs"))</div></div>
+      """
+  }
+
+  /// The one-line outputs that the command line prints at the end of a run.
+  private static func results(_ view: RunView) -> Markup {
+    .definitions(view.state.results.map { ($0.name, "\(String($0.value.prefix(300)))") })
+  }
+
+  private static func text(ofNote note: String, _ words: ReportWords) -> String? {
+    switch note {
+    case "answered":
+      words(
+        "That question has already been answered or is no longer pending.",
+        "Cette question a déjà une réponse, ou n'attend plus.")
+    case "others":
+      words("You are not an approver for that question.", "D'autres personnes doivent répondre.")
+    case "invalid":
+      words(
+        "That is not a valid value of the requested type.",
+        "Cette valeur n'est pas du type demandé.")
+    case "late":
+      words(
+        "The run's process has not picked up your decision yet.",
+        "Le processus qui conduit l'exécution n'a pas encore pris votre décision.")
+    case "stale":
+      words(
+        "Your decision was not applied, because the run had changed. This is its current state.",
+        "Votre décision n'a pas été appliquée, car l'exécution avait changé. Voici son état actuel."
+      )
+    default: nil
+    }
+  }
+}

@@ -1,0 +1,105 @@
+import Runbook
+import RunbookApp
+
+/// One snapshot of a run as one reader sees it. All parts of a page are rendered from the same
+/// snapshot, so a form's revision is that of the state around it.
+struct RunView {
+  /// What a page needs besides the run's state.
+  struct Context: Sendable {
+    var summary: RunSummary
+    var decisions: [RunDocument.Decision]
+    var timeline: RunTimeline
+    var liveProgress: LiveProgress
+    var evidence: ClosingText.Evidence
+    var commands: Commands
+    var clock: ClockText
+    var now: Timestamp
+  }
+
+  let state: RunState
+  let picture: RunPicture
+  let context: Context
+  let failures: [RunDocument.FailureRow]
+  let words: ReportWords
+  let mayWrite: Bool
+  /// What this reader can decide now.
+  let available: [RunDecision]
+  private let revision: String
+  /// `page.js` fills in the running timers. If false, they are rendered with their current values.
+  private let hasClocks: Bool
+
+  init(_ state: RunState, _ context: Context, for reader: RunPage.Reader, hasClocks: Bool) {
+    let summary = context.summary
+    revision = summary.revision(state)
+    available = reader.mayWrite ? RunDecision.available(for: summary, state) : []
+    var state = state
+    // The owner died before it could record that it left.
+    if summary.state == .interrupted {
+      state.apply(Fact(time: summary.lastEvent, event: .ownerLeft(.detached)))
+    }
+    self.state = state
+    picture = RunPicture(state)
+    let hasFailed =
+      state.steps.values.contains { $0.failure != nil }
+      || state.tasks.values.contains { $0.hasFailed || $0.isUndoneBadly }
+    failures = hasFailed ? RunDocument.failures(state) : []
+    self.context = context
+    words = ReportWords(reader.language)
+    mayWrite = reader.mayWrite
+    self.hasClocks = hasClocks
+  }
+
+  var summary: RunSummary { context.summary }
+  var run: String { summary.id }
+
+  func picture(of step: StepPath) -> NodePicture? {
+    state.index.node(of: step).map { picture.nodes[$0] }
+  }
+
+  /// The step's title, or else its path.
+  func name(of step: StepPath) -> String { state.index.step(step)?.title ?? step }
+
+  /// ` on db-1 and db-2 [orders]`; nothing for a local task outside loops.
+  func place(of ids: [TaskID]) -> String {
+    var seen: Set<String> = []
+    let hosts = ids.compactMap(\.host).filter { seen.insert($0).inserted }
+    return (hosts.isEmpty ? "" : words(" on ", " sur ") + words.list(hosts, most: 4))
+      + state.itemSuffix(ids)
+  }
+
+  func address(ofStep step: StepPath) -> String {
+    Markup.address("run", run, "step", query: [("step", step)])
+  }
+
+  /// The task's output or, if it has not started anything, its step.
+  func address(of task: TaskState) -> String {
+    task.attempts.isEmpty
+      ? address(ofStep: task.id.step)
+      : Markup.address("run", run, "output", query: [("task", task.id.description)])
+  }
+
+  func outputLink(_ id: TaskID) -> Markup? {
+    state.tasks[id].map {
+      "<a href=\"\(address(of: $0))\">\(words("Full output", "Sortie complète"))</a>"
+    }
+  }
+
+  /// A form that applies only to the state that is displayed.
+  func form(_ route: String, _ content: Markup) -> Markup {
+    """
+    <form method="post" action="\(Markup.address("run", run, route))">\
+    <input type="hidden" name="token" value="\(RunPage.token)">\
+    <input type="hidden" name="seen" value="\(revision)">\(content)</form>
+    """
+  }
+
+  /// A timer that counts up from `start`.
+  func timer(since start: Timestamp, isClock: Bool = false) -> Markup {
+    let length = context.now.milliseconds - start.milliseconds
+    let text = isClock ? DurationText.clock(length) : DurationText.elapsed(length)
+    return """
+      <time data-since="\(start.milliseconds)"\(isClock ? " class=\"clock\"" : "" as Markup)>\
+      \(hasClocks ? "" : text)</time>
+      """
+  }
+}
