@@ -116,6 +116,15 @@ def disk_full(m: Member, c: Cluster) -> object:
 
 
 @rule(
+    "Stop this PostgreSQL with `pg_ctl stop`, then diagnose again. Do not start Patroni first: "
+    "it would rewind whatever clients have written here."
+)
+def unmanaged_primary(m: Member, c: Cluster) -> object:
+    is_orphan = m.is_stopped and m.postgres and m.was_primary and not m.leads
+    return is_orphan and c.leaders and f"PostgreSQL accepts writes, but {c.leaders[0].name} leads"
+
+
+@rule(
     "Decide which database is the real one. If this one is not, move it aside and start "
     "Patroni. It may be the only copy of everything in it."
 )
@@ -193,7 +202,8 @@ def replication_lag(m: Member, c: Cluster) -> object:
 
 
 @rule(
-    "Bring a replica back. Turning off `synchronous_mode_strict` leaves new writes with one copy."
+    "Bring a replica back; if all stream, check `synchronous_standby_names` in postgresql.auto.conf. "
+    "Turning off `synchronous_mode_strict` leaves new writes with one copy."
 )
 def no_synchronous_standby(m: Member, c: Cluster) -> object:
     return m.awaits_standby and "commits wait for a synchronous standby"

@@ -29,6 +29,7 @@ FAULT_TEXTS = {
     "data_permissions": "le répertoire des données est trop ouvert",
     "bad_parameter": "un paramètre empêche PostgreSQL de démarrer",
     "disk_full": "le volume est presque plein",
+    "unmanaged_primary": "PostgreSQL accepte des écritures sans Patroni, à côté du Leader",
     "system_id_mismatch": "la base n'est pas celle du cluster",
     "data_damaged": "pg_control est absent ou invalide",
     "diverged": "des écritures manquent chez le Leader",

@@ -26,7 +26,7 @@ OUTAGES = {
     **{
         cause: (cause + " patroni-stopped", "")
         for cause in """system-id-mismatch diverged duplicate-name config-unreadable port-in-use
-        data-owner""".split()
+        data-owner unmanaged-primary""".split()
     },
     **{
         cause: (cause, "")

@@ -83,6 +83,15 @@ diverged() {
 }
 fix-diverged() { clone pg1; }
 
+# Only Patroni is killed, as by the OOM killer, so nobody demotes its PostgreSQL.
+unmanaged-primary() {
+  on pg1 systemctl kill --kill-whom main --signal KILL patroni
+  on pg1 etcdctl del /service/main/leader
+  eventually leads pg2
+  eventually holds pg2 "bool_or(state = 'streaming') FROM pg_stat_replication"
+}
+fix-unmanaged-primary() { on pg1 runuser -u postgres -- $bin/pg_ctl stop -D $data; clone pg1; }
+
 dcs-unreachable() { each systemctl stop etcd; logs pg1 'demot.* DCS is not accessible'; }
 fix-dcs-unreachable() { each systemctl start etcd; }
 
