@@ -62,6 +62,11 @@ class Restore(Replacement):
         self._survey(stanza, patience, is_first == "true")
         plan = self.plan
         require(
+            plan["leader"] or keep_copies == "true",
+            "without a leader, any member may have the only copy of the last writes:"
+            " do not use keep_copies=false",
+        )
+        require(
             plan["backrest"], "archive_command does not call pgBackRest: give --input stanza=NAME"
         )
         plan["target"] = "" if target == "latest" else in_utc(moment)
@@ -157,6 +162,7 @@ class Restore(Replacement):
         extra = ["--archive_library="] if plan["old_version"] >= 15 else []
         with private_server(plan["new_bin"], self.data.staged, plan["parameters"], *extra) as home:
             log = read(f"{home}/log")
+            dropped = self._half_dropped(home) if plan["target"] else ""
         # Before version 13, PostgreSQL starts even if the WAL ends too early.
         reached = "recovery stopping " in log or not plan["target"]
         require(reached, f"the archive ends before the target:\n{tail(log, 12)}")
@@ -167,6 +173,11 @@ class Restore(Replacement):
             f"the archive lacks the history of the present timeline {plan['timeline']}: fix archiving",
         )
         last = re.findall(r"last completed transaction was at log time (.+)", log)
+        require(
+            not dropped,
+            f"recovery has replayed DROP DATABASE {dropped}, which removes the files before it"
+            f" commits: give a target before the last transaction, {''.join(last[-1:]) or 'if any'}",
+        )
         notes = [f"Recovered from the backup {plan['backup']} along timeline {plan['follow']}."]
         notes += [f"The last transaction is from {moment}." for moment in last[-1:]]
         if plan["system"] not in (None, plan["backup_system"]):
@@ -174,6 +185,12 @@ class Restore(Replacement):
         if plan["strict"]:
             notes.append("Strict synchronous mode: writes wait for the first replica's clone.")
         return " ".join(notes)
+
+    def _half_dropped(self, home: str) -> str:
+        """The databases that are in the recovered catalog, but have no files."""
+        query = "SELECT datname FROM pg_database WHERE pg_database_size(oid) IS NULL"
+        options = ["-XAtw", "-h", home, "-p", "5432", "-c", query]
+        return ", ".join(run("psql", *options, env=self.member.environment()).splitlines())
 
     def _restore_options(self) -> list[str]:
         plan = self.plan

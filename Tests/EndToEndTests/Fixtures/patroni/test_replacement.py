@@ -92,6 +92,18 @@ class Backups(unittest.TestCase):
         for text in ("1970-01-01 00:00:01", "1970-01-01 00:00:01 CET", "yesterday"):
             self.assertRaises(Refusal, restoring.parse_target, text)
 
+    def test_without_a_leader_no_copy_is_deleted(self):
+        class Leaderless(restoring.Restore):
+            def __init__(self):
+                self.plan = {"leader": "", "backrest": []}
+
+            def _survey(self, *_):
+                pass
+
+        for keep_copies, reason in (("false", "only copy"), ("true", "stanza")):
+            with self.assertRaisesRegex(Refusal, reason):
+                Leaderless().survey("run", "false", "latest", "0", keep_copies, "", "60")
+
     def test_the_timeline_is_the_one_that_has_the_target(self):
         histories = {
             2: {"began": 100, "restored": False, "forks": {1: 10}},
