@@ -78,7 +78,7 @@ class UpgradePlan(Replacement):
         plan["owner"] = member.execute("SELECT rolname FROM pg_roles WHERE oid = 10")
         plan["initdb"] = initdb_options(template, control, plan["version"])
         if self.is_primary:
-            self._check_logical_replication()
+            self.check_logical_replication()
             names = member.databases().values()
             catalogs = sum(int(member.execute(CATALOG_SIZE, name)) for name in names)
             places.check_space(
@@ -161,7 +161,7 @@ class UpgradePlan(Replacement):
             "Patroni's configuration file must set postgresql.data_dir or postgresql.bin_dir",
         )
 
-    def _check_logical_replication(self) -> None:
+    def check_logical_replication(self) -> None:
         if self.plan["old_version"] >= 17:
             return
         slots = self.member.column(

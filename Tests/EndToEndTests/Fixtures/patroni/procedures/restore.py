@@ -97,3 +97,13 @@ class Procedure(Replacing):
         }
         stored = self.writer.stored(cluster.leader())
         assert wanted <= stored and len(stored - wanted) <= 1
+
+        # Recovery removes a dropped database's files before it reaches the commit and stops there.
+        self.leader = cluster.leader()
+        cluster.sql(self.leader, "CREATE DATABASE dropped")
+        self.backrest("--type=full", "backup")
+        ended = time.time()
+        eventually(lambda: time.time() > ended + 1)
+        target = written(time.time())
+        cluster.sql(self.leader, "DROP DATABASE dropped")
+        self.fails_and_changes_nothing("has replayed DROP DATABASE dropped", target=target)
