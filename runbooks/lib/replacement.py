@@ -17,6 +17,7 @@ import carry
 import places
 from access import effective_settings, lookup
 from member import Json, dcs_facts, section
+from places import Place
 from server import (
     SHARED_PARAMETERS,
     Member,
@@ -40,11 +41,11 @@ class Replacement:
         self.plan: Json = json.loads(plan or "{}")
 
     @property
-    def places(self) -> list[places.Place]:
-        return [places.Place(*fields) for fields in self.plan["places"]]
+    def places(self) -> list[Place]:
+        return [Place(*fields) for fields in self.plan["places"]]
 
     @property
-    def data(self) -> places.Place:
+    def data(self) -> Place:
         return self.places[0]
 
     @property

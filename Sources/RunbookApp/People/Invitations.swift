@@ -130,7 +130,9 @@ package struct Invitations: Equatable, Sendable {
 
   /// Whether other machines can use the recorded address.
   package var isPublic: Bool {
-    address.map { !["http://127.", "http://[::1]", "http://localhost"].contains(where: $0.hasPrefix) }
+    address.map {
+      !["http://127.", "http://[::1]", "http://localhost"].contains(where: $0.hasPrefix)
+    }
       ?? false
   }
 
