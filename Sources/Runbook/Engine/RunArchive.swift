@@ -42,6 +42,6 @@ package enum Shrinkage: Equatable, Sendable {
   /// The file has no free space, or a database server manages it.
   case notNeeded
   case shrunk(bytes: Int)
-  /// Rewriting this much would hold up the active runs.
+  /// Another process has the state open.
   case postponed
 }

@@ -53,6 +53,15 @@ final class SQLiteBackend: Backend {
 
   func holder(of run: String) -> RunOwner? { RunLock.owner(of: run, in: directory) }
 
+  /// Runs `work` while this process does not have the file open.
+  func whileClosed(_ work: () throws(JournalError) -> Void) throws(JournalError) {
+    connection.close()
+    let result = Result(catching: work)
+    let new = try SQLiteConnection.reading(directory, busySeconds: busySeconds)
+    opened.withLock { $0 = new }
+    try result.get()
+  }
+
   /// The connection, reopened for writing if it was read-only.
   private func writable() throws(JournalError) -> SQLiteConnection {
     if connection.isReadOnly {

@@ -110,7 +110,8 @@ struct ArchiveCommand: Command {
     case .notNeeded: break
     case .shrunk(let bytes): say([Line("The state now takes \(Words.size(bytes)).")])
     case .postponed:
-      say([Line("New runs will reuse the space. To free it, repeat this while no run is active.")])
+      let advice = "To free it, repeat this while no run and no `reprise serve` uses the state."
+      say([Line("New runs will reuse the space. " + advice)])
     }
   }
 
