@@ -67,11 +67,17 @@ struct InviteCommand: Command {
     }
     if remove {
       // Also if it is not listed: a machine whose own list is not merged yet may have it.
-      let existed = try await store.update { invitations in
+      let removed = try await store.update { invitations in
         defer { invitations.remove(name) }
-        return invitations.guest(named: name) != nil
+        return invitations.guest(named: name)
       }
-      if existed { return .done }
+      if let removed {
+        if !limits(of: removed).isEmpty {
+          Output.error.write(
+            "If a proxy still admits \(name) (`serve --user-header`), they now have full rights.\n")
+        }
+        return .done
+      }
       throw CommandError.usage(
         "there is no invitation for `\(name)`", help: "`reprise invite` lists them")
     }
@@ -91,7 +97,12 @@ struct InviteCommand: Command {
 
   private var lifetime: Int? {
     guard let expires, expires.last?.isLetter == true else { return nil }
-    return Value.milliseconds(of: expires).flatMap { $0 > 0 ? $0 : nil }
+    // The language's durations have no days.
+    let isDays = expires.last == "d"
+    guard let length = Value.milliseconds(of: isDays ? expires.dropLast() + "h" : expires),
+      length > 0
+    else { return nil }
+    return isDays ? length * 24 : length
   }
 
   private func change(_ guest: inout Invitations.Guest) {

@@ -31,8 +31,17 @@ struct StatusBanner {
       <div class="banner \(status.tone.name)\(status.shown == .running ? " busy" : "")" \
       data-title="\(status.shown.glyph.sign) \(status.sentence)">\(Markup.sign(status.shown, words))\
       <p class="sentence" role="status"> \(status.sentence)</p>\(length)
-      <p class="facts">\(since)\(owner)<span>\(started) \(summary.by)</span></p>\(progress)</div>
+      <p class="facts">\(skipped)\(since)\(owner)<span>\(started) \(summary.by)</span></p>\(progress)</div>
       """
+  }
+
+  /// Without this, "rolled back" would claim too much.
+  private var skipped: Markup? {
+    let tasks = view.state.tasks.values.filter { $0.rollbackSkippedBy != nil }
+    if tasks.isEmpty { return nil }
+    let names = words.list(tasks.map(\.id.description).sorted(), most: 4)
+    let label = words("not undone", "non annulé")
+    return "<span class=\"attention\">\(label)\(words.colon) \(names)</span>"
   }
 
   /// A strip with the state of every step that is not skipped, in reading order.

@@ -137,7 +137,7 @@ class Access(ServedTest):
         place.serve()
         first = place.invite("ada", "--runbook=incident", "--expires=1h")
         self.assertEqual(place.invite("ada").token, first.token)
-        self.assertEqual(place.invite("ada", "--expires=2h").token, first.token)
+        self.assertEqual(place.invite("ada", "--expires=90d").token, first.token)
         self.assertRegex(place.reprise("invite"), r"ada  only incident  expires \d")
         self.assertNotEqual(place.invite("ada", "--all-runbooks").token, first.token)
         first.api("/runs", status=401)

@@ -97,3 +97,19 @@ class Decisions(ServedTest):
         self.ada.decide(self.ada.wait(run, "rollbackFailed"), "skip-rollback", task="a")
         self.ada.wait(run, "rolledBack")
         self.assertEqual(self.decisions(run), [("rolledBack", "ada"), ("rollbackSkipped", "ada")])
+        self.assertIn("not undone: a<", self.ada.send("GET", f"/run/{run['run']}").text)
+
+    def test_archiving_disturbs_neither_a_run_nor_the_server(self):
+        self.place.write("loud", "step a { run `seq 100000` rollback `true` }")
+        for _ in range(2):
+            self.place.reprise("run", "loud")
+        archive = ("archive", "--older-than=0", "--to=old")
+        run = self.slow()
+        self.ada.decide(run, "stop")
+        self.ada.decide(self.ada.wait(run, "stopped"), "resume")
+        self.assertIn("will reuse the space", self.place.reprise(*archive))
+        self.ada.decide(self.ada.api(f"/runs/{run['run']}"), "cancel")
+        self.ada.wait(run, "cancelled")
+        self.place.server.kill()
+        self.place.server.wait()
+        eventually(lambda: "The state now takes" in self.place.reprise(*archive))
