@@ -56,8 +56,10 @@ def paused(m: Member, c: Cluster) -> object:
 
 @rule("Add these members to the inventory.")
 def inventory_incomplete(m: Member, c: Cluster) -> object:
-    others = sorted(set(m.dcs_members) - {m.member_name for m in c.members})
-    return c.all(lambda m: m.member_name) and others and f"the DCS also lists {', '.join(others)}"
+    names = {m.member_name for m in c.members if m.member_name}
+    others = sorted(set(m.dcs_members) - names)
+    # A member that took another's name leaves its old key in the DCS until that expires.
+    return len(names) == len(c.members) and others and f"the DCS also lists {', '.join(others)}"
 
 
 # A member's installation.

@@ -71,6 +71,10 @@ class Diagnosis(unittest.TestCase):
         ):
             self.assertEqual(judge("healthy", pg3=facts), (cause, ""))
 
+    def test_a_renamed_member_is_not_missing_from_the_inventory(self):
+        found = judge("duplicate-name", pg1={"dcs_members": ["pg1", "pg2", "pg3"]})
+        self.assertEqual(found, OUTAGES["duplicate-name"])
+
     def test_every_cause_is_named(self):
         found = judge("wal-removed", pg1={"disk_percent": 99})
         self.assertEqual(found, ("disk-full wal-removed", ""))
