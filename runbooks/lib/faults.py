@@ -137,7 +137,9 @@ def system_id_mismatch(m: Member, c: Cluster) -> object:
 
 @rule("Move the data directory aside, then let Patroni clone the leader. Keep the old copy.")
 def data_damaged(m: Member, c: Cluster) -> object:
-    is_refused = c.leaders and not m.serves and m.logged("consider doing reinitialize")
+    # Without pg_controldata, Patroni logs the same about intact data.
+    is_judged = c.leaders and not m.serves and not m.missing_program
+    is_refused = is_judged and m.logged("consider doing reinitialize")
     return is_refused and f"{m.data_dir} is not empty, and has no valid pg_control"
 
 

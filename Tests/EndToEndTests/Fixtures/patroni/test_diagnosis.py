@@ -75,6 +75,10 @@ class Diagnosis(unittest.TestCase):
         found = judge("duplicate-name", pg1={"dcs_members": ["pg1", "pg2", "pg3"]})
         self.assertEqual(found, OUTAGES["duplicate-name"])
 
+    def test_missing_programs_are_no_damage(self):
+        errors = ["data dir for the cluster is not empty; consider doing reinitialize"]
+        self.assertEqual(judge("binaries-missing", pg3={"errors": errors})[0], "binaries-missing")
+
     def test_every_cause_is_named(self):
         found = judge("wal-removed", pg1={"disk_percent": 99})
         self.assertEqual(found, ("disk-full wal-removed", ""))
