@@ -79,6 +79,11 @@ package final class DatabaseStore: RunStore {
     try await read { db in try RunRows(of: run, db).facts(after: sequence, limit: limit) }
   }
 
+  package func snapshot(of run: String) async -> StoredSnapshot? {
+    // For example, a role that may only read has no privilege on a table that was created later.
+    try? await read { db in try SnapshotRows.read(run: RunRows(of: run, db).number, db) }
+  }
+
   package func output(
     of run: String, key: AttemptKey, _ stream: OutputStream,
     from start: OutputPosition = OutputPosition(), limit: Int = 256 << 10

@@ -74,6 +74,17 @@ package final class RunJournal: Journal {
     }
   }
 
+  package func keepSnapshot(of state: RunState) async {
+    // A snapshot only saves time. If the state can't be written any more, the next commit reports that.
+    try? await thread.run { [self] () throws(JournalError) in
+      let head: ChainHead = chain.withLock { $0.head }
+      guard head.sequence >= SnapshotRows.fewestEvents, !ownership.isLost,
+        let body = state.snapshot
+      else { return }
+      try backend.write { db in try SnapshotRows.replace(with: body, at: head, db) }
+    }
+  }
+
   package func tell(_ notice: @escaping @Sendable (String) -> Void) { ownership.tell(notice) }
 
   package func release() async {

@@ -32,6 +32,17 @@ import Testing
     }
   }
 
+  @Test func keepsIDsApartWhoseHashesCollide() {
+    struct Clash: Identifiable, Hashable, Sendable {
+      var number: Int
+      var id: Self { self }
+      func hash(into hasher: inout Hasher) { hasher.combine(number % 2) }
+    }
+    let table = StateTable((0..<10).map(Clash.init) + [Clash(number: 3)])
+    #expect(table.keys.map(\.number) == Array(0..<10))
+    #expect((0..<12).map { table[Clash(number: $0)]?.number } == Array(0..<10) + [nil, nil])
+  }
+
   @Test func equalityIgnoresOrder() {
     let entries = (0..<100).map { Entry(id: $0) }
     #expect(StateTable(entries) == StateTable(entries.reversed()))

@@ -35,5 +35,7 @@ package actor CrashingJournal: Journal {
     try await journal.requests()
   }
 
+  package func keepSnapshot(of state: RunState) async { await journal.keepSnapshot(of: state) }
+
   package func release() async { await journal.release() }
 }

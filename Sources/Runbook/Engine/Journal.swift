@@ -22,6 +22,9 @@ package protocol Journal: Sendable {
   /// requester sees the refusal.
   func refuse(_ requests: [Int]) async throws(JournalError)
 
+  /// Offers the state after all appended entries, which may spare readers from replaying them. Never fails.
+  func keepSnapshot(of state: RunState) async
+
   /// Registers a callback that tells the operator why the run is stalled, such as an unreachable database.
   func tell(_ notice: @escaping @Sendable (String) -> Void)
 
@@ -31,6 +34,7 @@ package protocol Journal: Sendable {
 }
 
 extension Journal {
+  package func keepSnapshot(of state: RunState) async {}
   package func tell(_ notice: @escaping @Sendable (String) -> Void) {}
 }
 

@@ -2,6 +2,8 @@
 package enum RunUpdate: Sendable {
   /// Committed facts, in order; a view folds them into a `RunState` of its own.
   case facts([Fact])
+  /// The state after all facts so far. A view that takes it in place of its own shares the driver's memory.
+  case state(RunState)
   case connecting(host: String?)
   /// A connection failed or was lost. The next try comes in `after` milliseconds; the host is
   /// given up at `until`.

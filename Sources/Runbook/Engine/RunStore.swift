@@ -24,6 +24,10 @@ package protocol RunStore: ArchiveSource {
     of run: String, after sequence: Int, limit: Int
   ) async throws(JournalError) -> [StoredFact]
 
+  /// The latest snapshot of a long run; nil if it has none that this build can use. It is for reading only: an
+  /// owner verifies and replays every event.
+  func snapshot(of run: String) async -> StoredSnapshot?
+
   /// At most `limit` bytes of an attempt's output from `start` on; empty if there are none (yet). Continue
   /// reading at the last piece's `end`.
   func output(
@@ -219,6 +223,17 @@ package struct StoredFact: Hashable, Sendable {
   package init(sequence: Int, fact: Fact) {
     self.sequence = sequence
     self.fact = fact
+  }
+}
+
+/// The state of a run after the event `sequence`.
+package struct StoredSnapshot: Sendable {
+  package var sequence: Int
+  package var state: RunState
+
+  package init(sequence: Int, state: RunState) {
+    self.sequence = sequence
+    self.state = state
   }
 }
 

@@ -2,20 +2,28 @@ import Runbook
 import RunbookSystem
 
 extension RunStore {
-  /// The state of a run, computed from all its events.
+  /// The state of a run: its snapshot if it has one, with all later events applied.
   @MainActor package func state(of run: String) async throws(JournalError) -> RunState {
-    let source = try await source(of: run)
-    var state = RunState(plan: source.plan, binding: source.binding)
-    try await forEachFact(of: run) { state.apply($0.fact) }
-    return state
+    var known: StoredSnapshot = try await start(of: run)
+    try await forEachFact(of: run, after: known.sequence) { known.state.apply($0.fact) }
+    return known.state
+  }
+
+  private func start(of run: String) async throws(JournalError) -> StoredSnapshot {
+    if let snapshot = await snapshot(of: run) { return snapshot }
+    let source: RunSource = try await source(of: run)
+    return StoredSnapshot(sequence: 0, state: RunState(plan: source.plan, binding: source.binding))
   }
 
   /// The facts of a run in order, read in pages. The next page is read while `body` takes this one.
+  ///
+  /// - Parameter isWanted: asked before each page.
   @MainActor package func forEachFact(
-    of run: String, _ body: (StoredFact) throws(JournalError) -> Void
+    of run: String, after sequence: Int = 0, while isWanted: () -> Bool = { true },
+    _ body: (StoredFact) throws(JournalError) -> Void
   ) async throws(JournalError) {
-    var page = try await facts(of: run, after: 0, limit: 1000)
-    while let last = page.last?.sequence {
+    var page = try await facts(of: run, after: sequence, limit: 1000)
+    while let last = page.last?.sequence, isWanted() {
       async let next = self.page(of: run, after: last)
       for fact in page { try body(fact) }
       page = try await next.get()

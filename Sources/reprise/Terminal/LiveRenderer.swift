@@ -38,6 +38,7 @@ struct LiveRenderer: Renderer {
   private mutating func take(_ update: RunUpdate, at now: Timestamp) {
     switch update {
     case .facts(let facts): view.take(facts)
+    case .state(let state): view.state = state
     case .notMet(let host, _): view.liveProgress.notMet(host)
     case .connecting(let host): view.liveProgress.connecting(to: host, at: now)
     case .reconnecting(let host, let reason, let pause, let until):

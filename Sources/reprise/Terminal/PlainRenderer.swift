@@ -24,6 +24,7 @@ struct PlainRenderer: Renderer {
       guard case .engine(let update) = update else { continue }
       switch update {
       case .facts(let facts): lines += log.take(facts)
+      case .state(let state): log.state = state
       case .reconnecting(let host, let reason, _, _):
         lines += log.failedToConnect(to: host, reason: reason, at: now)
       case .notMet(let host, let reason):
@@ -69,7 +70,8 @@ struct JSONRenderer: Renderer {
           Output.standard.write(EventCoding.line(run: run, sequence: sequence, fact) + [0x0A])
         }
       case .notice(let text): Output.error.write(Printable.text(text) + "\n")
-      case .connecting, .notMet, .reconnecting, .unreachable, .asking, .output, .bringing: break
+      case .connecting, .notMet, .reconnecting, .unreachable, .asking, .output, .bringing, .state:
+        break
       }
     }
   }

@@ -101,6 +101,7 @@ final class Screen: Sendable {
 private struct Inbox {
   private(set) var updates: [ScreenUpdate] = []
   private var outputSize = 0
+  private var hasState: Bool = false
   private static let mostOutput = 4 << 20
 
   /// - Returns: true if the inbox was empty before.
@@ -108,6 +109,11 @@ private struct Inbox {
     if case .engine(.output(_, _, let bytes)) = update {
       guard outputSize + bytes.count <= Self.mostOutput else { return false }
       outputSize += bytes.count
+    }
+    // Waiting states would hold on to the memory that they are meant to save.
+    if case .engine(.state) = update {
+      if hasState { return false }
+      hasState = true
     }
     updates.append(update)
     return updates.count == 1

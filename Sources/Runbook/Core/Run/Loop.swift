@@ -30,7 +30,7 @@ package struct Loop: Sendable {
 }
 
 /// What one pass through a loop's body works on.
-package struct Iteration: Hashable, Sendable {
+package struct Iteration: Codable, Hashable, Sendable {
   /// The hosts that the loop's group is narrowed to; nil if the loop does not iterate over hosts.
   package var hosts: [String]?
   /// The value of a `for` loop's variable.

@@ -1,12 +1,12 @@
 /// Identifies the local file of an `upload` step.
-package struct FileSlot: Hashable, Sendable {
+package struct FileSlot: Codable, Hashable, Sendable {
   package var step: StepPath
   package var path: String
 }
 
 /// The key under which an output's value is kept. `host` is nil for a single-valued output, and when the slot
 /// identifies the output's declaration.
-package struct OutputSlot: Hashable, Sendable {
+package struct OutputSlot: Codable, Hashable, Sendable {
   package var step: StepPath
   package var name: String
   package var host: String?

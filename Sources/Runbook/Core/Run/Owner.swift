@@ -1,12 +1,17 @@
 /// The process that drives the run now or drove it last, and the state that is valid only for that process.
 ///
 /// Each owner starts afresh: it has no connections, and asks people and hosts again.
-package struct Owner: Sendable {
-  package enum Connection: Hashable, Sendable {
+package struct Owner: Codable, Sendable {
+  package enum Connection: Codable, Hashable, Sendable {
     case up
     case lost(since: Timestamp, reason: String)
     /// - Parameter remedy: what the operator can do, if known.
     case givenUp(reason: String, remedy: String?)
+  }
+
+  package struct Denial: Codable, Sendable {
+    package var task: TaskID
+    package var by: String
   }
 
   /// Higher than that of every owner before; 0 before the first one.
@@ -28,7 +33,7 @@ package struct Owner: Sendable {
   /// Why each host was given up.
   package private(set) var giveUpCauses: [String?: GiveUpCause] = [:]
   /// A `confirm` was denied: nothing starts until another owner asks again.
-  package private(set) var denied: (task: TaskID, by: String)?
+  package private(set) var denied: Denial?
 
   /// Hosts on which this owner has taken or confirmed the run's locks.
   package private(set) var lockedHosts: Set<String> = []
@@ -79,7 +84,7 @@ package struct Owner: Sendable {
       toRecheck.remove(id)
       if end.verdict != .complete { drifted[id] = answers }
     case .denied(let id, let by, _):
-      denied = (id, by)
+      denied = Denial(task: id, by: by)
     case .driftIgnored:
       isDriftIgnored = true
     default: break

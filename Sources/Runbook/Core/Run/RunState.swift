@@ -281,6 +281,24 @@ package struct RunState: Sendable {
   }
 }
 
+/// All but the plan, the binding and what is computed from them.
+extension RunState: Packable {
+  mutating func move(with packer: inout Packer) {
+    packer.copy(&removedSteps)
+    packer.copy(&originalNames)
+    packer.copy(&description)
+    packer.copy(&owner)
+    packer.copy(&timeline)
+    packer.copy(&lifecycle)
+    packer.copy(&hostLedger)
+    packer.copy(&lockLedger)
+    packer.moveWhole(&scopeLedger)
+    packer.moveWhole(&taskLedger)
+    packer.moveWhole(&attemptLedger)
+    packer.moveWhole(&outputLedger)
+  }
+}
+
 /// Read access to the ledgers, which document these properties.
 extension RunState {
   package var startedAt: Timestamp? { timeline.startedAt }

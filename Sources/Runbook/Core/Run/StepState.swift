@@ -1,5 +1,5 @@
 /// A step that the run has reached.
-package struct StepState: Hashable, Sendable {
+package struct StepState: Codable, Hashable, Sendable {
   package var hosts: [String?]
   package var isLeftOut = false
   /// Set where the step failed before it had tasks.
@@ -7,7 +7,7 @@ package struct StepState: Hashable, Sendable {
   package var startedAt: Timestamp?
 }
 
-package enum RollbackState: Hashable, Sendable {
+package enum RollbackState: Codable, Hashable, Sendable {
   case underway, succeeded, failed
   /// It stopped at a point of no return.
   case halted

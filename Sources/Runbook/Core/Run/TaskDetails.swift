@@ -1,6 +1,6 @@
 /// The fields of `TaskState` that most tasks never set. They take no memory until one is.
-enum TaskDetails: Hashable, Sendable {
-  struct Fields: Hashable, Sendable {
+enum TaskDetails: Codable, Hashable, Sendable {
+  struct Fields: Codable, Hashable, Sendable {
     var condition: Expression?
     var undoneAt: Timestamp?
     var undoAnswers: [ProbeAnswer] = []
@@ -14,6 +14,8 @@ enum TaskDetails: Hashable, Sendable {
     var changedSecrets: Set<String> = []
     var outputFailure: Failure?
     var earlierOutputs: [OutputSlot: Value] = [:]
+
+    static let unset: Fields = .init()
   }
 
   case usual
@@ -21,13 +23,13 @@ enum TaskDetails: Hashable, Sendable {
 
   @inline(__always)
   fileprivate func read<Field>(_ field: (Fields) -> Field) -> Field {
-    if case .special(let fields) = self { field(fields) } else { field(Fields()) }
+    if case .special(let fields) = self { field(fields) } else { field(.unset) }
   }
 
   fileprivate mutating func change(_ change: (inout Fields) -> Void) {
     var fields = read { $0 }
     change(&fields)
-    self = fields == Fields() ? .usual : .special(fields)
+    self = fields == .unset ? .usual : .special(fields)
   }
 }
 

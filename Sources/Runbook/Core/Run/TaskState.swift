@@ -1,6 +1,6 @@
 /// What is known of a task. Data of a phase lives in its case.
-package struct TaskState: Hashable, Identifiable, Sendable {
-  package enum Phase: Hashable, Sendable {
+package struct TaskState: Codable, Hashable, Identifiable, Sendable {
+  package enum Phase: Codable, Hashable, Sendable {
     case toCome
     /// The last attempt's exchange is on its way, or on the host.
     case inFlight
@@ -13,7 +13,7 @@ package struct TaskState: Hashable, Identifiable, Sendable {
   }
 
   /// Why checks are polled and what their end means.
-  package enum Polling: Hashable, Sendable {
+  package enum Polling: Codable, Hashable, Sendable {
     /// The action succeeded. The check with this index determines how long to poll.
     case afterAction(check: Int)
     /// The action succeeded, but not all of its checks ran.
@@ -24,7 +24,7 @@ package struct TaskState: Hashable, Identifiable, Sendable {
     case accepted(by: String, Doubt)
   }
 
-  package enum RollbackProgress: Hashable, Sendable {
+  package enum RollbackProgress: Codable, Hashable, Sendable {
     case none
     case inFlight
     indirect case polling(since: Timestamp, check: Int)
@@ -124,7 +124,7 @@ package struct TaskState: Hashable, Identifiable, Sendable {
 }
 
 /// What is known of an attempt: how much of its output is journaled, and how it ended.
-package struct AttemptState: Hashable, Identifiable, Sendable {
+package struct AttemptState: Codable, Hashable, Identifiable, Sendable {
   package var task: TaskID
   package var attempt: Attempt
   package var startedAt: Timestamp
@@ -166,7 +166,7 @@ package struct AttemptState: Hashable, Identifiable, Sendable {
 }
 
 /// How far one stream of an attempt is in the journal.
-package struct StreamState: Hashable, Sendable {
+package struct StreamState: Codable, Hashable, Sendable {
   /// Incremented each time the action truncates its own output.
   package var generation = 0
   /// The first raw byte of this generation that is neither journaled nor skipped.
@@ -184,7 +184,7 @@ package struct StreamState: Hashable, Sendable {
 }
 
 /// What is known of a host.
-package struct HostState: Hashable, Sendable {
+package struct HostState: Codable, Hashable, Sendable {
   package var bootID: String?
   package var directoryID: String?
   /// For the local host only: the machine's name. A later owner may run on another machine.

@@ -73,6 +73,8 @@ package actor RunDriver {
     run.discardDeferredWork()
     if case .stopped = end { await reports.write(after: end) }
     await hosts.close(after: end)
+    if case .journalFailed = end { return end }
+    await run.snapshot()
     return end
   }
 
@@ -109,6 +111,7 @@ package actor RunDriver {
     act(on: decisions.effects, fresh: fresh, &group)
     pacer.turned(effects: decisions.effects.count, at: context.clock.now())
     checkDeadlines(&group)
+    if run.isSnapshotDue { await run.snapshot() }
     return nil
   }
 

@@ -7,6 +7,8 @@ final class RunRecorder {
   private var entries: [JournalEntry]
   /// Work to do after that commit.
   private var deferred: [() -> Void] = []
+  /// Events committed since the last snapshot.
+  private var sinceSnapshot: Int = 0
   private let context: DriverContext
 
   init(_ opening: RunOpening, _ context: DriverContext) {
@@ -53,7 +55,20 @@ final class RunRecorder {
       }
     }
     context.observe(.facts(batch.map(\.fact)))
+    sinceSnapshot += batch.count
     return nil
+  }
+
+  /// Snapshots get rarer as they get larger, so that their cost stays in proportion to the run.
+  var isSnapshotDue: Bool { sinceSnapshot >= max(2000, state.tasks.count / 3) }
+
+  /// Offers the state to the journal and the views, if all of it is committed. Call it only while no event is
+  /// withheld.
+  nonisolated(nonsending) func snapshot() async {
+    guard entries.isEmpty else { return }
+    sinceSnapshot = 0
+    context.observe(.state(state))
+    await context.journal.keepSnapshot(of: state)
   }
 
   func afterCommit(_ work: @escaping () -> Void) { deferred.append(work) }

@@ -4,7 +4,7 @@
 ///     view.take(facts)
 ///     for line in view.frame(width: 80, height: 24, now: now) { … }
 package struct LiveView: Sendable {
-  package private(set) var state: RunState
+  package var state: RunState
   package var liveProgress: LiveProgress
   private let commands: Commands
   private var focus: LoopFocus

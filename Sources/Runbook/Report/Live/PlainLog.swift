@@ -1,6 +1,6 @@
 /// The display of a run without a terminal: an append-only log of timestamped lines.
 package struct PlainLog: Sendable {
-  package private(set) var state: RunState
+  package var state: RunState
   private let clock: ClockText
   private let commands: Commands
   /// How many lines of each task's output have been logged.

@@ -1,5 +1,5 @@
 /// Every attempt of the run: how much of its output is journaled, and how it ended.
-struct AttemptLedger: Sendable {
+struct AttemptLedger: Codable, Sendable {
   private(set) var attempts: StateTable<AttemptState> = .init()
   private(set) var secretSalt: Int?
   private(set) var inFlight: Set<AttemptKey> = []
@@ -72,5 +72,11 @@ struct AttemptLedger: Sendable {
       $0[stream].followsGap = !isKept
       if isKept { $0[stream].kept += length } else { $0[stream].skipped += length }
     }
+  }
+}
+
+extension AttemptLedger: Packable {
+  mutating func move(with packer: inout Packer) {
+    attempts.move(with: &packer)
   }
 }

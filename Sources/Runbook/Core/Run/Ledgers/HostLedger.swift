@@ -1,5 +1,5 @@
 /// What the hosts reported in their latest handshakes, under any owner.
-struct HostLedger: Sendable {
+struct HostLedger: Codable, Sendable {
   private(set) var hosts: [String?: HostState] = [:]
 
   /// - Parameter machine: where the owner's process runs.

@@ -1,5 +1,5 @@
 /// Whether a run has ended, is being cancelled, or is being retried.
-struct Lifecycle: Sendable {
+struct Lifecycle: Codable, Sendable {
   private(set) var outcome: RunOutcome?
   /// The run has reached a final outcome before. Only a rollback of the whole run can reopen it.
   private(set) var hadEnded: Bool = false

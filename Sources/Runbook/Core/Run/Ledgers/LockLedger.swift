@@ -1,5 +1,5 @@
 /// The locks that any owner of the run has taken.
-struct LockLedger: Sendable {
+struct LockLedger: Codable, Sendable {
   private(set) var names: [String] = []
   /// Hosts on which any owner may have taken the run's locks. These are released before the run ends.
   private(set) var unreleasedHosts: Set<String> = []

@@ -1,5 +1,5 @@
 /// The values of outputs, and the writers of those that are secret.
-struct OutputLedger: Sendable {
+struct OutputLedger: Codable, Sendable {
   private(set) var values: [OutputSlot: Value] = [:]
   /// The task that wrote each secret output.
   private(set) var secretWriters: [OutputSlot: TaskID] = [:]
@@ -38,6 +38,13 @@ struct OutputLedger: Sendable {
       slot.batch.removeLast(depth)
       return slot
     }
+  }
+}
+
+extension OutputLedger: Packable {
+  mutating func move(with packer: inout Packer) {
+    values.move(with: &packer)
+    secretWriters.move(with: &packer)
   }
 }
 

@@ -1,5 +1,5 @@
 /// How far the run is in each step and block, and the decisions that it made on entering them.
-struct ScopeLedger: Sendable {
+struct ScopeLedger: Codable, Sendable {
   private(set) var steps: [Instance: StepState] = [:]
   private(set) var enteredScopes: Set<Instance> = []
   private(set) var leftOutScopes: Set<Instance> = []
@@ -77,5 +77,15 @@ struct ScopeLedger: Sendable {
   mutating func rename(_ new: StepRenaming) {
     steps = Dictionary(steps.map { (Instance(new($0.path), batch: $0.batch), $1) }) { $1 }
     files = Dictionary(files.map { (FileSlot(step: new($0.step), path: $0.path), $1) }) { $1 }
+  }
+}
+
+extension ScopeLedger: Packable {
+  mutating func move(with packer: inout Packer) {
+    steps.move(with: &packer)
+    enteredScopes.move(with: &packer)
+    leftOutScopes.move(with: &packer)
+    iterations.move(with: &packer)
+    foundGroups.move(with: &packer)
   }
 }

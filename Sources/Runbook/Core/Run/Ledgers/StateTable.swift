@@ -12,30 +12,46 @@ package struct StateTable<Value: Identifiable & Sendable>: Sendable where Value.
   }
 
   package private(set) var values: Values = .init()
-  private var positions: [Value.ID: Int] = [:]
+  /// By the hash of the id, which takes less memory than the id. If two collide, the later takes the next number.
+  private var positions: [Int: Int] = [:]
 
-  package var keys: Dictionary<Value.ID, Int>.Keys { positions.keys }
+  package var keys: [Value.ID] { values.map(\.id) }
   package var count: Int { positions.count }
   package var isEmpty: Bool { positions.isEmpty }
 
-  package subscript(id: Value.ID) -> Value? { positions[id].map { values[$0] } }
+  package subscript(id: Value.ID) -> Value? { find(id).position.map { values[$0] } }
+
+  package func contains(_ id: Value.ID) -> Bool { find(id).position != nil }
+
+  private func find(_ id: Value.ID) -> (hash: Int, position: Int?) {
+    var hash: Int = id.hashValue
+    while let position = positions[hash] {
+      if values.pages[position / pageSize][position % pageSize].id == id { return (hash, position) }
+      hash &+= 1
+    }
+    return (hash, nil)
+  }
 
   /// Adds the value, or replaces the one with its id.
   mutating func insert(_ value: Value) {
-    if update(value.id, { $0 = value }) { return }
+    let (hash, known): (Int, Int?) = find(value.id)
+    if let known {
+      values.pages[known / pageSize][known % pageSize] = value
+      return
+    }
     if count.isMultiple(of: pageSize) {
       values.pages.append([])
       if !isEmpty { values.pages[count / pageSize].reserveCapacity(pageSize) }
     }
     values.pages[count / pageSize].append(value)
-    positions[value.id] = values.endIndex
+    positions[hash] = values.endIndex
     values.endIndex += 1
   }
 
   /// Changes a value in place, but never its id. Returns false if there is none.
   @discardableResult
   mutating func update(_ id: Value.ID, _ change: (inout Value) -> Void) -> Bool {
-    guard let position = positions[id] else { return false }
+    guard let position = find(id).position else { return false }
     change(&values.pages[position / pageSize][position % pageSize])
     return true
   }

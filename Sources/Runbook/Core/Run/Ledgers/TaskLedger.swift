@@ -1,5 +1,5 @@
 /// Every task of the run, and the order in which they ended.
-struct TaskLedger: Sendable {
+struct TaskLedger: Codable, Sendable {
   private(set) var tasks: StateTable<TaskState> = .init()
   /// The `excludedTasks` tasks, collected each time the run was resumed after it had ended.
   private(set) var previouslyExcluded: Set<TaskID> = []
@@ -12,7 +12,7 @@ struct TaskLedger: Sendable {
   private var byBatch: [[Int]: [TaskID]] = [:]
 
   func tasks(inBatch batch: [Int]) -> [TaskID] {
-    batch.isEmpty ? Array(tasks.keys) : byBatch[batch] ?? []
+    batch.isEmpty ? tasks.keys : byBatch[batch] ?? []
   }
 
   /// Tasks whose outcome waits for a person.
@@ -25,13 +25,17 @@ struct TaskLedger: Sendable {
   mutating func add(_ step: Instance, hosts: [String?]) {
     for host in hosts {
       let id = TaskID(step.path, host: host, batch: step.batch)
-      if !tasks.keys.contains(id) { add(id) }
+      if !tasks.contains(id) { add(id) }
     }
   }
 
   private mutating func add(_ id: TaskID) {
     tasks.insert(TaskState(id))
     unfinished.insert(id)
+    fileByBatch(id)
+  }
+
+  private mutating func fileByBatch(_ id: TaskID) {
     for depth in id.batch.indices { byBatch[Array(id.batch[...depth]), default: []].append(id) }
   }
 
@@ -134,6 +138,15 @@ struct TaskLedger: Sendable {
     byBatch = byBatch.mapValues { $0.map { new($0) } }
     inDoubt = Set(inDoubt.map { new($0) })
     previouslyExcluded = Set(previouslyExcluded.map { new($0) })
+  }
+}
+
+extension TaskLedger: Packable {
+  mutating func move(with packer: inout Packer) {
+    tasks.move(with: &packer)
+    unfinished.move(with: &packer)
+    byBatch = [:]
+    for task in tasks.values { fileByBatch(task.id) }
   }
 }
 

@@ -1,5 +1,5 @@
 /// When a run started and ended, and how much of that time it was active.
-struct Timeline: Sendable {
+struct Timeline: Codable, Sendable {
   private(set) var startedAt: Timestamp?
   private(set) var endedAt: Timestamp?
   private(set) var lastEventAt: Timestamp?

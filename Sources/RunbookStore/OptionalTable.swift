@@ -1,0 +1,40 @@
+/// A table that is created on first use and is not part of the versioned schema. Runs don't depend on it, so
+/// an older reprise can keep using the state.
+struct OptionalTable {
+  let name: String
+  /// In the dialect of `Schema`.
+  let columns: String
+
+  func exists(_ db: any Database) throws -> Bool {
+    if db is PostgresDatabase { return try Self.postgresOwner(of: name, db) != nil }
+    return try db.first("SELECT 1 FROM sqlite_schema WHERE name = ?", name) { _ in true } ?? false
+  }
+
+  /// Creates the table if it is missing, in the caller's transaction.
+  func create(_ db: any Database) throws {
+    if try exists(db) { return }
+    let statement: String = "CREATE TABLE \(name) (\(columns)) STRICT"
+    guard db is PostgresDatabase else { return try db.run(statement) }
+    try Self.lockPostgres(db)
+    if try exists(db) { return }
+    for translated in PostgresSQL.statements(statement) { try db.run(translated) }
+    // Other machines may log in as other members of the role that owns the tables.
+    guard let owner = try Self.postgresOwner(of: "version", db) else { return }
+    let quoted: String = "\"" + owner.replacing("\"", with: "\"\"") + "\""
+    try db.run("ALTER TABLE \(name) OWNER TO \(quoted)")
+  }
+
+  /// Makes other machines wait here until the caller's transaction ends.
+  static func lockPostgres(_ db: any Database) throws {
+    try db.run("SELECT pg_advisory_xact_lock(\(Schema.applicationID))")
+  }
+
+  private static func postgresOwner(of name: String, _ db: any Database) throws -> String? {
+    try db.first(
+      """
+      SELECT CAST(tableowner AS TEXT) FROM pg_tables
+      WHERE schemaname = 'reprise' AND CAST(tablename AS TEXT) = ?
+      """, name
+    ) { try $0.text(0) }
+  }
+}
