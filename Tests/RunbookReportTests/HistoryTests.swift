@@ -18,10 +18,39 @@ import Testing
     return story
   }
 
+  private func table(_ rows: [HistoryRow]) -> [Line] {
+    var table = HistoryTable(clock: .utc)
+    return table.lines(rows)
+  }
+
+  private func row(_ hours: Int, _ step: String, _ host: String, took: Int) -> HistoryRow {
+    var row = HistoryRow(Timestamp(milliseconds: hours * 3_600_000), .attempt)
+    (row.step, row.host, row.state, row.duration) = (step, host, .done, took)
+    return row
+  }
+
+  @Test func laterPartsKeepTheColumnsOrWidenThem() {
+    var table = HistoryTable(clock: .utc)
+    table.expect(steps: ["a", "install"], hosts: ["proxy-1", "db"])
+    let parts = [
+      [row(22, "a", "db", took: 5)], [], [row(24, "install", "proxy-1", took: 5)],
+      [row(25, "a", "db", took: 125_000)], [row(26, "a", "db", took: 5)],
+    ]
+    #expect(
+      parts.flatMap { table.lines($0) }.golden == """
+        time      step     host     state   took  attempt  exit
+        22:00:00  a        db       ✓ done   5ms
+        1970-01-02
+        00:00:00  install  proxy-1  ✓ done   5ms
+        01:00:00  a        db       ✓ done  2m 05s
+        02:00:00  a        db       ✓ done     5ms
+        """)
+  }
+
   @Test func tellsAttemptsAndPeopleInTheOrderInWhichThingsHappened() {
     let rows = HistoryRows(story().facts).all
     #expect(
-      Array(HistoryTable.lines(rows, clock: .utc)).golden == """
+      table(rows).golden == """
         time      step     host  state      took  attempt  exit
         22:13:20  run started, by root@install-01
         22:13:21  install  a     ✓ done     1.5s        1     0
@@ -34,17 +63,12 @@ import Testing
   }
 
   @Test func aLateRowWidensItsColumnsAndANewDayIsNamed() {
-    func row(_ hours: Int, _ step: String, _ host: String, took: Int) -> HistoryRow {
-      var row = HistoryRow(Timestamp(milliseconds: hours * 3_600_000), .attempt)
-      (row.step, row.host, row.state, row.duration) = (step, host, .done, took)
-      return row
-    }
     let rows = [
       row(22, "a", "db", took: 5), row(23, "a", "db", took: 5), row(24, "install", "db", took: 5),
       row(25, "a", "proxy-1", took: 5), row(26, "a", "db", took: 125_000),
     ]
     #expect(
-      Array(HistoryTable.lines(rows, clock: .utc)).golden == """
+      table(rows).golden == """
         time      step     host     state     took  attempt  exit
         22:00:00  a        db       ✓ done     5ms
         23:00:00  a        db       ✓ done     5ms

@@ -22,6 +22,9 @@ struct HistoryCommand: Command {
   @Flag(help: "One JSON object per line (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
+  /// How many rows of a long history are printed at a time. A row usually stands for three events or more.
+  private static let partRows: Int = 1000
+
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
     let summary = try await store.find(run)
@@ -53,8 +56,8 @@ struct HistoryCommand: Command {
     of run: String, _ store: any RunStore
   ) async throws(JournalError) {
     var filter = EventFilter(step: step, host: host)
-    try await store.forEachFact(of: run) { stored in
-      guard Output.standard.isOpen, filter.allows(stored.fact.event) else { return }
+    try await store.forEachFact(of: run, while: { Output.standard.isOpen }) { stored in
+      guard filter.allows(stored.fact.event) else { return }
       if json {
         Output.standard.write(
           EventCoding.line(run: run, sequence: stored.sequence, stored.fact) + [0x0A])
@@ -81,36 +84,52 @@ struct HistoryCommand: Command {
   @MainActor private func writeRows(
     of summary: RunSummary, _ store: any RunStore
   ) async throws(JournalError) {
-    var fold = HistoryRows()
-    try await store.forEachFact(of: summary.id) { fold.take($0.fact) }
-    var rows = fold.all
-    if let name = step.map(TaskName.init) {
-      rows = rows.filter { $0.step.map { name.fits(TaskID($0)) } ?? false }
+    var table: HistoryTable = HistoryTable(clock: .local)
+    // A filter may leave the first parts empty, which would say nothing about the columns.
+    let isInParts: Bool = summary.eventCount > 3 * Self.partRows && (json || step == nil && host == nil)
+    if isInParts, !json {
+      let source: RunSource = try await store.source(of: summary.id)
+      table.expect(
+        steps: PlanIndex(source.plan).steps.map(\.path), hosts: source.binding.hosts.map(\.name))
     }
-    if let host { rows = rows.filter { $0.host == host } }
-    if json {
-      for row in rows where Output.standard.isOpen {
-        Output.standard.write(HistoryTable.json(row, run: summary.id) + "\n")
+    var head: [Line] = [title(of: summary)]
+    func write(_ rows: ArraySlice<HistoryRow>) {
+      let wanted: [HistoryRow] = filtered(rows)
+      if json {
+        let lines: [String] = wanted.map { HistoryTable.json($0, run: summary.id) + "\n" }
+        return Output.standard.write(lines.joined())
       }
-      return
+      let lines: [Line] = head + table.lines(wanted)
+      Output.standard.write(lines.rendered(common.style, width: common.tableWidth))
+      head = []
     }
+    // In parts, so that a pager shows the first screen before the rest is read.
+    var fold: HistoryRows = HistoryRows()
+    var written: Int = 0
+    try await store.forEachFact(of: summary.id, while: { Output.standard.isOpen }) {
+      fold.take($0.fact)
+      guard isInParts, fold.rows.count >= written + Self.partRows else { return }
+      write(fold.rows[written...])
+      written = fold.rows.count
+    }
+    write(fold.all[written...])
+  }
+
+  private func filtered(_ rows: ArraySlice<HistoryRow>) -> [HistoryRow] {
+    let name: TaskName? = step.map(TaskName.init)
+    return rows.filter { row in
+      if let host, row.host != host { return false }
+      guard let name else { return true }
+      return row.step.map { name.fits(TaskID($0)) } ?? false
+    }
+  }
+
+  @MainActor private func title(of summary: RunSummary) -> Line {
     var facts = Line(" · run \(summary.id) · ")
     facts.append(summary.shown.glyph)
     facts.append(
       " \(summary.word) · \(ClockText.local.dateAndTime(summary.started)) · by \(summary.by)")
-    let head = Line(
-      title: summary.title ?? summary.runbook, facts, width: common.tableWidth)
-    // In pieces, so that a pager shows the first screen before the rest is laid out.
-    let (style, width) = (common.style, common.tableWidth)
-    var lines = [head]
-    for line in HistoryTable.lines(rows, clock: .local) {
-      lines.append(line)
-      guard lines.count == 200 else { continue }
-      Output.standard.write(lines.rendered(style, width: width))
-      guard Output.standard.isOpen else { return }
-      lines = []
-    }
-    Output.standard.write(lines.rendered(style, width: width))
+    return Line(title: summary.title ?? summary.runbook, facts, width: common.tableWidth)
   }
 }
 

@@ -1,18 +1,42 @@
 /// The history of a run as a table: what happened, when, where, for how long.
-package enum HistoryTable {
-  /// The lines are laid out as they are asked for.
-  package static func lines(_ rows: [HistoryRow], clock: ClockText) -> some Sequence<Line> {
-    let header = ["time", "step", "host", "state", "took", "attempt", "exit", ""]
-    var table = TextTable(header: header, rightAligned: [4, 5, 6])
-    for row in samples(of: rows) { table.add(cells(row, clock)) }
-    let layout = table.layout
-    return (-1..<rows.count).lazy.flatMap { position -> [Line] in
-      guard position >= 0 else { return [layout(header.map { Line($0, .quiet) })] }
-      let row = rows[position]
-      let line = layout(cells(row, clock))
-      if position == 0 || clock.isSameDay(row.time, rows[position - 1].time) { return [line] }
-      return [layout([Line(String(clock.dateAndTime(row.time).prefix(10)), .quiet)]), line]
+///
+/// A long history is laid out in parts, so that it can be printed while it is read. A later part widens a column
+/// if it has to.
+package struct HistoryTable {
+  private static let header: [String] = [
+    "time", "step", "host", "state", "took", "attempt", "exit", "",
+  ]
+
+  private var table: TextTable = TextTable(header: header, rightAligned: [4, 5, 6])
+  private let clock: ClockText
+  private var hasHeader: Bool = false
+  private var lastTime: Timestamp?
+
+  package init(clock: ClockText) { self.clock = clock }
+
+  /// Leaves room for the steps and hosts of later parts.
+  package mutating func expect(steps: [StepPath], hosts: [String]) {
+    let widest: [Line] = [steps, hosts].map { names in
+      names.map { Line($0) }.max { $0.width < $1.width } ?? Line()
     }
+    table.add([Line()] + widest + [Line()])
+  }
+
+  /// The lines of the next part.
+  package mutating func lines(_ rows: [HistoryRow]) -> [Line] {
+    for row in Self.samples(of: rows) { table.add(Self.cells(row, clock)) }
+    table.keepOnlyWidths()
+    let layout: ([Line]) -> Line = table.layout
+    var lines: [Line] = hasHeader ? [] : [layout(Self.header.map { Line($0, .quiet) })]
+    hasHeader = true
+    for row in rows {
+      if let lastTime, !clock.isSameDay(row.time, lastTime) {
+        lines.append(layout([Line(String(clock.dateAndTime(row.time).prefix(10)), .quiet)]))
+      }
+      lastTime = row.time
+      lines.append(layout(Self.cells(row, clock)))
+    }
+    return lines
   }
 
   /// Rows that need the same columns as all of them: those that bring a new step, host or result.

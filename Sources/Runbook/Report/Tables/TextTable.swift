@@ -13,17 +13,23 @@ package struct TextTable {
 
   package var lines: [Line] { rows.map(layout) }
 
-  /// Lays out any row in the columns that the added rows need.
-  var layout: ([Line]) -> Line {
+  /// Replaces the rows by one that needs the same columns.
+  mutating func keepOnlyWidths() { rows = [widths.map { Line(blanks($0)) }] }
+
+  private var widths: [Int] {
     let count = rows.map(\.count).max() ?? 0
-    let widths = (0..<count).map { column in
+    return (0..<count).map { column in
       rows.map { row in
         // The last cell of a short row spans the remaining columns, so it does not widen its own.
         let isMeasured = row.count == count || column + 1 < row.count
         return column < row.count && isMeasured ? row[column].width : 0
       }.max() ?? 0
     }
-    return { [rightAligned] row in
+  }
+
+  /// Lays out any row in the columns that the added rows need.
+  var layout: ([Line]) -> Line {
+    return { [rightAligned, widths] row in
       var line = Line()
       var column = 0
       for (index, cell) in row.enumerated() {
