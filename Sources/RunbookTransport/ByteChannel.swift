@@ -33,5 +33,17 @@ package protocol Dialer: Sendable {
   func dial(
     _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel
+  /// Like `dial`, for a channel that will send so much that speed matters more than the time to connect.
+  func dialForBulk(
+    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> any ByteChannel
   func shutDown() async
+}
+
+extension Dialer {
+  package func dialForBulk(
+    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> any ByteChannel {
+    try await dial(host, command: command, receive: receive)
+  }
 }

@@ -11,14 +11,18 @@ package final class AutoDialer: Dialer {
     var address: String
     var user: String?
     var port: Int?
+
+    init(_ host: Host) { (name, address, user, port) = (host.name, host.address, host.user, host.port) }
   }
   private struct Memory: Sendable {
     var servedByOpenSSH: Set<Place> = []
+    var failedWithOpenSSH: Set<Place> = []
     var said: Set<String> = []
   }
 
   private let libssh2: SSHDialer
   private let openSSH: OpenSSHDialer
+  private let prompter: LoginPrompter?
   private let notice: @Sendable (String) -> Void
   private let memory = Mutex(Memory())
 
@@ -34,13 +38,14 @@ package final class AutoDialer: Dialer {
       defersToOpenSSH: true)
     openSSH = OpenSSHDialer(
       options: options, configurations: configurations, connectors: connectors, threads: threads)
+    prompter = options.prompter
     self.notice = notice
   }
 
   package func dial(
     _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
-    let place = host.map { Place(name: $0.name, address: $0.address, user: $0.user, port: $0.port) }
+    let place = host.map(Place.init)
     if let place, memory.withLock({ $0.servedByOpenSSH.contains(place) }) {
       return try await openSSH.dial(host, command: command, receive: receive)
     }
@@ -54,6 +59,26 @@ package final class AutoDialer: Dialer {
     let channel = try await openSSH.dial(host, command: command, receive: receive)
     remember(place, host, reason)
     return channel
+  }
+
+  /// Prefers `ssh`, because libssh2 1.10 has no AES-GCM and encrypts 16 bytes at a time. That must cost
+  /// neither a prompt nor a failed login, so it is only for operators whose keys have been enough so far.
+  package func dialForBulk(
+    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> any ByteChannel {
+    guard let place = host.map(Place.init) else {
+      return try await dial(host, command: command, receive: receive)
+    }
+    if memory.withLock({ $0.servedByOpenSSH.contains(place) }) {
+      return try await openSSH.dialForBulk(host, command: command, receive: receive)
+    }
+    if prompter?.hasAsked != true, !memory.withLock({ $0.failedWithOpenSSH.contains(place) }) {
+      let channel: (any ByteChannel)? = try? await openSSH.open(
+        host, command: command, manner: .init(isBulk: true, mayPrompt: false), receive: receive)
+      if let channel { return channel }
+      memory.withLock { _ = $0.failedWithOpenSSH.insert(place) }
+    }
+    return try await dial(host, command: command, receive: receive)
   }
 
   package func shutDown() async {

@@ -45,6 +45,7 @@ package final class LoginPrompter: Sendable {
   private let known: Mutex<[Prompt: [UInt8]]> = Mutex([:])
   /// Locked while a prompt is open.
   private let lastPassword: Mutex<[UInt8]?> = Mutex(nil)
+  private let asked: Atomic<Bool> = Atomic(false)
   private let closed: Atomic<Bool> = Atomic(false)
 
   package init(askpass: String, ask: @escaping Ask) {
@@ -52,6 +53,8 @@ package final class LoginPrompter: Sendable {
     self.ask = ask
   }
 
+  /// Whether any login has needed the operator.
+  var hasAsked: Bool { asked.load(ordering: .relaxed) }
   var isClosed: Bool { closed.load(ordering: .relaxed) }
 
   /// Withdraws an open prompt, and waits until the terminal is restored.
@@ -61,7 +64,8 @@ package final class LoginPrompter: Sendable {
   }
 
   private func answer(_ prompt: Prompt, rejected: [UInt8]?) -> [UInt8]? {
-    lastPassword.withLock { last in
+    asked.store(true, ordering: .relaxed)
+    return lastPassword.withLock { last in
       if let answer = known.withLock({ $0[prompt] }), answer != rejected { return answer }
       known.withLock { $0[prompt] = nil }
       let suggestion = prompt.isPassword && rejected == nil ? last : nil

@@ -18,6 +18,13 @@ enum OpenSSHArguments {
     return arguments + (destination ?? ["--", host.address]) + [command]
   }
 
+  /// With the AES instructions of a server's processor, GCM takes half the time of the default, ChaCha20.
+  static func fastestFirst(ciphers: String) -> [String] {
+    let all: [Substring] = ciphers.split(separator: ",")
+    let fast: [Substring] = all.filter { $0.hasSuffix("-gcm@openssh.com") }
+    return ["-c", (fast + all.filter { !fast.contains($0) }).joined(separator: ",")]
+  }
+
   private static func settings(_ options: SSHOptions) -> [String] {
     let seconds = max(options.connectTimeout.components.seconds, 1)
     var settings = [

@@ -8,6 +8,12 @@ import RunbookSystem
 /// SHA-2, security keys, certificates, Kerberos, ProxyCommand and ProxyJump. Host keys are held
 /// to the same rule: unknown ones are refused unless `acceptNewHostKeys` says otherwise.
 package final class OpenSSHDialer: Dialer {
+  struct Manner: Sendable {
+    /// Prefer the fastest of the ciphers that the configuration allows.
+    var isBulk: Bool = false
+    var mayPrompt: Bool = true
+  }
+
   private let options: SSHOptions
   private let configurations: OpenSSHConfigurationReader
   private let connectors: ConnectorPool
@@ -28,6 +34,19 @@ package final class OpenSSHDialer: Dialer {
   package func dial(
     _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
+    try await open(host, command: command, manner: Manner(), receive: receive)
+  }
+
+  package func dialForBulk(
+    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> any ByteChannel {
+    try await open(host, command: command, manner: Manner(isBulk: true), receive: receive)
+  }
+
+  func open(
+    _ host: Host?, command: String, manner: Manner,
+    receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> any ByteChannel {
     guard let host else { preconditionFailure("ssh: asked to dial the local machine") }
     return try await connectors.run(
       cancelled: TransportError.unreachable("connecting to \(host.address) was cancelled"),
@@ -35,7 +54,7 @@ package final class OpenSSHDialer: Dialer {
       work: { () -> Result<IOChannel, TransportError> in
         if let reason = ProcessLimits.descriptorShortage { return .failure(.unreachable(reason)) }
         do throws(TransportError) {
-          return .success(try self.connect(host, command: command, receive: receive))
+          return .success(try self.connect(host, command: command, manner, receive: receive))
         } catch {
           return .failure(error)
         }
@@ -49,7 +68,8 @@ package final class OpenSSHDialer: Dialer {
 
   /// Runs on a connector thread.
   private func connect(
-    _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Host, command: String, _ manner: Manner,
+    receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) throws(TransportError) -> IOChannel {
     let configuration = try configurations.configuration(
       for: host, by: Deadline(after: max(options.connectTimeout, .seconds(5))))
@@ -57,8 +77,8 @@ package final class OpenSSHDialer: Dialer {
     guard let log = logs.make() else {
       throw .unreachable("can't create a log for ssh: \(systemMessage())")
     }
-    let askpass = target.prompter.flatMap { Askpass($0, path: log.path) }
-    let client = try start(host, command, target, log, askpass)
+    let askpass = manner.mayPrompt ? target.prompter.flatMap { Askpass($0, path: log.path) } : nil
+    let client = try start(host, command, target, log, askpass, isBulk: manner.isBulk)
     var messages = MessageLines()
     let early: [UInt8]
     switch client.waitUntilReady(target, askpass, &messages) {
@@ -89,13 +109,16 @@ package final class OpenSSHDialer: Dialer {
 
   private func start(
     _ host: Host, _ command: String, _ target: SSHTarget, _ log: OpenSSHLogs.Log,
-    _ askpass: Askpass?
+    _ askpass: Askpass?, isBulk: Bool
   ) throws(TransportError) -> OpenSSHClient {
     var options = target.options
     if askpass == nil { options.prompter = nil }
-    let arguments = OpenSSHArguments.make(
+    var arguments = OpenSSHArguments.make(
       host: host, command: command, options: options, log: log.path,
       destination: target.configuration.destination)
+    if isBulk, let allowed = target.configuration["ciphers"] {
+      arguments = OpenSSHArguments.fastestFirst(ciphers: allowed) + arguments
+    }
     HostLog(host)("starting ssh for \(host.address)")
     switch OpenSSHClient.start(arguments, environment: askpass?.environment ?? [:], log: log) {
     case .success(let client): return client

@@ -13,6 +13,9 @@ struct UploadChannel: Sendable {
   /// Bytes read and sent at a time. As many again may be queued, which bounds the memory of a transfer.
   private static let piece = 256 << 10
 
+  /// From this size on, a faster cipher repays a slower login.
+  private static let bulk: Int = 64 << 20
+
   func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
     guard let run = StateName.encode(uploadData.run),
       let name = StateName.encode(uploadData.hostName),
@@ -22,13 +25,18 @@ struct UploadChannel: Sendable {
     let (events, sender) = AsyncStream.makeStream(
       of: ByteChannelEvent.self, bufferingPolicy: .bufferingOldest(256))
     let channel: any ByteChannel
+    let command: String = SupervisorProgram.command(shell: shell)
+    let receive: @Sendable (ByteChannelEvent) -> Void = { event in
+      sender.yield(event)
+      if case .closed = event { sender.finish() }
+    }
     do throws(TransportError) {
-      channel = try await dialer.dial(
-        host, command: SupervisorProgram.command(shell: shell),
-        receive: { event in
-          sender.yield(event)
-          if case .closed = event { sender.finish() }
-        })
+      channel =
+        if uploadData.size >= Self.bulk {
+          try await dialer.dialForBulk(host, command: command, receive: receive)
+        } else {
+          try await dialer.dial(host, command: command, receive: receive)
+        }
     } catch {
       throw .interrupted(error.reason)
     }
