@@ -110,6 +110,31 @@ struct PowerCutTests {
     #expect(sums.first == sums.last, "\(result.text)")
   }
 
+  /// A thin volume, like NFS, accepts a write and reports only at the sync that it has no room for it.
+  @Test(.timeLimit(.minutes(2)), arguments: ["write", "upload", "stash"])
+  func aFailedSyncFailsTheStepAndLosesNothing(_ action: String) async throws {
+    let place = try Workplace()
+    let top = place.directory
+    let actions = [
+      "write": "write \"\(top)/disk/conf\" { content `cat \(top)/data/big` }",
+      "upload": "upload \"\(top)/data/big\" to \"\(top)/disk/conf\"",
+      "stash": "stash \"\(top)/data/big\" to \"\(top)/disk/aside\"",
+    ]
+    try place.writeRunbook("change", "step change { \(try #require(actions[action])) }")
+    let result = try await place.shell(
+      Images.script(
+        """
+        mkdir pool disk data; mount -t tmpfs -o size=12m none pool
+        head -c 10M /dev/zero > pool/thin; truncate -s 100M pool/thin
+        mkfs.ext4 -q -b 4096 -N 100 -O ^has_journal -E nodiscard pool/thin; mount -o loop pool/thin disk
+        echo old > disk/conf; sync -f disk; head -c 20000000 /dev/urandom > data/big
+        "$reprise" run change > said || echo "$?"
+        grep -o "the disk could not store the data" said | uniq
+        head -c 4 disk/conf; wc -c < data/big
+        """))
+    #expect(result.text == "1\nthe disk could not store the data\nold\n20000000\n")
+  }
+
   @Test(.timeLimit(.minutes(2)))
   func aLockThatWasTakenIsWhole() async throws {
     let place = try Workplace()

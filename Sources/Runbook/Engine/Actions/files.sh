@@ -18,7 +18,7 @@
 # Starting processes is most of an action's cost. So the functions that every `write` calls set variables instead of
 # printing, and test with a builtin whether a command is needed.
 
-_digested='' _has_gnu_cp='' _own_store=''
+_digested='' _has_gnu_cp='' _own_store='' _measured_store=''
 reprise_uid=$(id -u)
 reprise_start=$PWD
 for reprise_summer in cksum md5sum ''; do
@@ -354,9 +354,19 @@ reprise_is_of_run() {
   return 1
 }
 
-# Flushes a file or, with -f, its filesystem; falls back to a plain sync. Without this, a rename can reach the
-# disk before the file's content does.
-reprise_sync() { sync "$@" 2> /dev/null || sync; }
+# Flushes files or, with -f, their filesystem. Without this, a rename can reach the disk before the file's content
+# does. NFS and thin volumes may report only now that they can't store the data. Any other failure, such as an
+# unreadable file or an old `sync`, falls back to a plain sync.
+reprise_sync() {
+  if _sync_error=$(LC_ALL=C sync "$@" 2>&1); then return 0; fi
+  case $_sync_error in
+    *': Input/output error'* | *': I/O error'* | *': No space left'* | *'uota exceeded'*)
+      printf '%s\n' "$_sync_error" "the disk could not store the data (in $PWD)" >&2
+      exit 74
+      ;;
+  esac
+  sync
+}
 
 # Sets _store to this user's backup directory. Creates it if $1 is not empty.
 reprise_find_store() {
@@ -429,10 +439,15 @@ reprise_each_store() {
 }
 
 # A backup must leave 32 MiB free. If the disk of _store is close to that, switches to /var/tmp if it has more.
+# Sets _measured_store if it has 64 MiB or more, which saves asking again for the same file.
 reprise_prefer_free_store() {
+  if [ "$_measured_store" = "$_store" ]; then return 0; fi
   _disks=$(LC_ALL=C df -Pk -- "$_store" /var/tmp 2> /dev/null) || :
   reprise_word 11 "$_disks"
-  if [ "$_word" -ge 65536 ] 2> /dev/null; then return 0; fi
+  if [ -d "$_store" ] && [ "$_word" -ge 65536 ] 2> /dev/null; then
+    _measured_store=$_store
+    return 0
+  fi
   printf '%s\n' "$_disks" |
     awk 'NR == 2 { own = $4 } NR == 3 { better = own < 65536 && $4 > own + 1024 } END { exit !better }' || return 0
   _spare=/var/tmp/reprise-kept-$reprise_uid
@@ -477,15 +492,16 @@ reprise_owe() {
       if [ -z "$reprise_mark" ]; then continue; fi
       _number=$((_number + 1))
       reprise_find_note "$1" "${2-}"
+      _notes=
       if [ -n "${2-}" ]; then
-        (umask 077 && mkdir -p -- "$_store/owed" && : > "$_note.$_number.$reprise_run")
-        reprise_sync "$_store/owed"
+        _notes=$_store/owed
+        (umask 077 && { [ -d "$_notes" ] || mkdir -p -- "$_notes"; } && : > "$_note.$_number.$reprise_run")
       fi
       for _note in "$_note.$_number".*; do
         if [ ! -e "$_note" ]; then continue; fi
         reprise_find_kept apply make
         printf '%s\n' "$_note" >> "$_kept/owed"
-        reprise_sync "$_kept"
+        reprise_sync ${_notes:+"$_notes"} "$_kept"
         case ${2-}${_note##*.} in
           changed* | "$reprise_run") ;;
           *) echo "run ${_note##*.} changed it without applying it: applying it now" ;;
@@ -504,11 +520,12 @@ reprise_apply() {
     return 0
   fi
   applying < /dev/null
+  set --
   while IFS= read -r _note; do
     # Earlier versions wrote a word here instead of a path.
-    case $_note in /*) rm -f -- "$_note" ;; esac
+    case $_note in /*) set -- "$@" "$_note" ;; esac
   done < "$_kept/owed"
-  rm -f -- "$_kept/owed"
+  rm -f -- "$@" "$_kept/owed"
   reprise_tidy_kept
 }
 

@@ -4,7 +4,7 @@
 # A function that can't preserve something sets _obstacle to the reason. The caller refuses with
 # reprise_require_no_obstacle once it knows that the file has to change.
 #
-# shellcheck shell=sh disable=SC2154 # `_mode`, `_owner` and `_group` come from files.sh
+# shellcheck shell=sh disable=SC2154,SC3067 # `_mode`, `_owner` and `_group` come from files.sh; all shells have -O
 
 _obstacle=
 
@@ -41,6 +41,12 @@ reprise_xattrs_of() {
 # Copies the mode, ACL and extended attributes of $1 to $2. Both must be in private directories, or $2 must be
 # checked afterwards.
 reprise_copy_permissions() {
+  [ -w "$2" ] || chmod -- u+w "$2"
+  # Ask which cp this is only if it fails.
+  if [ -z "$_has_gnu_cp" ] && cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2" 2> /dev/null; then
+    _has_gnu_cp=yes
+    return 0
+  fi
   if reprise_has_gnu_cp; then
     [ -w "$2" ] || chmod -- u+w "$2"
     cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2"
@@ -64,10 +70,14 @@ reprise_copy_permissions() {
 reprise_copy_metadata() {
   if [ "$1" = ./.reprise-old ]; then reprise_recall_snapshot; else reprise_look "$1"; fi
   _ids=${3:-$_owner:$_group} _old_mode=$_mode _old_links=$_links _old_bytes=$_bytes
-  chown -- "$_ids" "$2" 2> /dev/null || :
+  if [ -n "${3-}" ] || ! reprise_is_ours "$1" || ! reprise_is_ours "$2"; then
+    chown -- "$_ids" "$2" 2> /dev/null || :
+  fi
   reprise_copy_permissions "$1" "$2" || _obstacle="its ACL, capabilities or extended attributes would be lost"
   reprise_regular "$2"
-  if _label=$(stat -c %C -- "$1" 2> /dev/null) && [ "$_label" != "$(stat -c %C -- "$2" 2> /dev/null)" ]; then
+  # The snapshot has the label of the file that it was taken from.
+  if [ "$1" != ./.reprise-old ]; then _label=$(stat -c %C -- "$1" 2> /dev/null) || _label=; fi
+  if [ -n "$_label" ] && [ "$_label" != "$(stat -c %C -- "$2" 2> /dev/null)" ]; then
     chcon -- "$_label" "$2" || _obstacle="its security label $_label would be lost"
   fi
   reprise_look "$2"
@@ -77,6 +87,9 @@ reprise_copy_metadata() {
     _obstacle="its mode $_old_mode would become $_mode"
   fi
 }
+
+# Whether $1 has our user and our group.
+reprise_is_ours() { [ -O "$1" ] && [ -G "$1" ]; }
 
 reprise_owner_obstacle() {
   _obstacle="$(id -un) can't preserve its owner and group ($(stat -c %U:%G -- "$1")); use as \"root\""

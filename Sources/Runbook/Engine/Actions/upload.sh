@@ -47,8 +47,12 @@ content() { if [ -n "$reprise_is_here" ]; then cat -- "$_file"; else cat; fi; }
 
 reprise_verify() {
   # The file goes to the disk while it is hashed, which leaves little for the sync before the rename.
-  _verdict=0
-  reprise_sync "./$_name" | reprise_is_it "./$_name" || _verdict=$?
+  reprise_sync "./$_name" &
+  _syncing=$! _verdict=0
+  (reprise_is_it "./$_name") || _verdict=$?
+  reprise_digest_file "./$_name"
+  _new_digest=$_digest
+  wait "$_syncing" || exit
   if [ "$_verdict" -gt 1 ]; then exit "$_verdict"; fi
   if [ "$_verdict" -eq 1 ]; then
     echo "the received file differs from $reprise_local as it was when the upload started" \

@@ -61,7 +61,7 @@ reprise_written() {
   reprise_pin_target
 }
 
-# upload.sh overrides this.
+# upload.sh overrides this, and sets _new_digest.
 reprise_verify() { :; }
 
 # Requires the directory and does not create it: a missing directory usually means a wrong path.
@@ -72,12 +72,13 @@ reprise_directory() {
   fi
 }
 
-# Sets _state to the content, mode and owner of $1, on one line.
+# Sets _state to the content, mode and owner of $1, on one line. $2 is its checksum, if that is known.
 reprise_read_state() {
   _state='no file'
   if [ -L "$1" ] || [ ! -f "$1" ]; then return 0; fi
   reprise_look "$1"
-  reprise_digest_file "$1"
+  _digest=${2-}
+  if [ -z "$_digest" ]; then reprise_digest_file "$1"; fi
   _state="$_digest $_mode $_owner $_group"
 }
 
@@ -92,9 +93,9 @@ reprise_begin() {
 }
 
 # Moves ./NAME from the private directory over the target. With a directory as its destination, mv replaces
-# the existing entry and follows no link.
+# the existing entry and follows no link. The arguments are further files that must be on disk by then.
 reprise_finish() {
-  reprise_sync "./$_name"
+  reprise_sync "$@" "./$_name"
   mv -f -- "./$_name" ..
   reprise_leave_closed
   # Sync before reporting success, so that the change survives a power cut.
@@ -106,7 +107,7 @@ reprise_has_changed() {
   [ -e "$_kept/path" ] || [ -e "$_file.$reprise_mark" ] || [ -e "$_file.$reprise_mark.absent" ]
 }
 
-# Backs up the file before the first change.
+# Backs up the file before the first change. The caller syncs _kept.
 reprise_keep() {
   if [ -e "$_kept/path" ]; then return 0; fi
   if reprise_any_exists "$_kept/was.part" "$_kept/was"; then rm -rf -- "$_kept/was.part" "$_kept/was"; fi
@@ -115,16 +116,7 @@ reprise_keep() {
   _old=$_file
   if [ -e "$_beside" ] || [ -e "$_beside.absent" ]; then _old=$_beside; fi
   if [ -e "$_old" ]; then
-    reprise_word 1 "$(du -sk -- "$_old")"
-    _needed=$_word
-    reprise_word 11 "$(LC_ALL=C df -Pk -- "$_kept")"
-    _free=$_word
-    if [ "$_free" -lt "$((_needed + 32768))" ]; then
-      reprise_tidy_kept
-      echo "refused: the old $_path can't be kept for a rollback: it needs $_needed KiB, and of the $_free" \
-        "KiB that are free in $_store 32768 have to stay free" >&2
-      exit 73
-    fi
+    reprise_require_space
     : > "$_kept/had"
     (umask 077 && mkdir -- "$_kept/was.part")
     cp -a -- "$_old" "$_kept/was.part/"
@@ -142,15 +134,34 @@ reprise_keep() {
   reprise_sync "$@" "$_kept/path.part"
   if [ "$#" -gt 0 ]; then mv -- "$_kept/was.part" "$_kept/was"; fi
   mv -- "$_kept/path.part" "$_kept/path"
-  reprise_sync "$_kept"
-  reprise_remove "$_beside" "$_beside.absent" "$_beside.new" "$_beside.part"
+  if reprise_any_exists "$_beside" "$_beside.absent" "$_beside.new" "$_beside.part"; then
+    reprise_sync "$_kept"
+    rm -f -- "$_beside" "$_beside.absent" "$_beside.new" "$_beside.part"
+  fi
+}
+
+# Refuses if a backup of _old would leave less than 32 MiB free.
+reprise_require_space() {
+  # The store had at least 64 MiB a moment ago.
+  if [ "$_measured_store" = "$_store" ] && [ "$_old" = "$_file" ] && [ "${_snapshot_bytes:-1000000}" -lt 1000000 ]; then
+    return 0
+  fi
+  reprise_word 1 "$(du -sk -- "$_old")"
+  _needed=$_word
+  reprise_word 11 "$(LC_ALL=C df -Pk -- "$_kept")"
+  if [ "$_word" -lt "$((_needed + 32768))" ]; then
+    reprise_tidy_kept
+    echo "refused: the old $_path can't be kept for a rollback: it needs $_needed KiB, and of the $_word" \
+      "KiB that are free in $_store 32768 have to stay free" >&2
+    exit 73
+  fi
 }
 
 # Completes the backup with what `cp -a` drops silently.
 reprise_keep_metadata() {
   # Otherwise a rollback would give one user's content another user's permissions.
   reprise_recall_snapshot
-  if [ "$(stat -c %u -- "$_kept/was.part/$_name")" != "$_owner" ]; then
+  if ! reprise_belongs_to "$_owner" "$_kept/was.part/$_name"; then
     reprise_tidy_kept
     reprise_refuse "the backup of $_path has another owner: the file was swapped, or $_store can't store owners"
   fi
@@ -161,6 +172,11 @@ reprise_keep_metadata() {
   reprise_digest_file "$_kept/was.part/$_name"
   echo "$_digest $_mode $_owner $_group" > "$_kept/before"
   echo "$_flags" > "$_kept/flags"
+}
+
+reprise_belongs_to() {
+  # shellcheck disable=SC3067 # all shells have -O
+  if [ "$1" = "$reprise_uid" ]; then [ -O "$2" ]; else [ "$(stat -c %u -- "$2")" = "$1" ]; fi
 }
 
 # Whether the target already is in the state _left, which was just read. Its owner counts only if the step names one.
@@ -186,6 +202,7 @@ reprise_require_valid() {
 }
 
 reprise_write() {
+  _measured_store=
   reprise_target
   reprise_directory
   reprise_no_strangers
@@ -220,7 +237,7 @@ reprise_write() {
       fi
     fi
   fi
-  reprise_read_state "./$_name"
+  reprise_read_state "./$_name" "${_new_digest-}"
   _left=$_state
   if ! reprise_has_changed && reprise_is_current; then
     echo "$_path already has this content"
@@ -232,9 +249,8 @@ reprise_write() {
   reprise_find_kept "$reprise_path" make
   reprise_keep
   printf '%s\n' "$_left" >> "$_kept/left"
-  reprise_sync "$_kept/left"
   reprise_owe "$reprise_path" changed
-  reprise_finish
+  reprise_finish "$_kept/left" "$_kept"
   if [ -d "$_kept/was" ]; then
     echo "wrote $_path, the old one is $_kept/was/$_name"
   else
@@ -345,6 +361,7 @@ reprise_undo_write() {
     fi
     reprise_find_kept "$reprise_path" make
     reprise_keep
+    reprise_sync "$_kept"
   fi
   reprise_written
   reprise_require_same_directory "$_parent" "$_directory"
