@@ -9,7 +9,7 @@
 trap : PIPE
 prologue='IFS= read -r stat </proc/$$/stat
 key=$1
-set -- ${stat##*")"}
+set -- ${stat#*")"}
 set -C
 printf "%-80s\n%s\n" "" "$$ ${20}" >"$key.c"
 set +C

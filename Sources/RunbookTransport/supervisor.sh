@@ -581,7 +581,7 @@ if [ "$_in" ]; then
   case $1 in */*) [ -x "$1" ] || exit 96 ;; esac
 fi
 if IFS= read -r _start 2>/dev/null <"/proc/$$/stat"; then
-  set -- ${_start##*")"}
+  set -- ${_start#*")"}
   _start=${20}
 else
   set -- $(ps -o lstart= -p "$$")
