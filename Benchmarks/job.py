@@ -53,19 +53,23 @@ def measure(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row
         return taken
 
     results = rows.in_turn(
-        rounds, lambda: verified(reprise), lambda: verified(ansible), lambda: verified(pyinfra)
+        rounds,
+        lambda: verified(reprise),
+        lambda: verified(without_safeguards),
+        lambda: verified(ansible),
+        lambda: verified(pyinfra),
     )
-    names = ["reprise", "Ansible", "pyinfra"]
+    names = ["reprise", "reprise with `run`", "Ansible", "pyinfra"]
     print(f"\nthe job on {hosts} hosts, processor time")
     for name, series in zip(names, results):
         in_all = statistics.median(taken.processor_in_all or 0 for taken in series)
         print(f"  {name:<24} {in_all:6.2f} s with sshd and its shells")
-    ours, *others = [[taken.seconds for taken in series] for series in results]
+    ours, floor, *others = [[taken.seconds for taken in series] for series in results]
     work = f"{hosts} hosts: write a file, reload, check"
     return [
         rows.compared("job", work, ours, name, theirs, "0.5")
-        for name, theirs in zip(names[1:], others)
-    ]
+        for name, theirs in zip(names[2:], others)
+    ] + [rows.compared("job", "the same as one `run`, with no backup", floor, names[3], others[1])]
 
 
 def reprise(site: Site) -> Taken:
@@ -80,6 +84,15 @@ def reprise(site: Site) -> Taken:
         """,
     )
     return site.reprise("job")
+
+
+def without_safeguards(site: Site) -> Taken:
+    """The floor: the same commands in one script, which overwrites the file in place."""
+    directory = f'"{site.on_host}/$host"'
+    write = f'printf {content("%s")!r} "$host" >{directory}/app.conf'
+    commands = [write, reload_command(directory), check_command(directory)]
+    site.write_body("plain", site.step("configure", "; ".join(commands)))
+    return site.reprise("plain")
 
 
 def ansible(site: Site) -> Taken:

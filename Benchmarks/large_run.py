@@ -1,7 +1,10 @@
 """One run of many tasks: the engine's memory, `resume`, and the commands that read the run."""
 
+import contextlib
 import functools
 import json
+import shutil
+import sqlite3
 import statistics
 import subprocess
 import time
@@ -50,22 +53,28 @@ def measure(server: Server, user: str, tasks: int, rounds: int) -> list[rows.Row
 
 
 def readers(site: Site, size: str, rounds: int) -> list[rows.Row]:
-    def whole(expected: str, *words: str) -> float:
-        taken = timed([REPRISE, *words, "--state", "state"], site.directory, "read.log")
+    shutil.copytree(site.directory / "state", site.directory / "events-only")
+    with contextlib.closing(sqlite3.connect(site.directory / "events-only/reprise.sqlite")) as db:
+        db.execute("DROP TABLE IF EXISTS snapshot")
+
+    def whole(expected: str, *words: str, state: str = "state") -> float:
+        taken = timed([REPRISE, *words, "--state", state], site.directory, "read.log")
         text = (site.directory / "read.log").read_text()
         rows.require(f"`{words[0]}` mentions {expected}", expected in text, True)
         return taken.seconds
 
-    runs, show, screen, history, report = rows.in_turn(
+    runs, show, replay, screen, history, report = rows.in_turn(
         rounds,
         functools.partial(whole, "large", "runs"),
         functools.partial(whole, "last", "show", "large"),
+        functools.partial(whole, "last", "show", "large", state="events-only"),
         functools.partial(first_screen, site),
         functools.partial(whole, "last", "history", "large"),
         functools.partial(whole, "last", "report", "large"),
     )
     return [
         rows.compared("large", f"{size}: `show`", show, "`runs`", runs, "10"),
+        rows.compared("large", f"{size}: `show` without its snapshot", replay, "`runs`", runs),
         rows.compared("large", f"{size}: first screen of `history`", screen, "`runs`", runs, "10"),
         rows.compared("large", f"{size}: all of `history`", history, "`runs`", runs),
         rows.compared("large", f"{size}: `report`", report, "`runs`", runs),

@@ -136,14 +136,14 @@ def compare(server: loopback.Server, user: str, title: str, case: str, steps: in
     goal, limit = GOALS[case]
     ratio("whole processes", ours, [taken.seconds for taken in theirs], goal, limit)
     ratio("against parallel-ssh without Python's start", ours, bare, goal, limit)
-    if case == "slow":
-        floor(site, steps, ours, theirs)
+    if case in ("slow", "100"):
+        floor(site, steps, ours, theirs, START_UP if case == "slow" else 0)
     return [rows.compared(case, title, [taken.seconds for taken in ours], "parallel-ssh",
                           [taken.seconds for taken in theirs], str(goal))]
 
 
 def floor(site: contestants.Site, steps: int, ours: list[contestants.Taken],
-          theirs: list[contestants.Taken]) -> None:
+          theirs: list[contestants.Taken], start_up_file: float) -> None:
     """What is left of reprise's time if engine and journal cost nothing, and its supervisor did only
     what it has to (least_supervisor.sh); and with reprise's own process as it is.
 
@@ -166,7 +166,7 @@ def floor(site: contestants.Site, steps: int, ours: list[contestants.Taken],
         (median_of(frames, "server"), f"of sshd for {exchanges} frames and answers"),
         (median_of(frames, "client"), "of a bare client for them"),
     ]
-    least = sum(seconds for seconds, _ in parts) / cores + START_UP + actions
+    least = sum(seconds for seconds, _ in parts) / cores + start_up_file + actions
     own = statistics.median(taken.processor for taken in ours) - parts[1][0] - parts[3][0]
     whole = statistics.median(taken.seconds for taken in theirs)
     print(f"  floor: {least:.2f} s, {least / whole:.2f} of parallel-ssh's time, without engine and journal; "
@@ -174,7 +174,7 @@ def floor(site: contestants.Site, steps: int, ours: list[contestants.Taken],
     parts.append((own, "of reprise's process besides"))
     for seconds, what in parts:
         print(f"    {seconds / cores:.3f} s {what} ({seconds:.3f} s of processor time)")
-    print(f"    {START_UP:.3f} s the last host's start-up file\n"
+    print(f"    {start_up_file:.3f} s the last host's start-up file\n"
           f"    {actions:.3f} s {exchanges} actions under a supervisor that does the least, on all cores")
 
 
