@@ -552,17 +552,25 @@ _run() {
   set -- "$1" "$2" "${_pipe:-$3}"
   if [ "$_user" ]; then
     _with_password _run_as_user "$1" "$3"
-  else
+  elif [ "$_sec" ]; then
     (
       eval "$_sec"
-      exec $_setsid $_shell -eu "./$_prologue" "$1" "$_wrapper$_streams" "$_boot" \
-        "$_umask" "t.$_link.$2" '' "$_in" "$_cd"
-    ) <"$_input" >>"$3.o" 2>>"$3.e" 5<&- 6>&- 7>&-
+      _launch "$@" exec
+    ) 2>>"$3.e"
+  else
+    # dash starts a simple command with vfork, which is much cheaper than a subshell.
+    _launch "$@"
   fi
   _code=$?
   # ksh adds 256 to a signal's number.
   [ "$_code" -lt 256 ] || _code=$((_code - 128))
   _turn_streams
+}
+
+# _launch CLAIM CODE FILES [exec]. Standard error is passed as descriptor 9: dash would print "Killed" to it.
+_launch() {
+  ${4-} $_setsid $_shell -eu "./$_prologue" "$1" "$_wrapper$_streams" "$_boot" \
+    "$_umask" "t.$_link.$2" '' "$_in" "$_cd" <"$_input" >>"$3.o" 9>>"$3.e" 5<&- 6>&- 7>&-
 }
 
 # The prologue runs in the new session's process and writes the claim just before it becomes the script. The
@@ -571,6 +579,7 @@ _run() {
 # Exit statuses: 95 the start directory is gone; 96 no such interpreter; 97 already claimed; 98 no space to
 # write the claim; 99 the claim can't be created.
 _PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _ask=${9-} _start=
+[ "$_user" ] || exec 2>&9 9>&-
 if [ "$_cd" ] && [ ! -x "$_cd/." ]; then
   echo "the directory of the runbook is gone: $_cd" >&2
   exit 95
