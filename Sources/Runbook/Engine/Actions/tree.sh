@@ -49,6 +49,8 @@ reprise_unpack_file() {
 
 content() { tail -c "+$((_entry_offset + 1))" -- "$_tree/archive" 2> /dev/null | head -c "$_entry_size"; }
 
+reprise_adopt_input() { return 1; }
+
 reprise_verify() {
   [ "$(wc -c < "./$_name")" -eq "$_entry_size" ] || reprise_refuse "$_path could not be unpacked"
 }

@@ -45,6 +45,41 @@ reprise_is_it() {
 # If the target already has the right content, nothing was transferred: read the target itself.
 content() { if [ -n "$reprise_is_here" ]; then cat -- "$_file"; else cat; fi; }
 
+# Moves the received file over the empty ./$_name, which saves a copy of it. Fails, with standard input unread,
+# unless the result can't be told from a copy: the file gets what ./$_name has inherited from its directory.
+reprise_adopt_input() {
+  [ "$reprise_size" -ge 8000000 ] && [ -z "$reprise_is_here" ] && [ -f /proc/self/fd/0 ] || return 1
+  # Cluster filesystems inherit more, such as striping and pools.
+  case $(stat -f -c %T .) in ext2/ext3 | xfs | btrfs | tmpfs) ;; *) return 1 ;; esac
+  _received=$(readlink /proc/self/fd/0)
+  case $_received in *.tu) ;; *) return 1 ;; esac
+  reprise_read_attributes "./$_name"
+  _inherited=$_attributes
+  # Without these tools, what was inherited can't be seen.
+  [ -n "$_inherited" ] && reprise_has_gnu_cp || return 1
+  reprise_read_attributes "$_received"
+  [ "$_attributes" = "$_inherited" ] && ln -- "$_received" ./.reprise-input 2> /dev/null || return 1
+  if rm -- "$_received" && ! reprise_is_being_written ./.reprise-input && (
+    _obstacle=
+    reprise_copy_metadata "./$_name" ./.reprise-input 2> /dev/null
+    [ -z "$_obstacle" ]
+  ) && touch ./.reprise-input; then
+    mv -f -- ./.reprise-input "./$_name"
+  else
+    rm -f -- ./.reprise-input
+    return 1
+  fi
+}
+
+# Whether the `dd` of an abandoned transfer (bring.sh) still has the file $1 open.
+reprise_is_being_written() {
+  for _descriptor in /proc/[0-9]*/fd/1 /proc/[0-9]*/fd/3; do
+    # shellcheck disable=SC3013 # all shells have -ef
+    if [ "$_descriptor" -ef "$1" ]; then return 0; fi
+  done
+  return 1
+}
+
 reprise_verify() {
   # The file goes to the disk while it is hashed, which leaves little for the sync before the rename.
   reprise_sync "./$_name" &

@@ -61,7 +61,8 @@ reprise_written() {
   reprise_pin_target
 }
 
-# upload.sh overrides this, and sets _new_digest.
+# upload.sh overrides these, and sets _new_digest.
+reprise_adopt_input() { return 1; }
 reprise_verify() { :; }
 
 # Requires the directory and does not create it: a missing directory usually means a wrong path.
@@ -211,8 +212,10 @@ reprise_write() {
   _flags=
   if [ -e "../$_name" ]; then reprise_snapshot "$_path"; fi
   reprise_create "./$_name" "$_flags"
-  # The user may be unable to reach the start directory by its path; fall back to the home directory.
-  (cd -- "$reprise_start" 2> /dev/null || cd || exit; content) > "./$_name"
+  if ! reprise_adopt_input; then
+    # The user may be unable to reach the start directory by its path; fall back to the home directory.
+    (cd -- "$reprise_start" 2> /dev/null || cd || exit; content) > "./$_name"
+  fi
   reprise_verify
   if [ -e ./.reprise-old ]; then
     reprise_copy_metadata ./.reprise-old "./$_name"

@@ -7,6 +7,7 @@ for part in files inode write stash report lock difference; do
   cat "${0%/*}/../../../../Sources/Runbook/Engine/Actions/$part.sh"
 done > library
 echo 'content() { echo new; }' >> library
+cp "${0%/*}/../../../../Sources/Runbook/Engine/Actions/upload.sh" upload
 chmod 755 . library
 mkdir -m 777 state
 mkdir -p service/data victim
