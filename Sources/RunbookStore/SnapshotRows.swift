@@ -9,37 +9,46 @@ enum SnapshotRows {
   /// Fewer events are replayed in a few milliseconds.
   static let fewestEvents: Int = 2000
 
+  /// The bytes in one row. The database makes two copies of a row while it writes it.
+  private static let partSize: Int = 128 << 10
+
   private static let table: OptionalTable = OptionalTable(
     name: "snapshot",
     columns: """
-      run INTEGER PRIMARY KEY REFERENCES run (number) ON DELETE CASCADE,
-      sequence INTEGER NOT NULL, checksum BLOB NOT NULL, body BLOB NOT NULL
+      run INTEGER NOT NULL REFERENCES run (number) ON DELETE CASCADE, part INTEGER NOT NULL,
+      sequence INTEGER NOT NULL, checksum BLOB NOT NULL, body BLOB NOT NULL, PRIMARY KEY (run, part)
       """)
 
   static func replace(with body: [UInt8], at head: ChainHead, _ db: any Database) throws {
     guard let run = head.number, let checksum = checksum(body, after: head.hash) else { return }
     try table.create(db)
     try db.run("DELETE FROM snapshot WHERE run = ?", run)
-    try db.run(
-      "INSERT INTO snapshot (run, sequence, checksum, body) VALUES (?, ?, ?, ?)", run,
-      head.sequence, checksum, body)
+    for (part, start) in stride(from: 0, to: body.count, by: partSize).enumerated() {
+      try db.run(
+        "INSERT INTO snapshot (run, part, sequence, checksum, body) VALUES (?, ?, ?, ?, ?)", run,
+        part, head.sequence, checksum, Array(body[start...].prefix(partSize)))
+    }
   }
 
   static func read(run: Int, _ db: any Database) throws -> StoredSnapshot? {
     guard try table.exists(db) else { return nil }
-    return try db.first(
+    let first: (sequence: Int, event: [UInt8], checksum: [UInt8], size: Int)? = try db.first(
       """
-      SELECT snapshot.sequence, event.hash, snapshot.checksum, snapshot.body FROM snapshot
-      JOIN event ON event.run = snapshot.run AND event.sequence = snapshot.sequence
-      WHERE snapshot.run = ?
+      SELECT snapshot.sequence, event.hash, snapshot.checksum,
+        (SELECT count(*) FROM snapshot WHERE run = event.run)
+      FROM snapshot JOIN event ON event.run = snapshot.run AND event.sequence = snapshot.sequence
+      WHERE snapshot.run = ? AND part = 0
       """, run
-    ) { row -> StoredSnapshot? in
-      let body: [UInt8] = row.bytes(3)
-      guard checksum(body, after: row.bytes(1)) == row.bytes(2),
-        let state = RunState(snapshot: body)
-      else { return nil }
-      return StoredSnapshot(sequence: try row.count(0), state: state)
-    } ?? nil
+    ) { (try $0.count(0), $0.bytes(1), $0.bytes(2), try $0.count(3) * partSize) }
+    guard let first, first.size <= RunState.mostSnapshotBytes else { return nil }
+    var body: [UInt8] = []
+    body.reserveCapacity(first.size)
+    try db.forEach("SELECT body FROM snapshot WHERE run = ? ORDER BY part", run) { row in
+      body += row.buffer(0).prefix(partSize)
+      return true
+    }
+    guard checksum(body, after: first.event) == first.checksum else { return nil }
+    return RunState(snapshot: body).map { StoredSnapshot(sequence: first.sequence, state: $0) }
   }
 
   private static func checksum(_ body: [UInt8], after event: [UInt8]) -> [UInt8]? {

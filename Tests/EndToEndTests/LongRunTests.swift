@@ -21,7 +21,7 @@ import Testing
     _ = try await place.shell("cp '\(Self.fixtures)/long.runbook' runbooks")
     let run = try await place.shell(#""$reprise" run long --input count=1100 | tail -n 3"#)
     #expect(run.text.contains("--approve last"), "\(run.text)")
-    let behind = "SELECT events - sequence FROM snapshot JOIN head USING (run)"
+    let behind = "SELECT DISTINCT events - sequence FROM snapshot JOIN head USING (run)"
     #expect(try await sql(behind, in: place) == "0\n")
 
     let read = #"for c in show "show --json" runs "logs long each#1100"; do "$reprise" $c; done"#

@@ -39,6 +39,14 @@ import Testing
     await #expect(throws: JournalError.self) { try await store.takeOver(run: "7f3c") }
   }
 
+  @Test func aLargeOneComesBackFromItsParts() async throws {
+    let store = try await store(tasks: 4000)
+    #expect(try await store.read { try $0.all("SELECT 1 FROM snapshot") { _ in 1 } }.count > 1)
+    #expect(await store.snapshot(of: "7f3c")?.state.tasks.count == 4000)
+    try await store.write { try $0.run("DELETE FROM snapshot WHERE part = 1") }
+    #expect(await store.snapshot(of: "7f3c") == nil)
+  }
+
   @Test func aShortRunHasNone() async throws {
     let store = try await store(tasks: 10)
     #expect(await store.snapshot(of: "7f3c") == nil)

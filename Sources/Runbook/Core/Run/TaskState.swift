@@ -142,27 +142,23 @@ package struct AttemptState: Codable, Hashable, Identifiable, Sendable {
   var wasInDoubt: Bool = false
   /// Nil if the attempt receives no secrets.
   package var seal: SecretSeal?
-  package var output = StreamState()
-  package var error = StreamState()
+  /// Output and error. Empty, and so without memory of its own, while the attempt has printed nothing.
+  var streams: [StreamState] = []
   package var logOffset = 0
 
   package var id: AttemptKey { attempt.key }
   package var isInFlight: Bool { end == nil }
 
   package subscript(stream: OutputStream) -> StreamState {
-    get {
-      switch stream {
-      case .output: output
-      case .error: error
-      }
-    }
+    get { streams.isEmpty ? StreamState() : streams[stream == .output ? 0 : streams.count - 1] }
     set {
-      switch stream {
-      case .output: output = newValue
-      case .error: error = newValue
-      }
+      if streams.isEmpty { streams = [StreamState(), StreamState()] }
+      streams[stream == .output ? 0 : streams.count - 1] = newValue
     }
   }
+
+  package var output: StreamState { self[.output] }
+  package var error: StreamState { self[.error] }
 }
 
 /// How far one stream of an attempt is in the journal.

@@ -20,9 +20,7 @@ extension Array: Packable where Element: Packable {
 
 extension Set: Packable where Element: Packable & Codable {
   mutating func move(with packer: inout Packer) {
-    var unpacked: Self = []
-    packer.move(items: self) { unpacked.insert($0) }
-    self = unpacked
+    self = packer.move(items: self, into: { Self(minimumCapacity: $0) }, add: { $0.insert($1) })
   }
 }
 
@@ -38,17 +36,15 @@ extension Dictionary: Packable where Key: Packable & Codable, Value: Packable & 
   }
 
   mutating func move(with packer: inout Packer) {
-    var unpacked: Self = [:]
-    packer.move(items: lazy.map { Entry(key: $0, value: $1) }) { unpacked[$0.key] = $0.value }
-    self = unpacked
+    let entries: some Collection<Entry> = lazy.map { Entry(key: $0, value: $1) }
+    self = packer.move(
+      items: entries, into: { Self(minimumCapacity: $0) }, add: { $0[$1.key] = $1.value })
   }
 }
 
 extension StateTable: Packable where Value: Packable & Codable & Hashable {
   mutating func move(with packer: inout Packer) {
-    var unpacked: Self = .init()
-    packer.move(items: values) { unpacked.insert($0) }
-    self = unpacked
+    self = packer.move(items: values, into: { Self(minimumCapacity: $0) }, add: { $0.insert($1) })
   }
 }
 

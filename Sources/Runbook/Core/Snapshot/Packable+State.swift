@@ -48,8 +48,7 @@ extension AttemptState: Packable {
     directoryID.move(with: &packer)
     answers.move(with: &packer)
     end.move(with: &packer)
-    output.move(with: &packer)
-    error.move(with: &packer)
+    streams.move(with: &packer)
     packer.move(&logOffset)
   }
 }

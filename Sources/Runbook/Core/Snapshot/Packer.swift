@@ -11,8 +11,6 @@ protocol Packable {
 /// Packing takes the varying parts out of a value. What is left is its *shape*, which `Codable` stores whole.
 /// That is slow, but thousands of tasks share a handful of shapes.
 struct Packer {
-  /// The limit of a snapshot's size.
-  static let mostBytes: Int = 32 << 20
   /// Shorter strings need no memory of their own, and are mostly unique.
   private static let shortestSharedString: Int = 16
 
@@ -119,11 +117,20 @@ struct Packer {
   ///
   /// - Parameters:
   ///   - items: those to pack; ignored when unpacking.
-  ///   - add: takes each unpacked item.
-  mutating func move<Item: Packable & Codable & Hashable>(
-    items: some Collection<Item>, add: (Item) -> Void
-  ) {
-    if isPacking { pack(items) } else { unpack(add) }
+  ///   - empty: makes an empty collection with room for so many items.
+  ///   - add: adds an unpacked item to it.
+  /// - Returns: the unpacked collection; an empty one when packing.
+  mutating func move<Item: Packable & Codable & Hashable, Whole>(
+    items: some Collection<Item>, into empty: (Int) -> Whole, add: (inout Whole, Item) -> Void
+  ) -> Whole {
+    if isPacking {
+      pack(items)
+      return empty(0)
+    }
+    let count: Int = readCount()
+    var whole: Whole = empty(count)
+    unpack(count) { add(&whole, $0) }
+    return whole
   }
 
   private mutating func pack<Item: Packable & Codable & Hashable>(_ items: some Collection<Item>) {
@@ -132,7 +139,7 @@ struct Packer {
     var shapes: [Item: Int] = [:]
     write(number: items.count)
     for var item in items {
-      if shapes.count > mostShapes || bytes.count > Self.mostBytes { hasFailed = true }
+      if shapes.count > mostShapes || bytes.count > RunState.mostSnapshotBytes { hasFailed = true }
       if hasFailed { return }
       let start: Int = bytes.count
       item.move(with: &self)
@@ -145,9 +152,9 @@ struct Packer {
     }
   }
 
-  private mutating func unpack<Item: Packable & Codable>(_ add: (Item) -> Void) {
+  private mutating func unpack<Item: Packable & Codable>(_ count: Int, _ add: (Item) -> Void) {
     var shapes: [Item] = []
-    for _ in 0..<readCount() {
+    for _ in 0..<count {
       var number: Int = 0
       move(&number)
       if number == shapes.count, let shape: Item = decoded() { shapes.append(shape) }

@@ -60,6 +60,8 @@ package struct StateTable<Value: Identifiable & Sendable>: Sendable where Value.
 private var pageSize: Int { 64 }
 
 extension StateTable: Sequence {
+  init(minimumCapacity: Int) { positions.reserveCapacity(minimumCapacity) }
+
   init(_ values: some Sequence<Value>) {
     for value in values { insert(value) }
   }
