@@ -1,5 +1,6 @@
 // What glibc declares for _GNU_SOURCE alone, or as macros, and Swift's Glibc module therefore lacks.
 #include <link.h>
+#include <malloc.h>
 #include <spawn.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>

@@ -52,6 +52,7 @@ enum Main {
   @MainActor static func main() async {
     Descriptors.openMissing()
     ProcessLimits.adjust()
+    Heap.shareAmongThreads()
     Askpass.serveIfRequested()
     // A closed pipe must be an error from write(2), not a signal that would kill the engine.
     signal(SIGPIPE, SIG_IGN)
