@@ -6,14 +6,15 @@ extension RunStore {
   /// Best effort: a failure is still reported if its output can't be read.
   @MainActor package func evidence(of state: RunState) async -> ClosingText.Evidence {
     var evidence = ClosingText.Evidence()
-    let failed = state.tasks(where: \.hasFailed)
+    let troubled: [TaskState] = state.tasks { $0.hasFailed || $0.isUndoneBadly }
+    let failed = troubled.filter(\.hasFailed)
       .sorted { ($0.endOrder ?? 0) < ($1.endOrder ?? 0) }
     for task in failed.prefix(32) {
       guard case .failed(.action)? = task.outcome else { continue }
       evidence.tails[task.id] = await lastLines(of: task, .forward, state)
       if await hasWritten(task, state) { evidence.written.insert(task.id) }
     }
-    for task in state.tasks(where: \.isUndoneBadly) {
+    for task in troubled where task.isUndoneBadly {
       guard case .ended(.failed(.action)) = task.undo else { continue }
       evidence.undoTails[task.id] = await lastLines(of: task, .rollback, state)
     }

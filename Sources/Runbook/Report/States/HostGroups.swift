@@ -20,11 +20,13 @@ package struct HostGroups {
   }
 
   package func groups(of tasks: [TaskState]) -> [Group] {
-    let groups = Dictionary(grouping: tasks) { state.shown($0) }
-    if groups.count == 1, let (shown, tasks) = groups.first, tasks.count > 1 {
+    if tasks.count > 1, case let shown = state.shown(tasks[0]),
+      tasks.allSatisfy({ state.shown($0) == shown })
+    {
       if shown != .running || tasks.count > Self.named { return [.folded(shown, tasks)] }
     }
     if tasks.count <= Self.named { return tasks.map(Group.single) }
+    let groups = Dictionary(grouping: tasks) { state.shown($0) }
     let order: [ShownState] = [
       .inDoubt, .failed, .waiting, .done, .satisfied, .rolledBack, .running, .unwatched, .toCome,
       .leftOut,

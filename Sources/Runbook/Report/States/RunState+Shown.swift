@@ -76,9 +76,11 @@ extension RunState {
     }
     // The time at which an operator accepted the task says nothing about the action's duration.
     if task.outcome?.isAccepted ?? false { return nil }
-    guard let last = lastForwardAttempt(of: task) else { return nil }
+    // The only attempt started with the task, which saves looking it up.
+    let only: Timestamp? = task.attempts.count == 1 ? task.startedAt : nil
+    guard let start = only ?? lastForwardAttempt(of: task)?.startedAt else { return nil }
     let end = task.outcome == nil ? now : task.endedAt ?? now
-    return max(0, end.milliseconds - last.startedAt.milliseconds)
+    return max(0, end.milliseconds - start.milliseconds)
   }
 
   /// How long the rollback of a task took, excluding the task itself.
