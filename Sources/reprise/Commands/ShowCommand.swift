@@ -20,6 +20,7 @@ struct ShowCommand: Command {
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
     let summary = try await store.find(run)
+    LargePages.prepare(forEvents: summary.eventCount)
     var state = try await store.state(of: summary.id)
     // The owner died before it could record that it left.
     if summary.state == .interrupted {

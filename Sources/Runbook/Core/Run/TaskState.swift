@@ -43,24 +43,25 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
   package var attemptsInSeries = 0
   /// The number of attempts at the time when the task was last reopened after a success.
   var attemptsBeforeRerun: Int = 0
-  /// The task's action has or may have started, so a rollback must include the task.
-  package var isTouched = false
   /// The order in which this task ended among all tasks of the run. Rollback goes in reverse order.
   package var endOrder: Int?
   package var startedAt: Timestamp?
   package var endedAt: Timestamp?
-  /// The last answer of each question of the step.
-  package var lastAnswers: [ProbeAnswer] = []
+  // The flags follow an optional, whose padding they fill.
+  /// The task's action has or may have started, so a rollback must include the task.
+  package var isTouched = false
   /// In preparation for a rollback, the host has checked whether the task's files have changed since.
   package var isCompared = false
   /// A person has settled a doubt about the rollback, for example to undo the task despite changed files.
   package var isDecided = false
   /// An operator has chosen to run the rollback although it reads a `LostOutput`.
   var ignoresLostOutputs: Bool = false
-  /// Answers counted while polling, for screens.
-  package var pollCount = 0
   /// The task failed after the run was cancelled. Such a failure does not trigger `on failure`.
   package var wasCancelled = false
+  /// The last answer of each question of the step.
+  package var lastAnswers: [ProbeAnswer] = []
+  /// Answers counted while polling, for screens.
+  package var pollCount = 0
   var details: TaskDetails = .usual
 
   package init(_ id: TaskID) { self.id = id }

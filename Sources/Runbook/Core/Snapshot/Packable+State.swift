@@ -1,7 +1,7 @@
 // The varying parts of the values that a run has many of.
 
 extension Timestamp: Packable {
-  mutating func move(with packer: inout Packer) { packer.move(&milliseconds) }
+  mutating func move(with packer: inout Packer) { packer.move(&self) }
 }
 
 extension Instance: Packable {

@@ -19,6 +19,7 @@ struct Packer {
   /// The bytes are invalid, or the values can't be packed within the limits.
   private(set) var hasFailed: Bool = false
   private var position: Int = 0
+  private var lastTime: Int = 0
   private var strings: [String] = []
   private var stringNumbers: [String: Int] = [:]
 
@@ -54,6 +55,15 @@ struct Packer {
     }
     number = 0
     hasFailed = true
+  }
+
+  /// Stored as the distance from the previous time, with the sign in the lowest bit.
+  mutating func move(_ time: inout Timestamp) {
+    let distance: Int = time.milliseconds &- lastTime
+    var code: Int = (distance &<< 1) ^ (distance >> 63)
+    move(&code)
+    lastTime &+= isPacking ? distance : Int(UInt(bitPattern: code) >> 1) ^ -(code & 1)
+    time.milliseconds = isPacking ? 0 : lastTime
   }
 
   mutating func move(_ data: inout [UInt8]) {

@@ -74,7 +74,7 @@ package actor RunDriver {
     if case .stopped = end { await reports.write(after: end) }
     await hosts.close(after: end)
     if case .journalFailed = end { return end }
-    await run.snapshot()
+    await run.shareState(isLeaving: true)
     return end
   }
 
@@ -111,7 +111,7 @@ package actor RunDriver {
     act(on: decisions.effects, fresh: fresh, &group)
     pacer.turned(effects: decisions.effects.count, at: context.clock.now())
     checkDeadlines(&group)
-    if run.isSnapshotDue { await run.snapshot() }
+    await run.shareState()
     return nil
   }
 

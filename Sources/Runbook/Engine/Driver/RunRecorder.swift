@@ -7,8 +7,10 @@ final class RunRecorder {
   private var entries: [JournalEntry]
   /// Work to do after that commit.
   private var deferred: [() -> Void] = []
-  /// Events committed since the last snapshot.
-  private var sinceSnapshot: Int = 0
+  /// How many events this owner has committed, and had when it last shared the state and made a snapshot.
+  private var committed: Int = 0
+  private var lastShared: Int = 0
+  private var lastSnapshot: Int = 0
   private let context: DriverContext
 
   init(_ opening: RunOpening, _ context: DriverContext) {
@@ -55,20 +57,22 @@ final class RunRecorder {
       }
     }
     context.observe(.facts(batch.map(\.fact)))
-    sinceSnapshot += batch.count
+    committed += batch.count
     return nil
   }
 
-  /// Snapshots get rarer as they get larger, so that their cost stays in proportion to the run.
-  var isSnapshotDue: Bool { sinceSnapshot >= max(2000, state.tasks.count / 3) }
-
-  /// Offers the state to the journal and the views, if all of it is committed. Call it only while no event is
-  /// withheld.
-  nonisolated(nonsending) func snapshot() async {
+  /// Hands the state to the views now and then, and more rarely to the journal. Both intervals grow with the
+  /// run, so that the cost stays in proportion. Call it only while no event is withheld.
+  nonisolated(nonsending) func shareState(isLeaving: Bool = false) async {
     guard entries.isEmpty else { return }
-    sinceSnapshot = 0
-    context.observe(.state(state))
-    await context.journal.keepSnapshot(of: state)
+    if committed - lastShared >= max(2000, state.tasks.count / 16) {
+      lastShared = committed
+      context.observe(.state(state))
+    }
+    if isLeaving || committed - lastSnapshot >= max(2000, state.tasks.count / 3) {
+      lastSnapshot = committed
+      await context.journal.keepSnapshot(of: state)
+    }
   }
 
   func afterCommit(_ work: @escaping () -> Void) { deferred.append(work) }

@@ -8,7 +8,10 @@ package struct StateTable<Value: Identifiable & Sendable>: Sendable where Value.
     package fileprivate(set) var endIndex: Int = 0
     package var startIndex: Int { 0 }
 
-    package subscript(position: Int) -> Value { pages[position / pageSize][position % pageSize] }
+    /// Lends the value, so that reading one field does not copy all.
+    package subscript(position: Int) -> Value {
+      _read { yield pages[position / pageSize][position % pageSize] }
+    }
   }
 
   package private(set) var values: Values = .init()
@@ -26,7 +29,7 @@ package struct StateTable<Value: Identifiable & Sendable>: Sendable where Value.
   private func find(_ id: Value.ID) -> (hash: Int, position: Int?) {
     var hash: Int = id.hashValue
     while let position = positions[hash] {
-      if values.pages[position / pageSize][position % pageSize].id == id { return (hash, position) }
+      if values[position].id == id { return (hash, position) }
       hash &+= 1
     }
     return (hash, nil)
