@@ -48,7 +48,7 @@ content() { if [ -n "$reprise_is_here" ]; then cat -- "$_file"; else cat; fi; }
 # Moves the received file over the empty ./$_name, which saves a copy of it. Fails, with standard input unread,
 # unless the result can't be told from a copy: the file gets what ./$_name has inherited from its directory.
 reprise_adopt_input() {
-  [ "$reprise_size" -ge 8000000 ] && [ -z "$reprise_is_here" ] && [ -f /proc/self/fd/0 ] || return 1
+  [ "${reprise_size:-0}" -ge 8000000 ] && [ -z "$reprise_is_here" ] && [ -f /proc/self/fd/0 ] || return 1
   # Cluster filesystems inherit more, such as striping and pools.
   case $(stat -f -c %T .) in ext2/ext3 | xfs | btrfs | tmpfs) ;; *) return 1 ;; esac
   _received=$(readlink /proc/self/fd/0)
