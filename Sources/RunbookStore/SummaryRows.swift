@@ -28,6 +28,7 @@ enum SummaryRows {
 
   private static func summary(_ row: Row) throws -> RunSummary {
     let id = try row.text(0)
+    if row.isNull(11) { throw Damage(detail: ChainBreach.missing(try row.count(10)).detail(id)) }
     return RunSummary(
       id: id, runbook: try row.text(1), title: try row.optional(2, row.text),
       state: try state(row, run: id),

@@ -39,6 +39,14 @@ import Testing
     await #expect(throws: JournalError.self) { try await store.takeOver(run: "7f3c") }
   }
 
+  @Test func itDoesNotHideThatTheLastEventsAreMissing() async throws {
+    let store = try await store()
+    try await store.write { try $0.run("DELETE FROM event WHERE sequence > 2000") }
+    #expect(await store.snapshot(of: "7f3c") == nil)
+    let error = await #expect(throws: JournalError.self) { try await store.find("7f3c") }
+    #expect("\(error as Any)".contains("run 7f3c: event 2106 is missing"))
+  }
+
   @Test func aLargeOneComesBackFromItsParts() async throws {
     let store = try await store(tasks: 4000)
     #expect(try await store.read { try $0.all("SELECT 1 FROM snapshot") { _ in 1 } }.count > 1)

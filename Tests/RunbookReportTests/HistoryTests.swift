@@ -42,6 +42,7 @@ import Testing
         22:00:00  a        db       ✓ done   5ms
         1970-01-02
         00:00:00  install  proxy-1  ✓ done   5ms
+        time      step     host     state     took  attempt  exit
         01:00:00  a        db       ✓ done  2m 05s
         02:00:00  a        db       ✓ done     5ms
         """)

@@ -3,6 +3,10 @@ import Testing
 @testable import Runbook
 
 @Suite struct TextTests {
+  @Test func aHostWithSeveralTasksIsNamedOnce() {
+    #expect(Words.place(["a", "a", nil, "b", "a"]) == " on a and b")
+  }
+
   @Test func showsControlCharactersInsteadOfObeyingThem() {
     let hostile = "\u{1B}[2J\u{1B}]0;title\u{7}ok\r\n\u{9B}31m\u{202E}txt\u{0}"
     #expect(Printable.text(hostile) == "^[[2J^[]0;title^Gok^M^J<9B>31m<202E>txt^@")

@@ -99,7 +99,7 @@ import RunbookSystem
       case .broken(let breach):
         broken.append(
           Finding(
-            area: .state, grade: .bad, text: "run \(run.id) is damaged: \(breach.detail(run.id))",
+            area: .state, grade: .bad, text: "damaged: \(breach.detail(run.id))",
             help: "restore a good copy of the state directory; other runs are not affected"))
       }
     }

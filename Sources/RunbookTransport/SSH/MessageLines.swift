@@ -22,6 +22,8 @@ struct MessageLines: Sendable {
     }
   }
 
-  /// The last line that is not debug output.
-  var reason: String? { lines.last { !OpenSSHFailure.isDebug($0) } }
+  /// The last line that is not debug output, unless that is about the successful login.
+  var reason: String? {
+    lines.last { !OpenSSHFailure.isDebug($0) }.flatMap { $0.hasPrefix("Authenticated to ") ? nil : $0 }
+  }
 }

@@ -43,7 +43,7 @@ struct HistoryCommand: Command {
     if let step, !steps.contains(where: { TaskName(step).fits(TaskID($0)) }) {
       throw .noSuchTask(step, run: state.runID, steps: steps)
     }
-    let hosts = state.binding.hosts.map(\.name) + state.hosts.keys.compactMap { $0 }
+    let hosts = Set(state.binding.hosts.map(\.name) + state.hosts.keys.compactMap { $0 }).sorted()
     if let host, !hosts.contains(host) {
       throw .usage(
         "run \(state.runID) has no host `\(host)`",

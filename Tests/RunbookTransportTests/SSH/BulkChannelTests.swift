@@ -48,6 +48,14 @@ import Testing
     #expect(try await cipher(.auto, server: ["Ciphers aes192-ctr"]) == "aes192-ctr")
   }
 
+  @Test func theLoginIsNotTheReasonWhySSHEnded() {
+    var messages = MessageLines()
+    messages.add("Authenticated to db using \"publickey\".\ndebug1: Sending command\n".utf8)
+    #expect(messages.reason == nil)
+    messages.add("Connection to db closed by remote host.\n".utf8)
+    #expect(messages.reason == "Connection to db closed by remote host.")
+  }
+
   @Test func doesNotTrySSHOnceALoginHasNeededThePrompt() async throws {
     let prompter = LoginPrompter(askpass: "/bin/false") { _, _ in Array("sesame".utf8) }
     _ = LoginPrompter.Login(prompter).answer(.init(text: "ada@db's password: "))

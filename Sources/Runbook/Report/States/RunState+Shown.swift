@@ -219,7 +219,7 @@ extension RunState {
   /// Where tasks of one step ran: ` on db-1`. A local step runs once per enclosing batch, and then the
   /// batch's hosts are named: ` for db-1`.
   func place(_ ids: [TaskID]) -> String {
-    let text = Words.place(ids.map(\.host).withoutRepeats)
+    let text = Words.place(ids.map(\.host))
     guard text.isEmpty, let names = batchNames(ids) else { return itemSuffix(ids) + text }
     return itemSuffix(ids) + " for " + names
   }

@@ -1,7 +1,7 @@
 /// The history of a run as a table: what happened, when, where, for how long.
 ///
 /// A long history is laid out in parts, so that it can be printed while it is read. A later part widens a column
-/// if it has to.
+/// if it has to, and then repeats the header.
 package struct HistoryTable {
   private static let header: [String] = [
     "time", "step", "host", "state", "took", "attempt", "exit", "",
@@ -9,7 +9,7 @@ package struct HistoryTable {
 
   private var table: TextTable = TextTable(header: header, rightAligned: [4, 5, 6])
   private let clock: ClockText
-  private var hasHeader: Bool = false
+  private var lastHeader: Line?
   private var lastTime: Timestamp?
 
   package init(clock: ClockText) { self.clock = clock }
@@ -27,8 +27,9 @@ package struct HistoryTable {
     for row in Self.samples(of: rows) { table.add(Self.cells(row, clock)) }
     table.keepOnlyWidths()
     let layout: ([Line]) -> Line = table.layout
-    var lines: [Line] = hasHeader ? [] : [layout(Self.header.map { Line($0, .quiet) })]
-    hasHeader = true
+    let header: Line = layout(Self.header.map { Line($0, .quiet) })
+    var lines: [Line] = header == lastHeader ? [] : [header]
+    lastHeader = header
     for row in rows {
       if let lastTime, !clock.isSameDay(row.time, lastTime) {
         lines.append(layout([Line(String(clock.dateAndTime(row.time).prefix(10)), .quiet)]))

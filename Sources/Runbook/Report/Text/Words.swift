@@ -39,7 +39,7 @@ package enum Words {
 
   /// ` on db-1`; nothing for the machine that runs the engine.
   package static func place(_ hosts: [String?]) -> String {
-    let names = hosts.compactMap(\.self)
+    let names = hosts.compactMap(\.self).withoutRepeats
     return names.isEmpty ? "" : " on " + list(names)
   }
 
