@@ -1,4 +1,5 @@
 import RunbookTestSupport
+import Synchronization
 import Testing
 
 @testable import Runbook
@@ -41,6 +42,20 @@ struct OutdatedTests {
     resumeOptions.ignoresDrift = true
     #expect(try await simulation.drive(resumeOptions) == .ended(.succeeded))
     #expect(fleet.started["one@db1"] == 1 && fleet.started["two@db1"] == 2)
+  }
+
+  /// The next owner gets the same epoch, and a host that had met this one would take it for the owner of a copy.
+  @Test func anOwnerThatTheJournalRefusesGreetsNoHost() async throws {
+    var simulation = try Simulation(runbook, fleet: SimulatedFleet())
+    #expect(try await simulation.drive() == .stopped(.waitingForPerson))
+    let greetings = Mutex(0)
+    simulation.observe = { if case .connecting = $0 { greetings.withLock { $0 += 1 } } }
+    await simulation.journal.crash(at: simulation.journal.facts.count)
+    #expect(try await simulation.drive(approval) == .journalFailed(.other("crash")))
+    #expect(greetings.withLock { $0 } == 0)
+    await simulation.journal.crash(at: nil)
+    #expect(try await simulation.drive(approval) == .ended(.succeeded))
+    #expect(greetings.withLock { $0 } > 0)
   }
 
   /// The check could safely be asked again, but that is no reason to trust the backup.

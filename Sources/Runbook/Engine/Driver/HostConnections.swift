@@ -71,19 +71,24 @@ final class HostConnections {
     return connecting.values.contains { $0.isTrying && now < $0.since + Self.lastWord }
   }
 
+  /// The hosts that earlier owners reached, and that still have state of the run.
+  var knownHosts: Set<String?> {
+    let met = run.state.hosts.filter { host, known in
+      known.directoryID != nil && !known.isCleanedUp
+        && (host == nil || host.flatMap { run.state.host(named: $0) } != nil)
+    }
+    return Set(met.keys)
+  }
+
   /// A new owner first connects to all hosts that earlier owners reached, because any of them may know that
   /// this journal is an old copy. It waits ten seconds; a silent host does not block the run.
   ///
   /// - Returns: when that wait ends; nil if there are no such hosts.
   func reconnectKnownHosts(_ group: inout DiscardingTaskGroup) -> Timestamp? {
-    let met = run.state.hosts.filter { host, known in
-      known.directoryID != nil && !known.isCleanedUp
-        && (host == nil || host.flatMap { run.state.host(named: $0) } != nil)
-    }
-    guard !met.isEmpty else { return nil }
-    hostsToMeet = Set(met.keys)
+    hostsToMeet = knownHosts
+    guard !hostsToMeet.isEmpty else { return nil }
     handshakeDeadline = context.clock.now() + Self.lastWord
-    for host in met.keys { connect(host, &group) }
+    for host in hostsToMeet { connect(host, &group) }
     return handshakeDeadline
   }
 

@@ -59,12 +59,17 @@ package actor RunDriver {
       group.addTask { [context, commands] in
         for await command in commands { context.mailbox.put(.command(command)) }
       }
+      defer { group.cancelAll() }
       context.requestTurn()
       if run.state.owner.epoch > 1 {
+        // A host remembers who greeted it with this epoch. Unless the journal has the epoch first, the next owner
+        // would get the same one, and be taken for the owner of a copy.
+        if !hosts.knownHosts.isEmpty, let failed = await run.commit() {
+          return .journalFailed(failed)
+        }
         if let deadline = hosts.reconnectKnownHosts(&group) { timer.wake(at: deadline, &group) }
         secrets.tellChangedSecrets()
       }
-      defer { group.cancelAll() }
       while true {
         let inputs = await context.mailbox.takeAll()
         if let end = await turn(inputs, &group) { return end }
