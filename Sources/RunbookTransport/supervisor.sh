@@ -279,7 +279,8 @@ _turn_streams() {
 }
 
 # Waits up to two seconds until the script's output has no writers left and is all in its files. Sets _mark to
-# `+` if a process is still writing, or `-` if some output is lost.
+# `+` if a process is still writing, or `-` if some output is lost. A copier that waits for the disk has the rest
+# of the output, so it gets up to a minute.
 _close_streams() {
   [ "$_pipe" ] || return 0
   _tries=0
@@ -291,9 +292,14 @@ _close_streams() {
       continue
     fi
     _read_clock
-    [ "$_tries" != 20 ] || _patience=$((_now + 200))
-    if [ "$_now" -ge "$_patience" ]; then
-      _mark=+
+    [ "$_tries" != 20 ] || _patience=$((_now + 200)) _utmost=$((_now + 6000))
+    _stalled=''
+    for _copier in $_copier_o $_copier_e; do
+      _stat "$_copier" && case $_state in [DT]) _stalled=- ;; esac
+    done
+    [ ! "$_stalled" ] || [ "$_patience" -gt $((_now + 50)) ] || _patience=$((_now + 50))
+    if [ "$_now" -ge "$_patience" ] || [ "$_now" -ge "$_utmost" ]; then
+      _mark=${_stalled:-+}
       _drain "$_pipe.o"
       _drain "$_pipe.e"
       _release_fifos

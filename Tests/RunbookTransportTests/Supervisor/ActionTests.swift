@@ -181,6 +181,22 @@ struct ActionTests {
     }
   }
 
+  /// The stall has to outlast the two seconds that a daemon gets.
+  @Test(arguments: Flavour.allCases)
+  func aStalledCopierLosesNoOutput(_ flavour: Flavour) async throws {
+    try await Stand.run(flavour) { stand in
+      let script = """
+        set -- $(tail -n 1 '\(stand.directory())/k.c')
+        kill -STOP "$9"
+        (sleep 3; kill -CONT "$9") </dev/null >/dev/null 2>&1 &
+        echo last
+        """
+      let ended = try await stand.connect().exchange("k", [.run(script)])
+      #expect(ended.end.verdict == .complete && ended.end.outputEnd == .whole)
+      #expect(ended.end.outputSize == 5)
+    }
+  }
+
   @Test("copiers go on without wrapper and link", arguments: Flavour.allCases)
   func orphanedStreams(_ flavour: Flavour) async throws {
     try await Stand.run(flavour) { stand in
