@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2015,SC2016,SC2034,SC2046,SC2086,SC2094,SC2154,SC3013
+# shellcheck disable=SC2015,SC2016,SC2034,SC2046,SC2064,SC2086,SC2094,SC2154,SC3013,SC3028
 # The supervisor, which runs on each host. docs/supervisor.md describes its protocol and its terms.
 # places.sh and sudo.sh are sent with it.
 #
@@ -96,6 +96,10 @@ _signal() {
     kill "-$1" "-$2" 2>/dev/null
   fi
 }
+
+# _on_exit FUNCTION: sets the EXIT trap, for this process only. bash would also run it in a child that gets a
+# signal just after the fork. No `[`: in such a child, bash gets the status of a command wrong.
+_on_exit() { trap "case \${BASHPID-} in '${BASHPID-}') $1 ;; esac" EXIT; }
 
 _nap() { sleep "$1" 2>/dev/null || sleep 1; }
 
@@ -365,7 +369,7 @@ _unblock() {
 # Makes this process a wrapper.
 _serve() {
   trap : HUP INT TERM PIPE
-  trap _fail EXIT
+  _on_exit _fail
   _stat self
   _wrapper=$_pid.$_start _is_over=1 _question=0
   _count=0 _turns=0 _fifos='' _copier_o='' _copier_e='' _pipe=''
@@ -828,7 +832,7 @@ _e() {
 _lead() {
   exec 3>&1 >&4 2>&6 4>&- 6>&-
   trap : PIPE
-  trap _survive EXIT
+  _on_exit _survive
   _loop
   trap - EXIT
   exit 0
