@@ -51,6 +51,18 @@ struct RehearsalTests {
     #expect(examination.findings == [])
   }
 
+  @Test func onlyARunIsAdvisedToRerunIfInterrupted() async throws {
+    let runbook = try TestRunbook(
+      """
+      step a on db { run `a` no rollback "a test" }
+      step b on db { write "/etc/b" { content "b" } }
+      """, hosts: 1)
+    let test = TestCase(name: "all", origin: runbook.plan.origin)
+    let findings = try await Examination(Rehearsal(test, runbook.plan, runbook.binding)).findings
+    #expect(findings.map(\.step) == ["a", "b"])
+    #expect(findings.map { $0.remedy?.contains("if interrupted rerun") } == [true, false])
+  }
+
   /// A power cut also hits the parallel step, and a failed attempt leaves nothing for a check to see.
   @Test func aCheckIsNotBlamedForAnActionThatNeverTookEffect() async throws {
     let runbook = try TestRunbook(

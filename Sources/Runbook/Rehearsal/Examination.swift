@@ -188,12 +188,11 @@ package struct Examination: Sendable {
         }
         continue
       }
-      let hasCheck = !step.checks.isEmpty
-      if hasCheck, !question.isDone { continue }
+      if !step.checks.isEmpty, !question.isDone { continue }
       if let printed = step.outputs.first(where: { $0.source == nil && $0.defaultValue == nil }) {
         add(.losesOutput(id.step, printed.name))
       } else {
-        add(.inDoubt(id.step, hasCheck: hasCheck))
+        add(.inDoubt(step))
       }
     }
   }

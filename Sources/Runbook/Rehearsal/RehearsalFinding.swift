@@ -51,15 +51,21 @@ package struct RehearsalFinding: Hashable, Sendable {
       remedy: "fix the `rollback` or its `check`")
   }
 
-  static func inDoubt(_ step: StepPath, hasCheck: Bool) -> RehearsalFinding {
-    RehearsalFinding(
-      isError: false, step: step,
+  static func inDoubt(_ step: Step) -> RehearsalFinding {
+    let hasCheck: Bool = !step.checks.isEmpty
+    // Only a `run` may have `if interrupted rerun`.
+    let addition: String =
+      if case .run? = step.action {
+        "add a `check`, or `if interrupted rerun` if it is safe to run twice"
+      } else {
+        "add a `check` that tests what the step changes"
+      }
+    return RehearsalFinding(
+      isError: false, step: step.path,
       text: hasCheck
         ? "if its host fails during the action, its `check` can't confirm success: an operator must decide"
         : "if its host fails during the action, the outcome is unknown: an operator must decide",
-      remedy: hasCheck
-        ? "make sure that the `check` passes after the action"
-        : "add a `check`, or `if interrupted rerun` if it is safe to run twice")
+      remedy: hasCheck ? "make sure that the `check` passes after the action" : addition)
   }
 
   static func rollbackInDoubt(_ step: StepPath) -> RehearsalFinding {
