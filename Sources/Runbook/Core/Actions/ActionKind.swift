@@ -58,7 +58,7 @@ package enum ActionProgram: Sendable {
 
 package struct FileTransfer: Sendable {
   var localPath: Template
-  /// Exits with 0 if the host needs the file, and with 1 if it already has it.
+  /// Exits with 0 if the host needs the file. Fails if the host already has it, or would refuse it.
   var isNeeded: ActionProgram
   var isDirectory: Bool = false
 }

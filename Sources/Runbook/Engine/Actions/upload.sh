@@ -112,9 +112,12 @@ reprise_upload() {
   reprise_write
 }
 
-# Exits with 0 if the file must be transferred, 1 if the target already has the content.
+# Exits with 0 if the file must be transferred. Fails if the target already has the content, or if the action
+# would refuse it anyway; the action then runs without the file, and says why.
 reprise_upload_wanted() {
   reprise_target
+  reprise_no_strangers
   if reprise_is_it "$_file"; then exit 1; fi
   reprise_directory
+  [ -w "$_parent" ]
 }

@@ -102,3 +102,20 @@ case_a_corrupt_file_is_refused() {
   refused '. ./upload; reprise_upload' "differs from big" < "$received"
   equal "$(ls -A disk/app)" ""
 }
+
+# Requires that the file is not transferred, and that the action then fails with a message that contains $1.
+is_refused_before_the_transfer() {
+  if act '. ./upload; reprise_upload_wanted' 2> /dev/null; then fail "$reprise_path is transferred"; fi
+  refused '. ./upload; reprise_upload' "$1" < /dev/null
+}
+
+case_a_file_that_would_be_refused_is_not_transferred() {
+  reprise_path=$top/disk/app/file
+  act '. ./upload; reprise_upload_wanted'
+  chmod 1777 disk/app
+  install -o 12345 /dev/null "$reprise_path"
+  is_refused_before_the_transfer 'in a world-writable directory'
+  chmod 755 disk/app
+  uid=65534
+  is_refused_before_the_transfer 'nobody may not write in'
+}
