@@ -35,8 +35,8 @@ import Testing
       notices.map { "\($0.event) \($0.kind) \($0.text)" } == [
         "1 begins Repair · run 7f3c · ▶ started on 2 hosts, by root@install-01",
         "5 asks Repair · run 7f3c · ❓ Is <\u{2060}!channel> calm, ada@desk?",
-        "15 fails Repair · run 7f3c · ❌ failed and rolled back: install (a): exited with status 2",
-        "17 ends Repair · run 7f3c · ↩ rolled back after 5.1s",
+        "15 fails Repair · run 7f3c · ❌ failed, rolling back: install (a): exited with status 2",
+        "17 ends Repair · run 7f3c · ↩ rolled back after 5.1s · Not undone: install",
       ])
   }
 

@@ -91,6 +91,11 @@ extension RunState {
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
+  /// The tasks whose rollback an operator has skipped.
+  package var skippedRollbacks: [TaskID] {
+    tasks { $0.rollbackSkippedBy != nil }.map(\.id).sorted { $0.description < $1.description }
+  }
+
   /// The `no rollback` steps whose action may have run in a scope where a rollback has started. In reading
   /// order, each with the runbook's reason.
   package var notUndone: [(step: StepPath, reason: String)] {

@@ -149,7 +149,10 @@ struct ReportSummary {
     guard document.outcome == .rolledBack, state.tasks[row.task]?.isTouched == true else {
       return nil
     }
-    return row.noRollback.map { words("not undone", "non défait") + " (\($0))" }
+    let skipped: String? = state.tasks[row.task]?.rollbackSkippedBy.map {
+      words("skipped by \($0)", "ignoré par \($0)")
+    }
+    return (skipped ?? row.noRollback).map { words("not undone", "non défait") + " (\($0))" }
   }
 
   /// Whether the step is in an alternative of a `first of` after which another one was tried.

@@ -135,18 +135,22 @@ package struct ReportWords: Sendable {
   func status(_ document: RunDocument) -> String {
     status(
       document.outcome, document.stopped, hasFailed: !document.failures.isEmpty,
+      isPartial: document.rows.contains { $0.undo == .leftOut },
       isInterrupted: document.isInterrupted)
   }
 
+  /// - Parameter isPartial: an operator has skipped the rollback of a task.
   func status(
     _ outcome: RunOutcome?, _ stopped: StopReason? = nil, hasFailed: Bool = false,
-    isInterrupted: Bool = false
+    isPartial: Bool = false, isInterrupted: Bool = false
   ) -> String {
     switch (outcome, stopped) {
     case (.succeeded?, _): self("✅ done", "✅ TERMINÉ AVEC SUCCÈS")
     case (.failed?, _): self("❌ failed", "❌ ÉCHEC")
     case (.cancelled?, _): self("❌ cancelled", "❌ ANNULÉ")
     case (.closed?, _): self("❌ closed unfinished", "❌ CLOS AVANT LA FIN")
+    case (.rolledBack?, _) where isPartial:
+      self("↩ partly rolled back", hasFailed ? "↩ ÉCHEC, RETOUR ARRIÈRE PARTIEL" : "↩ RETOUR ARRIÈRE PARTIEL")
     case (.rolledBack?, _) where !hasFailed:
       self("↩ rolled back", "↩ RETOUR ARRIÈRE EFFECTUÉ")
     case (.rolledBack?, _): self("↩ rolled back", "↩ ÉCHEC, RETOUR ARRIÈRE EFFECTUÉ")

@@ -130,7 +130,7 @@ package struct ClosingText {
   private var noReturn: [Line] { NoReturnText(state, commands: commands).lines }
 
   private var skipped: [Line] {
-    guard state.tasks.values.contains(where: { $0.rollbackSkippedBy != nil }) else { return [] }
+    if state.skippedRollbacks.isEmpty { return [] }
     return RollbackPreview(state).section("Not undone, by an operator's decision:", .skipped)
   }
 

@@ -68,7 +68,7 @@ package struct Notices: Sendable {
       if isWish {
         withdrawQuestion(fact)
       } else {
-        tell(.fails, "❌ failed and rolled back" + failure, fact)
+        tell(.fails, "❌ failed, rolling back" + failure, fact)
       }
     case .ownerLeft(let reason):
       switch reason {
@@ -82,10 +82,11 @@ package struct Notices: Sendable {
     case .runEnded(let outcome):
       let hasFailed = outcome == .failed || outcome == .rollbackFailed
       let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
+      let status = ReportWords(.en).status(outcome, isPartial: !state.skippedRollbacks.isEmpty)
       tell(
         hasFailed ? .fails : .ends,
-        ReportWords(.en).status(outcome) + " after " + DurationText.of(length)
-          + (hasFailed ? failure : ""), fact)
+        status + " after " + DurationText.of(length) + (hasFailed ? failure : "")
+          + (outcome == .rolledBack ? notUndone : ""), fact)
     case .scopeReopened: asked.formIntersection(state.questions)
     case .rediscovered:
       // Open questions may read differently now.
@@ -116,6 +117,12 @@ package struct Notices: Sendable {
     let shown = all.prefix(10).map { $0.count > 100 ? "\($0.prefix(99))…" : $0 }
     let rest = all.count > shown.count ? " and \(all.count - shown.count) more" : ""
     return " · Inputs: " + shown.joined(separator: ", ") + rest
+  }
+
+  /// ` · Not undone: install on db-1`, for the changes that a rollback has left in place.
+  private var notUndone: String {
+    let names: [String] = state.inWords(state.skippedRollbacks) + state.notUndone.map(\.step)
+    return names.isEmpty ? "" : " · Not undone: " + Words.list(names)
   }
 
   /// Drops the question repeated at a takeover if the new owner answers, cancels, closes or rolls back.

@@ -37,9 +37,9 @@ struct StatusBanner {
 
   /// Without this, "rolled back" would claim too much.
   private var skipped: Markup? {
-    let tasks = view.state.tasks.values.filter { $0.rollbackSkippedBy != nil }
+    let tasks = view.state.skippedRollbacks
     if tasks.isEmpty { return nil }
-    let names = words.list(tasks.map(\.id.description).sorted(), most: 4)
+    let names = words.list(tasks.map(\.description), most: 4)
     let label = words("not undone", "non annulé")
     return "<span class=\"attention\">\(label)\(words.colon) \(names)</span>"
   }
