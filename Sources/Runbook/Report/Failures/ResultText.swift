@@ -17,10 +17,12 @@ struct ResultText {
 }
 
 extension RunState {
+  /// Leaves out a result that only repeats the previous value of its name, as a part that is used twice may.
   package var results: [(name: String, value: String)] {
-    index.steps.flatMap { step in
+    var latest: [String: String] = [:]
+    return index.steps.flatMap { step in
       step.outputs.compactMap { output in result(output.name, of: step).map { (output.name, $0) } }
-    }
+    }.filter { latest.updateValue($1, forKey: $0) != $1 }
   }
 
   private func result(_ name: String, of step: Step) -> String? {
