@@ -2,7 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from served import REPRISE, ServedTest, eventually
+from served import REPRISE, ServedTest, eventually, free_port
 
 # The action ends with its directory, should the test fail.
 SLOW = """step slow {
@@ -98,6 +98,56 @@ class Decisions(ServedTest):
         self.ada.wait(run, "rolledBack")
         self.assertEqual(self.decisions(run), [("rolledBack", "ada"), ("rollbackSkipped", "ada")])
         self.assertIn("not undone: a<", self.ada.send("GET", f"/run/{run['run']}").text)
+
+    def test_only_an_explicit_resume_ignores_drift(self):
+        self.place.write(
+            "drifts",
+            """step a { run `touch made` check `test -e made` lasting rollback `true` }
+            step b { require `test -e ready` }""",
+        )
+        run = self.ada.wait(self.ada.start("drifts"), "failed")
+        (self.place.runbooks / "made").rename(self.place.runbooks / "ready")
+        self.ada.decide(run, "resume")
+        run = self.ada.wait(run, "stopped")
+        self.assertIn({"decision": "resume", "ignoreDrift": True}, run["decisions"])
+        self.ada.decide(run, "resume", ignoreDrift=True)
+        self.ada.wait(run, "succeeded")
+        self.assertIn(("driftIgnored", "ada"), self.decisions(run))
+
+    def test_only_a_forced_rollback_passes_a_point_of_no_return(self):
+        self.place.write(
+            "crosses",
+            """step a { run `touch before` rollback `rm before` }
+            step b { run `true` point of no return "a test" }
+            step c { run `touch after` rollback `rm after` }""",
+        )
+        run = self.ada.wait(self.ada.start("crosses"), "succeeded")
+        self.ada.decide(run, "rollback")
+        run = self.ada.wait(run, "failed")
+        before, after = self.place.runbooks / "before", self.place.runbooks / "after"
+        self.assertEqual((before.exists(), after.exists()), (True, False))
+        self.ada.decide(run, "rollback", pastPointOfNoReturn=True)
+        self.ada.wait(run, "rolledBack")
+        self.assertFalse(before.exists())
+        self.assertIn(("noReturnOverridden", "ada"), self.decisions(run))
+
+    def test_a_limit_stays_until_a_resume_on_all_hosts(self):
+        closed = f"ansible_host=127.0.0.1 ansible_port={free_port()}"
+        (self.place.runbooks / "hosts.ini").write_text(f"a {closed}\nb {closed}\n")
+        self.place.write(
+            "two", 'inventory "hosts.ini"\nhosts db where name != ""\nstep s on db { check `true` }'
+        )
+        self.place.reprise("run", "two", "--reconnect-for=1s", status=69)
+        self.place.reprise("resume", "two", "--reconnect-for=1s", "--limit=a", status=69)
+        run = self.ada.wait(self.place.runs()[0], "stopped")
+        for fields in ({}, {"allHosts": True}):
+            self.assertIn({"decision": "resume", "allHosts": True}, run["decisions"])
+            self.ada.decide(run, "resume", **fields)
+            self.ada.decide(self.ada.wait(run, lambda now: now["state"] == "running"), "stop")
+            run = self.ada.wait(run, "stopped")
+        events = self.ada.items(f"/runs/{run['run']}/events")
+        limits = [event.get("only") for event in events if event["event"] == "ownerTook"]
+        self.assertEqual(limits, [None, ["a"], ["a"], None])
 
     def test_archiving_disturbs_neither_a_run_nor_the_server(self):
         self.place.write("loud", "step a { run `seq 100000` rollback `true` }")
