@@ -4,15 +4,22 @@ import Testing
 @testable import Runbook
 
 @Suite struct ResultTextTests {
-  @Test func aResultIsRepeatedOnlyAfterItHasChanged() async throws {
-    let phases = ["down", "down", "up", "down"].enumerated().map { number, value in
-      "phase p\(number) { use look(seen: \"\(value)\") }"
-    }
-    let part = "part look(seen: string) { step look { output state from `echo $seen` } }"
-    let runbook = try TestRunbook(phases.joined(separator: "\n"), hosts: 1, parts: ["look": part])
-    let fleet = SimulatedFleet(answer: { call, _ in .init(output: call.values["seen"] ?? "") })
+  @Test func theResultsOfARepeatedPartCanBeToldApart() async throws {
+    let runbook = try TestRunbook(
+      """
+      report "r.md"
+      use measure() as data
+      use measure() as logs
+      step count { output total from `count` }
+      """, hosts: 1, parts: ["measure": "part measure() { step du { output size from `du` } }"])
+    let fleet = SimulatedFleet(answer: { _, _ in .init(output: "3") })
     let simulation = Simulation(runbook.plan, binding: runbook.binding, fleet: fleet)
     #expect(try await simulation.drive() == .ended(.succeeded))
-    #expect(await simulation.state.results.map(\.value) == ["down", "up", "down"])
+    let state = await simulation.state
+    #expect(state.results.map(\.name) == ["data/size", "logs/size", "total"])
+    let text = await MarkdownReport.render(
+      state.plan.reports[0], of: state, facts: simulation.journal.facts, time: { _ in "04:00" })
+    #expect(
+      text.contains("- **size, data/du**: 3\n- **size, logs/du**: 3\n- **total**: 3"), "\(text)")
   }
 }

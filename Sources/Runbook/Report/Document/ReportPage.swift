@@ -170,8 +170,12 @@ struct ReportPage {
   }
 
   private var results: [ReportBlock.Item] {
-    outputs.filter { !Self.isEvidence($0) && !$0.value.isEmpty }
-      .map { item(words.name(of: $0), $0.value) }
+    let shown: [RunDocument.OutputRow] = outputs.filter { !Self.isEvidence($0) && !$0.value.isEmpty }
+    let namesakes: [String: [RunDocument.OutputRow]] = Dictionary(grouping: shown, by: words.name(of:))
+    return shown.map { output in
+      let name: String = words.name(of: output)
+      return item(namesakes[name]?.count == 1 ? name : "\(name), \(output.step)", output.value)
+    }
   }
 
   /// One row per step with a `check`: its result on all hosts, or that it never ran.

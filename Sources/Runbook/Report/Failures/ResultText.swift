@@ -17,12 +17,16 @@ struct ResultText {
 }
 
 extension RunState {
-  /// Leaves out a result that only repeats the previous value of its name, as a part that is used twice may.
+  /// A name that occurs more than once, as in a part with several uses, gets its step's scope: `data/size`.
   package var results: [(name: String, value: String)] {
-    var latest: [String: String] = [:]
-    return index.steps.flatMap { step in
-      step.outputs.compactMap { output in result(output.name, of: step).map { (output.name, $0) } }
-    }.filter { latest.updateValue($1, forKey: $0) != $1 }
+    let all: [(step: Step, name: String, value: String)] = index.steps.flatMap { step in
+      step.outputs.compactMap { output in result(output.name, of: step).map { (step, output.name, $0) } }
+    }
+    let counts: [String: Int] = Dictionary(all.map { ($0.name, 1) }, uniquingKeysWith: +)
+    return all.map { step, name, value in
+      let scope: [Substring] = counts[name] == 1 ? [] : step.path.split(separator: "/").dropLast()
+      return ((scope + [name[...]]).joined(separator: "/"), value)
+    }
   }
 
   private func result(_ name: String, of step: Step) -> String? {
