@@ -39,24 +39,40 @@ extension RunStore {
     }
   }
 
-  /// Adds the details that only the events provide. Skips runs that are over or have very many events.
+  /// Adds the details that only the events provide. Skips runs that have none to add, or very many events.
   ///
   /// - Parameter known: the run's state, if the caller has read it already.
   @MainActor package func detailed(
     _ run: RunSummary, state known: RunState? = nil
   ) async throws(JournalError) -> RunSummary {
-    if run.isOver || run.eventCount > 100_000 { return run }
-    let state = if let known { known } else { try await self.state(of: run.id) }
     var run = run
-    run.isWaiting = run.owner != nil && !state.questions.isEmpty
-    run.isRollingBack = state.isRollingBack
-    run.isDeadEnd = state.isDeadEnd
-    run.limit = state.limitWords
+    if let known {
+      run.addDetails(of: known)
+    } else if run.hasDetails, run.eventCount <= 100_000 {
+      do {
+        run.addDetails(of: try await state(of: run.id))
+      } catch {
+        // The summary of a run that is over is still worth listing.
+        if !run.isOver { throw error }
+      }
+    }
     return run
   }
 }
 
 extension RunSummary {
+  /// Whether the run's events may say more than its summary.
+  package var hasDetails: Bool { !isOver || state == .ended(.rolledBack) }
+
+  package mutating func addDetails(of state: RunState) {
+    guard hasDetails else { return }
+    isWaiting = owner != nil && !state.questions.isEmpty
+    isRollingBack = !isOver && state.isRollingBack
+    isDeadEnd = state.isDeadEnd
+    isPartlyRolledBack = isOver && !state.skippedRollbacks.isEmpty
+    limit = state.limitWords
+  }
+
   /// Whether a process drives the run or a standby soon may. Noticing a lost machine takes a while.
   package var mayGoOnByItself: Bool {
     switch state {

@@ -9,9 +9,7 @@ import RunbookApp
   {
     var run = try await runs.store.summary(of: id)
     let state = try await runs.store.state(of: id)
-    run.isWaiting = run.owner != nil && !state.questions.isEmpty
-    run.isRollingBack = !run.isOver && state.isRollingBack
-    run.isDeadEnd = state.isDeadEnd
+    run.addDetails(of: state)
     guard case .object(let members) = try JSONReader.parse(RunsTable.json(run).utf8) else {
       throw JournalError.other("run \(id) has no summary")
     }

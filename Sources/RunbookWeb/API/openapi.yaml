@@ -494,6 +494,7 @@ components:
         isResumable: {type: boolean}
         isWaiting: {type: boolean}
         isRollingBack: {type: boolean}
+        isPartlyRolledBack: {type: boolean}
     Run:
       allOf:
         - $ref: "#/components/schemas/RunSummary"

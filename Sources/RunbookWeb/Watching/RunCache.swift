@@ -51,7 +51,7 @@ import RunbookSystem
     var result: [RunSummary] = []
     for run in runs {
       let run = try await detailed(run)
-      details[run.id] = run.isOver ? nil : run
+      details[run.id] = run.hasDetails ? run : nil
       result.append(run)
     }
     return result
@@ -82,6 +82,7 @@ import RunbookSystem
     run.isWaiting = run.owner != nil && known.isWaiting
     run.isRollingBack = known.isRollingBack
     run.isDeadEnd = known.isDeadEnd
+    run.isPartlyRolledBack = known.isPartlyRolledBack
     run.limit = known.limit
     return run
   }

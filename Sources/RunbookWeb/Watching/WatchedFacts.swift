@@ -93,9 +93,7 @@ import RunbookSystem
       }
       if page.count < 1000 { break }
     }
-    now.isWaiting = now.owner != nil && !state.questions.isEmpty
-    now.isRollingBack = state.isRollingBack
-    now.isDeadEnd = state.isDeadEnd
+    now.addDetails(of: state)
     if now != summary { version += 1 }
     summary = now
     try await readLastLines(printed)

@@ -92,7 +92,7 @@ struct HistoryCommand: Command {
       table.expect(
         steps: PlanIndex(source.plan).steps.map(\.path), hosts: source.binding.hosts.map(\.name))
     }
-    var head: [Line] = [title(of: summary)]
+    var head: [Line] = [title(of: summary.isOver ? try await store.detailed(summary) : summary)]
     func write(_ rows: ArraySlice<HistoryRow>) {
       let wanted: [HistoryRow] = filtered(rows)
       if json {

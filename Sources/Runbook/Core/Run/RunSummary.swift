@@ -32,6 +32,8 @@ package struct RunSummary: Hashable, Sendable {
   package var isRollingBack = false
   /// The failed part was rolled back, and nothing after it may start.
   package var isDeadEnd = false
+  /// The run is rolled back, except for tasks that an operator has skipped.
+  package var isPartlyRolledBack: Bool = false
   /// The `--limit` arguments of the last owner.
   package var limit: [String] = []
 

@@ -16,6 +16,7 @@ package struct TaskText {
 
   /// Beside the name of a step that has one task: `12s of ~40s`, `by root@install-01`.
   func progress(of task: TaskState, _ step: Step) -> String {
+    if let by = task.rollbackSkippedBy { return "not undone: skipped by " + by }
     switch state.shown(task) {
     case .running:
       let elapsed = DurationText.elapsed(state.length(of: task, now: now) ?? 0)

@@ -31,7 +31,7 @@ extension RunSummary {
     case .interrupted: isRollingBack ? "rollback interrupted" : "interrupted"
     case .stopped(let reason):
       isRollingBack ? "rollback " + FailureWords.of(reason) : FailureWords.of(reason)
-    case .ended(let outcome): FailureWords.of(outcome)
+    case .ended(let outcome): (isPartlyRolledBack ? "partly " : "") + FailureWords.of(outcome)
     }
   }
 }
@@ -100,7 +100,8 @@ package enum RunsTable {
       $0.fields(
         ("started", row.started.rfc3339), ("last", row.last.rfc3339), ("by", row.by),
         ("hosts", row.hostCount), ("isResumable", row.isResumable),
-        ("isWaiting", row.isWaiting ? true : nil), ("isRollingBack", row.isRollingBack ? true : nil)
+        ("isWaiting", row.isWaiting ? true : nil), ("isRollingBack", row.isRollingBack ? true : nil),
+        ("isPartlyRolledBack", row.isPartlyRolledBack ? true : nil)
       )
     }
   }

@@ -49,7 +49,7 @@ extension ReportWords {
     case .running: status(nil)
     case .interrupted: status(nil, isInterrupted: true)
     case .stopped(let reason): status(nil, reason)
-    case .ended(let outcome): status(outcome)
+    case .ended(let outcome): status(outcome, isPartial: run.isPartlyRolledBack)
     }
   }
 

@@ -98,6 +98,14 @@ class Decisions(ServedTest):
         self.ada.wait(run, "rolledBack")
         self.assertEqual(self.decisions(run), [("rolledBack", "ada"), ("rollbackSkipped", "ada")])
         self.assertIn("not undone: a<", self.ada.send("GET", f"/run/{run['run']}").text)
+        self.assertIn("partly rolled back", self.ada.send("GET", "/").text)
+        self.assertIn("partly rolled back", self.place.reprise("runs"))
+        for command in ("show", "history"):
+            title = self.place.reprise(command, "stuck").splitlines()[0]
+            self.assertIn("partly rolled back", title)
+        self.assertIn("not undone: skipped by ada", self.place.reprise("show", "stuck"))
+        self.assertTrue(self.place.runs()[0]["isPartlyRolledBack"])
+        self.assertTrue(self.ada.api(f"/runs/{run['run']}")["isPartlyRolledBack"])
 
     def test_only_an_explicit_resume_ignores_drift(self):
         self.place.write(
