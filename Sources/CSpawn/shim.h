@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <spawn.h>
 #include <sys/auxv.h>
+#include <sys/epoll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 

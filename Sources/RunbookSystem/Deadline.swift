@@ -1,11 +1,13 @@
 import Glibc
 
 /// An instant after which a blocking call gives up.
-package struct Deadline: Sendable {
+package struct Deadline: Comparable, Sendable {
   private let instant: ContinuousClock.Instant
 
   package init(after duration: Duration) { instant = .now + duration }
   private init(instant: ContinuousClock.Instant) { self.instant = instant }
+
+  package static func < (one: Deadline, other: Deadline) -> Bool { one.instant < other.instant }
 
   package var hasPassed: Bool { ContinuousClock.now >= instant }
 

@@ -2,12 +2,12 @@ import Glibc
 import RunbookSystem
 import Synchronization
 
-/// One thread that moves the bytes of many channels with `poll`.
+/// One thread that moves the bytes of many channels with `epoll`.
 ///
 /// A class because channel handles refer to it. Other threads touch only `inbox`; members live on the
 /// thread's own stack.
 final class IOThread: Sendable {
-  struct MemberID: Hashable, Sendable { fileprivate let number: Int }
+  struct MemberID: Hashable, Sendable { let number: Int }
 
   /// Builds a member on the thread that will own it.
   typealias Builder = @Sendable () -> any IOMember
@@ -27,7 +27,7 @@ final class IOThread: Sendable {
 
   private struct Inbox: Sendable {
     var commands: [Command] = []
-    /// True while the thread is in `poll` and has to be woken. Keeps a busy thread from being
+    /// True while the thread is waiting and has to be woken. Keeps a busy thread from being
     /// sent a byte for every command.
     var isAsleep = false
     var isStopping = false
@@ -45,7 +45,9 @@ final class IOThread: Sendable {
     self.wake = wake
     setNonBlocking(wake.first)
     setNonBlocking(wake.second)
-    guard OperatingSystemThread.start({ self.run() }) else {
+    let epoll = IOMembers.makeEpoll(wake: wake.first)
+    guard let epoll, OperatingSystemThread.start({ self.run(epoll: epoll) }) else {
+      if let epoll { Glibc.close(epoll) }
       Glibc.close(wake.first)
       Glibc.close(wake.second)
       return nil
@@ -106,11 +108,9 @@ final class IOThread: Sendable {
     _ = send(wake.second, [0], 1, Int32(MSG_NOSIGNAL))
   }
 
-  private func run() {
-    var members: [MemberID: any IOMember] = [:]
+  private func run(epoll: Int32) {
+    var members = IOMembers(epoll: epoll)
     var waiting: [MemberID: Waiting] = [:]
-    var entries: [pollfd] = []
-    var slices: [(MemberID, Range<Int>)] = []
 
     while true {
       let (commands, isStopping) = inbox.withLock { inbox in
@@ -122,42 +122,17 @@ final class IOThread: Sendable {
       if isStopping { break }
       tell(&waiting, members)
 
-      entries.removeAll(keepingCapacity: true)
-      slices.removeAll(keepingCapacity: true)
-      entries.append(pollfd(fd: wake.first, events: Int16(POLLIN), revents: 0))
-      var timeout: Int32 = -1
-      for (id, member) in members {
-        let start = entries.count
-        member.addInterests(to: &entries)
-        slices.append((id, start..<entries.count))
-        if let wakeAt = member.wakeAt {
-          let left = wakeAt.milliseconds
-          timeout = timeout < 0 ? left : min(timeout, left)
-        }
-        if member.hasBacklog { timeout = 0 }
-      }
-
       let mayWait = inbox.withLock { inbox in
         inbox.isAsleep = inbox.commands.isEmpty && !inbox.isStopping
         return inbox.isAsleep
       }
-      let count = poll(&entries, nfds_t(entries.count), mayWait ? timeout : 0)
-      guard count >= 0 else { continue }  // EINTR
-      if entries[0].revents != 0 { drainWake() }
-
-      for (id, slice) in slices {
-        guard let member = members[id] else { continue }
-        let ready = entries[slice]
-        let isDue = member.hasBacklog || (member.wakeAt?.hasPassed ?? false)
-        guard isDue || ready.contains(where: { $0.revents != 0 }) else { continue }
-        serve(id, ready, &members)
-      }
+      if members.serveDue(mayWait: mayWait) { drainWake() }
     }
     finish(&members, waiting)
   }
 
   private func tell(
-    _ waiting: inout [MemberID: Waiting], _ members: [MemberID: any IOMember]
+    _ waiting: inout [MemberID: Waiting], _ members: IOMembers
   ) {
     guard !waiting.isEmpty else { return }
     for (id, one) in waiting where members[id]?.waitingCount ?? 0 <= one.limit {
@@ -167,37 +142,28 @@ final class IOThread: Sendable {
   }
 
   private func handle(
-    _ commands: [Command], _ members: inout [MemberID: any IOMember],
+    _ commands: [Command], _ members: inout IOMembers,
     _ waiting: inout [MemberID: Waiting]
   ) {
     var touched: [MemberID] = []
     for command in commands {
       switch command {
       case .adopt(let id, let build):
-        members[id] = build()
+        members.add(build(), as: id)
         touched.append(id)
       case .write(let id, let bytes):
         guard let member = members[id] else { continue }
         member.queue(bytes)
         if touched.last != id { touched.append(id) }
       case .remove(let id):
-        members.removeValue(forKey: id)?.dispose()
+        members.remove(id)
       case .tell(let id, let one):
         // A channel has one sender; if an earlier one is still waiting, resume it.
         waiting.updateValue(one, forKey: id)?.tell()
       }
     }
-    // Write now, so that a frame is not delayed until after the next `poll`.
-    for id in touched where members[id] != nil { serve(id, [], &members) }
-  }
-
-  private func serve(
-    _ id: MemberID, _ ready: ArraySlice<pollfd>, _ members: inout [MemberID: any IOMember]
-  ) {
-    switch members[id]?.serve(ready) {
-    case .open, nil: break
-    case .finished: members.removeValue(forKey: id)?.dispose()
-    }
+    // Write now, so that a frame is not delayed until after the next wait.
+    for id in touched { members.serve(id) }
   }
 
   private func drainWake() {
@@ -206,11 +172,10 @@ final class IOThread: Sendable {
   }
 
   private func finish(
-    _ members: inout [MemberID: any IOMember], _ waiting: [MemberID: Waiting]
+    _ members: inout IOMembers, _ waiting: [MemberID: Waiting]
   ) {
     for one in waiting.values { one.tell() }
-    for member in members.values { member.dispose() }
-    members.removeAll()
+    members.dispose()
     // A member may have arrived since the inbox was last read: build it, so that it can be disposed of.
     let (commands, callbacks) = inbox.withLock { inbox in
       inbox.hasStopped = true

@@ -29,7 +29,7 @@ final class LocalMember: IOMember {
 
   /// The end of the shell's output is the end of the channel: wrappers in the background may hold
   /// its standard error for as long as their actions run.
-  func serve(_ ready: ArraySlice<pollfd>) -> IOProgress {
+  func serve() -> IOProgress {
     traffic.beginTurn()
     if let reason = traffic.overflow {
       receive(.closed("the shell \(reason)"))

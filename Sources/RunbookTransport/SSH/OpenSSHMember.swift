@@ -43,7 +43,7 @@ final class OpenSSHMember: IOMember {
 
   func queue(_ bytes: [UInt8]) { traffic.queue(bytes) }
 
-  func serve(_ ready: ArraySlice<pollfd>) -> IOProgress {
+  func serve() -> IOProgress {
     traffic.beginTurn()
     if let reason = traffic.overflow { return finish("the host \(reason)") }
     if !early.isEmpty {

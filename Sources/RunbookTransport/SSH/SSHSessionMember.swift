@@ -62,14 +62,14 @@ final class SSHSessionMember: IOMember {
     outgoingCount += bytes.count
   }
 
-  func serve(_ ready: ArraySlice<pollfd>) -> IOProgress {
+  func serve() -> IOProgress {
     hasBacklog = false
     guard outgoingCount <= Self.queueLimit else {
       return finish("the host is not reading its input: \(outgoingCount >> 20) MiB are queued")
     }
     if let reason = sendRest() ?? flush() ?? readAll() { return finish(reason) }
     // Reading may have opened the send window, so write again. Writing may pull incoming data into libssh2's
-    // queue, and `poll` won't wake us for that.
+    // queue, and `epoll` won't wake us for that.
     let queued = queuedCount
     if let reason = flush() { return finish(reason) }
     if queuedCount > queued { hasBacklog = true }

@@ -14,7 +14,7 @@ final class KeepAliveMember: IOMember {
   /// The link writes an empty piece when a deadline changes, only to trigger `serve`.
   func queue(_ bytes: [UInt8]) {}
 
-  func serve(_ ready: ArraySlice<pollfd>) -> IOProgress {
+  func serve() -> IOProgress {
     switch link?.beat() {
     case .at(let deadline)?: wakeAt = deadline
     case .idle?: wakeAt = nil
