@@ -70,9 +70,6 @@ def repair(reprise, name):
         facts = [f"{o['host']}\t{o['value']}\n" for o in outputs if o["name"] == "facts"]
         (HERE / f"facts/{name}.tsv").write_text("".join(facts))
     values = {o["name"]: o["value"] for o in outputs}
-    if name == "unmanaged-primary":
-        # An idle primary writes WAL now and then, so it may or may not have diverged yet.
-        values["causes"] = " ".join(c for c in values["causes"].split() if c != "diverged")
     assert (values["causes"], values["repairs"]) == OUTAGES[name], values["findings"]
     assert json.loads(values["json"])["healthy"] == (name == "healthy")
     assert done.returncode == (1 if is_manual(name) else 0)
