@@ -67,20 +67,48 @@ import RunbookSystem
   package func request(
     for name: String, inputs: [String: String], limit: String?, by guest: Invitations.Guest
   ) throws -> Request {
-    let declared = try plan(named: name, for: guest).inputs
+    let plan = try plan(named: name, for: guest)
     var words = [name]
+    var chosen: [String: String] = [:]
     for (input, value) in inputs.sorted(by: { $0.key < $1.key }) {
-      guard let declaration = declared.first(where: { $0.name == input }) else {
+      guard let declaration = plan.inputs.first(where: { $0.name == input }) else {
         throw Refusal(kind: .invalid, reason: "\(name) has no input `\(input)`.")
       }
-      if value != declaration.defaultValue?.inputText { words.append("--input=\(input)=\(value)") }
+      if value == declaration.defaultValue?.inputText { continue }
+      words.append("--input=\(input)=\(value)")
+      chosen[input] = value
     }
     if let limit, !limit.isEmpty { words.append("--limit=" + limit) }
     // An argument would silently end at the NUL.
     if words.contains(where: { $0.utf8.contains(0) }) {
       throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
     }
+    if !guest.runbooks.isEmpty { try checkServerPaths(of: plan, with: chosen) }
     return Request(words: words)
+  }
+
+  private func checkServerPaths(of plan: Plan, with inputs: [String: String]) throws(Refusal) {
+    var given: [ServerPaths.Source: Value] = [:]
+    for input in plan.inputs {
+      guard let text = inputs[input.name] else { continue }
+      given[.input(input.name)] =
+        input.type == .list ? .list(try items(text, of: input, plan)) : .string(text)
+    }
+    if let problem = ServerPaths(of: plan, given: given).problem {
+      throw Refusal(kind: .invalid, reason: problem)
+    }
+  }
+
+  private func items(_ text: String, of input: InputDeclaration, _ plan: Plan) throws(Refusal)
+    -> [String]
+  {
+    var bare = plan
+    (bare.inputs, bare.groups, bare.questions, bare.body) = ([input], [], [], [])
+    let binding = Binder.bind(bare, inventory: nil, inputs: [input.name: text]).binding
+    guard case .list(let items)? = binding?.inputs[input.name] else {
+      throw Refusal(kind: .invalid, reason: "The list `\(input.name)` is too long.")
+    }
+    return items
   }
 
   /// Runs `reprise plan`, with colours or as JSON.
