@@ -9,10 +9,11 @@ import collections
 import contextlib
 import glob
 import os
+import re
 import shutil
 from typing import NamedTuple
 
-from server import require
+from server import read, require, require_no_server
 
 RESERVE = 128 << 20
 
@@ -64,11 +65,21 @@ def can_rename(present: str, final: str) -> bool:
     return is_writable and len({os.stat(parent).st_dev for parent in parents}) == 1
 
 
+def mount_points() -> list[str]:
+    """os.path.ismount misses a bind mount within one filesystem."""
+    fields = [line.split(" ")[4] for line in read("/proc/self/mountinfo").splitlines()]
+    return [re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), path) for path in fields]
+
+
 def check_movable(places: list[Place]) -> None:
     for one in places:
         path = one.present
-        require(not os.path.ismount(path), f"{path} is a mount point, so it can't be set aside")
         require(not os.path.islink(path), f"{path} is a link to a link, which is not supported")
+        for mount in mount_points():
+            require(
+                not f"{mount}/".startswith(os.path.realpath(path) + "/"),
+                f"{mount} is a mount point, so {path} can't be set aside",
+            )
         require(
             can_rename(path, one.final),
             f"to set {path} aside, Patroni's user must be able to write to {existing_ancestor(path)}",
@@ -148,6 +159,8 @@ def stage(places: list[Place]) -> None:
 
 
 def set_aside(places: list[Place]) -> None:
+    if not os.path.exists(places[0].aside):
+        require_no_server(places[0].present)
     for one in places:
         if not os.path.exists(one.aside):
             os.makedirs(one.present, 0o700, exist_ok=True)

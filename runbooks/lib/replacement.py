@@ -16,16 +16,18 @@ import backrest
 import carry
 import places
 from access import effective_settings, lookup
-from member import Json, dcs_facts, section
+from member import Json, dcs_facts
 from places import Place
 from server import (
     SHARED_PARAMETERS,
     Member,
     Refusal,
     control_data,
+    is_primary_data,
     is_running,
     major_version,
     require,
+    require_no_server,
     run,
     stop_server,
     wait_for,
@@ -138,8 +140,46 @@ class Replacement:
             "there is a new tablespace since the checks: start a new run",
         )
 
+    def _look_again(self, expected: str) -> Json:
+        """Returns the leader, if any. Refuses if that is not the member `expected`, or if Patroni
+        is free to act. A run may be resumed long after its survey."""
+        cluster: Json = {}
+
+        def responds() -> bool:
+            nonlocal cluster
+            cluster = self.member.get("/cluster")
+            return "members" in cluster
+
+        require(
+            wait_for(responds, self.plan["patience"]),
+            "Patroni does not say who leads, so nothing is moved: start it, or restore the DCS",
+        )
+        leader: Json = next((one for one in cluster["members"] if one["role"] == "leader"), {})
+        require(
+            leader.get("name", expected) == expected,
+            f"{leader.get('name')} is the leader now, which this run did not plan, so nothing is"
+            " moved. It may have writes that no other member has: decide which data to keep",
+        )
+        require(
+            cluster.get("pause"),
+            "the cluster is no longer paused, so nothing is moved: find out who resumed it,"
+            " and run `patronictl pause --wait`",
+        )
+        return leader
+
+    def _require_not_promoted(self) -> None:
+        """In a cluster that had no leader, any member may have been the last one."""
+        require(
+            not (self.plan["leader"] and is_primary_data(self.plan["old_bin"], self.data.present)),
+            f"{self.data.present} is not a replica's data, and may have writes that no other member"
+            " has. If the cluster is to go on without them, stop its server and move it away",
+        )
+
     def stop(self) -> None:
         if not os.path.exists(self.data.aside):
+            self._look_again(self.plan["name"] if self.is_primary else self.plan["leader"])
+            if not self.is_primary:
+                self._require_not_promoted()
             stop_server(self.plan["old_bin"], self.data.present, "fast", self.plan["patience"])
         if self.is_primary:
             places.set_aside(self.places)
@@ -225,6 +265,8 @@ class Replacement:
         return self.member.get("/patroni").get("state") == "running"
 
     def start(self) -> None:
+        if self.is_primary:
+            self._look_again(self.plan["name"])
         self._put_in_place()
         self._start(self.plan["new_bin"], self.data.final)
         self._wait_until_it_serves()
@@ -244,10 +286,17 @@ class Replacement:
     def revived(self) -> None:
         require(not self.plan["running"] or self._serves(), "PostgreSQL does not serve")
 
-    def clone(self, keep_copies: str) -> None:
+    def name(self) -> str:
+        return str(self.plan["name"])
+
+    def clone(self, keep_copies: str, source: str) -> None:
         """Does not use create_replica_methods: a backup has the former version or timeline."""
+        leader = self._look_again(source)
         if places.is_replaced(self.places):
             return
+        require(leader, f"the cluster has no leader, so nothing is moved: start {source}")
+        login = self.member.replication_login(leader)
+        self._require_idle_replica()
         places.set_aside(self.places)
         if keep_copies != "true":
             for one in self.places:
@@ -262,19 +311,19 @@ class Replacement:
         for one in self.places[1:]:
             mapping = "=".join(path.replace("=", "\\=") for path in (one.final, one.staged))
             options.append(f"--waldir={one.staged}" if one.kind == "wal" else f"-T{mapping}")
-        run(f"{self.plan['new_bin']}/pg_basebackup", *options, env=self._replication_login())
+        run(f"{self.plan['new_bin']}/pg_basebackup", *options, env=login)
         with open(f"{self.data.staged}/standby.signal", "w"):
             self._put_in_place()
 
-    def _replication_login(self) -> dict[str, str]:
-        entries = self.member.get("/cluster").get("members", [])
-        leaders = [entry for entry in entries if entry["role"] == "leader"]
-        require(leaders, "the cluster has no leader")
-        login = section(lookup(self.member.postgresql, "authentication.replication"))
-        login = {**login, "host": leaders[0]["host"], "port": leaders[0].get("port", 5432)}
-        names = {"username": "user", "channel_binding": "channelbinding"}
-        variables = {f"PG{names.get(k, k).upper()}": str(value) for k, value in login.items()}
-        return {**os.environ, **variables, "PGCONNECT_TIMEOUT": "10"}
+    def _require_idle_replica(self) -> None:
+        self._require_not_promoted()
+        for directory in (self.data.present, self.data.aside, self.data.staged):
+            require_no_server(directory)
+        # A Patroni that was resumed between two attempts clones into the directories it knows.
+        require(
+            not os.path.exists(self.data.aside) or places.is_vacant(self.data.present),
+            f"{self.data.present} has been filled since it was set aside: move it away",
+        )
 
     def _follows(self) -> bool:
         is_exempt = lookup(self.member.settings, "tags.nostream")

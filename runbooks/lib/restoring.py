@@ -206,10 +206,10 @@ class Restore(Replacement):
             options += ["--type=time", f"--target={plan['target']}", "--target-action=promote"]
         return options
 
-    def start(self) -> None:
+    def _put_in_place(self) -> None:
         if self.plan["system"] != self.plan["backup_system"]:
             self._identify(self.plan["backup_system"])
-        super().start()
+        super()._put_in_place()
 
 
 def main() -> None:

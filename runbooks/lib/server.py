@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import http.client
 import json
 import os
@@ -13,7 +14,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from access import postgres_environment, request
+from access import lookup, postgres_environment, request
 from member import Json, RestApi, section
 
 # Maintenance must not wait for a standby that is still to be cloned, or obey a role's limits.
@@ -21,6 +22,8 @@ SESSION = (
     "-c synchronous_commit=local -c statement_timeout=0 -c lock_timeout=0"
     " -c default_transaction_read_only=off"
 )
+# A server's last processes outlive `pg_ctl stop` by a moment.
+EXIT_SECONDS = 3
 JOBS = str(min(os.cpu_count() or 1, 8))
 # What a private server shares with the cluster, and Patroni's defaults.
 SHARED_PARAMETERS = {
@@ -107,6 +110,37 @@ def is_running(bin_dir: str, directory: str) -> bool:
     return attempt(f"{bin_dir}/pg_ctl", "status", "-D", directory).returncode == 0
 
 
+def has_server(directory: str) -> bool:
+    """Every process of a server works in its data directory, even if that has been renamed, or
+    its postmaster.pid removed."""
+    for process in glob.glob("/proc/[0-9]*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            try:
+                is_postgres = read(f"{process}/comm").startswith(("postgres", "postmaster"))
+                if is_postgres and os.path.samefile(f"{process}/cwd", directory):
+                    return True
+            except PermissionError:
+                pid = read(f"{directory}/postmaster.pid").partition("\n")[0]
+                if process == f"/proc/{pid}":
+                    return True
+    return False
+
+
+def require_no_server(directory: str) -> None:
+    require(
+        wait_for(lambda: not has_server(directory), EXIT_SECONDS),
+        f"PostgreSQL runs on {directory}, so it is not moved: find out who started it, and stop it",
+    )
+
+
+def is_primary_data(bin_dir: str, directory: str) -> bool:
+    """Whether the directory holds a database that is not in recovery, running or not."""
+    if not os.path.exists(f"{directory}/global/pg_control"):
+        return False
+    state = control_data(bin_dir, directory)["Database cluster state"]
+    return state not in ("in archive recovery", "shut down in recovery")
+
+
 def stop_server(bin_dir: str, directory: str, mode: str, seconds: int) -> None:
     done = attempt(f"{bin_dir}/pg_ctl", "stop", "-D", directory, "-m", mode, "-t", str(seconds))
     require(done.returncode == 0 or not is_running(bin_dir, directory), tail(done.stderr))
@@ -138,6 +172,19 @@ class Member:
         chosen = {"PGDATABASE": database} if database else {}
         session = {"PGOPTIONS": SESSION, "PGCLIENTENCODING": "SQL_ASCII"}
         return {**postgres_environment(self.settings), **session, **chosen}
+
+    def replication_login(self, leader: Json) -> dict[str, str]:
+        """The variables for cloning the leader at that `host` and `port`, once it has accepted
+        them. Its key in the DCS outlives it."""
+        login = section(lookup(self.postgresql, "authentication.replication"))
+        login = {**login, "host": leader["host"], "port": leader.get("port", 5432)}
+        names = {"username": "user", "channel_binding": "channelbinding"}
+        variables = {f"PG{names.get(k, k).upper()}": str(value) for k, value in login.items()}
+        path = postgres_environment(self.settings)["PATH"]
+        variables = {**os.environ, **variables, "PATH": path, "PGCONNECT_TIMEOUT": "10"}
+        done = attempt("psql", "-XAtw", "-dreplication=true", "-cIDENTIFY_SYSTEM", env=variables)
+        require(done.returncode == 0, f"the leader can't be cloned: {tail(done.stderr)}")
+        return variables
 
     def execute(self, statement: str, database: str = "") -> str:
         return run("psql", "-XAtqw", "-c", statement, env=self.environment(database)).strip()
