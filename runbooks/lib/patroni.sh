@@ -56,3 +56,22 @@ paused() {
     *) paused_on_disk || return 1 ;;
   esac
 }
+# Whether no PostgreSQL here takes writes. One that does not say, or runs without Patroni, is taken to.
+nobody_writes() {
+  if running; then
+    client pg_isready >/dev/null 2>&1 || return 0
+    test "$(client psql -tAc 'select pg_is_in_recovery()')" = t
+  else
+    in_use || { test "$?" = 1; return; }
+    return 1
+  fi
+}
+# Stops this member and moves its data away, unless it has become the Leader since it was cloned.
+withdraw_clone() {
+  if ! nobody_writes; then
+    echo "PostgreSQL accepte des écritures ici : rien n'est arrêté ni déplacé. Changer d'abord de Leader : patronictl switchover" >&2
+    return 1
+  fi
+  stop_patroni
+  set_aside "$base/data"
+}
