@@ -81,6 +81,7 @@ class Member:
     sql_error: str = ""
     archive_failed: bool = False
     replay_paused: bool = False
+    apply_delay: str = ""
     read_only: bool = False
     awaits_standby: bool = False
     slots: list[str] = field(default_factory=list)

@@ -6,6 +6,7 @@ Standard input is the service's log.
 from __future__ import annotations
 
 import argparse
+import contextlib
 import glob
 import importlib
 import json
@@ -19,7 +20,7 @@ from typing import Any
 from access import effective_settings, lookup, postgres_environment
 from errors import latest_errors, lines_since, postgres_logs
 from member import Json, RestApi, dcs_facts, is_open, rest_facts, section, split_address
-from storage import directory_facts, wal_facts
+from storage import apply_delay, directory_facts, wal_facts
 
 DCS_DEFAULTS = {"ttl": 30, "loop_wait": 10, "retry_timeout": 10}
 QUERY = r"""
@@ -67,6 +68,7 @@ def dcs_details(dcs: Any, cluster: Any) -> Json:
         "dcs_members": [member.name for member in cluster.members],
         "dcs_position": getattr(cluster, "status", cluster).last_lsn or 0,
         "dcs_timeline": cluster.timeline,
+        "dynamic": cluster.config.data if cluster.config else {},
     }
     if type(dcs).__name__ == "Etcd3":
         # A full etcd still answers reads.
@@ -156,11 +158,18 @@ def examine(options: argparse.Namespace, log: list[str]) -> Json:
         **rest_facts(api),
         **directory_facts(data),
     }
+    # It may hold passwords, so it is no fact.
+    dynamic = facts.pop("dynamic", {})
     facts["closed"] = closed_ports(facts["raft_partners"], api, options)
     if facts["postgres"] or facts["state"] == "running":
         facts.update(sql_facts(environment, facts["disk_free"]))
     leads = facts["state"] == "running" and facts["role"] != "replica"
-    facts.update(wal_facts(data, environment, not leads and facts["replication"] != "streaming"))
+    is_missing = not leads and facts["replication"] != "streaming"
+    facts.update(wal_facts(data, environment, is_missing))
+    if is_missing:
+        # patroni/repair asks again before a clone, and then needs an answer.
+        with contextlib.suppress(OSError, ValueError, subprocess.SubprocessError):
+            facts["apply_delay"] = apply_delay(settings, dynamic, environment)
     if "forks" not in facts:
         facts["position"] = 0
     files = postgres_logs(data, lookup(settings, "postgresql.config_dir") or str(data), environment)

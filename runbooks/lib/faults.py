@@ -171,9 +171,20 @@ def too_far_behind(m: Member, c: Cluster) -> object:
 # Replication.
 
 
-@rule("Supply the WAL through a `restore_command`, or run `patronictl reinit` for this member.")
+@rule(
+    "Supply the WAL through a `restore_command`. Or stop Patroni, move the data aside, and start "
+    "Patroni to clone the leader."
+)
 def wal_removed(m: Member, c: Cluster) -> object:
     return replication_error(m, "has already been removed")
+
+
+@rule(
+    "It may have the only copy of data that was deleted since. Find out whether anyone needs that "
+    "before you clone it, and do not run `patronictl reinit`."
+)
+def delayed_replica_stranded(m: Member, c: Cluster) -> object:
+    return wal_removed(m, c) and m.apply_delay
 
 
 @rule(

@@ -10,7 +10,7 @@ DESCRIPTIONS = {
     "lead": "start Patroni first on the former leader {}",
     "chmod": "restrict the mode of the data directory on {}",
     "start": "start Patroni on {}",
-    "reinit": "delete the outdated data on {} and clone the leader, which has all its writes",
+    "reinit": "set the outdated data on {} aside and clone the leader, which has all its writes",
 }
 FOR_CAUSE = {"patroni-stopped": "start", "data-permissions": "chmod", "wal-removed": "reinit"}
 # These often follow from a member's absence, and are no reason to keep it away.
@@ -38,6 +38,9 @@ def choose_repairs(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]
     repairs = [
         (FOR_CAUSE[f.cause], host) for f in findings if f.cause in causes for host in f.evidence
     ]
+    # A container's data can't be set aside: it is a volume, or it is out of reach once that stops.
+    if c.where(lambda m: m.manager == "docker" and ("reinit", m.name) in repairs):
+        return []
     if c.leaders:
         return repairs if has_every_write(c.leaders[0], c) else []
     if causes == {"patroni-stopped"}:

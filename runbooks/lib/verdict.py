@@ -35,6 +35,7 @@ FAULT_TEXTS = {
     "diverged": "des écritures manquent chez le Leader",
     "too_far_behind": "le retard interdit de devenir Leader",
     "wal_removed": "le WAL nécessaire a été supprimé",
+    "delayed_replica_stranded": "un Replica différé a peut-être la seule copie de données effacées",
     "no_replication_rule": "pg_hba refuse la réplication",
     "replication_password": "le mot de passe de réplication est refusé",
     "leader_unreachable": "le Leader est injoignable",

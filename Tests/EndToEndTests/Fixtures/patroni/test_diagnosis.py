@@ -88,6 +88,13 @@ class Diagnosis(unittest.TestCase):
             for facts in ({"position": 1 << 50}, {"position": 0}, {"forks": ["1 5"]}):
                 self.assertEqual(judge(name, pg3=facts)[1], "", (name, facts))
 
+    def test_a_delayed_replica_is_left_to_a_person(self):
+        found = judge("wal-removed", pg3={"apply_delay": "recovery_min_apply_delay is 8h"})
+        self.assertEqual(found, ("wal-removed delayed-replica-stranded", ""))
+
+    def test_a_container_is_not_cloned(self):
+        self.assertEqual(judge("wal-removed", pg3={"manager": "docker"}), ("wal-removed", ""))
+
     def test_a_member_that_streams_has_recovered(self):
         errors = ["FATAL: WAL stream: segment has already been removed"]
         self.assertEqual(judge("healthy", pg3={"errors": errors}), ("healthy", ""))
