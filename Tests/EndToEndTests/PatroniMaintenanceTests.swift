@@ -13,7 +13,7 @@ import Testing
   @Test func onlyWhatIsUnsafeIsRefused() async throws {
     let result = try await SpawnedProcess.shell(
       "PYTHONPATH='\(Self.root)/runbooks/lib' /usr/bin/python3 -B -m unittest "
-        + "test_topology test_replacement",
+        + "test_topology test_replacement test_former_data",
       in: Self.fixtures)
     #expect(result.status == 0 && !result.text.contains("Ran 0 tests"), "\(result.text)")
   }

@@ -54,6 +54,24 @@ import Testing
     #expect(process.exitStatus == 0 && text.contains("passed: interrupted"), "\(text)")
   }
 
+  @Test(.enabled(if: Sample.isWhole && hasLab, "make soak, with root, namespaces and cgroup2"))
+  func noRunbookTakesTheOnlyCopy() async throws {
+    let state = NSTemporaryDirectory() + "patroni-" + UUID().uuidString
+    let log = state + ".log"
+    defer { unlink(log) }
+    let script = """
+      export PATRONI_LAB='\(state)'
+      trap '"$0" down' EXIT
+      timeout 1h /usr/bin/python3 -B '\(Self.fixtures)/former_data.py' "$1"
+      """
+    let process = try SpawnedProcess(
+      "/bin/bash", ["-c", script, Self.lab, RepriseProcess.binary], log: log)
+    defer { process.end(SIGTERM) }
+    await waitUntil(.seconds(4500)) { !process.isRunning }
+    let text = try String(contentsOfFile: log, encoding: .utf8)
+    #expect(process.exitStatus == 0 && text.contains("passed: restore"), "\(text)")
+  }
+
   @Test func subdirectoriesAreBuiltIn() async throws {
     let result = try await Workplace().shell(
       """

@@ -1,0 +1,133 @@
+"""former_data.py REPRISE [repair|restore]...: no runbook takes data that may be the only copy.
+
+Each scenario gets a new lab in $PATRONI_LAB.
+"""
+
+import signal
+import sys
+import time
+
+import outages
+from lab_cluster import Cluster, eventually
+from procedures.restore import written
+from replacing import TABLESPACE, Replacing
+
+DATA, WAL = "/var/lib/postgresql/15/main", "/srv/wal/15/main"
+PG_CTL = "/usr/lib/postgresql/15/bin/pg_ctl"
+# In front of setpriv, it fails the command `clone` before that begins.
+NO_CLONE = """#!/bin/sh
+for word; do test "$word" != clone || exit 1; done
+exec /usr/bin/setpriv "$@"
+"""
+
+
+class Scenarios(Replacing):
+    def repair(self) -> None:
+        """pg3 has lost its WAL, and has a table that the leader has dropped since."""
+        cluster = self.cluster
+        self.add_tablespace()
+        cluster.sql("pg1", "CREATE TABLE dropped TABLESPACE fast AS SELECT 42")
+        eventually(lambda: cluster.sql("pg3", "TABLE dropped") == "42")
+        file = cluster.sql("pg3", "SELECT pg_relation_filepath('dropped')")
+        outages.lab("wal-removed")
+        cluster.sql("pg1", "DROP TABLE dropped")
+
+        def refuses(reason: str) -> None:
+            cluster.refuses(reason, "repair", patience="2m")
+            assert cluster.sql("pg3", "TABLE dropped") == "42"
+
+        delay = "SHOW recovery_min_apply_delay"
+        cluster.edit("pg3", "/^postgresql:/a\\  recovery_conf: {recovery_min_apply_delay: 8h}")
+        eventually(lambda: cluster.sql("pg3", delay) == "8h")
+        refuses("delayed-replica-stranded")
+        cluster.edit("pg3", "/recovery_conf/d")
+        eventually(lambda: cluster.sql("pg3", delay) == "0")
+
+        # There is room for a second copy of the replica, but not for the leader's larger database.
+        ballast = "/var/lib/postgresql/ballast"
+        free = int(cluster.on("pg3", "df", "--output=avail", "-B1", DATA).split()[1])
+        cluster.on("pg3", "fallocate", "-l", str(free - (200 << 20)), ballast)
+        cluster.on("pg1", "fallocate", "-l", "100M", f"{DATA}/base/grown")
+        refuses("MiB free and needs")
+        cluster.on("pg3", "rm", ballast)
+        cluster.on("pg1", "rm", f"{DATA}/base/grown")
+
+        cluster.on("pg3", "mount", "--bind", TABLESPACE, TABLESPACE)
+        refuses(f"{TABLESPACE} is a mount point")
+        cluster.on("pg3", "umount", "--lazy", TABLESPACE)
+
+        text = cluster.start("repair", patience="2m")
+        suffix = ".before-" + cluster.events("repair")[0]["run"]
+        for directory in (DATA, WAL, TABLESPACE):
+            assert directory + suffix in text, text
+        former = [f"{DATA}{suffix}/{name}" for name in ("pg_wal", file)]
+        wal, table = cluster.on("pg3", "realpath", "-e", *former).split()
+        assert wal == WAL + suffix and table.startswith(TABLESPACE + suffix), (wal, table)
+        assert cluster.on("pg3", "readlink", f"{DATA}/pg_wal") == WAL
+        assert cluster.leader() == "pg1"
+        self.assert_tablespace()
+
+    def restore(self) -> None:
+        """The primary is lost before the first clone, and pg2 is promoted with the former data."""
+        cluster = self.cluster
+        self.backrest("--type=full", "backup")
+        ended = time.time()
+        eventually(lambda: time.time() > ended + 1)
+        target = written(time.time())
+        cluster.sql("pg1", "CREATE TABLE mistake ()")
+        cluster.on("pg2", "install", "/dev/stdin", "/usr/local/bin/setpriv", input=NO_CLONE)
+        text = cluster.start(
+            "restore", status=1, target=target, keep_copies="false", backup="false"
+        )
+        assert "clone on pg2" in text, text
+        cluster.on("pg2", "rm", "/usr/local/bin/setpriv")
+
+        def refuses(host: str, reason: str) -> None:
+            identity = ("stat", "-c", "%i", f"{DATA}/global/pg_control")
+            before = cluster.on(host, *identity)
+            done = cluster.reprise("resume", "restore", "--yes", status=1)
+            text = done.stdout + done.stderr
+            assert cluster.on(host, *identity) == before, text
+            assert reason in " ".join(text.split()), text
+
+        cluster.on("pg1", "systemctl", "stop", "patroni")
+        self.postgres("pg1", PG_CTL, "stop", "-D", DATA)
+        cluster.on("pg2", "patronictl", "resume")
+        outages.lab("eventually", "leads", "pg2")
+        cluster.sql("pg2", "CREATE TABLE only_copy AS SELECT 42")
+        for _ in range(2):
+            refuses("pg2", "pg2 is the leader now")
+            assert cluster.sql("pg2", "TABLE only_copy") == "42"
+
+        # The operator returns to the restored data, and does what each refusal says.
+        eventually(lambda: cluster.sql("pg3", "SELECT pg_is_in_recovery()") == "t")
+        cluster.on("pg2", "patronictl", "pause")
+        eventually(lambda: all(cluster.status(host).get("pause") for host in ("pg2", "pg3")))
+        self.postgres("pg2", PG_CTL, "stop", "-D", DATA)
+        eventually(lambda: "leader" not in cluster.rest("pg2", "/cluster"))
+        refuses("pg2", "the cluster has no leader")
+        cluster.on("pg1", "systemctl", "start", "patroni")
+        eventually(lambda: cluster.rest("pg1", "/restart", "POST", {}))
+        eventually(lambda: cluster.rest("pg1", "/primary"))
+        refuses("pg2", "is not a replica's")
+        self.postgres("pg2", "mv", DATA, DATA + ".promoted")
+        refuses("pg3", f"PostgreSQL runs on {DATA}")
+        self.postgres("pg3", PG_CTL, "stop", "-D", DATA)
+        cluster.reprise("resume", "restore", "--yes")
+        assert cluster.leader() == "pg1"
+        for host in cluster.hosts:
+            assert cluster.sql(host, "SELECT to_regclass('mistake') IS NULL") == "t"
+
+
+def main(reprise: str, *names: str) -> None:
+    # An exit takes the lab down.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    for name in names or ("repair", "restore"):
+        cluster = Cluster(reprise)
+        with cluster.running({"LAB_VARIANTS": "split"} if name == "repair" else {}):
+            getattr(Scenarios(cluster), name)()
+        print("passed:", name, flush=True)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
