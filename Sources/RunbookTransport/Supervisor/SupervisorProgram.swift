@@ -46,18 +46,34 @@ package enum SupervisorProgram {
       result += code
       result.append(UInt8(ascii: "\n"))
     }
-    return shortened(result)
+    return shortened(tightened(result))
   }
 
+  /// Drops the blanks that operators do not need. It ignores quoting, so no message may contain these forms.
+  private static func tightened(_ program: [UInt8]) -> [UInt8] {
+    var result: [UInt8] = []
+    for (index, byte) in program.enumerated() {
+      let isOptional =
+        byte == UInt8(ascii: " ")
+        && (blankBefore.contains { program[(index + 1)...].starts(with: $0) }
+          || blankAfter.contains { result.suffix($0.count).elementsEqual($0) })
+      if !isOptional { result.append(byte) }
+    }
+    return result
+  }
+
+  private static let blankBefore = ["|", "&&", ";;"].map { Array($0.utf8) }
+  private static let blankAfter = ["|", "&&", ";", "()"].map { Array($0.utf8) }
+
   /// Names that frames use have up to this many characters and stay as they are.
-  private static let longestFixedName = 4
-  /// The entry points that the engine calls; their names are not shortened.
+  private static let longestFixedName = 3
+  /// Longer names that the engine uses; they are not shortened either.
   private static let calls: Set<ArraySlice<UInt8>> = [
-    Array("_hello".utf8)[...], Array("_bring".utf8)[...],
+    Array("_hello".utf8)[...], Array("_bring".utf8)[...], Array("_sec".utf8)[...],
   ]
 
-  /// Replaces every long name that begins with `_` by `_` and two capital letters. The source must not use
-  /// names of that form.
+  /// Replaces every long name that begins with `_` by `_` and two capital letters, or the most frequent ones by
+  /// `_` and one capital letter or digit. The source must not use names of these forms, except `_N`.
   private static func shortened(_ program: [UInt8]) -> [UInt8] {
     func isWord(_ byte: UInt8) -> Bool {
       byte == UInt8(ascii: "_") || (48...57).contains(byte) || (65...90).contains(byte)
@@ -70,8 +86,10 @@ package enum SupervisorProgram {
     let uses = Dictionary(grouping: names) { $0 }.mapValues(\.count)
     let often = uses.sorted { ($0.value, $1.key.description) > ($1.value, $0.key.description) }
     var short: [ArraySlice<UInt8>: [UInt8]] = [:]
+    let singles = Array("ABCDEFGHIJKLMOPQRSTUVWXYZ0123456789".utf8)
     for (number, name) in often.enumerated() {
-      short[name.key] = [UInt8(ascii: "_")] + [number / 26, number % 26].map { UInt8(65 + $0) }
+      let pair = [number / 26, number % 26].map { UInt8(65 + $0) }
+      short[name.key] = [UInt8(ascii: "_")] + (number < singles.count ? [singles[number]] : pair)
     }
     var result: [UInt8] = []
     for piece in pieces {
