@@ -1,19 +1,20 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2015,SC2016,SC2034,SC2046,SC2064,SC2086,SC2094,SC2154,SC3013,SC3028
+# shellcheck disable=SC2009,SC2015,SC2016,SC2034,SC2046,SC2064,SC2086,SC2094,SC2154,SC3013,SC3028
 # The supervisor, which runs on each host. docs/supervisor.md describes its protocol and its terms.
 # places.sh and sudo.sh are sent with it.
 #
 # Rules for this file, which SupervisorProgram sends without indentation and whole-line comments:
+# - Blanks around `|`, `&&` and `;;`, and after `;` and `()`, are dropped as well, even inside quotes.
 # - POSIX sh for dash, bash and BusyBox ash. The loop forks only where a comment says so.
 # - Every name of ours begins with an underscore: the others belong to the runbook's values,
 #   which loop and runner keep exported. Nothing of ours is ever exported.
-# - Names of up to three letters after the underscore may be used by frames; longer ones are shortened.
+# - Frames use `_sec` and names of up to two letters after the underscore; the others are shortened.
 # - Never put a redirection that may fail on a special builtin: dash would exit.
 # - Unquoted variables are split on purpose; they hold only numbers and our own words.
 
 # ---- Processes ----------------------------------------------------------------------------------
 
-# _stat PID|self: sets _pid _state _parent _group _start for a process. Fails if it does not exist.
+# _stat PID|self: sets _pid _state _parent _session _start for a process. Fails if it does not exist.
 # The command name in /proc/PID/stat may contain anything, even newlines and ")", so the fields start after
 # the last ")" in the file. Further lines are read only if the first has too few fields.
 _stat() {
@@ -27,12 +28,12 @@ _stat() {
       set -- "$1" ${_text##*")"}
       [ $# -gt 21 ] || return 1
     fi
-    _state=$2 _parent=$3 _group=$4 _start=${21}
+    _state=$2 _parent=$3 _session=$5 _start=${21}
   else
     [ "$1" != self ] || set -- "$(exec sh -c 'echo $PPID')"
     set -- "$1" $(ps -o stat=,ppid=,pgid=,lstart= -p "$1" 2>/dev/null)
     [ $# -gt 4 ] || return 1
-    _pid=$1 _state=$2 _parent=$3 _group=$4
+    _pid=$1 _state=$2 _parent=$3 _session=$4
     shift 4
     _start=$1-${2-}-${3-}-${4-}
   fi
@@ -43,36 +44,6 @@ _is_alive() {
   _stat "$1" || return 1
   [ "$_start" = "$2" ] || return 1
   case $_state in [ZX]*) return 1 ;; esac
-}
-
-# _is_group_alive PGID START: the group created by this leader has a living member. If the leader's pid now
-# has a different start time, the pid was reused, so the group is gone.
-_is_group_alive() {
-  if _stat "$1"; then
-    [ "$_start" = "$2" ] || return 1
-    case $_state in [ZX]*) ;; *) return 0 ;; esac
-  fi
-  if [ "$_proc" ]; then
-    for _member in /proc/[0-9]*; do
-      _stat "${_member##*/}" && [ "$_group" = "$1" ] || continue
-      case $_state in [ZX]*) ;; *) return 0 ;; esac
-    done
-    [ "$_user" ] && [ ! -r /proc/1/stat ] || return 1
-    # /proc shows only our own processes (hidepid), so check as the action's user.
-    _as_user "kill -0 -$1 && { IFS= read -r _l </proc/$1/stat || exit 0; } &&
-      set -- \${_l##*\")\"} && [ \"\${20}\" = $2 ]"
-    return
-  fi
-  set -- "$1" $(ps -A -o pgid=,stat= 2>/dev/null)
-  _member=$1
-  shift
-  while [ $# -gt 1 ]; do
-    if [ "$1" = "$_member" ]; then
-      case $2 in [ZX]*) ;; *) return 0 ;; esac
-    fi
-    shift 2
-  done
-  return 1
 }
 
 _read_boot() {
@@ -88,48 +59,238 @@ _is_shutting_down() {
   case $(PATH=$PATH:/sbin runlevel) in *' '[06]) ;; *) return 1 ;; esac
 } 2>/dev/null
 
-# _signal NAME PGID. No `--`: BusyBox refuses it after -s, dash after -0; this form is the one that all take.
-_signal() {
-  if [ "$_user" ]; then
-    _as_user "kill -$1 -$2"
-  else
-    kill "-$1" "-$2" 2>/dev/null
-  fi
-}
-
 # _on_exit FUNCTION: sets the EXIT trap, for this process only. bash would also run it in a child that gets a
 # signal just after the fork. No `[`: in such a child, bash gets the status of a command wrong.
 _on_exit() { trap "case \${BASHPID-} in '${BASHPID-}') $1 ;; esac" EXIT; }
 
 _nap() { sleep "$1" 2>/dev/null || sleep 1; }
 
-# _settle PGID START SECONDS: waits until the group is gone; fails if it is not by then.
-_settle() {
-  _left=$(($3 * 10))
-  while [ "$_left" -gt 0 ]; do
-    if [ "$_user" ]; then _is_group_alive "$1" "$2"; else kill -0 "-$1" 2>/dev/null; fi || return 0
-    _nap 0.1
-    _left=$((_left - 1))
-  done
-  ! _is_group_alive "$1" "$2"
-}
-
-# _finish FILE SECONDS: sends TERM to the process group named in the claim FILE, and KILL after SECONDS.
-_finish() {
-  _load "$1" || return 1
-  _read_boot
-  set -- "$2" $_identity
-  [ "$5" = - ] || _user=$5
-  [ "$4" = "$_boot" ] && _is_group_alive "$2" "$3" || return 0
-  _signal TERM "$2"
-  _settle "$2" "$3" "$1" || _signal KILL "$2"
-}
-
 # Hundredths of a second since the boot, into _now.
 _read_clock() {
   _now=0
   read -r _now _text 2>/dev/null </proc/uptime
   _now=${_now%.*}${_now#*.}
+}
+
+# ---- Ending a script ----------------------------------------------------------------------------
+# A script's first process, _leader, started at _born and leads a session. The prologue gives it a tag that
+# its descendants inherit: a number in the soft limit on file locks, which Linux does not enforce. Unlike the
+# environment, a limit survives `env -i`, and every user can read it.
+#
+# The process that ends a script, its killer, is a timer or a cancel. It keeps its notes in the names of empty
+# files, which fit on a full disk: KEY.kPID.START for itself, CLAIM+NAME+PID.START for each survivor.
+
+# Prints `PID.START PARENT GROUP SESSION TAGGED` for each living process that is not older than the leader. It
+# is a string so that another user can run it. A zombie with several threads has only lost its main thread.
+_LISTING='_tagged=$(grep -ls "locks  *$((_born * 4194304 + _leader)) " /proc/[0-9]*/limits)
+for _file in /proc/[0-9]*; do
+  _text= _pid=${_file##*/}
+  while IFS= read -r _more; do _text=$_text$_more; done <$_file/stat
+  set -- ${_text##*")"}
+  case $1${18} in "" | [ZX][01]) continue ;; esac
+  case $_tagged in */$_pid/*) _text=1 ;; *) _text=0 ;; esac
+  [ ${20} -lt $_born ] || echo $_pid.${20} $2 $3 $4 $_text
+done'
+
+# Sets _table to that listing. If /proc shows only our own processes (hidepid), the script's user adds theirs.
+_list() {
+  _table=$(
+    [ "$_proc" ] || { ps -A -o pid=,ppid=,pgid=,pgid=,stat= | grep -v Z; exit; }
+    eval "$_LISTING"
+    [ -r /proc/1/stat ] || [ ! "$_user" ] || _with_password _sudo "_born=$_born _leader=$_leader;$_LISTING"
+  )
+} 2>/dev/null
+
+# _find_session: sets _inside to the listed processes of the leader's session, and fails if there are none. If
+# the leader's pid now has a different start time, the pid was reused, so the session is gone. A claim that
+# was lost and rewritten has the pid 1.
+_find_session() {
+  _inside=''
+  set -- $_table
+  while [ $# -gt 4 ]; do
+    case $1 in "$_leader.$_born") ;; "$_leader".*) _inside='' && break ;; esac
+    [ "$4" != "$_leader" ] || _inside="$_inside $1"
+    shift 5
+  done
+  [ "$_inside" ] && [ "$_leader" != 1 ]
+}
+
+# _is_running PID START: the session of this leader has a living member. Forks only if the leader is gone.
+_is_running() {
+  _leader=$1 _born=$2
+  if _stat "$1"; then
+    [ "$_start" = "$2" ] || return 1
+    case $_state in [ZX]*) ;; *) return 0 ;; esac
+  fi
+  _list
+  _find_session
+}
+
+# Sets _members to the script's processes: those that have its tag or were members in the last round, their
+# children, and all in their sessions. A session can only be inherited, so one descendant in it proves the
+# rest. _groups gets their process groups, as arguments for kill; it keeps a group for as long as that exists,
+# because a listing can miss a process that keeps forking and exiting.
+_find_members() {
+  _list
+  _known=$_members$_sessions _members=' ' _sessions=' ' _before=''
+  set -- $_groups
+  _groups=' '
+  for _text; do ! kill -0 "$_text" || _groups="$_groups$_text "; done
+  # Every pass but the last adds a process from the table.
+  until [ "$_members" = "$_before" ]; do
+    _before=$_members
+    set -- $_table
+    while [ $# -gt 4 ]; do
+      _text=$5
+      case $_known$_sessions in *" $1 "* | *" s$4 "*) _text=1 ;; esac
+      case $_members in *" $1 "*) _text=0 ;; *" $2"[.\ ]*) _text=1 ;; esac
+      # The killer itself descends from an action that has restarted sshd.
+      if [ "$_text" = 1 ] && [ "$4" != "$_spared" ]; then
+        _members="$_members$1 " _sessions="${_sessions}s$4 "
+        case $_groups in *" -$3 "*) ;; *) _groups="$_groups-$3 " ;; esac
+      fi
+      shift 5
+    done
+  done
+}
+
+# Sets _name to the beginning of the command name of _member, as far as it is plain.
+_read_name() {
+  _name=''
+  read -r _name <"/proc/${_member%.*}/comm"
+  _name=${_name%%[!A-Za-z0-9._-]*}
+}
+
+# _signal NAME…: signals _groups. A group gets a signal at once, so none of its members can fork past it.
+# What we may not signal is signalled as its owner, through sudo. Only the script's own user gets the password.
+# sudo itself runs as root but exits with its command, so root is not asked just to send it a TERM.
+# No `--`: BusyBox refuses it after -s, dash after -0; this form is the one that all take.
+_signal() {
+  _order="for _text in $*; do kill -\$_text $_groups; done" _owners=''
+  for _member in $_members; do
+    kill -0 "${_member%.*}" && continue
+    _read_name
+    for _text in "$_user" $([ "$1$_name" = TERMsudo ] || stat -c %U "/proc/${_member%.*}"); do
+      case "$_owners " in *" $_text "*) ;; *) _owners="$_owners $_text" ;; esac
+    done
+  done
+  eval "$_order"
+  for _owner in $_owners; do
+    (
+      [ "$_owner" = "$_user" ] || _pw='' _user=$_owner
+      _as_user "$_order"
+    )
+  done
+}
+
+# _settle SECONDS [SIGNAL]: waits until no member is left, and fails if one is by then. New groups get SIGNAL.
+_settle() {
+  _read_clock
+  _utmost=$((_now + $1 * 100)) _tries=$(($1 * 10)) _signalled=''
+  while [ "$_members" != ' ' ]; do
+    [ "$_now" -le "$_utmost" ] && [ $((_tries -= 1)) -ge 0 ] || return 1
+    [ ! "${2-}" ] || [ "$_groups" = "$_signalled" ] || _signal "$2"
+    _signalled=$_groups
+    _nap 0.1
+    _find_members
+    _read_clock
+  done
+}
+
+# _finish FILE SECONDS: becomes the killer of the script with the claim FILE: sends TERM, and KILL after SECONDS.
+# Returns if it is too early to tell. Otherwise exits with 3, or with 0 if the script had ended by itself.
+_finish() {
+  _load "$1" || return
+  trap '' HUP INT TERM PIPE
+  LC_ALL=C
+  _read_boot
+  _stat self
+  _spared=$_session
+  # The wrapper writes the status and then looks for killers, so at least one of the two sees the other.
+  true >"$_key.k$_pid.$_start"
+  set -- "$1" "$2" $_identity
+  _user=${6#-} _members='' _sessions='' _groups=''
+  # What a finished script has left running is a daemon.
+  [ ! "$_status" ] && [ "$5" = "$_boot" ] || exit 0
+  if ! _is_running "$3" "$4"; then
+    # A wrapper is about to write the status, or hidepid hides a sudo that has yet to start the script.
+    _is_alive "${7%.*}" "${7#*.}" && return
+    exit 0
+  fi
+  # With leader and wrapper gone, a session of that number may be a stranger's: then only the tag counts.
+  if _is_alive "$3" "$4" || _is_alive "${7%.*}" "${7#*.}"; then _sessions=" s$3 " _groups=-$3; fi
+  _on_exit _kill_groups
+  _find_members
+  _load "$1"
+  if [ "$_status" ]; then
+    trap - EXIT
+    exit 0
+  fi
+  # A stopped process acts on TERM only once it continues.
+  _signal TERM CONT
+  _settle "$2" || _settle 5 KILL
+  _note_survivors "$1" "${10-}"
+  # Without a status by now, the wrapper is dead or waits for a leader that has survived. It is replaced.
+  _load "$1"
+  if [ "$_inside" ] && [ ! "$_status" ] && [ "$1" = "$_key.c" ]; then
+    ! _is_alive "${7%.*}" "${7#*.}" || kill -KILL "$_pid"
+    _owns=1 _claimed=1 _unmeasured=1 _exit=- _timed_out=0 _cancelled=0 _output_mark=''
+    [ ! -e "$_key.to" ] || _timed_out=1
+    _end a 2>&8
+  fi
+  exit
+} 8>&2 2>/dev/null
+
+# The killer's EXIT trap. It also runs when a failed fork makes dash exit, as under a fork bomb.
+_kill_groups() {
+  kill -KILL $_groups 2>/dev/null
+  exit 3
+}
+
+# _note_survivors FILE FIFOS: sets _inside to the survivors and notes them. Besides the members, these are
+# processes that can't be proven to be descendants, and so were not signalled: those in the leader's session,
+# and those that still write to the script's FIFOs.
+_note_survivors() {
+  _find_session
+  _inside=$_inside${_members% }
+  for _member in $_table; do
+    _text=/proc/${_member%.*}/fd
+    [ "$_text/1" -ef "$2.o" ] || [ "$_text/2" -ef "$2.e" ] || continue
+    case $_member in *.*) _inside="$_inside $_member" ;; esac
+  done
+  for _member in $_inside; do
+    _read_name
+    true >"$1+$_name+$_member"
+    true >"left.$_boot"
+  done
+}
+
+# _has_living PREFIX FILE…: one of the files is named PREFIX PID.START after a living process; _file is that one.
+_has_living() {
+  _prefix=$1
+  shift
+  for _file; do
+    # shellcheck disable=SC2295
+    _member=${_file##$_prefix}
+    _is_alive "${_member%.*}" "${_member#*.}" && return
+  done
+  return 1
+}
+
+# A killer is at work on a script of _key.
+_is_being_ended() { [ -e "$_key.x" ] || [ -e "$_key.to" ] && _has_living '*.k' "$_key".k*; }
+
+# A survivor of one of the run's actions is still running.
+_has_survivor() { [ -e "left.$_boot" ] && _has_living '*+' ./*.c+*; }
+
+# Sets _named to `+NAME+PID.START ` for each of the first ten survivors of _key.
+_name_survivors() {
+  _named=''
+  [ -e "left.$_boot" ] || return 0
+  set --
+  for _file in "$_key".*+*; do
+    [ -e "$_file" ] && [ $# -lt 10 ] && set -- "$@" "+${_file#*+}" && _named="$* "
+  done
 }
 
 # ---- Records ------------------------------------------------------------------------------------
@@ -487,7 +648,8 @@ _end() {
   else
     _record="$1 ${2:-0} - 0 0 0 0 0 ${3-}"
   fi
-  printf '\n%s E %s %s\n' "$_nonce" "$_key" "$_record" >&2 2>/dev/null
+  _name_survivors
+  printf '\n%s E %s %s\n' "$_nonce" "$_key" "$_named$_record" >&2 2>/dev/null
   return 1
 }
 
@@ -506,7 +668,7 @@ _fail() {
 }
 
 # _limit MILLISECONDS FILE MARK: starts a background timer, its pid in _timer. On expiry it creates the file
-# MARK and kills the process group named in the claim FILE.
+# MARK and ends the script with the claim FILE.
 # The TERM trap is unset around the fork: a new child briefly keeps our handler and would swallow a TERM.
 _limit() {
   _timer=''
@@ -528,7 +690,7 @@ _limit() {
     trap : TERM
     true 2>/dev/null >"$3"
     _tries=30
-    until _finish "$2" 10 || [ "$_tries" = 0 ]; do
+    until _finish "$2" 10; [ "$_tries" = 0 ]; do
       _nap 1
       _tries=$((_tries - 1))
     done
@@ -538,15 +700,16 @@ _limit() {
   trap : TERM
 }
 
-# Stops the timer. If it had already expired, waits for it to finish and succeeds.
+# Stops the timer, and waits for any killer: up to two minutes for a cancel. Succeeds if the timer ended the script.
 _unlimit() {
-  [ "$_timer" ] || return 1
-  kill "$_timer" 2>/dev/null
-  while :; do
+  _timer_code=0 _tries=1200
+  [ ! "$_timer" ] || kill "$_timer" 2>/dev/null
+  while [ "$_timer" ]; do
     wait "$_timer"
     _timer_code=$?
     [ "$_timer_code" -gt 128 ] && kill -s 0 "$_timer" 2>/dev/null || break
   done
+  while _is_being_ended && [ $((_tries -= 1)) -gt 0 ]; do _nap 0.1; done
   [ "$_timer_code" = 3 ]
 }
 
@@ -586,9 +749,10 @@ _launch() {
 # The prologue runs in the new session's process and writes the claim just before it becomes the script. The
 # claim holds pid, start time, boot id, user, the wrapper's pid and start time, and the streams. KEY.b is
 # evidence of the claim in case that is lost (a home on a file server).
+# The tag is set again behind sudo, where PAM may have reset the limits. dash calls that limit -w, the others -x.
 # Exit statuses: 95 the start directory is gone; 96 no such interpreter; 97 already claimed; 98 no space to
 # write the claim; 99 the claim can't be created.
-_PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _ask=${9-} _start=
+_PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _ask=${9-} _start= _tag=
 [ "$_user" ] || exec 2>&9 9>&-
 if [ "$_cd" ] && [ ! -x "$_cd/." ]; then
   echo "the directory of the runbook is gone: $_cd" >&2
@@ -602,6 +766,9 @@ fi
 if IFS= read -r _start 2>/dev/null <"/proc/$$/stat"; then
   set -- ${_start#*")"}
   _start=${20}
+  _tag=$((_start * 4194304 + $$))
+  _tag="{ ulimit -S -x $_tag || ulimit -S -w $_tag || :; } 2>/dev/null;"
+  eval "$_tag"
 else
   set -- $(ps -o lstart= -p "$$")
   _start=${1-}-${2-}-${3-}-${4-}
@@ -627,7 +794,7 @@ unset OLDPWD _claim _wrapper _boot _start _made _umask _cd
 if [ "$_user" ]; then
   set -- -n
   [ ! "$_ask" ] || { export SUDO_ASKPASS=/bin/cat; set -- -A -k -p "$_ask"; }
-  exec sudo "$@" -H -u "$_user" -- /bin/sh -c "IFS= read -r _l; eval \"\$_l\""
+  exec sudo "$@" -H -u "$_user" -- /bin/sh -c "${_tag}IFS= read -r _l; eval \"\$_l\""
 fi
 set --
 [ ! "$_in" ] || eval "exec $_in \"\$_code\""
@@ -639,6 +806,11 @@ _a() {
   [ ! "$_satisfied" ] || return 0
   if [ -e "$_key.x" ]; then
     _end n 0 'cancelled before it started'
+    return
+  fi
+  if _has_survivor; then
+    _text=${_file#*+}
+    _end n 0 "process $_pid (${_text%+*}) of an earlier attempt is still running;"' end it, then resume'
     return
   fi
   if ! _has "$2"; then
@@ -782,6 +954,8 @@ _q() {
   _since=$_now
   _limit "$3" "$_asked.q" "$_asked.t"
   _run "$_asked.q" "$6" "$_asked"
+  # The status keeps a later cancel away from what this probe has left running.
+  [ ! -s "$_asked.q" ] || printf A 2>/dev/null 1<>"$_asked.q"
   _late=0 _cut=0 _reason=''
   _unlimit && _late=1
   _close_streams
@@ -925,7 +1099,7 @@ _check_liveness() {
     if [ "$3" = "$_boot" ]; then
       [ "$4" = - ] || _user=$4
       [ "$_asks" = 0 ] || [ -r /proc/1/stat ] || _verify_password
-      [ "$_asks" = 0 ] || ! _is_group_alive "$1" "$2" || _group_lives=1
+      [ "$_asks" = 0 ] || ! { _is_running "$1" "$2" || _is_being_ended; } || _group_lives=1
       if _is_alive "${5%.*}" "${5#*.}"; then
         _wrapper_lives=1
         [ "$_status" ] || _unblock "$_key"
@@ -969,7 +1143,12 @@ _l() {
     _record=$_status
   fi
   # The runner outlives the exchange, but is no longer its wrapper.
-  case $_record in E*) _wrapper_lives=0 ;; esac
+  case $_record in
+    E*)
+      _name_survivors
+      _wrapper_lives=0 _record="E $_named${_record#E }"
+      ;;
+  esac
   _measure "$_output_file" "$_error_file" "$_key.l"
   if [ "$_output_size$_error_size" != 00 ]; then
     # Check again: the bytes may be from a probe that has just reused a file which the action left empty.
@@ -1001,12 +1180,14 @@ _c() {
   fi
   _verify_password
   {
+    _key=$1
     true 2>/dev/null >"$1.x"
-    for _file in "$1".p*.q; do _finish "$_file" "$2"; done
-    # Retry, since an action that is about to start has no claim yet. Leave a finished action alone: any
-    # process still in its group is a daemon that it started.
+    for _file in "$1".p*.q; do
+      _load "$_file" && [ ! "$_status" ] && (_finish "$_file" "$2")
+    done
+    # Retry, since an action that is about to start has no claim yet.
     _tries=30
-    until { _load "$1.c" && [ "$_status" ]; } || _finish "$1.c" "$2" || [ "$_tries" = 0 ]; do
+    until _finish "$1.c" "$2"; [ "$_tries" = 0 ]; do
       _load "$1.w"
       case $_status in E*) break ;; esac
       _nap 1
@@ -1041,6 +1222,8 @@ _h() {
 _b() {
   _guard || return 0
   [ ! "${1-}" ] || printf '%s\n' "$1" >"${_dir%/*}/ended"
+  # The notes of survivors must stay, to refuse a rollback beside them.
+  ! _has_survivor || return 0
   # Removing many files outlasts the engine, and a rollback may need the name meanwhile.
   _text=$_dir+$$
   mv -- "$_dir" "$_text" || _text=$_dir

@@ -2,7 +2,8 @@ import Runbook
 
 /// The record that a wrapper writes and announces at the end of an exchange:
 /// `VERDICT INDEX STATUS TIMEDOUT CANCELLED OUTPUT ERROR LOG [REASON…]`. `OUTPUT` may end with `+` (a process
-/// is still writing), `-` (some output is lost) or `!` (the action removed the state directory).
+/// is still writing), `-` (some output is lost) or `!` (the action removed the state directory). A word
+/// `+NAME+PID.START` for each survivor comes before the record.
 struct EndRecord {
   var end: ExchangeEnd
   /// Nil: the wrapper could not fork to measure the files.
@@ -15,7 +16,17 @@ struct EndRecord {
 
   /// Nil if the record is malformed.
   init?(_ text: Substring) {
-    let words = text.split(separator: " ", maxSplits: 8, omittingEmptySubsequences: false)
+    var rest = text
+    var survivors: [String] = []
+    while rest.first == "+" {
+      let word = rest.prefix { $0 != " " }
+      guard survivors.count < ExchangeEnd.mostSurvivors, let survivor = Self.survivor(word) else {
+        return nil
+      }
+      survivors.append(survivor)
+      rest = rest[word.endIndex...].dropFirst()
+    }
+    let words = rest.split(separator: " ", maxSplits: 8, omittingEmptySubsequences: false)
     guard words.count >= 8 else { return nil }
     // A mark after the size says how the output ended; a lone `-` means that the size is unknown.
     let mark = words[5].count > 1 ? words[5].last.flatMap { ExchangeEnd.OutputEnd(mark: $0) } : nil
@@ -48,10 +59,20 @@ struct EndRecord {
       outputSize: output ?? 0, errorSize: error ?? 0, logSize: log ?? 0)
     end.outputEnd = mark ?? .whole
     end.isShuttingDown = ["a", "k"].contains(words[0]) && reason == "shutdown"
+    end.survivors = survivors
   }
 
   var mayHaveOutput: Bool { (outputSize ?? 1) > 0 || (errorSize ?? 1) > 0 }
   var mayHaveLog: Bool { (logSize ?? 1) > 0 }
+
+  /// Turns `+sleep+4711.98765` into `4711 (sleep)`. The name is empty if the host could not read it.
+  private static func survivor(_ word: Substring) -> String? {
+    let parts = word.split(separator: "+", omittingEmptySubsequences: false)
+    guard parts.count == 3, let pid = parts[2].prefix(while: { $0 != "." }).number(in: 1...1 << 31),
+      let name = parts[1].isEmpty ? "unknown" : parts[1].identifier, name.utf8.count <= 64
+    else { return nil }
+    return "\(pid) (\(name))"
+  }
 
   /// Parses a number, or `-` for unknown as `.some(nil)`. Returns nil for anything else.
   private static func unless(_ word: Substring, _ number: (Substring) -> Int?) -> Int?? {

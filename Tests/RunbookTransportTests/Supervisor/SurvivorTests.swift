@@ -1,0 +1,114 @@
+import Foundation
+import RunbookTestSupport
+import Testing
+
+@testable import Runbook
+@testable import RunbookTransport
+
+@Suite("Descendants of other users, and survivors")
+struct SurvivorTests {
+  private static let canIsolate =
+    EndingTests.hasSudo
+    && system("unshare --mount mount -t proc -o hidepid=2 proc /proc 2>/dev/null") == 0
+
+  @Test(.enabled(if: canIsolate), arguments: Flavour.allCases)
+  func whatTheScriptRanThroughSudoIsEndedAsItsOwner(_ flavour: Flavour) async throws {
+    try await Stand.withProcesses(flavour) { stand in
+      let station = try await connect(stand, allowing: "(daemon) NOPASSWD: ALL")
+      let code = "sudo -u daemon sh -c '(timeout 100 sh stay orphan &); setsid sh stay group'; :"
+      station.send("k", [.run(code)])
+      _ = try await stand.pids(["orphan", "group"])
+      station.link.send(.cancel(key: "k", graceSeconds: 5))
+      #expect(try await station.ended("k").end.survivors == [])
+      #expect(stand.living == [])
+    }
+  }
+
+  @Test(.enabled(if: canIsolate), arguments: Flavour.allCases, [0, 2])
+  func anActionAsAnotherUserIsEnded(_ flavour: Flavour, hidepid: Int) async throws {
+    try await Stand.withProcesses(flavour) { stand in
+      let station = try await connect(stand, allowing: "(daemon) NOPASSWD: ALL", hidepid: hidepid)
+      let code = "cd \(stand.home); (setsid sh stay orphan &); timeout 100 sh stay group; :"
+      station.send("k", [.run(code)], user: "daemon")
+      _ = try await stand.pids(["orphan", "group"])
+      station.link.send(.cancel(key: "k", graceSeconds: 5))
+      #expect(try await station.ended("k").end.survivors == [])
+      #expect(stand.living == [])
+    }
+  }
+
+  /// With `exec`, the survivor is the process that the wrapper waits for.
+  @Test(
+    .enabled(if: canIsolate),
+    arguments: zip(Flavour.allCases + Flavour.allCases, ["", "exec", "", "exec", "", "exec"]))
+  func aSurvivorIsNamedAndNoActionStartsBesideIt(_ flavour: Flavour, exec: String) async throws {
+    try await Stand.withProcesses(flavour) { stand in
+      // With these settings sudo becomes the command, and so can't relay a signal to it.
+      let rule = "NOPASSWD: /bin/sh stay root\nDefaults !use_pty,!pam_session,!pam_setcred"
+      let station = try await connect(stand, allowing: rule)
+      station.send("k", [.run("\(exec) sudo /bin/sh stay root; :")])
+      let pid = try await stand.pids(["root"])[0]
+      station.link.send(.cancel(key: "k", graceSeconds: 1))
+      let end = try #require(try await station.look("k") { $0.end != nil }.end)
+      #expect(end.verdict == .actionFailed && end.cancelled)
+      #expect(end.survivors == ["\(pid) (sleep)"])
+      #expect((end.status == nil) == (exec == "exec"))
+
+      station.link.send(.cleanUp(mark: nil))
+      let refused = try await station.exchange("l", [.run("true")]).end
+      let reason =
+        "process \(pid) (sleep) of an earlier attempt is still running; end it, then resume"
+      #expect(refused.verdict == .notStarted(reason))
+      #expect(try await station.exchange("m", [.ask(.check, "true")]).end.verdict == .complete)
+
+      kill(pid, SIGKILL)
+      _ = try await station.look("k") { $0.actionIsAlive == false }
+      #expect(try await station.run("true", key: "n").status == 0)
+    }
+  }
+
+  /// A service that was handed the output looks the same, so it is not signalled.
+  @Test(arguments: Flavour.allCases)
+  func anUntraceableWriterIsNamed(_ flavour: Flavour) async throws {
+    try await Stand.withProcesses(flavour) { stand in
+      let station = try await stand.connect()
+      let code = "(setsid prlimit --locks=unlimited sh stay writer &); sh stay leader"
+      station.send("k", [.run(code, timeout: 2000)])
+      let pid = try await stand.pids(["writer", "leader"])[0]
+      #expect(try await station.ended("k").end.survivors == ["\(pid) (sleep)"])
+      #expect(stand.living == ["writer"])
+    }
+  }
+
+  @Test func survivorsComeBeforeTheRecord() {
+    let record = EndRecord("+sleep+4711.99 ++12.7 a 0 143 1 0 0 0 0 ")
+    #expect(record?.end.survivors == ["4711 (sleep)", "12 (unknown)"])
+    #expect(record?.end.timedOut == true)
+  }
+
+  @Test(arguments: [
+    "+ ", "+sleep ", "+sleep+ ", "+sleep+0.1 ", "+sleep+-5.1 ", "+sleep+99999999999.1 ",
+    "+a+b+1.1 ", "+\u{1B}[2J+5.1 ", "+\(String(repeating: "x", count: 65))+5.1 ",
+    String(repeating: "+sleep+5.1 ", count: 11),
+  ])
+  func malformedSurvivorsAreRejected(_ survivors: String) {
+    #expect(EndRecord((survivors + "a 0 143 1 0 0 0 0 ")[...]) == nil)
+  }
+
+  /// Logs in as `nobody`, whom sudoers allows only this.
+  private func connect(_ stand: Stand, allowing rule: String, hidepid: Int = 0) async throws
+    -> Station
+  {
+    try stand.write("sudoers", "Defaults !syslog\nnobody ALL=\(rule)\n")
+    let login = try stand.script(
+      "login",
+      """
+      chmod 777 "$HOME"
+      exec unshare --mount sh -euc '
+        mount --bind "$HOME/sudoers" /etc/sudoers
+        mount -t proc -o hidepid=\(hidepid) proc /proc
+        exec setpriv --reuid=nobody --regid=nogroup --clear-groups \(stand.flavour.shell) "$@"' sh "$@"
+      """)
+    return try await stand.connect(login: login)
+  }
+}
