@@ -29,20 +29,20 @@ package enum ByteChannelEvent: Sendable {
 
 /// Opens byte channels: the part in which local, libssh2 and OpenSSH transports differ.
 package protocol Dialer: Sendable {
-  /// Starts `command` through the login shell of `host` (nil: this machine) without a terminal.
+  /// Starts `command` through the login shell of `host` without a terminal.
   func dial(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel
   /// Like `dial`, for a channel that will send so much that speed matters more than the time to connect.
   func dialForBulk(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel
   func shutDown() async
 }
 
 extension Dialer {
   package func dialForBulk(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     try await dial(host, command: command, receive: receive)
   }

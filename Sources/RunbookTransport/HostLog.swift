@@ -8,7 +8,9 @@ import Runbook
 struct HostLog: Sendable {
   private let logger: Logger
 
-  init(_ host: Host?) { self.init(place: host?.name ?? "local") }
+  init(_ host: Host) { self.init(place: host.name) }
+
+  init(_ destination: Destination) { self.init(place: destination.host?.name ?? "local") }
 
   init(place: String) { logger = Logger(label: place) }
 

@@ -47,7 +47,7 @@ import Testing
         + #""errorText":{"base64":"/w=="},"truncated":false},"logOffset":7}"#
     ),
     (
-      .stepStarted(Instance("a", batch: [1]), hosts: ["db-1", nil]),
+      .stepStarted(Instance("a", batch: [1]), hosts: ["db-1", .local]),
       #"{"event":"stepStarted","step":{"path":"a","batch":[1]},"hosts":["db-1",null]}"#
     ),
   ])

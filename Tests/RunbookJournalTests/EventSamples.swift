@@ -97,16 +97,16 @@ enum EventSamples {
 
   private static let reasons: [StopReason] = [
     .detached, .inDoubt, .waitingForPerson, .denied, .drifted,
-    .hostUnreachable(["db-1", nil]), .hostUnreachable([]), .stateUnusable("no space left"),
+    .hostUnreachable(["db-1", .local]), .hostUnreachable([]), .stateUnusable("no space left"),
     .superseded, .lockHeld(host: "db-1", holder: "run 7f3c"), .queued, .lacking("a key"),
     .copied(to: "/var/lib/reprise"),
   ]
 
   private static let hosts: [Event] = [
     .hostGreeted(host: "db-1", bootID: "b", directoryID: "d", freeBytes: 1 << 50),
-    .hostGreeted(host: nil, bootID: "", directoryID: "d\\\n\t\r/", freeBytes: 0),
-    .hostLost(host: "db-1", reason: "broken pipe"), .hostLost(host: nil, reason: "😀"),
-    .hostGivenUp(host: "db-1", reason: "no route"), .hostGivenUp(host: nil, reason: ""),
+    .hostGreeted(host: .local, bootID: "", directoryID: "d\\\n\t\r/", freeBytes: 0),
+    .hostLost(host: "db-1", reason: "broken pipe"), .hostLost(host: .local, reason: "😀"),
+    .hostGivenUp(host: "db-1", reason: "no route"), .hostGivenUp(host: .local, reason: ""),
     .hostGivenUp(host: "db-1", reason: "no key", remedy: "name one"),
     .hostGivenUp(host: "db-1", reason: "it lies", cause: .distrusted),
   ]

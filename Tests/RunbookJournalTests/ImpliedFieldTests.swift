@@ -15,15 +15,15 @@ struct ImpliedFieldTests {
     ),
     (
       #"{"event":"hostGivenUp","reason":"its host key is not known: x"}"#,
-      .hostGivenUp(host: nil, reason: "its host key is not known: x", cause: .unknownHostKey)
+      .hostGivenUp(host: .local, reason: "its host key is not known: x", cause: .unknownHostKey)
     ),
     (
       #"{"event":"hostGivenUp","reason":"it has nothing left of this run"}"#,
-      .hostGivenUp(host: nil, reason: "it has nothing left of this run", cause: .stateMissing)
+      .hostGivenUp(host: .local, reason: "it has nothing left of this run", cause: .stateMissing)
     ),
     (
       #"{"event":"hostGivenUp","reason":"reworded","cause":"unknownHostKey"}"#,
-      .hostGivenUp(host: nil, reason: "reworded", cause: .unknownHostKey)
+      .hostGivenUp(host: .local, reason: "reworded", cause: .unknownHostKey)
     ),
   ]
 

@@ -143,7 +143,7 @@ import Testing
   /// Who says no needs a command, too.
   @Test func tellsBothAnswersWhereTheRunWaits() throws {
     var story = try Story(#"step go { confirm "Go on?" }"#)
-    story.tell(.stepStarted(Instance("go"), hosts: [nil]))
+    story.tell(.stepStarted(Instance("go"), hosts: [.local]))
     #expect(
       closing(story).lines(stopped: .waitingForPerson).golden == """
         ? go: Go on?
@@ -156,7 +156,7 @@ import Testing
   /// One answer counts for all hosts.
   @Test func asksOnceForAllHostsOfAStep() throws {
     var story = try Story(#"step go on db { confirm "Go on?" }"#, hosts: hosts)
-    story.tell(.stepStarted(Instance("go"), hosts: hosts))
+    story.tell(.stepStarted(Instance("go"), hosts: hosts.map(Target.host)))
     #expect(
       closing(story).asked.golden == """
         ? go on web-1, web-2 and web-3: Go on?
@@ -288,7 +288,7 @@ import Testing
     for host in ["web-3", "web-1"] {
       story.tell(
         .hostGivenUp(
-          host: host, reason: "root@10.0.0.1 port 22 refused /root/id (ed25519)",
+          host: .host(host), reason: "root@10.0.0.1 port 22 refused /root/id (ed25519)",
           remedy: "add the public key to authorized_keys on 10.0.0.1"))
     }
     #expect(
@@ -349,7 +349,7 @@ import Testing
 
   @Test func tellsWhoIsAskedWhatAndHowToAnswer() throws {
     var story = try Story(#"step go { confirm "Move the data aside?" }"#)
-    story.tell(.stepStarted(Instance("go"), hosts: [nil]))
+    story.tell(.stepStarted(Instance("go"), hosts: [.local]))
     #expect(
       closing(story).asked.golden == """
         ? go: Move the data aside?

@@ -24,7 +24,7 @@ import Testing
       story.start(step, on: story.binding.hosts.map(\.name))
       for host in story.binding.hosts { story.finish(step, on: host.name, after: 200) }
     }
-    story.tell(.stepStarted(Instance("reinstall/approve"), hosts: [nil]))
+    story.tell(.stepStarted(Instance("reinstall/approve"), hosts: [.local]))
     return story
   }
 

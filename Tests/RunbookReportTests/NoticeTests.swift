@@ -42,7 +42,7 @@ import Testing
 
   @Test func askAgainAfterANoUnlessSomebodyCameForSomethingElse() throws {
     var story = try Story(#"step ask { confirm "Go on?" }"#)
-    story.tell(.stepStarted(Instance("ask"), hosts: [nil]))
+    story.tell(.stepStarted(Instance("ask"), hosts: [.local]))
     story.tell(.denied(TaskID("ask"), by: "eve"))
     story.tell(.ownerLeft(.denied))
     story.tell(.ownerTook(epoch: 2, process: 1, operator: "ada"), after: 5000)
@@ -62,7 +62,7 @@ import Testing
     for (count, names) in [(2, "h1 h2"), (500, "h1 h2 h3 … (500)")] {
       var story = try Story(
         #"step ask { confirm "Patch $db?" }"#, hosts: (1...count).map { "h\($0)" })
-      story.tell(.stepStarted(Instance("ask"), hosts: [nil]))
+      story.tell(.stepStarted(Instance("ask"), hosts: [.local]))
       #expect(notices(story).last?.text == "test · run 7f3c · ❓ Patch \(names)?")
     }
   }

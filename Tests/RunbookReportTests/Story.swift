@@ -47,8 +47,9 @@ struct Story {
   }
 
   mutating func start(_ step: StepPath, on hosts: [String?]) {
-    tell(.stepStarted(Instance(step), hosts: hosts))
-    for host in hosts { attempt(TaskID(step, host: host)) }
+    let targets = hosts.map { $0.map(Target.host) ?? .local }
+    tell(.stepStarted(Instance(step), hosts: targets))
+    for target in targets { attempt(TaskID(step, on: target)) }
   }
 
   mutating func attempt(_ id: TaskID, _ purpose: Attempt.Purpose = .forward) {
@@ -72,7 +73,7 @@ struct Story {
   mutating func finish(
     _ step: StepPath, on host: String?, _ outcome: TaskOutcome = .done, after: Int = 0
   ) {
-    let id = TaskID(step, host: host)
+    let id = TaskID(step, on: host.map(Target.host) ?? .local)
     end(id, .complete, after: after)
     tell(.taskEnded(id, outcome))
   }

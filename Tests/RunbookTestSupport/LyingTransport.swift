@@ -17,9 +17,9 @@ package struct LyingTransport: Transport {
   }
 
   package func connect(
-    to host: Host?, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
+    to host: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
-    guard host?.name == liar else {
+    guard host.host?.name == liar else {
       return try await fleet.connect(to: host, handshake: handshake, receive: receive)
     }
     let lie = lie
@@ -28,7 +28,7 @@ package struct LyingTransport: Transport {
     }
   }
 
-  package func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
+  package func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
     try await fleet.bring(uploadData, to: host)
   }
 

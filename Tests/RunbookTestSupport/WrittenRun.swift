@@ -30,7 +30,7 @@ package final class WrittenRun {
       [
         .runStarted(description),
         .ownerTook(epoch: 1, process: Int(getpid()), operator: "test"),
-        .stepStarted(Instance(Self.step), hosts: hosts),
+        .stepStarted(Instance(Self.step), hosts: hosts.map(Target.host)),
       ]
         + hosts.map {
           .attemptStarted(

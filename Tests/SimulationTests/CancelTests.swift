@@ -96,8 +96,8 @@ struct CancelTests {
     let id = TaskID("one")
     for event in [
       Event.runStarted(description), .ownerTook(epoch: 1, process: 1, operator: "test"),
-      .hostGreeted(host: nil, bootID: "b", directoryID: "d", freeBytes: 1 << 30),
-      .stepStarted(Instance("one"), hosts: [nil]),
+      .hostGreeted(host: .local, bootID: "b", directoryID: "d", freeBytes: 1 << 30),
+      .stepStarted(Instance("one"), hosts: [.local]),
       .attemptStarted(id, Attempt(key: "1.1", number: 1, purpose: .forward)),
       .cancelRequested(by: "eve"),
       .exchangeEnded(
@@ -114,7 +114,7 @@ struct CancelTests {
     state.apply(
       Fact(
         time: Timestamp(milliseconds: 3),
-        event: .hostGreeted(host: nil, bootID: "b", directoryID: "d", freeBytes: 1 << 30)))
+        event: .hostGreeted(host: .local, bootID: "b", directoryID: "d", freeBytes: 1 << 30)))
     let decisions = Scheduler.advance(&state, at: Timestamp(milliseconds: 4))
     #expect(decisions.effects == [.poll(id)])
   }

@@ -137,7 +137,7 @@ struct DoubtTests {
       }
     }
     #expect(
-      starts(after: .hostGreeted(host: nil, bootID: "1", directoryID: "1", freeBytes: 1 << 30)))
+      starts(after: .hostGreeted(host: .local, bootID: "1", directoryID: "1", freeBytes: 1 << 30)))
     #expect(starts(after: .doubtRaised(TaskID("long"), doubt)) == (doubt == .wrapperDied))
   }
 
@@ -156,7 +156,7 @@ struct DoubtTests {
       plan: runbook.plan, binding: runbook.binding, by: opener(1)
     ).state
     let id = TaskID("long")
-    var events: [Event] = [.stepStarted(Instance("long"), hosts: [nil])]
+    var events: [Event] = [.stepStarted(Instance("long"), hosts: [.local])]
     if purpose == .rollback { events += [.taskEnded(id, .done), .rollbackStarted(Instance(""))] }
     events += [
       .attemptStarted(id, Attempt(key: "1.1", number: 1, purpose: purpose)),

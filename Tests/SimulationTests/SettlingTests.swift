@@ -90,7 +90,7 @@ struct SettlingTests {
       id: "sim", runbook: "test", title: nil, operator: "test", machine: "here")
     for event in [
       Event.runStarted(description), .ownerTook(epoch: 1, process: 1, operator: "test"),
-      .stepStarted(Instance("long"), hosts: [nil]),
+      .stepStarted(Instance("long"), hosts: [.local]),
       .taskEnded(TaskID("long"), .accepted(by: "test")),
     ] { state.apply(Fact(time: Timestamp(milliseconds: 1), event: event)) }
     _ = Scheduler.advance(&state, at: Timestamp(milliseconds: 2))
@@ -116,8 +116,8 @@ struct SettlingTests {
     let id = TaskID("long")
     var events: [Event] = [
       .runStarted(description), .ownerTook(epoch: 1, process: 1, operator: "test"),
-      .hostGreeted(host: nil, bootID: "b", directoryID: "d", freeBytes: 1 << 30),
-      .stepStarted(Instance("long"), hosts: [nil]),
+      .hostGreeted(host: .local, bootID: "b", directoryID: "d", freeBytes: 1 << 30),
+      .stepStarted(Instance("long"), hosts: [.local]),
       .attemptStarted(id, Attempt(key: "1.1", number: 1, purpose: .forward)),
       .doubtRaised(id, .wrapperDied),
     ]

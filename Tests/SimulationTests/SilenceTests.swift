@@ -17,11 +17,11 @@ private struct WatchedTransport: Transport {
     func close() async { await link.close() }
   }
   let fleet = SimulatedFleet()
-  var meets: @Sendable (Host?) async -> Void = { _ in }
+  var meets: @Sendable (Destination) async -> Void = { _ in }
   var sees: @Sendable (HostFrame) -> Void = { _ in }
 
   func connect(
-    to host: Host?, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
+    to host: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
     await meets(host)
     let made = try await fleet.connect(to: host, handshake: handshake, receive: receive)
@@ -29,7 +29,7 @@ private struct WatchedTransport: Transport {
   }
 
   /// The bytes leave this machine and never arrive.
-  func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
+  func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
     uploadData.begins(0)
     _ = uploadData.progress(uploadData.size)
     throw .interrupted("the host stopped accepting data")
@@ -88,7 +88,7 @@ struct SilenceTests {
     let together = Atomic(0)
     var transport = WatchedTransport()
     transport.meets = { host in
-      guard host != nil else { return }
+      guard host != .local else { return }
       begun.add(1, ordering: .relaxed)
       if await waitUntil(.seconds(5), { begun.load(ordering: .relaxed) == 3 }) {
         together.add(1, ordering: .relaxed)

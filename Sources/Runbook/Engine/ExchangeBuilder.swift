@@ -166,7 +166,7 @@ package struct ExchangeBuilder {
     environment.merge(applyValues(id, step)) { $1 }
     var exchange = Exchange(
       key: key, items: items, environment: environment, user: state.user(of: id),
-      directory: id.host == nil ? state.description?.localDirectory : nil)
+      directory: id.target == .local ? state.description?.localDirectory : nil)
     exchange.dropUnreadValues()
     return exchange
   }

@@ -17,16 +17,16 @@ package struct HostInquiry: Sendable {
 
   /// Connects to a host. The supervisor gets a temporary state directory, which `close` removes.
   ///
-  /// - Parameters:
-  ///   - host: nil is this machine.
-  ///   - name: for the state directory; must not be a run's id.
+  /// - Parameter name: for the state directory; must not be a run's id.
   package static func open(
-    _ transport: any Transport, to host: Host?, name: String, clock: any RunClock
+    _ transport: any Transport, to destination: Destination, name: String, clock: any RunClock
   ) async throws(TransportError) -> HostInquiry {
     let mailbox = Mailbox<HostReport?>()
     let handshake = Handshake(
-      run: name, hostName: Handshake.directory(of: host?.name), epoch: 1)
-    let made = try await transport.connect(to: host, handshake: handshake) { mailbox.put($0) }
+      run: name, hostName: Handshake.directory(of: destination.target), epoch: 1)
+    let made = try await transport.connect(to: destination, handshake: handshake) {
+      mailbox.put($0)
+    }
     return HostInquiry(
       link: made.link, clock: clock, reports: { await mailbox.takeAll().compactMap(\.self) },
       wake: { mailbox.put(nil) }, facts: made.facts)

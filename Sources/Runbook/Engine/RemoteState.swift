@@ -141,10 +141,10 @@ extension RunState {
 
   /// Every user who may hold backups of the run, on any host.
   package var keepingUsers: Set<String?> {
-    let hosts: [String?] = [nil] + binding.hosts.map(\.name)
+    let hosts: [Target] = [.local] + binding.hosts.map { .host($0.name) }
     return Set(
       index.steps.filter { $0.action?.rollback != nil }
-        .flatMap { step in hosts.map { user(of: TaskID(step.path, host: $0)) } })
+        .flatMap { step in hosts.map { user(of: TaskID(step.path, on: $0)) } })
   }
 
   /// The name of the task's backup on its host.

@@ -4,14 +4,14 @@ package enum RunUpdate: Sendable {
   case facts([Fact])
   /// The state after all facts so far. A view that takes it in place of its own shares the driver's memory.
   case state(RunState)
-  case connecting(host: String?)
+  case connecting(host: Target)
   /// A connection failed or was lost. The next try comes in `after` milliseconds; the host is
   /// given up at `until`.
-  case reconnecting(host: String?, reason: String, after: Int, until: Timestamp)
+  case reconnecting(host: Target, reason: String, after: Int, until: Timestamp)
   /// A host that an earlier owner reached does not answer. It is tried again if a task needs it.
-  case notMet(host: String?, reason: String)
+  case notMet(host: Target, reason: String)
   /// The host was given up; the error carries the remedy.
-  case unreachable(host: String?, TransportError)
+  case unreachable(host: Target, TransportError)
   /// A check is being asked (again), for progress.
   case asking(TaskID)
   /// Bytes of an action's output, already committed.

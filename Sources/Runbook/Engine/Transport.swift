@@ -4,12 +4,12 @@
 /// frames one way and reports the other. `LocalTransport` and the SSH transports differ only in
 /// how they get a byte stream to a `/bin/sh`; tests put a simulated fleet here.
 package protocol Transport: Sendable {
-  /// Opens a link to `host`; nil is the machine that runs the engine.
+  /// Opens a link.
   ///
   /// Returns once the supervisor has answered the handshake; `facts` is that answer. Every later report goes
   /// to `receive`, in order, from any thread. When the link is lost, `receive` gets one last `.lost`.
   func connect(
-    to host: Host?, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
+    to destination: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts)
 
   /// Transfers the file of an `upload` on a separate channel, continuing where an earlier call stopped.
@@ -17,7 +17,7 @@ package protocol Transport: Sendable {
   ///
   /// Two calls for one attempt are harmless, even if an earlier engine's bytes arrive late: every byte is
   /// written at its own offset, and the action verifies the checksum.
-  func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem)
+  func bring(_ uploadData: UploadData, to destination: Destination) async throws(UploadProblem)
 
   /// Closes the resources that links share (threads, sockets). Close the links first.
   func shutDown() async
@@ -74,10 +74,10 @@ package struct Handshake: Hashable, Sendable {
   /// Empty if the journal knows of that outcome and the run is now being rolled back.
   package var endMark = ""
 
-  /// The name of a host's directory; nil is the engine's machine and gets `local`. A host that is itself
+  /// The name of a host's directory; the engine's machine gets `local`. A host that is itself
   /// named `local` gets a leading space, which no host name can contain.
-  package static func directory(of host: String?) -> String {
-    host == "local" ? " local" : host ?? "local"
+  package static func directory(of host: Target) -> String {
+    host == "local" ? " local" : host.name ?? "local"
   }
 
   /// The epoch of an owner's link: higher than that of any link of an earlier owner, however

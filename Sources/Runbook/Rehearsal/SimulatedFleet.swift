@@ -194,9 +194,9 @@ package final class SimulatedFleet: Transport {
   package func loseDirectory(of host: String) { state.withLock { $0.loseDirectory(of: host) } }
 
   package func connect(
-    to host: Host?, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
+    to destination: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
-    let name = host?.name ?? "local"
+    let name = destination.host?.name ?? "local"
     var failure: TransportError?
     let facts = state.withLock { state -> HostFacts? in
       if state.unreachable.contains(name) {
@@ -228,14 +228,16 @@ package final class SimulatedFleet: Transport {
   }
 
   /// The host has all of the bytes, or none where the connection breaks.
-  package func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
+  package func bring(_ uploadData: UploadData, to destination: Destination)
+    async throws(UploadProblem)
+  {
     let isCut = state.withLock { state in
       state.engineIsDead || state.choices.chance(state.accidents.dropsInHundred, in: 100)
     }
     if isCut { throw .interrupted("the connection broke") }
     do throws(LocalFileProblem) {
       let bytes = try await uploadData.read(0, uploadData.size)
-      state.withLock { $0.hosts[host?.name ?? "local"]?.brought[uploadData.key] = bytes }
+      state.withLock { $0.hosts[destination.host?.name ?? "local"]?.brought[uploadData.key] = bytes }
     } catch {
       throw .local(error)
     }

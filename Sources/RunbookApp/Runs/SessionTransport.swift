@@ -40,23 +40,23 @@ package struct SessionTransport: Transport {
   }
 
   package func connect(
-    to host: Runbook.Host?, handshake: Handshake,
+    to host: Destination, handshake: Handshake,
     receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
-    let made = try await (host == nil ? local : remote)
+    let made = try await (host == .local ? local : remote)
       .connect(to: host, handshake: handshake, receive: receive)
     // Only runs have an owner. The state of other commands is temporary anyway.
     if let fallback = made.facts.fallback, !handshake.owner.isEmpty {
       notice(
-        "\(Words.host(host?.name)): the home directory was full or not writable, so this run's "
+        "\(Words.host(host.target)): the home directory was full or not writable, so this run's "
           + "state is in \(fallback.path)"
           + (fallback.isVolatile ? ", where it will not survive a reboot" : ""))
     }
     return made
   }
 
-  package func bring(_ uploadData: UploadData, to host: Runbook.Host?) async throws(UploadProblem) {
-    try await (host == nil ? local : remote).bring(uploadData, to: host)
+  package func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
+    try await (host == .local ? local : remote).bring(uploadData, to: host)
   }
 
   package func shutDown() async {

@@ -24,7 +24,7 @@ package enum SudoLogin {
   @MainActor package static func prepare(
     _ state: RunState, directory: String? = nil, asks: Bool, known: SecretVault? = nil
   ) async throws(SecretProblem) {
-    let hosts: [Runbook.Host?] = [nil] + state.binding.hosts
+    let hosts: [Destination] = [.local] + state.binding.hosts.map(Destination.remote)
     guard state.index.steps.contains(where: { $0.user != nil }),
       !hosts.allSatisfy(passwords.hasPassword)
     else { return }
@@ -46,7 +46,7 @@ package enum SudoLogin {
       throw problem("it must be one line of 1 to \(longest) bytes", "supply only the password")
     }
     let busy = hostsRunningSudo(state)
-    for host in hosts { passwords.set(password, for: host, isInUse: busy.contains(host?.name)) }
+    for host in hosts { passwords.set(password, for: host, isInUse: busy.contains(host.target)) }
   }
 
   /// For commands that visit the files of many runs: a password that can't be read is only a warning.
@@ -63,10 +63,10 @@ package enum SudoLogin {
     }
   }
 
-  static func hostsRunningSudo(_ state: RunState) -> Set<String?> {
+  static func hostsRunningSudo(_ state: RunState) -> Set<Target> {
     Set(
       state.attempts.values.filter { $0.isInFlight && state.user(of: $0.task) != nil }
-        .map(\.task.host))
+        .map(\.task.target))
   }
 
   @MainActor private static func ask() throws(SecretProblem) -> [UInt8] {

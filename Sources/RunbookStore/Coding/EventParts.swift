@@ -16,7 +16,7 @@ extension Instance: JSONPart {
 extension TaskID: JSONPart {
   init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
-    self = try TaskID(json("step"), host: json("host"), batch: json("batch") ?? [])
+    self = try TaskID(json("step"), on: json("host"), batch: json("batch") ?? [])
   }
   package func write(to json: inout JSONWriter) {
     json.object { $0.fields(("step", step), ("host", host), ("batch", batch.unlessEmpty)) }

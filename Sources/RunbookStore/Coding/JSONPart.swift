@@ -55,6 +55,14 @@ extension String: JSONPart {
   }
 }
 
+extension Target: JSONPart {
+  init?(_ json: JSONView, of key: StaticString) {
+    guard let target = json.isNull ? .local : json.string.map(Target.host) else { return nil }
+    self = target
+  }
+  static var missing: Self? { .local }
+}
+
 extension Int: JSONPart {
   init?(_ json: JSONView, of key: StaticString) {
     guard let number = json.int else { return nil }

@@ -30,7 +30,7 @@ package final class LocalDialer: Dialer {
   }
 
   package func dial(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     try await connectors.run(
       cancelled: TransportError.unreachable("starting a shell was cancelled"),

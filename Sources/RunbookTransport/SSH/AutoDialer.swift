@@ -43,9 +43,9 @@ package final class AutoDialer: Dialer {
   }
 
   package func dial(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
-    let place = host.map(Place.init)
+    let place = host.host.map(Place.init)
     if let place, memory.withLock({ $0.servedByOpenSSH.contains(place) }) {
       return try await openSSH.dial(host, command: command, receive: receive)
     }
@@ -55,18 +55,18 @@ package final class AutoDialer: Dialer {
     } catch {
       failure = error
     }
-    guard let reason = failure.beyondLibSSH2, let host, let place else { throw failure.error }
+    guard let reason = failure.beyondLibSSH2, let row = host.host, let place else { throw failure.error }
     let channel = try await openSSH.dial(host, command: command, receive: receive)
-    remember(place, host, reason)
+    remember(place, row, reason)
     return channel
   }
 
   /// Prefers `ssh`, because libssh2 1.10 has no AES-GCM and encrypts 16 bytes at a time. That must cost
   /// neither a prompt nor a failed login, so it is only for operators whose keys have been enough so far.
   package func dialForBulk(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
-    guard let place = host.map(Place.init) else {
+    guard let place = host.host.map(Place.init) else {
       return try await dial(host, command: command, receive: receive)
     }
     if memory.withLock({ $0.servedByOpenSSH.contains(place) }) {

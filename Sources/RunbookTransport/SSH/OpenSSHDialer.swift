@@ -32,22 +32,22 @@ package final class OpenSSHDialer: Dialer {
   }
 
   package func dial(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     try await open(host, command: command, manner: Manner(), receive: receive)
   }
 
   package func dialForBulk(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     try await open(host, command: command, manner: Manner(isBulk: true), receive: receive)
   }
 
   func open(
-    _ host: Host?, command: String, manner: Manner,
+    _ host: Destination, command: String, manner: Manner,
     receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
-    guard let host else { preconditionFailure("ssh: asked to dial the local machine") }
+    guard case .remote(let host) = host else { preconditionFailure("ssh: asked to dial the local machine") }
     return try await connectors.run(
       cancelled: TransportError.unreachable("connecting to \(host.address) was cancelled"),
       discard: { (channel: IOChannel) in channel.close() },

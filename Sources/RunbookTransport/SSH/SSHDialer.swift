@@ -32,7 +32,7 @@ package final class SSHDialer: Dialer {
   }
 
   package func dial(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     do {
       return try await open(host, command: command, receive: receive)
@@ -43,9 +43,9 @@ package final class SSHDialer: Dialer {
 
   /// Like `dial`, but the error tells `AutoDialer` whether to fall back to `ssh`.
   func open(
-    _ host: Host?, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(SSHFailure) -> any ByteChannel {
-    guard let host else { preconditionFailure("SSH: asked to dial the local machine") }
+    guard case .remote(let host) = host else { preconditionFailure("SSH: asked to dial the local machine") }
     return try await connectors.run(
       cancelled: SSHFailure(.unreachable("connecting to \(host.address) was cancelled")),
       discard: { (channel: IOChannel) in channel.close() },

@@ -10,9 +10,8 @@ package final class SudoPasswords: Sendable {
   /// Does nothing if the login already has a password.
   ///
   /// - Parameters:
-  ///   - host: nil is this machine.
   ///   - isInUse: an action of an earlier engine may still be running there under sudo.
-  package func set(_ password: [UInt8], for host: Host?, isInUse: Bool = false) {
+  package func set(_ password: [UInt8], for host: Destination, isInUse: Bool = false) {
     credentials.withLock { credentials in
       let credential = credentials[Self.login(host)] ?? SudoCredential(password)
       if isInUse { credential.markInUse() }
@@ -20,14 +19,14 @@ package final class SudoPasswords: Sendable {
     }
   }
 
-  package func hasPassword(for host: Host?) -> Bool { credential(for: host) != nil }
+  package func hasPassword(for host: Destination) -> Bool { credential(for: host) != nil }
 
-  func credential(for host: Host?) -> SudoCredential? {
+  func credential(for host: Destination) -> SudoCredential? {
     credentials.withLock { $0[Self.login(host)] }
   }
 
-  private static func login(_ host: Host?) -> String {
-    host?.account ?? ""
+  private static func login(_ host: Destination) -> String {
+    host.host?.account ?? ""
   }
 }
 

@@ -27,7 +27,7 @@ package final class SupervisedTransport: Transport {
   }
 
   package func connect(
-    to host: Host?, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
+    to host: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
     guard let run = StateName.encode(handshake.run),
       let hostName = StateName.encode(handshake.hostName)
@@ -62,7 +62,7 @@ package final class SupervisedTransport: Transport {
     return (link, facts)
   }
 
-  package func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
+  package func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
     try await UploadChannel(dialer: dialer, shell: shell, nonce: Self.random(), timing: timing)
       .bring(uploadData, to: host)
   }

@@ -16,7 +16,7 @@ struct UploadChannel: Sendable {
   /// From this size on, a faster cipher repays a slower login.
   private static let bulk: Int = 64 << 20
 
-  func bring(_ uploadData: UploadData, to host: Host?) async throws(UploadProblem) {
+  func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
     guard let run = StateName.encode(uploadData.run),
       let name = StateName.encode(uploadData.hostName),
       let key = StateName.encode(uploadData.key)

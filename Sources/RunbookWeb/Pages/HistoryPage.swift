@@ -41,7 +41,7 @@ enum HistoryPage {
 
   private static func step(of row: HistoryRow, _ state: RunState) -> Markup {
     guard let path = row.step else { return "" }
-    let id = TaskID(path, host: row.host, batch: row.batch)
+    let id = TaskID(path, on: row.host.map(Target.host) ?? .local, batch: row.batch)
     let name = path + state.itemSuffix([id])
     guard state.index.step(path) != nil, state.tasks[id]?.attempts.isEmpty == false else {
       return "\(name)"

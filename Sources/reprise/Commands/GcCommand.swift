@@ -66,9 +66,9 @@ struct GcCommand: Command {
       let kept = found.filter { entry in !ended.contains(entry) && known[entry.path] != nil }
       let foreign = found.filter { known[$0.path] == nil && !$0.path.hasPrefix("gc-") }
       if !dryRun, !ended.isEmpty { try await RemoteState.remove(ended.map(\.path), host) }
-      write(place?.name, ended, dryRun ? "would remove" : "removed", .done)
-      write(place?.name, kept, "kept, can be resumed:", .toCome)
-      write(place?.name, foreign, "kept, belongs to another state:", .toCome)
+      write(place.host?.name, ended, dryRun ? "would remove" : "removed", .done)
+      write(place.host?.name, kept, "kept, can be resumed:", .toCome)
+      write(place.host?.name, foreign, "kept, belongs to another state:", .toCome)
       if !(ended + kept + foreign).isEmpty { isTold = true }
       for user in users.sorted(by: { ($0 ?? "") < ($1 ?? "") })
       where try await tidyFiles(of: user, place, host, known, store) { isTold = true }
@@ -90,7 +90,7 @@ struct GcCommand: Command {
 
   /// Lists a user's old file versions on a host and removes the expired ones. Returns whether there were any.
   @MainActor private func tidyFiles(
-    of user: String?, _ place: Runbook.Host?, _ host: HostInquiry, _ known: [String: RunSummary],
+    of user: String?, _ place: Destination, _ host: HostInquiry, _ known: [String: RunSummary],
     _ store: any RunStore
   ) async throws(TransportError) -> Bool {
     var files: [RemoteState.KeptFile]
@@ -112,9 +112,9 @@ struct GcCommand: Command {
     func entries(_ files: [RemoteState.KeptFile]) -> [RemoteState.Entry] {
       files.filter { !$0.path.isEmpty }.map { RemoteState.Entry(path: $0.path, bytes: $0.bytes) }
     }
-    write(place?.name, entries(closed + old), dryRun ? "would remove" : "removed", .done)
+    write(place.host?.name, entries(closed + old), dryRun ? "would remove" : "removed", .done)
     let kept = entries(files.filter { !closed.contains($0) && !old.contains($0) })
-    write(place?.name, kept, "kept, old versions of files:", .toCome)
+    write(place.host?.name, kept, "kept, old versions of files:", .toCome)
     return files.contains { !$0.path.isEmpty }
   }
 

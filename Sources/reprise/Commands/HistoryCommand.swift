@@ -168,7 +168,7 @@ private struct EventFilter {
       return (step.path, nil)
     case .fileFixed(let step, _, _): return (step, nil)
     case .hostGreeted(let host, _, _, _), .hostLost(let host, _), .hostGivenUp(let host, _, _, _):
-      return (nil, host)
+      return (nil, host.name)
     case .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
     case .runStarted, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,

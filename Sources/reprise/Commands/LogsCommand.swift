@@ -34,7 +34,7 @@ struct LogsCommand: Command {
     if let task {
       let name = TaskName(task)
       let names = state.stepNames
-      if name.fitting(names.map { TaskID($0, host: name.host, batch: name.batch ?? []) }).isEmpty {
+      if TaskName(name.step).fitting(names.map { TaskID($0) }).isEmpty {
         throw CommandError.noSuchTask(task, run: summary.id, steps: names)
       }
       let newNames = Dictionary(state.originalNames.map { ($1, $0) }) { $1 }

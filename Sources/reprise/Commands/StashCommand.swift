@@ -53,9 +53,9 @@ struct StashCommand: Command {
       let visits = HostVisits(
         hosts: hosts.completed(by: connection), common: common, purpose: "stash")
       let visited = await visits.forEach(
-        places.values.map(\.place).sorted { ($0?.name ?? "") < ($1?.name ?? "") }
+        places.values.map(\.place).sorted { $0.target < $1.target }
       ) { (place, host) throws(TransportError) in
-        for (id, run, entry) in try await entries(places[Account(place)]?.tasks ?? [], host) {
+        for (id, run, entry) in try await entries(places[Account(place.host)]?.tasks ?? [], host) {
           count += 1
           write(run, id, entry)
         }
@@ -82,7 +82,7 @@ struct StashCommand: Command {
   }
 
   private struct Visit {
-    var place: Host?
+    var place: Destination
     var tasks: [(run: RunState, id: TaskID)] = []
   }
 
@@ -94,9 +94,10 @@ struct StashCommand: Command {
     for summary in chosen {
       let state = try await store.state(of: summary.id)
       for id in state.keeping {
-        let place = id.host.flatMap { state.binding.host($0) }
+        // A host that the run does not know has never been reached, so it keeps nothing.
+        guard let place = try? state.destination(of: id.target) else { continue }
         visits[state.description?.connection ?? [], default: [:]][
-          Account(place), default: Visit(place: place)
+          Account(place.host), default: Visit(place: place)
         ].tasks.append((state, id))
       }
     }

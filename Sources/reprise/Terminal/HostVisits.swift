@@ -11,12 +11,12 @@ import RunbookSystem
   let purpose: String
   var patience = ProgressNotice()
 
-  /// Visits each host; nil is this machine. Unreachable hosts are reported on standard error.
+  /// Visits each host. Unreachable hosts are reported on standard error.
   ///
   /// - Returns: `done`, or `unreachable`.
   func forEach(
-    _ places: [Runbook.Host?],
-    _ body: (Runbook.Host?, HostInquiry) async throws(TransportError) -> Void
+    _ places: [Destination],
+    _ body: (Destination, HostInquiry) async throws(TransportError) -> Void
   ) async -> ExitStatus {
     let transport = SessionTransport(hosts.access)
     let clock = SystemClock()
@@ -24,7 +24,7 @@ import RunbookSystem
     var status = ExitStatus.done
     defer { patience.end() }
     for (index, place) in places.enumerated() {
-      patience.begins("querying \(Words.host(place?.name)), \(index + 1) of \(places.count)")
+      patience.begins("querying \(Words.host(place.target)), \(index + 1) of \(places.count)")
       do throws(TransportError) {
         let host = try await HostInquiry.open(transport, to: place, name: name, clock: clock)
         do throws(TransportError) {
@@ -38,7 +38,7 @@ import RunbookSystem
         status = .unreachable
         var line = Line()
         line.append(ShownState.failed.glyph)
-        line.append(" " + Words.host(place?.name), .strong)
+        line.append(" " + Words.host(place.target), .strong)
         line.append(": " + error.reason)
         let lines = [line] + (error.remedy.map { [Line("    do      " + $0)] } ?? [])
         Output.error.write(lines.rendered(common.errorStyle))
@@ -49,11 +49,11 @@ import RunbookSystem
   }
 
   /// This machine and the hosts of several runs. Each login appears once, with the newest run's details.
-  static func places(of bindings: [Binding]) -> [Runbook.Host?] {
+  static func places(of bindings: [Binding]) -> [Destination] {
     var seen: Set<String> = []
     let all = bindings.flatMap(\.hosts).filter {
       seen.insert($0.account).inserted
     }
-    return [nil] + all
+    return [.local] + all.map(Destination.remote)
   }
 }

@@ -249,8 +249,8 @@ import RunbookSystem
     _ body: (Runbook.Host, FileSurvey) async throws(TransportError) -> Void
   ) async -> Bool {
     let visits = HostVisits(hosts: manner.hosts, common: manner.common, purpose: "test")
-    let status = await visits.forEach(binding.hosts) { (place, inquiry) throws(TransportError) in
-      guard let place else { return }
+    let status = await visits.forEach(binding.hosts.map(Destination.remote)) { (place, inquiry) throws(TransportError) in
+      guard case .remote(let place) = place else { return }
       let name = "\(Path.name(of: state)).\(place.name)"
       try await body(place, FileSurvey(inquiry, name: name, places: manner.places))
     }

@@ -47,3 +47,17 @@ enum Shell {
     return String(decoding: result.output, as: UTF8.self)
   }
 }
+
+extension Dialer {
+  func dial(
+    _ host: Runbook.Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> any ByteChannel {
+    try await dial(.remote(host), command: command, receive: receive)
+  }
+
+  func dialForBulk(
+    _ host: Runbook.Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> any ByteChannel {
+    try await dialForBulk(.remote(host), command: command, receive: receive)
+  }
+}

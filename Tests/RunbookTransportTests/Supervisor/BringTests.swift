@@ -114,7 +114,7 @@ extension Stand {
       environment: ["HOME": home, "XDG_STATE_HOME": home + "/state"])
     let transport = SupervisedTransport(dialer: dialer, shell: flavour.shell)
     do {
-      try await transport.bring(uploadData, to: nil)
+      try await transport.bring(uploadData, to: .local)
       await transport.shutDown()
     } catch {
       await transport.shutDown()

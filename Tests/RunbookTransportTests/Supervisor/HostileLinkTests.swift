@@ -11,7 +11,7 @@ struct HostileLinkTests {
   @Test("a host is no hostile one because the engine slept")
   func missedDeadline() {
     let timing = LinkTiming()
-    let link = SupervisorLink(nonce: "n", timing: timing, log: HostLog(nil)) { _ in }
+    let link = SupervisorLink(nonce: "n", timing: timing, log: HostLog(.local)) { _ in }
     link.state.withLock { state in
       state.phase = .open
       state.expect(.ping(1), timing)
@@ -42,7 +42,7 @@ struct HostileLinkTests {
         dialer: SSHImplementation.auto.dialer(options: server.options) { _ in }, timing: timing)
       let reports = Reports()
       let (link, _) = try await transport.connect(
-        to: server.host("a"),
+        to: .remote(server.host("a")),
         handshake: Handshake(run: "r", hostName: "a", epoch: 1),
         receive: { reports.take($0) })
       link.send(.exchange(Exchange(key: "1.1", items: [.run("true")], environment: [:])))

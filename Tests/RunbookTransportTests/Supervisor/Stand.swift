@@ -62,7 +62,7 @@ final class Stand: Sendable {
     let reports = Reports()
     do {
       let (link, facts) = try await transport.connect(
-        to: nil,
+        to: .local,
         handshake: Handshake(run: "r", hostName: host, epoch: epoch),
         receive: { reports.take($0) })
       let station = Station(link: link, facts: facts, reports: reports)

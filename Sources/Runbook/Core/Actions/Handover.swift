@@ -25,13 +25,13 @@ extension RunState {
   }
 
   /// The limit of the reboot that is in flight on a host, if there is one.
-  func rebootLimit(on host: String?) -> Int? {
-    inFlight.lazy.compactMap { attempts[$0] }.filter { $0.task.host == host }
+  func rebootLimit(on host: Target) -> Int? {
+    inFlight.lazy.compactMap { attempts[$0] }.filter { $0.task.target == host }
       .compactMap(rebootLimit).max()
   }
 
   func hasRebooted(since attempt: AttemptState) -> Bool {
-    hosts[attempt.task.host]?.bootID != attempt.bootID
+    hosts[attempt.task.target]?.bootID != attempt.bootID
   }
 
   /// Whether an earlier attempt got its reboot, and then failed a check or gave up waiting too early.
@@ -39,17 +39,5 @@ extension RunState {
     guard let task = tasks[id] else { return false }
     return task.attempts.dropFirst(task.attemptsBeforeRerun).compactMap { attempts[$0] }
       .contains { ($0.end?.status != nil || $0.wasInDoubt) && hasRebooted(since: $0) }
-  }
-
-  /// The host to connect to. Once a `reconnect` has started there, under any owner, no older login will do.
-  func loginTarget(_ name: String?) -> Host? {
-    var host = name.flatMap { self.host(named: $0) }
-    let steps = Set(index.steps.lazy.filter { $0.action == .reconnect }.map(\.path))
-    if !steps.isEmpty,
-      attempts.values.contains(where: { $0.task.host == name && steps.contains($0.task.step) })
-    {
-      host?.needsOwnLogin = true
-    }
-    return host
   }
 }

@@ -6,7 +6,7 @@ struct StepRenaming {
   func callAsFunction(_ step: StepPath) -> StepPath { names[step] ?? step }
 
   func callAsFunction(_ id: TaskID) -> TaskID {
-    TaskID(self(id.step), host: id.host, batch: id.batch)
+    TaskID(self(id.step), on: id.target, batch: id.batch)
   }
 
   func callAsFunction(_ slot: OutputSlot) -> OutputSlot {

@@ -22,28 +22,28 @@ package enum Event: Codable, Hashable, Sendable {
   case locksTaken([String])
 
   // Hosts.
-  case hostGreeted(host: String?, bootID: String, directoryID: String, freeBytes: Int)
+  case hostGreeted(host: Target, bootID: String, directoryID: String, freeBytes: Int)
   /// The run's locks are held on that host too.
   case hostLocked(host: String)
   /// The run's locks on the host were released or, if `problem` is set, could not be released.
   case hostUnlocked(host: String, problem: String?)
   /// Another run, perhaps from another state file, holds one of this run's locks on the host.
   case hostLockRefused(host: String, holder: String)
-  case hostLost(host: String?, reason: String)
+  case hostLost(host: Target, reason: String)
   /// The owner stopped trying to reach the host: the time limit passed, or retrying is useless.
   ///
   /// - Parameters:
   ///   - remedy: what the operator can do, if the transport knows. Nil in older runs.
   ///   - cause: what `reason` says, for code that has to tell the cases apart.
   case hostGivenUp(
-    host: String?, reason: String, remedy: String? = nil, cause: GiveUpCause = .unreachable)
+    host: Target, reason: String, remedy: String? = nil, cause: GiveUpCause = .unreachable)
 
   // Progress through the plan.
   /// The scope's `when` holds. Not recorded for scopes without a `when`.
   case scopeEntered(Instance)
   case scopeLeftOut(Instance)
   case stepLeftOut(Instance)
-  case stepStarted(Instance, hosts: [String?])
+  case stepStarted(Instance, hosts: [Target])
   case stepFailed(Instance, Failure)
   case groupResolved(GroupID, batch: [Int], members: [String])
   case batchesFixed(Instance, batches: [[String]])
@@ -220,7 +220,7 @@ package enum StopReason: Codable, Hashable, Sendable {
   case waitingForPerson
   case denied
   case drifted
-  case hostUnreachable([String?])
+  case hostUnreachable([Target])
   case stateUnusable(String)
   /// Another run holds a lock on a host. This run has released all its own locks.
   case lockHeld(host: String, holder: String)

@@ -32,15 +32,21 @@ package struct Instance: Codable, Hashable, Sendable {
 /// A step on a host: the unit of checkpointing. Shown as `STEP@HOST#BATCH`.
 package struct TaskID: Codable, Hashable, Sendable, CustomStringConvertible {
   package var step: StepPath
-  /// nil: the machine that runs the engine.
-  package var host: String?
+  package var target: Target
   package var batch: [Int]
 
-  package init(_ step: StepPath, host: String? = nil, batch: [Int] = []) {
+  package init(_ step: StepPath, on target: Target = .local, batch: [Int] = []) {
     self.step = step
-    self.host = host
+    self.target = target
     self.batch = batch
   }
+
+  package init(_ step: StepPath, host: String, batch: [Int] = []) {
+    self.init(step, on: .host(host), batch: batch)
+  }
+
+  /// The host's name; nil for a local task.
+  package var host: String? { target.name }
 
   package var instance: Instance { Instance(step, batch: batch) }
 

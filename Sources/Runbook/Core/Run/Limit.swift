@@ -46,24 +46,24 @@ extension RunState {
   package var deferredHosts: [String] {
     guard let only = owner.only else { return [] }
     let isUndoing = rollbacks.values.contains(.underway)
-    var waiting: Set<String?> = []
-    var begun: [StepPath: Set<String?>] = [:]
+    var waiting: Set<Target> = []
+    var begun: [StepPath: Set<Target>] = [:]
     for task in tasks.values {
-      begun[task.id.step, default: []].insert(task.id.host)
+      begun[task.id.step, default: []].insert(task.id.target)
       var isOver = task.outcome != nil
       if isUndoing {
         isOver = !task.isTouched
         if case .ended = task.undo { isOver = true }
       }
-      if !isOver { waiting.insert(task.id.host) }
+      if !isOver { waiting.insert(task.id.target) }
     }
     // Add steps without tasks so far. A started step outside `rolling` already has a task for each host.
     for step in index.steps where !isUndoing && steps[Instance(step.path)] == nil {
       guard let group = step.group, mustCome(step) else { continue }
-      waiting.formUnion(Set(members(of: group, at: nil)).subtracting(begun[step.path] ?? []))
+      waiting.formUnion(Set(members(of: group, at: nil).map(Target.host)).subtracting(begun[step.path] ?? []))
     }
     let putOff = binding.hosts.map(\.name).filter { !only.contains($0) }
-    let hosts = putOff.filter { waiting.contains($0) }
+    let hosts = putOff.filter { waiting.contains(.host($0)) }
     return hosts.isEmpty ? putOff : hosts
   }
 

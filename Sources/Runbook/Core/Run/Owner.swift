@@ -28,10 +28,10 @@ package struct Owner: Codable, Sendable {
   package private(set) var only: Set<String>?
   /// Why the owner stopped before the end of the run.
   package private(set) var stopReason: StopReason?
-  /// Keyed by host; nil is the engine's machine. Hosts that were not tried yet have no entry.
-  package private(set) var connections: [String?: Connection] = [:]
+  /// Hosts that were not tried yet have no entry.
+  package private(set) var connections: [Target: Connection] = [:]
   /// Why each host was given up.
-  package private(set) var giveUpCauses: [String?: GiveUpCause] = [:]
+  package private(set) var giveUpCauses: [Target: GiveUpCause] = [:]
   /// A `confirm` was denied: nothing starts until another owner asks again.
   package private(set) var denied: Denial?
 
@@ -117,11 +117,11 @@ package struct Owner: Codable, Sendable {
   }
 
   /// What the operator can do about a host that was given up, if known.
-  package func remedy(for host: String?) -> String? {
+  package func remedy(for host: Target) -> String? {
     if case .givenUp(_, let remedy)? = connections[host] { remedy } else { nil }
   }
 
-  package func hasGivenUp(_ host: String?) -> Bool {
+  package func hasGivenUp(_ host: Target) -> Bool {
     if case .givenUp? = connections[host] { true } else { false }
   }
 }

@@ -56,7 +56,7 @@ package struct RunState: Sendable {
       owner.apply(fact)
       hostLedger.greeted(
         host, bootID: bootID, directoryID: directoryID, freeBytes: freeBytes, from: owner.machine)
-      if let host, hostsToLock.contains(host) { lockLedger.willLock(host) }
+      if let host = host.name, hostsToLock.contains(host) { lockLedger.willLock(host) }
     case .locksTaken(let names): lockLedger.took(names)
     case .hostLocked(let host):
       owner.apply(fact)
@@ -81,7 +81,7 @@ package struct RunState: Sendable {
     case .compared(let id, _, let answers):
       taskLedger.update(id) { $0.compared(answers) }
     case .attemptStarted(let id, let attempt):
-      attemptLedger.start(attempt, of: id, on: hostLedger.hosts[id.host], at: time)
+      attemptLedger.start(attempt, of: id, on: hostLedger.hosts[id.target], at: time)
       let condition = index.part(of: id.step) { $0.condition }
       taskLedger.update(id) { $0.start(attempt, where: condition, at: time) }
     case .secretsSealed, .outputReceived, .outputSkipped: attemptLedger.apply(fact)
@@ -168,8 +168,8 @@ package struct RunState: Sendable {
   }
 
   /// Restarts the `for` period of a host's checks: they were not polled while the connection was down.
-  private mutating func breakHolding(on host: String?) {
-    for (id, task) in tasks where id.host == host && !holding(task).isEmpty {
+  private mutating func breakHolding(on host: Target) {
+    for (id, task) in tasks where id.target == host && !holding(task).isEmpty {
       taskLedger.update(id) { $0.lastPoll = nil }
     }
   }
@@ -316,7 +316,7 @@ extension RunState {
   var wasClosed: Bool { lifecycle.wasClosed }
   var isNoReturnOverridden: Bool { lifecycle.isNoReturnOverridden }
 
-  package var hosts: [String?: HostState] { hostLedger.hosts }
+  package var hosts: [Target: HostState] { hostLedger.hosts }
 
   package var lockNames: [String] { lockLedger.names }
   package var unreleasedHosts: Set<String> { lockLedger.unreleasedHosts }

@@ -1,6 +1,6 @@
 /// A step that the run has reached.
 package struct StepState: Codable, Hashable, Sendable {
-  package var hosts: [String?]
+  package var hosts: [Target]
   package var isLeftOut = false
   /// Set where the step failed before it had tasks.
   package var failure: Failure?

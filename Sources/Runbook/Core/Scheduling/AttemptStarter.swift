@@ -7,23 +7,23 @@ enum AttemptStarter {
     if purpose == .forward, let reason = pass.state.departure(of: id) {
       return pass.end(id, .failed(.notStarted(reason)))
     }
-    guard pass.isUp(id.host) else {
+    guard pass.isUp(id.target) else {
       // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
       if purpose == .forward || !pass.state.isUndone(id), let reason = pass.state.toleratedLoss(id)
       {
         let failure =
-          pass.state.isDistrusted(id.host) ? Failure.notStarted(reason) : .unreachable(reason)
+          pass.state.isDistrusted(id.target) ? Failure.notStarted(reason) : .unreachable(reason)
         return purpose == .forward
           ? pass.end(id, .failed(failure)) : pass.endRollback(id, .failed(failure))
       }
-      guard pass.state.owner.hasGivenUp(id.host) else { return .active }
-      if purpose == .rollback { pass.gate.rollbackNeeds(id.host) }
+      guard pass.state.owner.hasGivenUp(id.target) else { return .active }
+      if purpose == .rollback { pass.gate.rollbackNeeds(id.target) }
       return .idle
     }
     if RebootRule.raisesDoubt(id, purpose, &pass) { return .active }
     // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
     // action unless it can write the claim.
-    if purpose == .forward, let reason = pass.state.hosts[id.host]?.lackOfSpace {
+    if purpose == .forward, let reason = pass.state.hosts[id.target]?.lackOfSpace {
       return pass.end(id, .failed(.notStarted(reason)))
     }
     switch pass.reloadSecretOutputs(for: id) {

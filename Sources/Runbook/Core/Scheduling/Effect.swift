@@ -2,7 +2,7 @@
 /// and the driver starts those that are missing.
 package enum Effect: Hashable, Sendable {
   /// A link to a host that a task needs.
-  case connect(String?)
+  case connect(Target)
   /// Take the run's locks on that host.
   case lock(String)
   /// Release the run's locks on that host, before the final event.

@@ -60,9 +60,9 @@ extension RunState {
       let instance = Instance(index[child].name, batch: block.batch)
       switch index[child].kind {
       case .step:
-        let hosts = host.map { [$0] } ?? steps[instance]?.hosts ?? []
+        let hosts = host.map { [Target.host($0)] } ?? steps[instance]?.hosts ?? []
         return hosts.contains { host in
-          tasks[TaskID(instance.path, host: host, batch: instance.batch)].map(isMeant) ?? false
+          tasks[TaskID(instance.path, on: host, batch: instance.batch)].map(isMeant) ?? false
         }
       case .loop:
         return (iterations[instance] ?? []).enumerated().contains { position, iteration in
@@ -128,7 +128,7 @@ extension RunState {
       else { return false }
       return task.id.batch.starts(with: scope.batch) && task.endOrder ?? 0 > end
         && task.outcome?.isGood ?? false
-        && (task.id.host == failed.host || task.id.host == nil || failed.host == nil)
+        && (task.id.target == failed.target || task.id.target == .local || failed.target == .local)
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
@@ -188,10 +188,10 @@ extension RunState {
         let step = Instance(path, batch: scope.batch)
         let hosts = steps[step]?.hosts ?? []
         let isMember =
-          hosts.contains(id.host)
+          hosts.contains(id.target)
           || index.step(path)?.group.map { members(of: $0, at: step).contains { $0 == id.host } }
             ?? false
-        return (isMember ? [id.host] : hosts).map { TaskID(path, host: $0, batch: scope.batch) }
+        return (isMember ? [id.target] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
       }
     }.filter { !isUndone($0) }
   }
@@ -216,7 +216,7 @@ extension RunState {
       }
       let tasksToCome = met.sorted { $0.key.batch.lexicographicallyPrecedes($1.key.batch) }
         .flatMap { instance, known in
-          known.hosts.map { TaskID(step.path, host: $0, batch: instance.batch) }.filter {
+          known.hosts.map { TaskID(step.path, on: $0, batch: instance.batch) }.filter {
             tasks[$0]?.phase == .toCome && state.isExcluded(node, batch: $0.batch, on: $0.host)
           }
         }
@@ -241,7 +241,7 @@ extension RunState {
     switch index[node].kind {
     case .step:
       return steps[instance]?.hosts.contains { host in
-        tasks[TaskID(instance.path, host: host, batch: batch)].map { $0.phase != .toCome } ?? false
+        tasks[TaskID(instance.path, on: host, batch: batch)].map { $0.phase != .toCome } ?? false
       } ?? false
     case .loop: return iterations[instance] != nil
     case .sequence, .parallel, .firstOf:
@@ -283,7 +283,7 @@ extension RunState {
         }
       }
       outage.isWhole = failed.contains { step in
-        steps[step]?.hosts.allSatisfy { $0.map(outage.hosts.contains) ?? true } ?? false
+        steps[step]?.hosts.allSatisfy { $0.name.map(outage.hosts.contains) ?? true } ?? false
       }
       found[scope] = outage
     }

@@ -13,9 +13,9 @@ enum RebootRule {
     guard endedBySignal(attempt), pass.state.cancelledBy == nil else { return false }
     let id = attempt.task
     let isShuttingDown = attempt.end?.isShuttingDown ?? false
-    guard pass.isUp(id.host) else {
+    guard pass.isUp(id.target) else {
       // A slow reboot stops the run like any unreachable host.
-      return !pass.state.owner.hasGivenUp(id.host)
+      return !pass.state.owner.hasGivenUp(id.target)
         || isShuttingDown && !pass.state.goesOn(without: id)
     }
     if raisesDoubt(id, attempt.attempt.purpose, &pass) { return true }
@@ -34,9 +34,9 @@ enum RebootRule {
   {
     guard let key = pass.state.tasks[id]?.attempts.last, let attempt = pass.state.attempts[key],
       attempt.attempt.purpose == purpose, !attempt.wasInDoubt, endedBySignal(attempt),
-      let bootID = attempt.bootID, let host = pass.state.hosts[id.host], host.bootID != bootID,
+      let bootID = attempt.bootID, let host = pass.state.hosts[id.target], host.bootID != bootID,
       // For a local step, another boot id may only mean that the run has moved to another machine.
-      id.host != nil || host.directoryID == attempt.directoryID
+      id.target != .local || host.directoryID == attempt.directoryID
     else { return false }
     pass.record(.doubtRaised(id, .rebooted))
     return true

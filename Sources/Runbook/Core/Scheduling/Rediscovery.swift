@@ -11,7 +11,7 @@ extension RunState {
       $0.outcome == .done && index.step($0.id.step)?.isLastingDiscovery == true && !isUndone($0.id)
     }
     return Set(
-      Dictionary(grouping: done) { TaskID($0.id.step, host: $0.id.host) }.values
+      Dictionary(grouping: done) { TaskID($0.id.step, on: $0.id.target) }.values
         .compactMap { $0.max { $0.endOrder ?? 0 < $1.endOrder ?? 0 }?.id })
   }
 
@@ -58,7 +58,7 @@ extension RunState {
 
   /// Whether a repeated discovery has taken the task's host out of its step.
   func hasMovedAway(from id: TaskID) -> Bool {
-    !changedDiscoveries.isEmpty && steps[id.instance]?.hosts.contains(id.host) == false
+    !changedDiscoveries.isEmpty && steps[id.instance]?.hosts.contains(id.target) == false
   }
 
   /// Why the task must not start, if a repeated discovery no longer names its host.
@@ -76,7 +76,7 @@ enum Retargeting {
       let hosts = pass.state.steps[instance]?.hosts, pass.state.awaitedRechecks.isEmpty,
       pass.state.owner.drifted.isEmpty || pass.state.owner.isDriftIgnored
     else { return }
-    func task(on host: String?) -> TaskID { TaskID(step.path, host: host, batch: instance.batch) }
+    func task(on host: Target) -> TaskID { TaskID(step.path, on: host, batch: instance.batch) }
     let waiting = hosts.filter { host in
       switch pass.state.tasks[task(on: host)]?.phase {
       case .toCome?, .pausing?: true
@@ -85,7 +85,7 @@ enum Retargeting {
     }
     guard !waiting.isEmpty, let found = try? GroupResolver.resolve(group, at: instance, &pass).get()
     else { return }
-    let members: [String?] = found
+    let members = found.map(Target.host)
     let (known, wanted) = (Set(hosts), Set(members))
     let joined = members.filter { !known.contains($0) }
     let left = waiting.filter { !wanted.contains($0) }

@@ -39,7 +39,7 @@ extension RunState {
     return groups.sorted { a, b in
       let (first, second) = (places[a.key] ?? 0, places[b.key] ?? 0)
       return first == second ? a.key.path > b.key.path : first > second
-    }.map { $0.value.sorted { ($0.host ?? "") < ($1.host ?? "") } }
+    }.map { $0.value.sorted { $0.target < $1.target } }
   }
 
   /// Whether the task's action may be running now.
@@ -58,9 +58,9 @@ extension RunState {
       switch tasks[id]?.undo ?? .none {
       case .ended(let outcome): !outcome.isGood
       case .inDoubt, .settling: true
-      case .inFlight, .polling: owner.hasGivenUp(id.host)
+      case .inFlight, .polling: owner.hasGivenUp(id.target)
       case .none:
-        owner.hasGivenUp(id.host)
+        owner.hasGivenUp(id.target)
           && (isUndone(id)
             || index.step(id.step)?.isUndoneAtEnd ?? false && tasks[id]?.outcome != nil)
       }

@@ -140,13 +140,13 @@ enum RollbackScheduler {
         continue
       }
       // Nothing can be undone on this host now, but the rollback proceeds on the others.
-      if pass.state.owner.hasGivenUp(id.host) { continue }
+      if pass.state.owner.hasGivenUp(id.target) { continue }
       // No new rollback starts in this state, so skip the comparison and let running rollbacks finish.
       guard pass.state.cancelledBy == nil, pass.state.owner.refusedLocks.isEmpty else {
         return .ended
       }
       progress = .active
-      if pass.state.hostsToLock.isEmpty, pass.isUp(id.host) { pass.request(.compare(id)) }
+      if pass.state.hostsToLock.isEmpty, pass.isUp(id.target) { pass.request(.compare(id)) }
     }
     return progress
   }

@@ -29,7 +29,7 @@ package enum Scheduler {
   }
 
   private static func walk(_ pass: inout SchedulingPass) {
-    for host in pass.state.hostsToLock where pass.isUp(host) { pass.request(.lock(host)) }
+    for host in pass.state.hostsToLock where pass.isUp(.host(host)) { pass.request(.lock(host)) }
     if !pass.state.owner.refusedLocks.isEmpty { _ = releasesLocks(&pass) }
     for id in pass.state.dueRechecks { pass.request(.recheck(id), for: id) }
     pass.gate = StartGate(pass.state)
@@ -39,7 +39,7 @@ package enum Scheduler {
     if pass.state.closedBy != nil {
       // Closing does not wait for attempts on hosts that were given up.
       let isOver = pass.state.inFlight.allSatisfy { key in
-        pass.state.attempts[key].map { pass.state.owner.hasGivenUp($0.task.host) } ?? true
+        pass.state.attempts[key].map { pass.state.owner.hasGivenUp($0.task.target) } ?? true
       }
       if isOver { finish(.closed, &pass) }
       return
@@ -71,9 +71,9 @@ package enum Scheduler {
   /// Requests the release of all host locks; returns true once none is held. Waits for locking in progress
   /// first: a release that overtook it would leave the lock behind.
   private static func releasesLocks(_ pass: inout SchedulingPass) -> Bool {
-    guard pass.state.hostsToLock.allSatisfy(pass.state.owner.hasGivenUp) else { return false }
-    let hosts = pass.state.unreleasedHosts.filter { !pass.state.owner.hasGivenUp($0) }
-    for host in hosts where pass.isUp(host) { pass.request(.unlock(host)) }
+    guard pass.state.hostsToLock.map(Target.host).allSatisfy(pass.state.owner.hasGivenUp) else { return false }
+    let hosts = pass.state.unreleasedHosts.filter { !pass.state.owner.hasGivenUp(.host($0)) }
+    for host in hosts where pass.isUp(.host(host)) { pass.request(.unlock(host)) }
     return hosts.isEmpty
   }
 

@@ -63,7 +63,7 @@ struct SchedulingPass {
   }
 
   /// Whether the host is connected. If not, requests a connection, unless the host was given up.
-  mutating func isUp(_ host: String?) -> Bool {
+  mutating func isUp(_ host: Target) -> Bool {
     switch state.owner.connections[host] {
     case .up?: return true
     case .givenUp?: return false
@@ -77,7 +77,7 @@ struct SchedulingPass {
   /// masked. Returns false if the host is not connected.
   @discardableResult
   mutating func request(_ effect: Effect, for id: TaskID) -> Bool {
-    guard isUp(id.host) else { return false }
+    guard isUp(id.target) else { return false }
     if reloadSecretOutputs(for: id) != .underway { request(effect) }
     return true
   }

@@ -22,7 +22,7 @@ struct SecretReloader {
     // host that `--limit` defers, or to any host during a cancel.
     let wanted = pass.state.owner.outputsToReload.filter { _, writer in
       pass.state.tasks[writer]?.outcome != nil
-        && (pass.state.owner.connections[writer.host] == .up
+        && (pass.state.owner.connections[writer.target] == .up
           || pass.state.cancelledBy == nil && !pass.state.isDeferred(writer))
     }
     for (slot, writer) in wanted {
@@ -65,9 +65,9 @@ struct SecretReloader {
     }
     let mentioned = reload(readBy: writer, readers: readers, &pass)
     guard mentioned == .done else { return mentioned }
-    if pass.isUp(writer.host) {
+    if pass.isUp(writer.target) {
       pass.request(.reloadSecretOutputs(writer))
-    } else if pass.state.owner.hasGivenUp(writer.host) {
+    } else if pass.state.owner.hasGivenUp(writer.target) {
       pass.record(.outputLost(writer, name: slot.name, problem: "its host can't be reached"))
       return reload(slot, of: writer, readers: readers, &pass)
     }

@@ -6,7 +6,7 @@ struct StartGate {
   /// `isBarred`, or a task is in doubt.
   private(set) var isHeld: Bool = false
   /// Hosts that were given up but that a rollback needs now.
-  private var missingHosts: Set<String?> = []
+  private var missingHosts: Set<Target> = []
 
   init() {}
 
@@ -20,7 +20,7 @@ struct StartGate {
     isHeld = isBarred || !state.doubts.isEmpty
   }
 
-  mutating func rollbackNeeds(_ host: String?) { missingHosts.insert(host) }
+  mutating func rollbackNeeds(_ host: Target) { missingHosts.insert(host) }
 
   /// Why nothing may start, if a person has to intervene.
   func barrier(in state: RunState) -> StopReason? {
@@ -29,29 +29,29 @@ struct StartGate {
     }
     let givenUp = blockingHosts(in: state)
     if !givenUp.isEmpty {
-      return .hostUnreachable(givenUp.sorted { ($0 ?? "") < ($1 ?? "") })
+      return .hostUnreachable(givenUp.sorted())
     }
     if !state.owner.drifted.isEmpty, !state.owner.isDriftIgnored { return .drifted }
     return state.owner.denied == nil ? nil : .denied
   }
 
   /// The given-up hosts that the run still needs. A task that may fail without its host does not count.
-  func blockingHosts(in state: RunState) -> Set<String?> {
+  func blockingHosts(in state: RunState) -> Set<Target> {
     let givenUp = Set(state.owner.giveUpCauses.keys.filter(state.owner.hasGivenUp))
-      .filter { host in host.map { state.owner.only?.contains($0) ?? true } ?? true }
+      .filter { host in host.name.map { state.owner.only?.contains($0) ?? true } ?? true }
     if givenUp.isEmpty { return [] }
-    var needed = Set(state.hostsToLock.map(Optional.some)).union(state.awaitedRechecks.map(\.host))
+    var needed = Set(state.hostsToLock.map(Target.host)).union(state.awaitedRechecks.map(\.target))
       .union(missingHosts)
-    for (id, task) in state.tasks where givenUp.contains(id.host) {
+    for (id, task) in state.tasks where givenUp.contains(id.target) {
       switch task.undo {
       case .none: if task.outcome != nil || state.goesOn(without: id) { continue }
       case .ended: continue
       case .inFlight, .polling, .settling, .inDoubt: break
       }
-      needed.insert(id.host)
+      needed.insert(id.target)
     }
     // A rollback that is underway needs every host that it has to undo something on.
-    if state.rollbacks.values.contains(.underway) { needed.formUnion(state.tasks.keys.map(\.host)) }
+    if state.rollbacks.values.contains(.underway) { needed.formUnion(state.tasks.keys.map(\.target)) }
     return givenUp.intersection(needed)
   }
 }
@@ -66,19 +66,19 @@ extension RunState {
 
   /// Why the task's host was given up; nil if it was not, or if the run can't continue without it.
   func toleratedLoss(_ id: TaskID) -> String? {
-    guard case .givenUp(let reason, _)? = owner.connections[id.host], goesOn(without: id)
+    guard case .givenUp(let reason, _)? = owner.connections[id.target], goesOn(without: id)
     else {
       return nil
     }
     return reason
   }
 
-  func isDistrusted(_ host: String?) -> Bool { owner.giveUpCauses[host] == .distrusted }
+  func isDistrusted(_ host: Target) -> Bool { owner.giveUpCauses[host] == .distrusted }
 
   /// Whether losing the host fails the task instead of stopping the run: the host is distrusted, or the step
   /// or an enclosing scope says `on failure continue`.
   func goesOn(without id: TaskID) -> Bool {
-    if isDistrusted(id.host) { return true }
+    if isDistrusted(id.target) { return true }
     if index.step(id.step)?.onFailure == .continue { return true }
     var node = index.node(of: id.step)
     while let position = node {

@@ -69,7 +69,7 @@ struct StepOutputs {
     guard task.isAtRest else { return false }
     switch task.lastPoll?.verdict {
     case nil, .checkFailed?:
-      return pass.request(.poll(id), for: id) || !pass.state.owner.hasGivenUp(id.host)
+      return pass.request(.poll(id), for: id) || !pass.state.owner.hasGivenUp(id.target)
     case .complete?: _ = take(id, &pass)
     case _?: break
     }

@@ -17,8 +17,8 @@ enum StepScheduler {
     let tasks = TaskScheduler(step)
     var results: Set<Advancement> = []
     for host in known.hosts {
-      let id = TaskID(step.path, host: host, batch: batch)
-      if pass.state.tasks[id]?.phase == .toCome, pass.state.isExcluded(node, batch: batch, on: host)
+      let id = TaskID(step.path, on: host, batch: batch)
+      if pass.state.tasks[id]?.phase == .toCome, pass.state.isExcluded(node, batch: batch, on: host.name)
       {
         continue
       }
@@ -56,24 +56,24 @@ enum StepScheduler {
         return .failed
       }
     }
-    var hosts: [String?] = [nil]
+    var hosts: [Target] = [.local]
     if let group = step.group {
       switch GroupResolver.resolve(group, at: instance, &pass) {
-      case .success(let members): hosts = members
+      case .success(let members): hosts = members.map(Target.host)
       case .failure(let reason):
         pass.record(.stepFailed(instance, reason.failure))
         return .failed
       }
     }
     if let condition = step.condition, !hosts.isEmpty {
-      var chosen: [String?] = []
+      var chosen: [Target] = []
       for host in hosts {
         // An excluded host may lack the values for `where`. Keep it; `begin` evaluates the condition later.
-        if pass.state.isExcluded(node, batch: instance.batch, on: host) {
+        if pass.state.isExcluded(node, batch: instance.batch, on: host.name) {
           chosen.append(host)
           continue
         }
-        switch pass.state.decide(condition, environment: step.environment, at: instance, on: host) {
+        switch pass.state.decide(condition, environment: step.environment, at: instance, on: host.name) {
         case .success(let holds): if holds { chosen.append(host) }
         case .failure(let reason):
           pass.record(.stepFailed(instance, reason.failure))

@@ -14,7 +14,7 @@ extension Instance: Packable {
 extension TaskID: Packable {
   mutating func move(with packer: inout Packer) {
     packer.move(&step)
-    host.move(with: &packer)
+    target.move(with: &packer)
     batch.move(with: &packer)
   }
 }

@@ -40,7 +40,7 @@ final class AttemptTracker {
   /// - Parameter isFresh: the attempt's intent was committed just now, so no host can have it yet.
   func follow(_ key: AttemptKey, isFresh: Bool) {
     guard !isTracked(key), let attempt = run.state.attempts[key], attempt.isInFlight,
-      hosts[attempt.task.host] != nil
+      hosts[attempt.task.target] != nil
     else { return }
     if isFresh {
       start(key, attempt)
@@ -76,7 +76,7 @@ final class AttemptTracker {
   }
 
   private func send(_ key: AttemptKey, _ attempt: AttemptState) {
-    guard let link = hosts[attempt.task.host],
+    guard let link = hosts[attempt.task.target],
       let exchange = secrets.builder.exchange(for: attempt.task, attempt.attempt)
     else { return }
     if let problem = exchange.problem {
@@ -91,7 +91,7 @@ final class AttemptTracker {
 
   private func requestStatus(_ key: AttemptKey) {
     guard var follower = followers[key], let attempt = run.state.attempts[key],
-      let link = hosts[attempt.task.host]
+      let link = hosts[attempt.task.target]
     else { return }
     let mayRequest = follower.beginRequest(now: context.clock.now())
     followers[key] = follower
@@ -105,11 +105,11 @@ final class AttemptTracker {
   }
 
   /// The hosts that have not answered a status request in time.
-  func silentHosts(at now: Timestamp) -> Set<String?> {
-    var silent: Set<String?> = []
+  func silentHosts(at now: Timestamp) -> Set<Target> {
+    var silent: Set<Target> = []
     for (key, follower) in followers {
-      if let end = follower.statusDeadline, end <= now {
-        silent.insert(run.state.attempts[key]?.task.host)
+      if let end = follower.statusDeadline, end <= now, let attempt = run.state.attempts[key] {
+        silent.insert(attempt.task.target)
       }
     }
     return silent
@@ -137,9 +137,11 @@ final class AttemptTracker {
 
   func received(_ statusReport: StatusReport) {
     let key = statusReport.key
-    guard var follower = followers[key] else { return }
+    guard var follower = followers[key], let host = run.state.attempts[key]?.task.target else {
+      return
+    }
     guard !hasTooManyAnswers(key, statusReport) else {
-      return hosts.misbehaved(run.state.attempts[key]?.task.host, HostConnections.floods)
+      return hosts.misbehaved(host, HostConnections.floods)
     }
     let isCurrent = follower.endRequest()
     let isGrown = output.fetch(
@@ -190,7 +192,7 @@ final class AttemptTracker {
     case .end(let end): close(key, end, mayLackOutput: run.state.hasRebooted(since: attempt))
     case .reconnect:
       close(key, HandoverRule.done)
-      hosts.drop(attempt.task.host, .unreachable("`reconnect` logs in again"))
+      hosts.drop(attempt.task.target, .unreachable("`reconnect` logs in again"))
     case .download(let local):
       followers[key] = nil
       downloads.begin(key, of: attempt.task, to: local)
@@ -223,7 +225,7 @@ final class AttemptTracker {
     forget(key)
     output.recordLostOutput(key, end)
     run.record(.exchangeEnded(key: key, end, mayLackOutput: mayLackOutput))
-    let host = run.state.attempts[key]?.task.host
+    guard let host = run.state.attempts[key]?.task.target else { return }
     guard end.outputEnd == .removed else { return hosts.discardFiles(of: key, on: host) }
     // Nothing can start in a deleted state directory. Reconnecting creates a new one.
     hosts.drop(host, .unreachable("its state directory was removed"))
@@ -245,8 +247,8 @@ final class AttemptTracker {
     downloads.forget(key)
   }
 
-  func forget(on host: String?) {
-    followers = followers.filter { run.state.attempts[$0.key]?.task.host != host }
+  func forget(on host: Target) {
+    followers = followers.filter { run.state.attempts[$0.key]?.task.target != host }
     uploads.forget(on: host)
   }
 
@@ -256,7 +258,7 @@ final class AttemptTracker {
     isRead: Bool
   ) -> Follower.Step {
     var situation = Situation(
-      statusReport, attempt, directoryID: hosts.directoryID(of: attempt.task.host),
+      statusReport, attempt, directoryID: hosts.directoryID(of: attempt.task.target),
       hasAction: attempt.attempt.purpose == .rollback
         || run.state.index.step(attempt.task.step)?.changesHost ?? true)
     switch run.state.handover(of: attempt) {
@@ -333,7 +335,7 @@ final class AttemptTracker {
       close(key, HandoverRule.stopped(timedOut: false))
       context.requestTurn()
     } else {
-      hosts[task.host]?.send(.cancel(key: key, graceSeconds: 10))
+      hosts[task.target]?.send(.cancel(key: key, graceSeconds: 10))
     }
   }
 

@@ -24,7 +24,7 @@ final class DownloadTracker {
     let path = builder.absolutePath(local, id, step)
     let library = builder.script(for: .builtIn("", library: DownloadAction.library), id, step)
     let exchange = builder.exchange(key, [.action(library, timeout: nil)], id, step, attempt: 1)
-    let target = run.state.loginTarget(id.host)
+    let destination = Result { () throws(TransportError) in try run.state.login(to: id.target) }
     let name = "download-\(run.state.description?.id ?? "")-\(key)"
     let permit = UploadPermit()
     permits[key] = permit
@@ -36,7 +36,7 @@ final class DownloadTracker {
           return permit.isValid
         } connect: { () async throws(TransportError) in
           try await HostInquiry.open(
-            context.transport, to: target, name: name, clock: context.clock)
+            context.transport, to: destination.get(), name: name, clock: context.clock)
         }
       }
       context.mailbox.put(.downloaded(key: key, path: path, result))

@@ -1,9 +1,9 @@
 /// The driver's access to the outside world. Its background tasks get only this, and reply by the mailbox.
 final class DriverContext: Sendable {
   enum Input: Sendable {
-    case connected(host: String?, link: any HostLink, HostFacts, number: Int)
-    case notConnected(host: String?, TransportError)
-    case report(host: String?, link: Int, HostReport)
+    case connected(host: Target, link: any HostLink, HostFacts, number: Int)
+    case notConnected(host: Target, TransportError)
+    case report(host: Target, link: Int, HostReport)
     case command(OperatorCommand)
     case requests([OperatorRequest])
     case printed(key: AttemptKey, [UInt8])

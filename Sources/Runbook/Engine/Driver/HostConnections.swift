@@ -28,19 +28,19 @@ final class HostConnections {
   static let floods: String = "unexpected response from the host"
 
   /// Called when a link is gone, along with all exchanges on it.
-  var onLoss: (String?) -> Void = { _ in }
-  private var links: [String?: Link] = [:]
-  private var connecting: [String?: Reconnection] = [:]
+  var onLoss: (Target) -> Void = { _ in }
+  private var links: [Target: Link] = [:]
+  private var connecting: [Target: Reconnection] = [:]
   /// Links that are no longer used and only need closing: the host misbehaved or has lost the run's state.
   private var retiredLinks: [any HostLink] = []
   /// Hosts that an earlier owner reached and that have not answered yet. Awaited until `handshakeDeadline`.
-  private var hostsToMeet: Set<String?> = []
+  private var hostsToMeet: Set<Target> = []
   private var handshakeDeadline: Timestamp = .init(milliseconds: 0)
   private var linkCount: Int = 0
   /// Distinguishes this owner from an owner with the same epoch that drives a copy of the journal.
   private let ownerNonce: String = String(UInt64.random(in: .min ... .max), radix: 36)
   /// The number of protocol violations per host.
-  private var violations: [String?: Int] = [:]
+  private var violations: [Target: Int] = [:]
   private let context: DriverContext
   private let run: RunRecorder
 
@@ -49,12 +49,12 @@ final class HostConnections {
     self.run = run
   }
 
-  subscript(host: String?) -> (any HostLink)? { links[host]?.link }
+  subscript(host: Target) -> (any HostLink)? { links[host]?.link }
 
-  func directoryID(of host: String?) -> String? { links[host]?.directoryID }
+  func directoryID(of host: Target) -> String? { links[host]?.directoryID }
 
   /// False for a link that has been lost or replaced.
-  func isCurrent(_ number: Int, to host: String?) -> Bool { links[host]?.number == number }
+  func isCurrent(_ number: Int, to host: Target) -> Bool { links[host]?.number == number }
 
   /// Whether a new owner still waits for the hosts that earlier owners reached.
   var awaitsKnownHosts: Bool { !hostsToMeet.isEmpty && context.clock.now() < handshakeDeadline }
@@ -72,10 +72,10 @@ final class HostConnections {
   }
 
   /// The hosts that earlier owners reached, and that still have state of the run.
-  var knownHosts: Set<String?> {
+  var knownHosts: Set<Target> {
     let met = run.state.hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp
-        && (host == nil || host.flatMap { run.state.host(named: $0) } != nil)
+        && (try? run.state.destination(of: host)) != nil
     }
     return Set(met.keys)
   }
@@ -92,7 +92,7 @@ final class HostConnections {
     return handshakeDeadline
   }
 
-  func connect(_ host: String?, _ group: inout DiscardingTaskGroup) {
+  func connect(_ host: Target, _ group: inout DiscardingTaskGroup) {
     guard links[host] == nil else { return }
     let now = context.clock.now()
     var reconnection = connecting[host] ?? Reconnection(since: now)
@@ -110,7 +110,7 @@ final class HostConnections {
   }
 
   /// Tries once to connect to each host that has no link, without recording anything.
-  nonisolated(nonsending) func connectOnce(to hosts: Set<String?>) async {
+  nonisolated(nonsending) func connectOnce(to hosts: Set<Target>) async {
     let dialers = hosts.filter { links[$0] == nil }.map(dialer)
     // Connect concurrently, so that the timeouts of silent hosts do not add up.
     let results = await withTaskGroup(of: DriverContext.Input.self) { group in
@@ -124,13 +124,13 @@ final class HostConnections {
     }
   }
 
-  private func dialer(for host: String?) -> @Sendable () async -> DriverContext.Input {
+  private func dialer(for host: Target) -> @Sendable () async -> DriverContext.Input {
     let handshake = nextHandshake(host)
     let number = linkCount
-    let target = run.state.loginTarget(host)
+    let destination = Result { () throws(TransportError) in try run.state.login(to: host) }
     return { [context] in
       do throws(TransportError) {
-        let made = try await context.transport.connect(to: target, handshake: handshake) {
+        let made = try await context.transport.connect(to: destination.get(), handshake: handshake) {
           context.mailbox.put(.report(host: host, link: number, $0))
         }
         return .connected(host: host, link: made.link, made.facts, number: number)
@@ -140,7 +140,7 @@ final class HostConnections {
     }
   }
 
-  func connected(_ host: String?, _ link: any HostLink, _ facts: HostFacts, number: Int) {
+  func connected(_ host: Target, _ link: any HostLink, _ facts: HostFacts, number: Int) {
     connecting[host] = nil
     hostsToMeet.remove(host)
     if run.state.cancelledBy != nil, hasForgotten(host, facts) {
@@ -153,7 +153,7 @@ final class HostConnections {
     links[host] = Link(link: link, number: number, directoryID: facts.directoryID)
     // Two copies of one journal give the same keys to different tasks.
     let unknown = facts.claims.filter { key in
-      run.state.attempts[key].map { $0.task.host != host } ?? true
+      run.state.attempts[key].map { $0.task.target != host } ?? true
     }
     if !unknown.isEmpty {
       return run.stopAsOutdated(
@@ -162,8 +162,8 @@ final class HostConnections {
     }
     if hasForgotten(host, facts) {
       return run.stop(
-        .forgotten(run: run.state.description?.id ?? "", host: host ?? "this machine"),
-        "\(host ?? "this machine") has nothing left of the run")
+        .forgotten(run: run.state.description?.id ?? "", host: host.name ?? "this machine"),
+        "\(host.name ?? "this machine") has nothing left of the run")
     }
     run.record(
       .hostGreeted(
@@ -171,7 +171,7 @@ final class HostConnections {
         freeBytes: facts.freeBytes))
   }
 
-  func notConnected(_ host: String?, _ error: TransportError) {
+  func notConnected(_ host: Target, _ error: TransportError) {
     let now = context.clock.now()
     guard var reconnection = connecting[host] else { return }
     reconnection.isTrying = false
@@ -206,7 +206,7 @@ final class HostConnections {
         host: host, reason: error.reason, after: pause, until: reconnection.since + patience))
   }
 
-  private func giveUp(_ host: String?, _ error: TransportError) {
+  private func giveUp(_ host: Target, _ error: TransportError) {
     connecting[host] = nil
     let cause: GiveUpCause =
       switch error {
@@ -223,25 +223,25 @@ final class HostConnections {
   /// Whether the host, on this owner's first contact, has no state of the run left. Either it was
   /// reinstalled, or a newer copy of this journal has ended the run there and steps would start twice. False
   /// if an action is in flight there: recovery puts that action in doubt anyway.
-  private func hasForgotten(_ host: String?, _ facts: HostFacts) -> Bool {
+  private func hasForgotten(_ host: Target, _ facts: HostFacts) -> Bool {
     guard let known = run.state.hosts[host], run.state.owner.connections[host] == nil,
       !known.isCleanedUp,
       // If the previous owner ran on another machine, a new local directory is expected.
-      host != nil || known.machine == run.state.owner.machine,
+      host != .local || known.machine == run.state.owner.machine,
       let directoryID = known.directoryID, directoryID != facts.directoryID, facts.claims.isEmpty,
       !run.state.owner.isDriftIgnored
     else { return false }
     return !run.state.inFlight.contains { key in
-      guard let attempt = run.state.attempts[key], attempt.task.host == host else { return false }
+      guard let attempt = run.state.attempts[key], attempt.task.target == host else { return false }
       return attempt.attempt.purpose == .rollback
         || run.state.index.step(attempt.task.step)?.changesHost ?? true
     }
   }
 
   /// Whether any owner of the run has reached the host. A resume may find such a host still rebooting.
-  private func isKnown(_ host: String?) -> Bool { run.state.hosts[host]?.directoryID != nil }
+  private func isKnown(_ host: Target) -> Bool { run.state.hosts[host]?.directoryID != nil }
 
-  func lost(_ host: String?, _ error: TransportError) {
+  func lost(_ host: Target, _ error: TransportError) {
     links[host] = nil
     onLoss(host)
     guard error.isTransient else { return giveUp(host, error) }
@@ -249,20 +249,20 @@ final class HostConnections {
   }
 
   /// Stops using a link that is still open.
-  func drop(_ host: String?, _ error: TransportError) {
+  func drop(_ host: Target, _ error: TransportError) {
     if let link = links[host] { retiredLinks.append(link.link) }
     lost(host, error)
   }
 
   /// Drops the link to a host that violated the supervisor protocol.
-  func misbehaved(_ host: String?, _ reason: String) {
+  func misbehaved(_ host: Target, _ reason: String) {
     violations[host, default: 0] += 1
     drop(host, violations[host] == Self.mostOffences ? .distrusted(reason) : .unreachable(reason))
     context.requestTurn()
   }
 
   /// Lets the host discard an exchange's files once its end is committed.
-  func discardFiles(of key: String, on host: String?) {
+  func discardFiles(of key: String, on host: Target) {
     run.afterCommit {
       self.links[host]?.finished.append(key)
       guard let link = self.links[host], link.finished.count >= Self.mostFinished else { return }
@@ -288,7 +288,7 @@ final class HostConnections {
     (links, retiredLinks) = ([:], [])
   }
 
-  private func nextHandshake(_ host: String?) -> Handshake {
+  private func nextHandshake(_ host: Target) -> Handshake {
     linkCount += 1
     return Handshake(
       run: run.state.description?.id ?? "", hostName: Handshake.directory(of: host),

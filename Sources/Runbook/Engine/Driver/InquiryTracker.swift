@@ -16,12 +16,12 @@ final class InquiryTracker {
     /// Whether the host needs the bytes of the attempt.
     case upload(AttemptKey, TaskID)
 
-    var host: String? {
+    var host: Target {
       switch self {
       case .poll(let id), .recheck(let id), .reloadSecretOutputs(let id), .compare(let id),
         .upload(_, let id):
-        id.host
-      case .lock(let host), .unlock(let host): host
+        id.target
+      case .lock(let host), .unlock(let host): .host(host)
       }
     }
   }
@@ -30,7 +30,7 @@ final class InquiryTracker {
     var subject: Subject
     var inquiry: Inquiry
 
-    var host: String? { subject.host }
+    var host: Target { subject.host }
   }
 
   private var questions: [String: Question] = [:]
@@ -59,8 +59,8 @@ final class InquiryTracker {
   }
 
   /// The hosts that have not answered a status request in time.
-  func silentHosts(at now: Timestamp) -> Set<String?> {
-    var silent: Set<String?> = []
+  func silentHosts(at now: Timestamp) -> Set<Target> {
+    var silent: Set<Target> = []
     for question in questions.values {
       if let end = question.inquiry.follower.statusDeadline, end <= now {
         silent.insert(question.host)
@@ -69,7 +69,7 @@ final class InquiryTracker {
     return silent
   }
 
-  func forget(on host: String?) {
+  func forget(on host: Target) {
     questions = questions.filter { $0.value.host != host }
   }
 

@@ -145,7 +145,7 @@ final class OutputCollector {
   private func punch(_ key: AttemptKey, _ stream: OutputStream, from start: Int, upTo end: Int) {
     let step = 4 << 20
     guard end / step > start / step, let task = run.state.attempts[key]?.task,
-      let link = hosts[task.host]
+      let link = hosts[task.target]
     else { return }
     run.afterCommit { link.send(.punch(key: key, stream: stream, offset: end)) }
   }

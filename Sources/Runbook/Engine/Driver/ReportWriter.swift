@@ -39,8 +39,8 @@ final class ReportWriter {
     case .stopped(.lockHeld), .journalFailed: return
     case .ended, .stopped: break
     }
-    func targets(_ report: ReportDeclaration) -> [String?] {
-      report.group.map { run.state.members(of: $0, at: nil).map(Optional.some) } ?? [nil]
+    func targets(_ report: ReportDeclaration) -> [Target] {
+      report.group.map { run.state.members(of: $0, at: nil).map(Target.host) } ?? [.local]
     }
     await hosts.connectOnce(to: Set(run.state.plan.reports.flatMap(targets)))
     var patience = Self.patience
@@ -52,12 +52,12 @@ final class ReportWriter {
 
   /// - Parameter patience: milliseconds that are left for hosts that do not answer.
   private nonisolated(nonsending) func write(
-    _ report: ReportDeclaration, _ text: String, on host: String?, _ patience: inout Int
+    _ report: ReportDeclaration, _ text: String, on host: Target, _ patience: inout Int
   ) async {
     let path =
       run.state.plan.environments.isEmpty
-      ? "" : run.state.text(report.path, for: TaskID("", host: host), environment: 0)
-    let place = host ?? "this machine"
+      ? "" : run.state.text(report.path, for: TaskID("", on: host), environment: 0)
+    let place = host.name ?? "this machine"
     guard let link = hosts[host] else {
       return context.observe(
         .notice("the report \(path) was not written: \(place) can't be reached"))

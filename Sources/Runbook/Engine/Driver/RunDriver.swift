@@ -147,14 +147,14 @@ package actor RunDriver {
     }
   }
 
-  private func take(_ report: HostReport, from host: String?) {
+  private func take(_ report: HostReport, from host: Target) {
     // Accept reports only about this host's own exchanges, whatever the transport lets through.
     if let key = report.key {
       if let subject = inquiries.subject(of: key) {
         if subject.host == host { inquiries.answered(key, report) }
         return
       }
-      guard run.state.attempts[key].map(\.task.host) == .some(host) else { return }
+      guard run.state.attempts[key].map(\.task.target) == .some(host) else { return }
     }
     switch report {
     case .pong: break

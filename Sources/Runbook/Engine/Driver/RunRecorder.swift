@@ -95,8 +95,8 @@ final class RunRecorder {
   /// Stops because the host has seen a newer owner. That owner should have used another copy of the journal,
   /// since this process holds the run's lock. Recording the stop verifies the epoch once more, so if this
   /// journal does have a newer owner, the append reports that instead.
-  func stopAsOutdated(_ host: String?, _ detail: String) {
-    let detail = "\(host ?? "this machine") \(detail)"
+  func stopAsOutdated(_ host: Target, _ detail: String) {
+    let detail = "\(host.name ?? "this machine") \(detail)"
     stop(.outdated(run: state.description?.id ?? "", detail: detail), detail)
   }
 

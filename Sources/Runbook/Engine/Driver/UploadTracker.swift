@@ -35,8 +35,8 @@ final class UploadTracker {
   /// Stops tracking the upload, and aborts its transfer if that is still running.
   func forget(_ key: AttemptKey) { uploads.removeValue(forKey: key)?.permit.revoke() }
 
-  func forget(on host: String?) {
-    for (key, upload) in uploads where upload.task.host == host { forget(key) }
+  func forget(on host: Target) {
+    for (key, upload) in uploads where upload.task.target == host { forget(key) }
   }
 
   /// Starts the hashing and the transfers that are due.
@@ -126,7 +126,7 @@ final class UploadTracker {
     uploads[key] = upload
     let (permit, path, context) = (upload.permit, upload.path, context)
     let uploadData = UploadData(
-      run: run.state.description?.id ?? "", hostName: Handshake.directory(of: id.host), key: key,
+      run: run.state.description?.id ?? "", hostName: Handshake.directory(of: id.target), key: key,
       size: digest.size,
       read: { (offset, count) async throws(LocalFileProblem) in
         try await files.read(path, at: offset, count: count)
@@ -135,10 +135,15 @@ final class UploadTracker {
         context.observe(.bringing(id, count, of: digest.size))
         return permit.isValid
       }, begins: { permit.begins(at: $0) })
-    let target = id.host.flatMap { run.state.host(named: $0) }
+    let destination: Destination
+    do {
+      destination = try run.state.destination(of: id.target)
+    } catch {
+      return context.mailbox.put(.brought(key: key, .refused(error.reason)))
+    }
     group.addTask { [context] in
       do throws(UploadProblem) {
-        try await context.transport.bring(uploadData, to: target)
+        try await context.transport.bring(uploadData, to: destination)
         context.mailbox.put(.brought(key: key, nil))
       } catch {
         context.mailbox.put(.brought(key: key, error))

@@ -48,7 +48,7 @@ struct Assumptions: Sendable {
       return .itemsFixed(place, items: ["$" + source.name], body: [])
     }
     switch index[id].kind {
-    case .step: return .stepStarted(place, hosts: [nil])
+    case .step: return .stepStarted(place, hosts: [.local])
     case .sequence: return .scopeEntered(place)
     default: return .batchesFixed(place, batches: [[]])
     }

@@ -70,18 +70,18 @@ struct DryRun {
     return decisions.effects
   }
 
-  private mutating func skipReadersOfUnknownValues(_ instance: Instance, _ hosts: [String?]) -> Bool
+  private mutating func skipReadersOfUnknownValues(_ instance: Instance, _ hosts: [Target]) -> Bool
   {
     guard !assumptions.values.isEmpty, let node = state.index.node(of: instance.path),
       let step = state.index.step(instance.path)
     else { return false }
     let names = step.namesInProbes(state.plan)
     var rows: [ForecastRow] = []
-    for host in hosts where !state.isExcluded(node, batch: instance.batch, on: host) {
-      guard let reason = assumptions.values.reason(names, step.environment, on: host) else {
+    for host in hosts where !state.isExcluded(node, batch: instance.batch, on: host.name) {
+      guard let reason = assumptions.values.reason(names, step.environment, on: host.name) else {
         continue
       }
-      let id = TaskID(step.path, host: host, batch: instance.batch)
+      let id = TaskID(step.path, on: host, batch: instance.batch)
       rows.append(ForecastRow(task: id, verdict: .unknown(reason)))
     }
     for row in rows {

@@ -2,7 +2,7 @@
 package struct Forecast: Sendable {
   package var items: [ForecastRow] = []
   /// Hosts that could not be asked, and why.
-  package var unreachable: [String?: TransportError] = [:]
+  package var unreachable: [Target: TransportError] = [:]
 
   /// The first step at which the run would stop.
   package var stop: StepPath? {

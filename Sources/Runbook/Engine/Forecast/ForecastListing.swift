@@ -7,7 +7,7 @@ struct ForecastListing {
   private var failures: [TaskID] = []
   private var index: PlanIndex { state.index }
 
-  init(of run: DryRun, unreachable: [String?: TransportError]) {
+  init(of run: DryRun, unreachable: [Target: TransportError]) {
     self.run = run
     state = run.state
     let failedSteps = state.steps.filter { $0.value.failure != nil }.keys
@@ -19,7 +19,7 @@ struct ForecastListing {
     list(index[index.root], batch: [])
     for (position, row) in rows.enumerated() {
       rows[position].items = state.items(at: row.task.instance)
-      guard case .unknown = row.verdict, let error = unreachable[row.task.host] else { continue }
+      guard case .unknown = row.verdict, let error = unreachable[row.task.target] else { continue }
       rows[position].verdict = .noAnswer(error.reason)
     }
   }
@@ -48,10 +48,10 @@ struct ForecastListing {
   }
 
   private func rows(of step: Step, at place: Instance) -> [ForecastRow] {
-    func tasks(_ hosts: [String?]) -> [TaskID] {
-      (hosts.isEmpty ? [nil] : hosts).map { TaskID(step.path, host: $0, batch: place.batch) }
+    func tasks(_ hosts: [Target]) -> [TaskID] {
+      (hosts.isEmpty ? [.local] : hosts).map { TaskID(step.path, on: $0, batch: place.batch) }
     }
-    let group = step.group.map { members($0, place) } ?? []
+    let group = step.group.map { members($0, place).map(Target.host) } ?? []
     let doubt = run.assumptions.doubt(about: place)
     if doubt == nil, let started = state.steps[place], !started.isLeftOut {
       return tasks(started.hosts).map { run.predictions[$0] ?? row($0, step) }

@@ -26,7 +26,7 @@ package struct Forecaster: Sendable {
       directory: directory, startsInDirectory: startsThere)
     state.apply(Fact(time: clock.now(), event: .runStarted(description)))
     start = state
-    hosts = ForecastHosts(transport: transport, clock: clock, name: name, binding: binding)
+    hosts = ForecastHosts(transport: transport, clock: clock, name: name, state: state)
     prober = TaskProber(
       hosts: hosts, vault: SecretVault(plan.secrets, reader: secrets), files: files)
   }
@@ -34,9 +34,9 @@ package struct Forecaster: Sendable {
   /// - Throws: the first secret that a guard needs and that can't be read.
   package func forecast() async throws(SecretProblem) -> Forecast {
     let groups = Set(start.index.steps.compactMap(\.group))
-    await hosts.connect(Set(groups.flatMap { start.members(of: $0, at: nil) }))
+    await hosts.connect(Set(groups.flatMap { start.members(of: $0, at: nil) }.map(Target.host)))
     var state = start
-    for host in [nil] + start.binding.hosts.map({ Optional($0.name) }) {
+    for host in [.local] + start.binding.hosts.map({ Target.host($0.name) }) {
       let space = await hosts.freeBytes(on: host) ?? .max
       state.suppose(.hostGreeted(host: host, bootID: "", directoryID: "", freeBytes: space))
     }

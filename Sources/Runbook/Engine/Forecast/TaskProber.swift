@@ -32,13 +32,13 @@ actor TaskProber {
   func results(
     of ids: [TaskID], _ step: Step, in state: RunState, given assumptions: Assumptions
   ) async throws(SecretProblem) -> [TaskID: Finding] {
-    await hosts.connect(ids.compactMap(\.host))
+    await hosts.connect(ids.map(\.target).filter { $0 != .local })
     let unreachable = await hosts.unreachable
     let unknown = try await prepare(ids, step, state, assumptions)
     var findings: [TaskID: Finding] = [:]
     var pinned = state
     for id in ids {
-      if let error = unreachable[id.host] {
+      if let error = unreachable[id.target] {
         findings[id] = .unreachable(error.reason)
       } else if let unknown {
         findings[id] = assumed(id, .unknown(unknown))
@@ -127,7 +127,7 @@ actor TaskProber {
     if let known = replies[question] { return known }
     exchangeCount += 1
     exchange.key = "p\(exchangeCount)"
-    var reply = try await hosts.ask(id.host, exchange).get()
+    var reply = try await hosts.ask(id.target, exchange).get()
     if [.actionFailed, .alreadyClaimed, .interrupted].contains(reply.end.verdict) {
       reply.end.verdict = .notStarted("unexpected response from the host")
     }

@@ -159,7 +159,7 @@ struct ReportPage {
   private var outputs: [RunDocument.OutputRow] {
     Self.grouped(document.outputs) { "\($0.step) \($0.name) \($0.value)" }.map { same in
       var output = same[0]
-      if same.count > 1 { output.host = hosts(same.map { TaskID($0.step, host: $0.host) }).text }
+      if same.count > 1 { output.host = hosts(same.compactMap { row in row.host.map { TaskID(row.step, host: $0) } }).text }
       return output
     }
   }

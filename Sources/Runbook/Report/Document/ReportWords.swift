@@ -171,7 +171,7 @@ package struct ReportWords: Sendable {
     case .denied: self("a confirmation was denied", "une confirmation a été refusée")
     case .drifted: self("a completed step has drifted", "ce qui était fait ne tient plus")
     case .hostUnreachable(let hosts):
-      self("unreachable: ", "injoignable : ") + hosts.map { $0 ?? "local" }.joined(separator: ", ")
+      self("unreachable: ", "injoignable : ") + hosts.map { $0.name ?? "local" }.joined(separator: ", ")
     case .stateUnusable(let why): why
     case .lockHeld(_, let holder): holder
     case .superseded: self("another process took over", "un autre processus a pris le relais")

@@ -190,7 +190,7 @@ package struct RunDocument: Sendable {
         rows.append(earlier)
       }
       for host in known.hosts {
-        let id = TaskID(step.path, host: host, batch: instance.batch)
+        let id = TaskID(step.path, on: host, batch: instance.batch)
         guard let task = state.tasks[id] else { continue }
         rows.append(
           row(id, step, task, outcome == nil && state.asks(task) ? .waiting : rowState(task), state)

@@ -103,8 +103,8 @@ package struct ClosingText {
       known.directoryID != nil && !known.isCleanedUp
         && state.owner.giveUpCauses[host] != .stateMissing
     }.keys
-    let lines = state.inInventoryOrder(Array(left), by: \.self).map { host in
-      let isAtWork = state.inFlight.contains { state.attempts[$0]?.task.host == host }
+    let lines = state.inInventoryOrder(Array(left), by: \.name).map { host in
+      let isAtWork = state.inFlight.contains { state.attempts[$0]?.task.target == host }
       var line = Line()
       line.append(ShownState.failed.glyph)
       line.append(" " + Words.host(host), .strong)
@@ -145,7 +145,7 @@ package struct ClosingText {
   }
 
   /// How to roll back without unreachable hosts that have nothing to undo.
-  private func lockHint(_ hosts: [String?]) -> [Line] {
+  private func lockHint(_ hosts: [Target]) -> [Line] {
     guard state.rollbackNeedsOnlyLocks(on: hosts) else { return [] }
     return Line("Only a lock is needed there. To roll back without it:  ").ending(
       with: commands.resume(state, " --ignore-drift"))
@@ -447,14 +447,14 @@ package struct ClosingText {
         isTimed: false)
   }
 
-  private func entry(_ host: String?) -> UnreachableText.Entry {
+  private func entry(_ host: Target) -> UnreachableText.Entry {
     var reason = "no response"
     if case .givenUp(let known, _)? = state.owner.connections[host] { reason = known }
     return UnreachableText.Entry(host: host, reason: reason, remedy: state.owner.remedy(for: host))
   }
 
   /// If a host has a remedy, as after a refused login, waiting will not help.
-  private func goingOn(without hosts: [String?]) -> String {
+  private func goingOn(without hosts: [Target]) -> String {
     if hosts.contains(where: { state.owner.remedy(for: $0) != nil }) {
       return ". After fixing that:  "
     }
@@ -464,10 +464,10 @@ package struct ClosingText {
   /// Suggests a new run on the other hosts, for an operator who can't wait for an unreachable one. Not
   /// offered if this run's locks would block the new run, if that would repeat changes already begun, or if a
   /// step would be left without hosts.
-  private func anew(without hosts: [String?]) -> [Line] {
-    let others = state.binding.hosts.map(\.name).filter { !hosts.contains($0) }
+  private func anew(without hosts: [Target]) -> [Line] {
+    let others = state.binding.hosts.map(\.name).filter { !hosts.contains(.host($0)) }
     let groups = Set(state.index.steps.compactMap(\.group))
-    guard !hosts.contains(nil), (1...20).contains(others.count), state.owner.only == nil,
+    guard !hosts.contains(.local), (1...20).contains(others.count), state.owner.only == nil,
       state.lockNames.isEmpty, state.cancelledBy == nil, !state.isRollingBack,
       !state.attempts.values.contains(where: {
         state.index.step($0.task.step)?.changesHost ?? true

@@ -123,14 +123,14 @@ package struct FailureText {
 
   /// Hosts whose tasks had to be left out, each with its steps.
   private func unreachable() -> [UnreachableText.Entry] {
-    var entries: [String?: UnreachableText.Entry] = [:]
+    var entries: [Target: UnreachableText.Entry] = [:]
     let failed = Dictionary(grouping: state.tasks.values.filter(\.hasFailed), by: \.id.step)
     for step in state.index.steps {
       for task in failed[step.path] ?? [] {
         guard case .unreachable(let reason)? = failure(of: task, isRollback: false) else {
           continue
         }
-        let host = task.id.host
+        let host = task.id.target
         entries[
           host,
           default: UnreachableText.Entry(

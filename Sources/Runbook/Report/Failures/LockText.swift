@@ -5,7 +5,7 @@ struct LockText {
   init(_ state: RunState) { self.state = state }
 
   var lines: [Line] {
-    let unreached = state.unreleasedHosts.filter { state.owner.hasGivenUp($0) }
+    let unreached = state.unreleasedHosts.filter { state.owner.hasGivenUp(.host($0)) }
       .map { ($0, "it can't be reached") }
     let kept = state.keptLocks.map { ($0.key, $0.value) } + unreached
     return kept.sorted { $0.0 < $1.0 }.flatMap(lines)

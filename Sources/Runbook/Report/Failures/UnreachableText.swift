@@ -5,7 +5,7 @@
 ///         do      see whether sshd runs there
 struct UnreachableText {
   struct Entry {
-    var host: String?
+    var host: Target
     var reason: String
     /// What to do about it, where that is known.
     var remedy: String?
@@ -27,7 +27,7 @@ struct UnreachableText {
   func lines(_ entries: [Entry]) -> [Line] {
     var order: [GroupKey] = []
     var groups: [GroupKey: [Entry]] = [:]
-    for entry in state.inInventoryOrder(entries, by: \.host) {
+    for entry in state.inInventoryOrder(entries, by: \.host.name) {
       let likeness = likeness(entry)
       if groups[likeness] == nil { order.append(likeness) }
       groups[likeness, default: []].append(entry)
@@ -58,7 +58,7 @@ struct UnreachableText {
   /// that contains a command keeps the address.
   private func likeness(_ entry: Entry) -> GroupKey {
     let likeness = GroupKey(reason: entry.reason, remedy: entry.remedy, missed: entry.missed)
-    guard let address = entry.host.flatMap({ state.binding.host($0) })?.address else {
+    guard let address = entry.host.name.flatMap({ state.binding.host($0) })?.address else {
       return likeness
     }
     var bare = likeness
@@ -72,8 +72,8 @@ struct UnreachableText {
 
 extension RunState {
   /// `root@10.0.0.1 port 22: connection refused` as `connection refused`: the inventory has the rest.
-  func withoutPlace(_ reason: String, of host: String?) -> String {
-    guard let address = host.flatMap({ binding.host($0) })?.address,
+  func withoutPlace(_ reason: String, of host: Target) -> String {
+    guard let address = host.name.flatMap({ binding.host($0) })?.address,
       let mark = reason.firstRange(of: "@\(address) port "),
       !reason[..<mark.lowerBound].contains(" ")
     else { return reason }

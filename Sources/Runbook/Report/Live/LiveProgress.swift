@@ -10,7 +10,7 @@ package struct LiveProgress: Sendable {
     /// When the host is given up.
     package var until: Timestamp?
   }
-  package private(set) var connecting: [String?: Connecting] = [:]
+  package private(set) var connecting: [Target: Connecting] = [:]
   /// The last line that each task in flight printed.
   package private(set) var lastLines: [TaskID: String] = [:]
   /// Milliseconds that each step took in an earlier run.
@@ -18,7 +18,7 @@ package struct LiveProgress: Sendable {
 
   package init(expected: [StepPath: Int] = [:]) { self.expected = expected }
 
-  package mutating func connecting(to host: String?, at now: Timestamp) {
+  package mutating func connecting(to host: Target, at now: Timestamp) {
     var known = connecting[host] ?? Connecting(since: now, tries: 0)
     known.tries += 1
     known.nextTry = nil
@@ -26,7 +26,7 @@ package struct LiveProgress: Sendable {
   }
 
   package mutating func failedToConnect(
-    to host: String?, reason: String, after pause: Int, until: Timestamp? = nil, at now: Timestamp
+    to host: Target, reason: String, after pause: Int, until: Timestamp? = nil, at now: Timestamp
   ) {
     var known = connecting[host] ?? Connecting(since: now, tries: 1)
     known.reason = reason
@@ -36,7 +36,7 @@ package struct LiveProgress: Sendable {
   }
 
   /// Stops showing the host as connecting: no task needs it at the moment.
-  package mutating func notMet(_ host: String?) { connecting[host] = nil }
+  package mutating func notMet(_ host: Target) { connecting[host] = nil }
 
   package mutating func brought(_ task: TaskID, _ count: Int, of size: Int) {
     lastLines[task] = Words.copying(count, of: size)

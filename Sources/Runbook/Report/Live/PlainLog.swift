@@ -7,7 +7,7 @@ package struct PlainLog: Sendable {
   private var told: [TaskID: Int] = [:]
   private var lastAsking: [TaskID: Timestamp] = [:]
   private var lastBringing: [TaskID: Timestamp] = [:]
-  private var lastReason: [String?: String] = [:]
+  private var lastReason: [Target: String] = [:]
   /// Doubts already logged. A check that can't resolve a doubt raises it again.
   private var toldDoubts: [TaskID: Doubt] = [:]
   /// The last message logged about each attempt's skipped output.
@@ -122,7 +122,7 @@ package struct PlainLog: Sendable {
   }
 
   package mutating func failedToConnect(
-    to host: String?, reason: String, at now: Timestamp
+    to host: Target, reason: String, at now: Timestamp
   ) -> [Line] {
     guard lastReason.updateValue(reason, forKey: host) != reason else { return [] }
     return [stamped(Line("no connection to \(Words.host(host)): \(reason); retrying"), now)]
@@ -200,7 +200,7 @@ package struct PlainLog: Sendable {
     case .stepStarted(let instance, let hosts) where hosts.isEmpty:
       state(.leftOut, "\(instance.path) skipped: \(self.state.reasonForNoHosts(instance))")
     case .stepStarted(let instance, let hosts):
-      let ids = hosts.map { TaskID(instance.path, host: $0, batch: instance.batch) }
+      let ids = hosts.map { TaskID(instance.path, on: $0, batch: instance.batch) }
         .filter { !self.state.isDeferred($0) }
       if ids.isEmpty { return nil }
       state(.running, instance.path + self.state.place(ids))

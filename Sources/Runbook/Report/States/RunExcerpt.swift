@@ -30,7 +30,7 @@ struct RunExcerpt {
     iterations[place] = state.iterations[place]
     if state.leftOutScopes.contains(place) { leftOutScopes.insert(place) }
     for host in steps[place]?.hosts ?? [] {
-      let id = TaskID(place.path, host: host, batch: place.batch)
+      let id = TaskID(place.path, on: host, batch: place.batch)
       if let task = state.tasks[id] { tasks.insert(task) }
     }
   }

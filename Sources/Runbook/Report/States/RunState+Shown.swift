@@ -174,7 +174,7 @@ extension RunState {
     let isUnique = index.steps.filter { $0.name == name }.count < 2
     let step = isUnique ? name : id.step
     if itemNumber(at: id.instance) != nil {
-      return TaskID(step, host: id.host, batch: id.batch).description
+      return TaskID(step, on: id.target, batch: id.batch).description
     }
     guard let host = id.host else { return step }
     let hasSiblings =

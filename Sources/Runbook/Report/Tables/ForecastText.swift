@@ -15,7 +15,7 @@ package struct ForecastText {
   /// - Parameter isFull: every line that would change is shown.
   package init(
     plan: Plan, binding: Binding, _ rows: [ForecastRow],
-    away: [(host: String?, reason: String, remedy: String?)] = [], isFull: Bool = false
+    away: [(host: Target, reason: String, remedy: String?)] = [], isFull: Bool = false
   ) {
     self.isFull = isFull
     self.plan = plan
@@ -99,7 +99,7 @@ package struct ForecastText {
 
   private func isAway(_ row: ForecastRow) -> Bool {
     guard case .noAnswer = row.verdict else { return false }
-    return away.contains { $0.host == row.task.host }
+    return away.contains { $0.host == row.task.target }
   }
 
   private func remedy(_ row: ForecastRow) -> String? {
@@ -232,7 +232,7 @@ package struct ForecastText {
   private func question(_ row: ForecastRow) -> String? {
     // In this state, each loop has a single iteration: the row's.
     var state = RunState(plan: plan, binding: binding)
-    let task = TaskID(row.task.step, host: row.task.host, batch: row.task.batch.map { _ in 1 })
+    let task = TaskID(row.task.step, on: row.task.target, batch: row.task.batch.map { _ in 1 })
     let loops = state.loops(around: task.instance).enumerated().filter { $1.loop?.items != nil }
     for (loop, item) in zip(loops, row.items) {
       let place = Instance(loop.element.name, batch: Array(task.batch.prefix(loop.offset)))

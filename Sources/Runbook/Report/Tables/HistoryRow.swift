@@ -52,7 +52,7 @@ package struct HistoryRows {
   private var keys: [AttemptKey: TaskID] = [:]
   private var loops: JournaledItems = .init()
   /// The hosts of the steps that started or moved after a lasting output changed; nil until one has.
-  private var currentHosts: [Instance: Set<String?>]?
+  private var currentHosts: [Instance: Set<Target>]?
 
   private let words: ReportWords
 
@@ -200,7 +200,7 @@ package struct HistoryRows {
     case .hostUnlocked(let host, let problem):
       guard let problem else { break }
       add(
-        time, host,
+        time, .host(host),
         words(
           "its locks could not be released: \(problem)",
           "ses verrous n'ont pas pu être rendus : \(problem)"))
@@ -218,9 +218,9 @@ package struct HistoryRows {
     rows.append(HistoryRow(time, kind, note: note, by: by))
   }
 
-  private mutating func add(_ time: Timestamp, _ host: String?, _ note: String) {
+  private mutating func add(_ time: Timestamp, _ host: Target, _ note: String) {
     var row = HistoryRow(time, .event, note: note)
-    row.host = host
+    row.host = host.name
     rows.append(row)
   }
 
@@ -249,7 +249,7 @@ package struct HistoryRows {
   private mutating func close(_ id: TaskID, _ outcome: TaskOutcome, at time: Timestamp) {
     switch outcome {
     case .done: close(id, .done, at: time, "")
-    case .satisfied where currentHosts?[id.instance]?.contains(id.host) == false:
+    case .satisfied where currentHosts?[id.instance]?.contains(id.target) == false:
       close(id, .leftOut, at: time, words("no longer in the group", "n'est plus dans le groupe"))
     case .satisfied: close(id, .satisfied, at: time, note(outcome, id))
     case .failed: close(id, .failed, at: time, note(outcome, id))

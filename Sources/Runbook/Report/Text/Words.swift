@@ -37,6 +37,8 @@ package enum Words {
   /// The host's name, or "this machine" for nil.
   package static func host(_ name: String?) -> String { name ?? "this machine" }
 
+  package static func host(_ target: Target) -> String { host(target.name) }
+
   /// ` on db-1`; nothing for the machine that runs the engine.
   package static func place(_ hosts: [String?]) -> String {
     let names = hosts.compactMap(\.self).withoutRepeats

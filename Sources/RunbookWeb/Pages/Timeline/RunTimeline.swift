@@ -49,7 +49,7 @@ struct RunTimeline: Sendable {
       sessions.append(Session(name: name, start: time, end: time))
       connectingSince = time
     case .hostLost, .rollbackStarted, .closeRequested: connectingSince = time
-    case .hostGreeted(_?, _, _, _): connected(at: time, as: .done)
+    case .hostGreeted(.host, _, _, _): connected(at: time, as: .done)
     case .hostGivenUp: connected(at: time, as: .failed)
     case .ownerLeft(let reason): updateSession { $0.ending = .left(reason) }
     case .runEnded(let outcome):

@@ -1,15 +1,15 @@
 /// What the hosts reported in their latest handshakes, under any owner.
 struct HostLedger: Codable, Sendable {
-  private(set) var hosts: [String?: HostState] = [:]
+  private(set) var hosts: [Target: HostState] = [:]
 
   /// - Parameter machine: where the owner's process runs.
   mutating func greeted(
-    _ host: String?, bootID: String, directoryID: String, freeBytes: Int, from machine: String
+    _ host: Target, bootID: String, directoryID: String, freeBytes: Int, from machine: String
   ) {
     var state = HostState()
     state.bootID = bootID
     state.directoryID = directoryID
-    if host == nil { state.machine = machine }
+    if host == .local { state.machine = machine }
     state.freeBytes = freeBytes
     hosts[host] = state
   }

@@ -41,7 +41,7 @@ extension RunState {
       !owner.lockedHosts.contains($0) && !owner.unlockedHosts.contains($0)
         && owner.refusedLocks[$0] == nil
         && (owner.refusedLocks.isEmpty && cancelledBy == nil || unreleasedHosts.contains($0))
-        && !(owner.hasGivenUp($0) && mayProceedWithoutLocking($0))
+        && !(owner.hasGivenUp(.host($0)) && mayProceedWithoutLocking($0))
     }
   }
 
@@ -55,12 +55,12 @@ extension RunState {
   }
 
   /// Whether the run's rollback needs these hosts for nothing but their locks.
-  func rollbackNeedsOnlyLocks(on hosts: [String?]) -> Bool {
+  func rollbackNeedsOnlyLocks(on hosts: [Target]) -> Bool {
     guard rollbacks[Instance("")] == .underway, cancelledBy == nil else { return false }
     let pending = permittedUndoOrder(index.root, Instance(""), isForecast: true).joined()
       .filter { tasks[$0]?.isUndoneWell != true }
-    let unlocked: [String?] = hostsToLock
-    return Set(unlocked).subtracting(pending.map(\.host)).isSuperset(of: hosts)
+    let unlocked = hostsToLock.map(Target.host)
+    return Set(unlocked).subtracting(pending.map(\.target)).isSuperset(of: hosts)
   }
 
   private func name(of lock: LockDeclaration) -> String {

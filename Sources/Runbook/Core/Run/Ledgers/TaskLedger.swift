@@ -22,9 +22,9 @@ struct TaskLedger: Codable, Sendable {
     }
   }
 
-  mutating func add(_ step: Instance, hosts: [String?]) {
+  mutating func add(_ step: Instance, hosts: [Target]) {
     for host in hosts {
-      let id = TaskID(step.path, host: host, batch: step.batch)
+      let id = TaskID(step.path, on: host, batch: step.batch)
       if !tasks.contains(id) { add(id) }
     }
   }
@@ -155,7 +155,7 @@ extension PlanIndex {
   func applies(after id: TaskID) -> [TaskID] {
     (applies[id.step] ?? []).map { path in
       let depth = node(of: path).map(batchDepth) ?? 0
-      return TaskID(path, host: id.host, batch: Array(id.batch.prefix(depth)))
+      return TaskID(path, on: id.target, batch: Array(id.batch.prefix(depth)))
     }
   }
 }
