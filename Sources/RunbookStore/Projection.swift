@@ -23,7 +23,7 @@ enum Projection {
     case .ownerLeft:
       try db.run(
         "UPDATE summary SET stopped = ? WHERE run = ?", EventCoding.encode(fact.event), run)
-    case .runEnded(let outcome):
+    case .runEnded(let outcome, _):
       try db.run(
         "UPDATE summary SET ended = ?, outcome = ?, stopped = NULL WHERE run = ?",
         fact.time.milliseconds, outcome.rawValue, run)
@@ -32,7 +32,7 @@ enum Projection {
         "UPDATE summary SET title = ?, hosts = ? WHERE run = ?",
         adoption.plan.title, adoption.binding.hosts.count, run)
     case .stopRequested, .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
-      .hostLockRefused, .hostGreeted,
+      .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied,
       .hostLost,
       .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepStarted, .stepFailed,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .rollbackStarted, .rollbackEnded,

@@ -19,23 +19,40 @@ enum SummaryRows {
   private static let columns = """
     SELECT run.id, summary.runbook, summary.title, summary.operator, summary.machine,
       summary.hosts, summary.started, summary.ended, summary.outcome, summary.stopped,
-      head.events, event.time
+      head.events, event.time,
+      CASE WHEN summary.outcome IS NOT NULL THEN event.body END,
+      CASE WHEN summary.outcome IS NOT NULL THEN earlier.body END
     FROM summary
     JOIN run ON run.number = summary.run
     JOIN head ON head.run = summary.run
     LEFT JOIN event ON event.run = summary.run AND event.sequence = head.events
+    LEFT JOIN event earlier ON earlier.run = summary.run AND earlier.sequence = head.events - 1
     """
 
   private static func summary(_ row: Row) throws -> RunSummary {
     let id = try row.text(0)
     if row.isNull(11) { throw Damage(detail: ChainBreach.missing(try row.count(10)).detail(id)) }
-    return RunSummary(
+    var summary = RunSummary(
       id: id, runbook: try row.text(1), title: try row.optional(2, row.text),
       state: try state(row, run: id),
       started: Timestamp(milliseconds: try row.int(6)),
       ended: try row.optional(7, row.int).map(Timestamp.init(milliseconds:)),
       lastEvent: Timestamp(milliseconds: try row.int(11)), operator: try row.text(3),
       machine: try row.text(4), hostCount: try row.count(5), eventCount: try row.count(10))
+    summary.without = hostsLeftBehind(row)
+    return summary
+  }
+
+  /// From the run's `runEnded`, which only a `runCopied` may follow.
+  private static func hostsLeftBehind(_ row: Row) -> [String] {
+    for column: CInt in [12, 13] where !row.isNull(column) {
+      switch try? EventCoding.decode(row.bytes(column)) {
+      case .runEnded(_, let hosts)?: return hosts
+      case .runCopied?: continue
+      default: return []
+      }
+    }
+    return []
   }
 
   private static func state(

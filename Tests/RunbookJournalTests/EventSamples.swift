@@ -16,6 +16,8 @@ enum EventSamples {
     case .ownerTook: "ownerTook"
     case .ownerLeft: "ownerLeft"
     case .runEnded: "runEnded"
+    case .runCopied: "runCopied"
+    case .hostAbandoned: "hostAbandoned"
     case .cancelRequested: "cancelRequested"
     case .stopRequested: "stopRequested"
     case .closeRequested: "closeRequested"
@@ -71,7 +73,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 55
+  static let caseCount = 57
 
   private static let runs: [Event] =
     [
@@ -93,7 +95,11 @@ enum EventSamples {
       .stopRequested(by: "ada"),
       .cancelRequested(by: "root@install-01"), .closeRequested(by: "root@install-01"),
     ] + reasons.map(Event.ownerLeft)
-    + [.succeeded, .failed, .cancelled, .rolledBack, .rollbackFailed, .closed].map(Event.runEnded)
+    + outcomes.map { Event.runEnded($0) }
+
+  private static let outcomes: [RunOutcome] = [
+    .succeeded, .failed, .cancelled, .rolledBack, .rollbackFailed, .closed,
+  ]
 
   private static let reasons: [StopReason] = [
     .detached, .inDoubt, .waitingForPerson, .denied, .drifted,
@@ -105,7 +111,9 @@ enum EventSamples {
   private static let hosts: [Event] = [
     .hostGreeted(host: "db-1", bootID: "b", directoryID: "d", freeBytes: 1 << 50),
     .hostGreeted(host: .local, bootID: "", directoryID: "d\\\n\t\r/", freeBytes: 0),
-    .hostLost(host: "db-1", reason: "broken pipe"), .hostLost(host: .local, reason: "😀"),
+    .hostAbandoned(host: "db-1", by: "ada@desk"), .runCopied(to: "/srv/archive"),
+      .runEnded(.succeeded, without: ["db-1"]), .taskEnded(TaskID("a", host: "db-1"), .abandoned),
+      .hostLost(host: "db-1", reason: "broken pipe"), .hostLost(host: .local, reason: "😀"),
     .hostGivenUp(host: "db-1", reason: "no route"), .hostGivenUp(host: .local, reason: ""),
     .hostGivenUp(host: "db-1", reason: "no key", remedy: "name one"),
     .hostGivenUp(host: "db-1", reason: "it lies", cause: .distrusted),
@@ -121,7 +129,7 @@ enum EventSamples {
   private static let course: [Event] =
     [
       .scopeEntered(instance), .scopeLeftOut(instance), .stepLeftOut(Instance("precheck/xfs")),
-      .stepStarted(Instance("precheck/xfs"), hosts: ["db-1", nil, "db-2"]),
+      .stepStarted(Instance("precheck/xfs"), hosts: ["db-1", .local, "db-2"]),
       .stepStarted(instance, hosts: []),
       .groupResolved("standbys", batch: [], members: ["db-1", "db-2"]),
       .groupResolved("standbys", batch: [1, 2], members: []),

@@ -17,6 +17,7 @@ package struct AdoptionReview: Sendable {
   package private(set) var used: Set<TaskName> = []
 
   private let state: RunState
+  private let edit: AdoptedEdit
   private let rerun: [TaskName]
   private let accepted: [TaskName]
 
@@ -24,15 +25,18 @@ package struct AdoptionReview: Sendable {
 
   package init(
     _ state: RunState, plan: Plan, binding: Binding, sources: [String: String],
-    inventory: String? = nil, rerun: [TaskName], accepted: [TaskName], by person: String
+    inventory: String? = nil, rerun: [TaskName], accepted: [TaskName], without: [String] = [],
+    by person: String
   ) {
-    let state = state.assuming(state.scopesToReopen.map(Event.scopeReopened))
+    let state = state.assuming(
+      state.abandoning(without, by: person) + state.scopesToReopen.map(Event.scopeReopened))
     self.state = state
     self.rerun = rerun
     self.accepted = accepted
+    let listed = binding
     var binding = binding
     // Keep hosts that already have tasks, even if the edited inventory lacks them.
-    let met = Set(state.tasks.keys.compactMap(\.host))
+    let met = Set(state.tasks.keys.compactMap(\.host)).union(state.abandonedHosts.keys)
     binding.hosts += state.binding.hosts.filter { host in
       met.contains(host.name) && binding.host(host.name) == nil
     }
@@ -40,12 +44,40 @@ package struct AdoptionReview: Sendable {
     adoption = Adoption(
       plan: plan, binding: binding, sources: sources, inventory: inventory, by: person)
     adoption.renamed = Dictionary(difference.renamed.map { ($0.old, $0.new) }) { $1 }
-    for change in difference.changed { judge(change.step, isGone: false) }
+    edit = AdoptedEdit(
+      from: state, to: RunState(plan: plan, binding: binding),
+      renaming: StepRenaming(names: adoption.renamed))
+    let begun = Set(state.tasks.keys.map(\.step)).union(state.steps.keys.map(\.path))
+    let changed = difference.changed.map(\.step)
+    // A step may also move between loops that look alike, or return after an earlier adoption removed it.
+    let others =
+      state.index.steps.map(\.path).filter { begun.contains($0) && edit.moves(newName(of: $0)) }
+      + difference.added.filter(begun.contains)
+    for step in changed + others.filter({ !changed.contains($0) }) { judge(step, isGone: false) }
     for step in difference.removed { judge(step, isGone: true) }
+    for names in difference.renamed where begun.contains(names.new) {
+      problems.append(.nameTaken(names.new))
+    }
+    checkHostNames(in: listed)
     checkLocks()
     checkRollbacks()
     checkBatches()
     checkPointsOfNoReturn()
+  }
+
+  private func newName(of step: StepPath) -> StepPath { adoption.renamed[step] ?? step }
+
+  /// Under a new name, a machine would get the steps again that it has had under its old one.
+  private mutating func checkHostNames(in listed: Binding) {
+    let worked = Set(state.tasks.values.filter(\.isTouched).compactMap(\.id.host))
+    let names = Set(listed.hosts.map(\.name))
+    let added = listed.hosts.filter { state.host(named: $0.name) == nil }
+    for old in state.binding.hosts
+    where worked.contains(old.name) && !names.contains(old.name) && state.abandonedHosts[old.name] == nil {
+      if let twin = added.first(where: { $0.account == old.account }) {
+        problems.append(.hostRenamed(old.name, to: twin.name))
+      }
+    }
   }
 
   /// An edit must not expose to a rollback what a crossed point of no return protects.
@@ -85,16 +117,21 @@ package struct AdoptionReview: Sendable {
           continue
         }
         if !isGone, startsAgain(task.id) {
-          adoption.rerun.append(task.id)
+          adoption.rerun.append(StepRenaming(names: adoption.renamed)(task.id))
         } else {
           isKept = true
           checkOutputs(task.id)
         }
       }
     }
+    if !isGone, isKept || !open.isEmpty, edit.moves(newName(of: step)) {
+      problems.append(.moved(step))
+    } else if !isGone, isKept, edit.isUncertain(newName(of: step)) {
+      problems.append(.uncertainHosts(step))
+    }
     if !open.isEmpty { undecided.append(Undecided(step: step, tasks: open, isGone: isGone)) }
     let isUndone = tasks.contains { state.isUndone($0.id) }
-    if !isGone, !isKept, !isUndone { adoption.opened.append(step) }
+    if !isGone, !isKept, !isUndone { adoption.opened.append(newName(of: step)) }
   }
 
   /// Whether `--rerun` applies to the task. An argument that names the host wins over one that does not.
@@ -122,7 +159,7 @@ package struct AdoptionReview: Sendable {
     case .inFlight, .polling(_, .afterAction), .polling(_, .interrupted), .polling(_, .accepted):
       return .underway
     case .inDoubt, .polling(_, .settling): return .inDoubt
-    case .ended(.failed): return isGone && task.isTouched ? .ran : .free
+    case .ended(.failed), .ended(.abandoned): return isGone && task.isTouched ? .ran : .free
     case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.satisfied): return .ran
     }
   }
@@ -137,7 +174,7 @@ package struct AdoptionReview: Sendable {
   /// An accepted task must already have a value for each output of the edited step that has no default.
   private mutating func checkOutputs(_ id: TaskID) {
     let index = PlanIndex(adoption.plan)
-    guard let step = index.step(id.step) else { return }
+    guard let step = index.step(newName(of: id.step)) else { return }
     for output in step.outputs where output.defaultValue == nil {
       let slot = OutputSlot(
         step: id.step, name: output.name, host: output.isByHost ? id.host : nil)
@@ -153,8 +190,8 @@ package struct AdoptionReview: Sendable {
 
   private mutating func checkLocks() {
     let new = RunState(plan: adoption.plan, binding: adoption.binding)
-    let isSame =
-      state.lockNamesOfPlan == new.lockNamesOfPlan && state.hostsWithLocks == new.hostsWithLocks
+    let hosts = [state, new].map { $0.hostsWithLocks.filter { state.abandonedHosts[$0] == nil } }
+    let isSame = state.lockNamesOfPlan == new.lockNamesOfPlan && hosts[0] == hosts[1]
     if !isSame { problems.append(.locks) }
   }
 
@@ -201,6 +238,7 @@ package struct AdoptionReview: Sendable {
         problems.append(items.map { .loop($0.name) } ?? .rolling(block))
         continue
       }
+      if edit.isUncertain(block) { problems.append(.uncertainHosts(block)) }
     }
   }
 }
@@ -221,6 +259,14 @@ package enum AdoptionProblem: Hashable, Sendable {
   case pointOfNoReturn(StepPath)
   /// The `for` loop with this variable has started, and was changed or moved.
   case loop(String)
+  /// A step with results is in other loops, or has changed between this machine and hosts.
+  case moved(StepPath)
+  /// A step has been renamed to the name of one that an earlier adoption removed.
+  case nameTaken(StepPath)
+  /// A host on which the run has acted is listed under another name.
+  case hostRenamed(String, to: String)
+  /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
+  case uncertainHosts(String)
   /// An accepted task has no value for an output of the edited step.
   case noValue(TaskID, output: String)
 }

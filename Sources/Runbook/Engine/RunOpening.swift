@@ -73,6 +73,11 @@ package struct RunOpening: Sendable {
     }
     if let review = resumeOptions.review, !review.isSettled { throw .cannotAdopt }
     if let (name, steps) = resumeOptions.unclear { throw .noOneQuestion(name, steps: steps) }
+    if let seen = resumeOptions.seen, let step = resumeOptions.approved.first,
+      state.mark(of: Instance(step)) != seen
+    {
+      throw .questionChanged(step)
+    }
     let settled = try decisions(resumeOptions)
     let skipped = try skippedRollbacks(resumeOptions.skippedRollbacks)
     // A run that was interrupted while failing first finishes failing; nothing is retried yet.
@@ -80,6 +85,7 @@ package struct RunOpening: Sendable {
     // A standby keeps the previous owner's `--limit`.
     takeOver(
       opener, only: resumeOptions.only ?? (opener.isStandby ? state.owner.only?.sorted() : nil))
+    for event in state.abandoning(resumeOptions.without, by: opener.operator) { record(event, opener) }
     for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
     for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
     if let review = resumeOptions.review, !review.difference.isEmpty {
@@ -90,12 +96,15 @@ package struct RunOpening: Sendable {
     // An interrupted cancel is completed first, without retrying anything.
     let isCancelling = self.state.cancelledBy != nil
     let failed = self.state.reopenable.filter {
-      !isCancelling && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false)
+      !isCancelling
+        && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false || self.state.isGone($0))
     }
     takeLocks(opener)
     for (name, decision) in settled where !skipped.contains(name) {
       var id = name
       id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
+      // Its host was left behind, or the adopted runbook has dropped it.
+      if self.state.isAbandoned(id.target) || self.state.tasks[id]?.outcome == .abandoned { continue }
       // The host did not answer, so the action may still be running. Request its status before any rerun.
       if decision == .rerun, let task = self.state.tasks[id],
         task.undo == .inFlight || task.undo == .none && task.phase == .inFlight
@@ -121,6 +130,8 @@ package struct RunOpening: Sendable {
     where resumeOptions.approved.contains(task.id.step) && self.state.isUnanswered(task)
       && self.state.index.step(task.id.step)?.askedValue == nil
     {
+      // The adoption has changed the question that the operator approved.
+      if state.tasks[task.id] != nil, !self.state.asksTheSame(task.id, as: task.id, in: state) { continue }
       record(.confirmed(task.id, by: opener.person), opener)
     }
     let answered = Set(self.state.tasks.values.filter { $0.confirmedBy != nil }.map(\.id.step))
@@ -205,6 +216,10 @@ package struct ResumeOptions: Sendable {
   package var ignoresDrift = false
   /// `--limit`: nothing starts on other hosts.
   package var only: [String]?
+  /// The hosts to leave behind.
+  package var without: [String] = []
+  /// The mark of the approved question as the operator saw it.
+  package var seen: String?
   /// The edited runbook to adopt.
   package var review: AdoptionReview?
 
@@ -276,6 +291,8 @@ package enum ResumeProblem: Error, Hashable, Sendable {
   case noOneQuestion(String, steps: [StepPath])
   /// This person is not allowed to answer the step.
   case mayNotAnswer(StepPath)
+  /// The step's question is not the one that the operator saw.
+  case questionChanged(StepPath)
   /// The review of the edited runbook says why.
   case cannotAdopt
 }
@@ -352,9 +369,10 @@ extension RunOpening {
   /// The rollback first waits for attempts in flight. A rollback that had already started continues.
   ///
   /// - Throws: if the run is already rolled back. Nothing is changed then.
-  package init(rollingBack state: RunState, override: NoReturnOverride? = nil, by opener: Opener)
-    throws(EndedProblem)
-  {
+  package init(
+    rollingBack state: RunState, override: NoReturnOverride? = nil, without: [String] = [],
+    by opener: Opener
+  ) throws(EndedProblem) {
     if state.rollbacks[Instance("")] == .succeeded || state.outcome == .rolledBack {
       throw EndedProblem(outcome: .rolledBack)
     }
@@ -365,6 +383,7 @@ extension RunOpening {
     if self.state.rollbacks[Instance("")] != .underway {
       record(.rollbackStarted(Instance("")), opener)
     }
+    for event in state.abandoning(without, by: opener.operator) { record(event, opener) }
     guard let override, !self.state.barrier().isEmpty else { return }
     let file: String? = if case .file(let path) = override { path } else { nil }
     record(.noReturnOverridden(by: opener.operator, file: file), opener)

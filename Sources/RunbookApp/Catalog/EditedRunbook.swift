@@ -40,11 +40,11 @@ package struct EditedRunbook: Sendable {
   }
 
   package func review(
-    _ state: RunState, rerun: [TaskName], accepted: [TaskName]
+    _ state: RunState, rerun: [TaskName], accepted: [TaskName], without: [String] = []
   ) -> AdoptionReview {
     AdoptionReview(
       state, plan: plan, binding: binding, sources: sources, inventory: inventory, rerun: rerun,
-      accepted: accepted, by: Person.current.description)
+      accepted: accepted, without: without, by: Person.current.description)
   }
 
   /// The runbook's recorded path, if that still leads to the same file from here; otherwise its

@@ -85,6 +85,20 @@ package struct ErrorText {
       return text(
         "run \(run) has crossed the point of no return at \(step), and the edited runbook removes or moves it",
         "keep it; only `reprise rollback --past-point-of-no-return` overrides it")
+    case .moved(let step):
+      return text(
+        "\(step) has run, and the edited runbook moves it to another loop or kind of host",
+        "leave it where it was, or run it again there with `--rerun \(Commands.quoted(step))`")
+    case .nameTaken(let step):
+      return text("an earlier step of run \(run) was called \(step)", "choose another name")
+    case .hostRenamed(let old, let new):
+      return text(
+        "\(new) has the address of \(old), on which run \(run) has made changes",
+        "keep the name \(old). If \(new) is a new machine, add `--without \(Commands.quoted(old))`")
+    case .uncertainHosts(let step):
+      return text(
+        "\(step) has started on hosts that an output selected, and might select others after the edit",
+        "keep its hosts as they were, and give new hosts a run of their own with --limit")
     case .locks:
       return text(
         "the edited runbook declares different locks from those that run \(run) holds",
@@ -188,7 +202,7 @@ package struct ErrorText {
       let there = Commands(stateFlags: ["--state", place])
       return text(
         "run \(run) was copied and continues in \(place)",
-        "`\(there.resume(run))`. If that copy is lost: "
+        "resume it or roll it back there: `\(there.resume(run))`. If that copy is lost: "
           + "`\(commands.resume(run, " --ignore-drift"))`, or `rollback` or `close` with --copy-is-lost"
       )
     case .superseded(let run, _):
@@ -204,7 +218,11 @@ package struct ErrorText {
         "\(host) has nothing left of run \(run): this journal is an older copy of a run that has "
           + "ended, or \(host) was reinstalled",
         "use the newest copy of the state directory; nothing was started. If that host was reinstalled "
-          + "or its state removed, continue with `\(commands.resume(run, " --ignore-drift"))`")
+          + "or its state removed, continue with `\(commands.resume(run, " --ignore-drift"))`"
+          + (host == Words.host(.local)
+            ? ""
+            : ". If it is another machine, it lacks the steps so far: "
+              + "`\(commands.resume(run, Commands.without([host])))`"))
     case .other(let detail): return text("the state can't be used: \(detail)", nil)
     }
   }

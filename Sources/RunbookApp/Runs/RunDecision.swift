@@ -78,7 +78,7 @@ package enum RunDecision: Hashable, Sendable {
       if owner.isStopped { return [] }
       return state.cancelledBy == nil ? [.stop, .cancel] : [.stop]
     }
-    if case .stopped(.copied) = run.state { return [] }
+    if state.copiedTo != nil { return [] }
     var decisions: [RunDecision] = []
     let doubts = state.unsettled.map { TaskName($0.description) }
     if !run.isOver, !state.isDeadEnd {

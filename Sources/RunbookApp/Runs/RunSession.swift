@@ -66,7 +66,8 @@ package struct RunSession {
       run, in: store, options: options, copyIsLost: { resumeOptions($0).ignoresDrift },
       { (state, opener) throws(ResumeProblem) in
         if state.isRollbackHalted, let override = state.fileOverride,
-          let rollback = try? RunOpening(rollingBack: state, override: override, by: opener)
+          let rollback = try? RunOpening(
+            rollingBack: state, override: override, without: resumeOptions(state).without, by: opener)
         {
           return rollback
         }
@@ -94,7 +95,7 @@ package struct RunSession {
   ///   copy is lost.
   package static func end(
     _ run: String, as ending: Ending, in store: any RunStore, copyIsLost: Bool = false,
-    override: NoReturnOverride? = nil,
+    override: NoReturnOverride? = nil, without: [String] = [],
     options: DriveOptions
   ) async throws(JournalError) -> RunSession? {
     let isLost: (RunState) -> Bool = { _ in copyIsLost }
@@ -103,7 +104,8 @@ package struct RunSession {
     ) { (state, opener) throws(EndedProblem) in
       switch ending {
       case .cancelled: try RunOpening(cancelling: state, by: opener)
-      case .undone: try RunOpening(rollingBack: state, override: override, by: opener)
+      case .undone:
+        try RunOpening(rollingBack: state, override: override, without: without, by: opener)
       case .closed: try RunOpening(closing: state, by: opener)
       }
     }
@@ -162,7 +164,7 @@ package struct RunSession {
       await journal.release()
       throw .outdated(run: run, detail: "this machine has recorded that it ended")
     }
-    if case .copied(let place)? = state.owner.stopReason, !copyIsLost(state) {
+    if let place = state.copiedTo, !copyIsLost(state) {
       await journal.release()
       throw .copied(run: run, to: place)
     }

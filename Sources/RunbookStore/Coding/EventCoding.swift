@@ -85,7 +85,9 @@ extension Event {
         epoch: json("epoch"), process: json("process"), operator: json("operator"),
         only: json("only"), isStandby: json("standby") ?? implied)
     case "ownerLeft": self = try .ownerLeft(StopReason(json))
-    case "runEnded": self = try .runEnded(json("outcome"))
+    case "runEnded": self = try .runEnded(json("outcome"), without: json("without") ?? [])
+    case "runCopied": self = try .runCopied(to: json("to"))
+    case "hostAbandoned": self = try .hostAbandoned(host: json("host"), by: json("by"))
     case "stopRequested": self = try .stopRequested(by: json("by"))
     case "cancelRequested": self = try .cancelRequested(by: json("by"))
     case "closeRequested": self = try .closeRequested(by: json("by"))
@@ -187,7 +189,11 @@ extension JSONWriter {
     case .ownerLeft(let reason):
       fields(("event", "ownerLeft"))
       fields(of: reason)
-    case .runEnded(let outcome): fields(("event", "runEnded"), ("outcome", outcome))
+    case .runEnded(let outcome, let hosts):
+      fields(("event", "runEnded"), ("outcome", outcome), ("without", hosts.unlessEmpty))
+    case .runCopied(let place): fields(("event", "runCopied"), ("to", place))
+    case .hostAbandoned(let host, let by):
+      fields(("event", "hostAbandoned"), ("host", host), ("by", by))
     case .stopRequested(let by): fields(("event", "stopRequested"), ("by", by))
     case .cancelRequested(let by): fields(("event", "cancelRequested"), ("by", by))
     case .closeRequested(let by): fields(("event", "closeRequested"), ("by", by))

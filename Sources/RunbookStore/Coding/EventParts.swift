@@ -110,6 +110,7 @@ extension TaskOutcome: JSONPart {
     case "doneByCheck": self = .doneByCheck
     case "accepted": self = try .accepted(by: json("by"))
     case "satisfied": self = .satisfied
+    case "abandoned": self = .abandoned
     case "failed": self = try .failed(json("failure"))
     default: throw .unknown(what: "outcome", name: name)
     }
@@ -121,6 +122,7 @@ extension TaskOutcome: JSONPart {
       case .doneByCheck: $0.fields(("outcome", "doneByCheck"))
       case .accepted(let by): $0.fields(("outcome", "accepted"), ("by", by))
       case .satisfied: $0.fields(("outcome", "satisfied"))
+      case .abandoned: $0.fields(("outcome", "abandoned"))
       case .failed(let failure): $0.fields(("outcome", "failed"), ("failure", failure))
       }
     }
@@ -224,6 +226,7 @@ extension ExchangeEnd: JSONPart {
       errorSize: json.count("errorSize"), logSize: json.count("logSize"))
     let flag: Bool? = try json("shuttingDown")
     isShuttingDown = flag ?? false
+    survivors = try json("survivors") ?? []
   }
   package func write(to json: inout JSONWriter) {
     json.object {
@@ -232,6 +235,7 @@ extension ExchangeEnd: JSONPart {
         ("status", status), ("timedOut", timedOut), ("cancelled", cancelled),
         ("outputSize", outputSize), ("errorSize", errorSize), ("logSize", logSize))
       if isShuttingDown { $0.fields(("shuttingDown", true)) }
+      if !survivors.isEmpty { $0.fields(("survivors", survivors)) }
     }
   }
 }
@@ -284,6 +288,7 @@ extension Adoption {
       sources: Self.decode(json, "sources"),
       renamed: Dictionary(names.map { ($0.old, $0.new) }) { $1 }, opened: json("opened"),
       rerun: rerun.map(\.task), inventory: json("inventory"), by: json("by"))
+    reconcilesHosts = try json("reconcilesHosts") ?? false
   }
 
   private static func decode<Value: Decodable>(
@@ -305,7 +310,8 @@ extension JSONWriter {
       ("by", adoption.by), ("plan", Self.text(of: adoption.plan)),
       ("binding", Self.text(of: adoption.binding)), ("sources", Self.text(of: adoption.sources)),
       ("renamed", names.map { Renaming(old: $0.key, new: $0.value) }), ("opened", adoption.opened),
-      ("rerun", adoption.rerun.map { Rerun(task: $0) }), ("inventory", adoption.inventory))
+      ("rerun", adoption.rerun.map { Rerun(task: $0) }), ("inventory", adoption.inventory),
+      ("reconcilesHosts", adoption.reconcilesHosts ? true : nil))
   }
 
   private static func text(of value: some Encodable) -> String {

@@ -43,7 +43,7 @@ struct HistoryCommand: Command {
     if let step, !steps.contains(where: { TaskName(step).fits(TaskID($0)) }) {
       throw .noSuchTask(step, run: state.runID, steps: steps)
     }
-    let hosts = Set(state.binding.hosts.map(\.name) + state.hosts.keys.compactMap { $0 }).sorted()
+    let hosts = Set(state.binding.hosts.map(\.name) + state.hosts.keys.compactMap(\.name)).sorted()
     if let host, !hosts.contains(host) {
       throw .usage(
         "run \(state.runID) has no host `\(host)`",
@@ -169,9 +169,9 @@ private struct EventFilter {
     case .fileFixed(let step, _, _): return (step, nil)
     case .hostGreeted(let host, _, _, _), .hostLost(let host, _), .hostGivenUp(let host, _, _, _):
       return (nil, host.name)
-    case .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
+    case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
-    case .runStarted, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
+    case .runStarted, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
       .locksTaken, .stopRequested,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .driftIgnored, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:

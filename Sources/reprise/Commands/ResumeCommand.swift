@@ -11,7 +11,7 @@ struct ResumeCommand: Command {
       reprise resume                          the most recently active run
       reprise resume 7f3c --rerun install     rerun a task in doubt
       reprise resume 7f3c --accept install    accept a task in doubt as done
-
+      reprise resume 7f3c --without db-2      continue without a host that is gone
       reprise resume 7f3c --adopt             continue with the edited runbook
 
       Without RUN, resumes the most recent run if it is resumable and stopped less than a day ago. \
@@ -49,6 +49,11 @@ struct ResumeCommand: Command {
   var skipRollback: [String] = []
   @Option(help: ArgumentHelp("A waiting step to approve; may be repeated.", valueName: "step"))
   var approve: [String] = []
+  @Option(
+    help: ArgumentHelp(
+      "With --approve or --adopt: only if the question or the edit is the one that was shown with this mark.",
+      valueName: "mark"))
+  var seen: String?
   @Flag(help: "Continue with the edited runbook, after showing what changed.")
   var adopt = false
   @Flag(
@@ -60,6 +65,7 @@ struct ResumeCommand: Command {
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup var answers: AnswerOptions
   @OptionGroup var limit: LimitOption
+  @OptionGroup var without: WithoutOption
   @OptionGroup(title: "With --adopt") var given: InputOptions
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
@@ -69,6 +75,9 @@ struct ResumeCommand: Command {
   mutating func validate() throws {
     if let task = rerun.first(where: accept.contains) {
       throw ValidationError("--rerun and --accept both name \(task): choose one")
+    }
+    if seen != nil, !adopt, approve.count != 1 {
+      throw ValidationError("--seen needs --adopt or a single --approve")
     }
   }
 
@@ -86,7 +95,7 @@ struct ResumeCommand: Command {
           + "`\(manner.commands.resume(summary.id, wish))`")
     }
     if case .ended(.succeeded) = summary.state {
-      guard run != nil || (rerun + accept + approve + skipRollback).isEmpty else {
+      guard run != nil || (rerun + accept + approve + skipRollback + without.hosts).isEmpty else {
         throw CommandError.usage(
           "no run can be resumed: the last one, \(summary.id), is done",
           help: "what ran, and how it ended: `\(manner.commands.runs())`")
@@ -98,8 +107,12 @@ struct ResumeCommand: Command {
       only = try HostLimit.hosts(
         limit.words, of: try await store.state(of: summary.id))
     }
+    if !without.hosts.isEmpty { try without.check(against: try await store.state(of: summary.id)) }
     var edited: EditedRunbook?
+    var options = manner.driveOptions
     if adopt {
+      // The changes are shown against the run as it is now.
+      options.expectedEvents = options.expectedEvents ?? summary.eventCount
       // Fail now, instead of asking about an adoption that can't be carried out.
       if let owner = summary.owner { throw summary.isOwned(by: owner) }
       if case .ended(.rolledBack) = summary.state {
@@ -117,11 +130,12 @@ struct ResumeCommand: Command {
     let resumeOptions = GivenOptions(
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, approved: approve,
       skippedRollbacks: skipRollback.map { TaskName($0) },
-      ignoresDrift: ignoreDrift, only: only?.sorted(), edited: edited)
+      ignoresDrift: ignoreDrift, only: only?.sorted(), without: without.hosts,
+      seen: adopt ? nil : seen, edited: edited)
     let resumed: Result<RunSession, ResumeProblem>
     do {
       resumed = try await RunSession.resume(
-        store, run: summary.id, resumeOptions.of, options: manner.driveOptions)
+        store, run: summary.id, resumeOptions.of, options: options)
     } catch {
       await mentionEdits(of: summary, known: nil, manner, store)
       throw error
@@ -178,6 +192,13 @@ struct ResumeCommand: Command {
     case .failure(.mayNotAnswer(let step)):
       let state = try await store.state(of: summary.id)
       throw CommandError.mayNotAnswer(step, state)
+    case .failure(.questionChanged(let step)):
+      Output.error.write("Nothing was approved: \(step) no longer asks what you saw.\n")
+      let state = try await store.state(of: summary.id)
+      let text = ClosingText(
+        state, clock: .local, commands: manner.commands, now: SystemClock().now(), evidence: .init())
+      manner.output.write(text.lines(summary.state).rendered(manner.style))
+      return .stopped
     case .failure(.cannotAdopt):
       throw CommandError.usage(
         "run \(summary.id) has advanced since the changes were shown",
@@ -255,9 +276,10 @@ struct ResumeCommand: Command {
     to edited: EditedRunbook, _ state: RunState, _ manner: WatchedRun.Manner
   ) throws(CommandError) -> ExitStatus? {
     let review = edited.review(
-      state, rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) })
+      state, rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) },
+      without: without.hosts)
     let text = DifferenceText(
-      review.difference, of: state, to: edited.plan, commands: manner.commands)
+      review.difference, of: state, to: edited.plan, edited.binding, commands: manner.commands)
     manner.output.write(text.lines.rendered(manner.style))
     guard review.problems.isEmpty else {
       throw .cannotAdopt(review.problems, run: state.runID)
@@ -270,11 +292,14 @@ struct ResumeCommand: Command {
       }
       return .stopped
     }
-    if review.difference.isEmpty || consent.confirmsAll { return nil }
+    let mark = Mark.of([String(describing: review.difference)] + edited.sources.values.sorted())
+    let isAsSeen = seen ?? mark == mark
+    if !isAsSeen { manner.output.write("These are not the changes that you saw.\n") }
+    if isAsSeen, review.difference.isEmpty || consent.confirmsAll { return nil }
     guard manner.isAttended else {
       manner.output.write(
         "Nothing was changed. To continue with the edited runbook:  "
-          + manner.commands.resume(state.runID, wish + " --yes") + "\n")
+          + manner.commands.resume(state.runID, wish + " --yes --seen " + mark) + "\n")
       return .stopped
     }
     if Terminal.isYes(to: "Continue with the edited runbook?", on: manner.output) { return nil }
@@ -292,6 +317,7 @@ struct ResumeCommand: Command {
     words += given.inputs.flatMap { ["--input", $0] }
     if let inventory = given.inventory { words += ["--inventory", inventory] }
     return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.words)
+      + Commands.without(without.hosts)
   }
 
   @MainActor private func rolledBack(
@@ -315,7 +341,7 @@ struct ResumeCommand: Command {
       line.append(" has not asked yet: it can't be approved in advance")
       Output.error.write([line].rendered(common.errorStyle))
     }
-    let reopened = opening.reopened.filter { !opening.state.isDeferred($0) }
+    let reopened = opening.reopened.filter { !opening.state.isDeferred($0) && !opening.state.isGone($0) }
     guard !reopened.isEmpty else { return [] }
     var line = Line("Retrying what failed: ")
     line.append(Words.list(opening.state.inWords(reopened), most: 8), .strong)
@@ -331,11 +357,15 @@ private struct GivenOptions: Sendable {
   var skippedRollbacks: [TaskName]
   var ignoresDrift: Bool
   var only: [String]?
+  var without: [String]
+  var seen: String?
   var edited: EditedRunbook?
 
   func of(_ state: RunState) -> ResumeOptions {
     var resumeOptions = ResumeOptions()
-    resumeOptions.review = edited?.review(state, rerun: rerun, accepted: accepted)
+    resumeOptions.review = edited?.review(state, rerun: rerun, accepted: accepted, without: without)
+    resumeOptions.without = without
+    resumeOptions.seen = seen
     resumeOptions.rerun = rerun
     resumeOptions.accepted = accepted
     resumeOptions.skippedRollbacks = skippedRollbacks

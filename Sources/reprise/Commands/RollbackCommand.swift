@@ -11,6 +11,7 @@ struct RollbackCommand: Command {
       reprise rollback 7f3c             undo a run, even a successful one
       reprise rollback restart-app      of the latest run of that runbook
       reprise rollback 7f3c --dry-run   list what would and would not be undone
+      reprise rollback 7f3c --without db-2   undo it on all hosts but one that is gone
 
       Undoes the run on all of its hosts. It waits for running actions first (`reprise cancel` \
       stops them), and exits with 75 if a task in doubt needs a decision. Steps with `no rollback` \
@@ -30,6 +31,7 @@ struct RollbackCommand: Command {
   @Flag(help: "Also undo the steps before a point of no return. This is journaled.")
   var pastPointOfNoReturn: Bool = false
   @Flag(help: "Close a run that was copied elsewhere, if that copy is lost.") var copyIsLost = false
+  @OptionGroup var without: WithoutOption
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
   @OptionGroup(visibility: .hidden) var consent: ConsentOptions
@@ -48,7 +50,10 @@ struct RollbackCommand: Command {
         help: "the last one is of \(summary.runbook) (\(summary.word)): "
           + "`\(manner.commands.rollback(summary.id))`")
     }
-    let state = try await store.state(of: summary.id)
+    var state = try await store.state(of: summary.id)
+    try without.check(against: state)
+    let leaving = state.abandoning(without.hosts, by: Person.current.description)
+    state = state.assuming(leaving)
     let override = pastPointOfNoReturn ? .flag : state.fileOverride
     if dryRun {
       let preview = state.rollbackPreview(pastPointOfNoReturn: override != nil)
@@ -69,6 +74,7 @@ struct RollbackCommand: Command {
     guard
       let session = try await RunSession.end(
         summary.id, as: .undone, in: store, copyIsLost: copyIsLost, override: override,
+        without: without.hosts,
         options: manner.driveOptions)
     else {
       throw CommandError.rolledBack(
@@ -76,8 +82,8 @@ struct RollbackCommand: Command {
         again: manner.commands.beginAnew(try await store.state(of: summary.id)))
     }
     manner.output.write(
-      session.before.rollbackPreview(pastPointOfNoReturn: override != nil).warning
-        .rendered(manner.style))
+      session.before.assuming(leaving).rollbackPreview(pastPointOfNoReturn: override != nil)
+        .warning.rendered(manner.style))
     let earlier = await EarlierRuns.of(summary.runbook, in: store, but: summary.id)
     let status = try await WatchedRun(session: session, expected: earlier.lengths).drive(manner)
     if status == .done, let before = try await changedBefore(summary, store) {

@@ -14,6 +14,8 @@ package struct Adoption: Codable, Hashable, Sendable {
   package var rerun: [TaskID] = []
   /// The absolute path of a new inventory; nil if the run keeps its current one.
   package var inventory: String?
+  /// The hosts of started steps and `rolling` blocks follow the new groups. False in older runs.
+  package var reconcilesHosts = true
   package var by: String
 
   package init(

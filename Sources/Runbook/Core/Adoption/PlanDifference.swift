@@ -6,7 +6,7 @@ package struct PlanDifference: Hashable, Sendable {
     package var before: String?
     package var after: String?
   }
-  /// A step whose behaviour changed.
+  /// A step whose behaviour changed, by its old path. It may also be renamed.
   package struct Change: Hashable, Sendable {
     package var step: StepPath
     package var parts: [Part]
@@ -35,24 +35,34 @@ package struct PlanDifference: Hashable, Sendable {
     let becomes = StepFacets(plan: new, binding: newBinding, index: after)
     var fresh = after.steps.filter { before.step($0.path) == nil }
       .map { (path: $0.path, facets: becomes.of($0)) }
+    var gone: [(step: Step, facets: StepFacets.Behaviour)] = []
     for step in before.steps {
       let facets = was.of(step)
       if let now = after.step(step.path) {
-        let edited = becomes.of(now)
-        let parts =
-          facets.worded == edited.worded
-          ? Self.parts(facets.raw, edited.raw) : Self.parts(facets.worded, edited.worded)
-        if !parts.isEmpty { changed.append(Change(step: step.path, parts: parts)) }
+        compare(step.path, facets, becomes.of(now))
       } else if let twin = fresh.firstIndex(where: { $0.facets == facets }) {
         renamed.append(Renaming(old: step.path, new: fresh.remove(at: twin).path))
       } else {
-        removed.append(step.path)
+        gone.append((step, facets))
       }
+    }
+    // A step that was moved and changed at once is still the same step: its results must stay with it.
+    for (step, facets) in gone {
+      let twin =
+        fresh.firstIndex { after.step($0.path)?.name == step.name && $0.facets.raw == facets.raw }
+        ?? fresh.firstIndex { after.step($0.path)?.name == step.name }
+        ?? fresh.firstIndex { $0.facets.raw == facets.raw }
+      guard let moved = twin.map({ fresh.remove(at: $0) }) else {
+        removed.append(step.path)
+        continue
+      }
+      renamed.append(Renaming(old: step.path, new: moved.path))
+      compare(step.path, facets, moved.facets)
     }
     added = fresh.map(\.path)
     around =
       Self.parts(Self.facets(old, before), Self.facets(new, after)) + order(before, after)
-      + Self.hosts(oldBinding, newBinding)
+      + Self.hosts(oldBinding, newBinding) + Self.columns(of: new, oldBinding, newBinding)
     // A value may be used where no step names it: in the `when` of a phase, in a `shell` function.
     var shown = Set(changed.flatMap(\.parts))
     around += Self.parts(was.values, becomes.values).filter {
@@ -61,6 +71,27 @@ package struct PlanDifference: Hashable, Sendable {
     let masks = [CredentialMask(old, oldBinding), CredentialMask(new, newBinding)]
     around = around.map { $0.masked(by: masks) }
     changed = changed.map { Change(step: $0.step, parts: $0.parts.map { $0.masked(by: masks) }) }
+  }
+
+  private mutating func compare(
+    _ step: StepPath, _ old: StepFacets.Behaviour, _ new: StepFacets.Behaviour
+  ) {
+    let parts =
+      old.worded == new.worded ? Self.parts(old.raw, new.raw) : Self.parts(old.worded, new.worded)
+    if !parts.isEmpty { changed.append(Change(step: step, parts: parts)) }
+  }
+
+  /// The changed values of the inventory's columns that the runbook reads.
+  private static func columns(of plan: Plan, _ before: Binding, _ after: Binding) -> [Part] {
+    var read: Set<String> = []
+    for case .column(let name, _) in plan.questions { read.insert(name) }
+    let rows = Dictionary(after.hosts.map { ($0.name, $0.columns) }) { first, _ in first }
+    return before.hosts.flatMap { host in
+      read.sorted().compactMap { column in
+        guard let row = rows[host.name], row[column] != host.columns[column] else { return nil }
+        return Part(name: "\(column) of \(host.name)", before: host.columns[column], after: row[column])
+      }
+    }
   }
 
   /// Hosts in both bindings whose user, address or port changed.

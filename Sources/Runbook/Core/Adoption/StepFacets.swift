@@ -138,8 +138,7 @@ struct StepFacets {
     let words = contents.names
     var facets: [Facet] = []
     for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {
-      let forms = [name, name + "_addresses", name + "_by_host"]
-      guard forms.contains(where: words.contains) else { continue }
+      guard NameTable.forms(of: name).contains(where: words.contains) else { continue }
       facets.append(Facet("$" + name, text(of: meaning)))
     }
     // If the code calls any `shell` function, all of `shell` counts, since functions can call each other.

@@ -49,11 +49,11 @@ package struct Mentions {
   }
 
   package func contains(_ name: String) -> Bool {
-    words.contains(name)
-      || isShell
-        && table.callers(of: name, wordsOfShell: wordsOfShell).contains {
-          $0.isEmpty || words.contains($0)
-        }
+    words.contains(name) || isShell && isInFunctions(name)
+  }
+
+  func isInFunctions(_ name: String) -> Bool {
+    table.callers(of: name, wordsOfShell: wordsOfShell).contains { $0.isEmpty || words.contains($0) }
   }
 
   /// The mentioned secrets, keyed by the name that the code uses.

@@ -11,7 +11,10 @@ package enum Event: Codable, Hashable, Sendable {
     epoch: Int, process: Int, operator: String, only: [String]? = nil, isStandby: Bool = false)
   /// The owner stopped before the end of the run. Actions on the hosts keep running.
   case ownerLeft(StopReason)
-  case runEnded(RunOutcome)
+  /// - Parameter without: the hosts that the run has left behind.
+  case runEnded(RunOutcome, without: [String] = [])
+  /// The run, which had reached a final outcome, was copied to another state. Only that copy may roll it back.
+  case runCopied(to: String)
   /// An operator asked the owner to detach. `ownerLeft` follows in the same commit.
   case stopRequested(by: String)
   case cancelRequested(by: String)
@@ -37,6 +40,8 @@ package enum Event: Codable, Hashable, Sendable {
   ///   - cause: what `reason` says, for code that has to tell the cases apart.
   case hostGivenUp(
     host: Target, reason: String, remedy: String? = nil, cause: GiveUpCause = .unreachable)
+  /// `--without`: the run never contacts the host again. Its tasks are abandoned, and its locks are not needed.
+  case hostAbandoned(host: String, by: String)
 
   // Progress through the plan.
   /// The scope's `when` holds. Not recorded for scopes without a `when`.
@@ -289,10 +294,13 @@ package enum TaskOutcome: Codable, Hashable, Sendable {
   /// `unless` held: the action was not needed.
   case satisfied
   case failed(Failure)
+  /// The run has left the task's host behind, or an adopted runbook no longer has the task.
+  case abandoned
 
+  /// The run may continue after the task. See also `TaskState.hasSucceeded`.
   package var isGood: Bool {
     switch self {
-    case .done, .doneByCheck, .accepted, .satisfied: true
+    case .done, .doneByCheck, .accepted, .satisfied, .abandoned: true
     case .failed: false
     }
   }

@@ -62,7 +62,7 @@ extension RunState {
       guard let group = step.group, mustCome(step) else { continue }
       waiting.formUnion(Set(members(of: group, at: nil).map(Target.host)).subtracting(begun[step.path] ?? []))
     }
-    let putOff = binding.hosts.map(\.name).filter { !only.contains($0) }
+    let putOff = binding.hosts.map(\.name).filter { !only.contains($0) && abandonedHosts[$0] == nil }
     let hosts = putOff.filter { waiting.contains(.host($0)) }
     return hosts.isEmpty ? putOff : hosts
   }

@@ -71,6 +71,12 @@ extension RunState {
     return Array(blocks.prefix(place.batch.count))
   }
 
+  /// The iterations of `place` in the loops that also contain `step`.
+  func sharedBatch(of place: Instance, with step: StepPath) -> [Int] {
+    guard let node = index.node(named: step) else { return [] }
+    return Array(place.batch.prefix(loops(around: place).count { index.contains($0.id, node) }))
+  }
+
   /// The iteration that a place belongs to, of the innermost loop around it that `isMeant` accepts.
   func iteration(at place: Instance, of isMeant: (Loop) -> Bool) -> Iteration? {
     let loops = loops(around: place)

@@ -120,7 +120,12 @@ extension RunState {
     if let hosts = everyone(in: group, at: place) {
       return hosts.map { $0[keyPath: word] }.joined(separator: " ")
     }
-    let names = names(in: group, at: place)
+    var names = names(in: group, at: place)
+    if hasLostHosts, batchMembers(of: group, at: place) != nil {
+      // The `rollback at end` of a batch that has lost all its hosts still needs their names.
+      let present = names.filter { !isGone($0, from: group) }
+      if !present.isEmpty { names = present }
+    }
     if names == binding.groups[group], let known = hostIndex.groupTexts[group] {
       return word == \.name ? known.names : known.addresses
     }
@@ -173,14 +178,15 @@ extension RunState {
   package func value(
     of reference: OutputReference, host: String?, at place: Instance?
   ) -> Value? {
-    value(in: slots(of: reference, host: host, at: place)) ?? reference.defaultValue
+    value(in: slots(of: reference, host: host, at: place), default: reference.defaultValue)
   }
 
-  private func value(in slots: [OutputSlot]) -> Value? {
+  private func value(in slots: [OutputSlot], default fallback: Value?) -> Value? {
     for slot in slots {
       if let value = outputs[slot] { return value }
+      if unknownOutputs.contains(slot) { return nil }
     }
-    return nil
+    return fallback
   }
 
   /// The slots to search for an output's value, last writer first: the last alternative with a value is the
@@ -232,7 +238,7 @@ extension RunState {
     var slots = slots(of: reference, host: nil, at: place)
     for host in binding.hosts {
       for position in slots.indices where reference.isByHost { slots[position].host = host.name }
-      guard let value = value(in: slots) ?? reference.defaultValue else { continue }
+      guard let value = value(in: slots, default: reference.defaultValue) else { continue }
       for line in value.environmentText.split(separator: "\n", omittingEmptySubsequences: false) {
         lines.append(host.name + "\t" + line)
       }

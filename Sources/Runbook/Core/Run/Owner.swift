@@ -97,6 +97,11 @@ package struct Owner: Codable, Sendable {
     outputsToReload = outputs
   }
 
+  /// Treats the host as given up, though not as a reason to stop.
+  mutating func leaveBehind(_ host: String) {
+    connections[.host(host)] = .givenUp(reason: "the run continues without it", remedy: nil)
+  }
+
   mutating func addRechecks(of ids: Set<TaskID>) { toRecheck.formUnion(ids) }
 
   mutating func dropRechecks(of ids: Set<TaskID>) { toRecheck.subtract(ids) }

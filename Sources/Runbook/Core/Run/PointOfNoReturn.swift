@@ -27,7 +27,7 @@ extension RunState {
   /// action, that has succeeded.
   func hasCrossed(_ task: TaskState) -> Bool {
     guard let step = index.step(task.id.step), step.pointOfNoReturn != nil else { return false }
-    return step.changesHost ? task.isTouched || mayBeActing(task) : task.outcome?.isGood ?? false
+    return step.changesHost ? task.isTouched || mayBeActing(task) : task.hasSucceeded
   }
 
   /// The crossed points of no return, inside the scope or after it, that limit its rollback. They are

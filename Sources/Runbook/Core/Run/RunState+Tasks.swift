@@ -10,8 +10,8 @@ extension RunState {
   package var owedAtEnd: [TaskID] {
     tasks.values.filter { task in
       guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
-      return task.undo == .none && !isUndone(task.id)
-        && (task.isTouched || step.action == nil && task.outcome?.isGood ?? false)
+      return task.undo == .none && !isUndone(task.id) && !isAbandoned(task.id.target)
+        && (task.isTouched || step.action == nil && task.hasSucceeded)
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
@@ -27,7 +27,7 @@ extension RunState {
       switch task.outcome {
       case nil, .failed(.action)?, .failed(.cancelled)?: ids.insert(task.id)
       // A failed check means that `apply` succeeded: it runs before the checks.
-      case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?: break
+      case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?, .abandoned?: break
       }
     }
     return ids.sorted { $0.description < $1.description }
@@ -40,9 +40,14 @@ extension RunState {
     let paths = Set(lasting.map(\.path))
     return Set(
       tasks.values.filter { task in
-        paths.contains(task.id.step) && task.outcome?.isGood == true && task.undo == .none
-          && !isUndone(task.id)
+        paths.contains(task.id.step) && task.hasSucceeded && task.undo == .none
+          && !isUndone(task.id) && !isGone(task.id)
       }.map(\.id))
+  }
+
+  /// The processes of the task's last attempt that a timeout or a cancel could not end.
+  package func survivors(of id: TaskID) -> [String] {
+    tasks[id]?.attempts.last.flatMap { attempts[$0]?.end?.survivors } ?? []
   }
 
   /// Whether the task's last attempt has no known end, and an owner has already given up waiting for it.

@@ -49,8 +49,10 @@ package struct RunState: Sendable {
     case .ownerTook(let epoch, _, let name, let only, _):
       precondition(epoch > owner.epoch, "owner \(epoch) took a run of owner \(owner.epoch)")
       owner = Owner(epoch: epoch, since: time, name: name, only: only)
+      for host in abandonedHosts.keys { owner.leaveBehind(host) }
       takeOver(at: time)
-    case .runEnded(let outcome): hostLedger.runEnded(outcome, under: owner)
+    case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)
+    case .runEnded(let outcome, _): hostLedger.runEnded(outcome, under: owner)
     case .hostGreeted(let host, let bootID, let directoryID, let freeBytes):
       if owner.connections[host] != nil { breakHolding(on: host) }
       owner.apply(fact)
@@ -138,15 +140,15 @@ package struct RunState: Sendable {
         $0.raise(doubt, known.attempt.purpose, of: index.step(id.step), at: time)
       }
     case .confirmed(let id, let by, _):
-      taskLedger.update(id) { $0.confirmedBy = by }
+      taskLedger.update(id) { ($0.confirmedBy, $0.earlierOutputs) = (by, [:]) }
       owner.addRechecks(of: lastingDiscoveries())
     case .answered(let id, let name, let value, let by):
       outputLedger.set(slot(of: name, by: id), to: value)
-      taskLedger.update(id) { ($0.confirmedBy, $0.outputsSet) = (by, [name]) }
+      taskLedger.update(id) { ($0.confirmedBy, $0.outputsSet, $0.earlierOutputs) = (by, [name], [:]) }
       owner.addRechecks(of: lastingDiscoveries())
     case .rediscovered(let id, let name, let value): rediscover(slot(of: name, by: id), as: value)
     case .scopeReopened(let scope): reopen(ScopeReopening(scope, in: self))
-    case .noReturnOverridden: break
+    case .noReturnOverridden, .runCopied: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
       let isOverdue = tasks[id].map(isOverdue) ?? false
@@ -156,7 +158,7 @@ package struct RunState: Sendable {
     case .taskReopened(let id, _):
       taskLedger.reopen(id, in: index)
     case .adopted(let adoption):
-      adopt(adoption)
+      adopt(adoption, at: time)
     }
     // Last, because `takeOver` reads the outcome that a new owner clears.
     lifecycle.apply(fact.event)
@@ -212,7 +214,7 @@ package struct RunState: Sendable {
     scopeLedger.forget(groups: foundGroups.keys.filter { !isStillFound($0.path, plan, steps) })
   }
 
-  private mutating func rediscover(_ slot: OutputSlot, as value: Value) {
+  private mutating func rediscover(_ slot: OutputSlot, as value: Value?) {
     let before = self
     outputLedger.rediscover(slot, as: value)
     forgetGroups(foundBy: [slot.step])
@@ -241,33 +243,91 @@ package struct RunState: Sendable {
     return state
   }
 
+  /// Ends whatever is underway on the host. The scheduler abandons the tasks that have yet to start, since a
+  /// repeated discovery may still move them elsewhere.
+  private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
+    hostLedger.abandon(host, by: person)
+    owner.leaveBehind(host)
+    for id in lastingDiscoveries(includingGone: true) where id.host == host {
+      for output in index.step(id.step)?.outputs ?? [] where output.isLasting == true {
+        rediscover(slot(of: output.name, by: id), as: nil)
+      }
+    }
+    for (id, task) in tasks where id.host == host {
+      for key in task.attempts where inFlight.contains(key) {
+        attemptLedger.abandon(key, .unreachable)
+      }
+      if task.isBeingUndone || task.isUndoneBadly {
+        taskLedger.update(id) { $0.skipRollback(by: person) }
+      }
+      switch task.phase {
+      case .toCome, .ended: break
+      case .inFlight, .polling, .inDoubt:
+        guard index.step(id.step)?.changesHost ?? true else { fallthrough }
+        taskLedger.update(id) { $0.isTouched = true }
+        taskLedger.end(id, .abandoned, isCancelled: false, at: time)
+      case .pausing: taskLedger.update(id) { $0.phase = .toCome }
+      }
+    }
+    scopeLedger.reopenRollbacks()
+    askAgain()
+  }
+
   /// Switches to the new plan. The existing state is matched to it by name.
-  private mutating func adopt(_ adoption: Adoption) {
-    let (before, planBefore) = (index, plan)
+  private mutating func adopt(_ adoption: Adoption, at time: Timestamp) {
+    let before = self
     let new = StepRenaming(names: adoption.renamed)
     if let inventory = adoption.inventory { description?.inventory = inventory }
     (plan, binding, index) = (adoption.plan, adoption.binding, PlanIndex(adoption.plan))
     hostIndex = HostIndex(binding, locks: plan.locks)
-    // An approval is void if the question, or the people who may answer it, changed.
-    for (id, task) in tasks where task.confirmedBy != nil && task.outcome == nil {
-      if before.step(id.step)?.action != index.step(new(id.step))?.action
-        || before.step(id.step)?.askedValue?.name != index.step(new(id.step))?.askedValue?.name
-        || before.step(id.step)?.askedValue?.type != index.step(new(id.step))?.askedValue?.type
-      {
-        taskLedger.update(id) { $0.confirmedBy = nil }
+    if !new.names.isEmpty { rename(new) }
+    for (old, task) in before.tasks where task.confirmedBy != nil && task.outcome == nil {
+      if !asksTheSame(new(old), as: old, in: before, byText: adoption.reconcilesHosts) {
+        taskLedger.update(new(old)) { $0.confirmedBy = nil }
       }
     }
-    if !new.names.isEmpty { rename(new) }
-    removedSteps = (removedSteps + before.steps).filter {
+    removedSteps = (removedSteps + before.index.steps).filter {
       index.step($0.path) == nil && adoption.renamed[$0.path] == nil
     }
+    let edit = AdoptedEdit(from: before, to: self, renaming: new)
+    hostLedger.adopted(removed: edit.removedHosts, readdressed: edit.readdressedHosts)
+    let settled = adoption.reconcilesHosts ? edit.settledSkips : []
+    let skipped = steps.filter { settled.contains($0.key) }
     scopeLedger.reopen(adoption.opened)
     for id in adoption.rerun { taskLedger.reopen(id, in: index) }
     let rerun = Set(adoption.rerun.map(\.step))
     scopeLedger.forget(
-      groups: foundGroups.keys.filter { !isStillFound($0.path, planBefore, rerun) })
-    scopeLedger.forget(leftOut: leftOutScopes.filter { !isStillLeftOut($0) })
+      groups: foundGroups.keys.filter { !isStillFound($0.path, before.plan, rerun) })
+    scopeLedger.forget(
+      leftOut: leftOutScopes.filter { !settled.contains($0) && !isStillLeftOut($0) })
+    for (step, known) in skipped { scopeLedger.restore(step, as: known) }
+    if adoption.reconcilesHosts { reconcileHosts(after: edit, at: time) }
     askAgain()
+  }
+
+  /// Gives added hosts the steps that have already started, and ends the tasks that no step has any more.
+  private mutating func reconcileHosts(after edit: AdoptedEdit, at time: Timestamp) {
+    scopeLedger.forget(groups: foundGroups.keys.filter { edit.gainsHosts($0.path) })
+    // Outer loops first: their batches are the groups of the inner ones.
+    for loop in iterations.keys.sorted(by: { $0.batch.count < $1.batch.count }) {
+      scopeLedger.append(batches: missingBatches(of: loop), to: loop)
+    }
+    for (step, var known) in steps where !known.isLeftOut && known.failure == nil {
+      let joined = edit.newcomers(to: step, in: self).filter { !known.hosts.contains($0) }
+      known.hosts += joined
+      scopeLedger.restore(step, as: known)
+      taskLedger.add(step, hosts: joined)
+    }
+    var unused: Set<TaskID> = []
+    for (id, task) in tasks where !task.hasSucceeded && task.undo == .none && !isUndone(id) {
+      if steps[id.instance]?.hosts.contains(id.target) == true {
+        if task.outcome == .abandoned, !isGone(id) { taskLedger.reopen(id, in: index) }
+      } else if !isAbandoned(id.target), isGone(id) || edit.moves(id.step) {
+        if task.attempts.isEmpty { unused.insert(id) }
+        taskLedger.end(id, .abandoned, isCancelled: false, at: time)
+      }
+    }
+    taskLedger.remove(unused)
   }
 
   private mutating func rename(_ new: StepRenaming) {
@@ -313,10 +373,16 @@ extension RunState {
   package var closedBy: String? { lifecycle.closedBy }
   package var isTriedAgain: Bool { lifecycle.isTriedAgain }
   package var isWithStandbys: Bool { lifecycle.isWithStandbys }
+  /// The state in which the run continues, or can be rolled back, if that is not this one.
+  package var copiedTo: String? {
+    if case .copied(let place)? = owner.stopReason { place } else { lifecycle.copiedTo }
+  }
   var wasClosed: Bool { lifecycle.wasClosed }
   var isNoReturnOverridden: Bool { lifecycle.isNoReturnOverridden }
 
   package var hosts: [Target: HostState] { hostLedger.hosts }
+  package var abandonedHosts: [String: String] { hostLedger.abandoned }
+  var formerMembers: Set<String> { hostLedger.formerMembers }
 
   package var lockNames: [String] { lockLedger.names }
   package var unreleasedHosts: Set<String> { lockLedger.unreleasedHosts }
@@ -342,6 +408,7 @@ extension RunState {
 
   package var outputs: [OutputSlot: Value] { outputLedger.values }
   package var secretWriters: [OutputSlot: TaskID] { outputLedger.secretWriters }
+  var unknownOutputs: Set<OutputSlot> { outputLedger.unknown }
   var changedDiscoveries: Set<StepPath> { outputLedger.changedDiscoveries }
 
   package func applies(after id: TaskID) -> [TaskID] { index.applies(after: id) }

@@ -34,6 +34,8 @@ package struct RunSummary: Hashable, Sendable {
   package var isDeadEnd = false
   /// The run is rolled back, except for tasks that an operator has skipped.
   package var isPartlyRolledBack: Bool = false
+  /// The hosts that the run has left behind.
+  package var without: [String] = []
   /// The `--limit` arguments of the last owner.
   package var limit: [String] = []
 

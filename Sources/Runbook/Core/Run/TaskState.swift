@@ -121,6 +121,8 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
     }
   }
 
+  package var hasSucceeded: Bool { outcome?.isGood == true && outcome != .abandoned }
+
   package var hasFailed: Bool { outcome.map { !$0.isGood } ?? false }
 }
 
@@ -188,6 +190,8 @@ package struct HostState: Codable, Hashable, Sendable {
   package var machine: String?
   /// The run has since reached a final outcome, and the host was told to remove the state directory.
   package var isCleanedUp = false
+  /// An adopted inventory has changed its address or login, so it may be another machine.
+  var isReaddressed: Bool = false
   /// As reported in the last handshake.
   package var freeBytes: Int?
 

@@ -4,9 +4,7 @@ enum AttemptStarter {
   static func start(_ id: TaskID, _ purpose: Attempt.Purpose, _ pass: inout SchedulingPass)
     -> Advancement
   {
-    if purpose == .forward, let reason = pass.state.departure(of: id) {
-      return pass.end(id, .failed(.notStarted(reason)))
-    }
+    if purpose == .forward, let obstacle = obstacle(to: id, &pass) { return obstacle }
     guard pass.isUp(id.target) else {
       // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
       if purpose == .forward || !pass.state.isUndone(id), let reason = pass.state.toleratedLoss(id)
@@ -38,6 +36,13 @@ enum AttemptStarter {
     if purpose == .forward, waitsForTemporaryChanges(id, &pass) { return .active }
     if purpose == .rollback {
       if lacksOutputs(id, &pass) { return .active }
+      if let step = pass.state.index.step(id.step),
+        let failure = AbsentValues(
+          state: pass.state.asSeen(by: id) ?? pass.state, id: id, isForecast: !pass.waits
+        ).failure(of: step, isRollback: true)
+      {
+        return pass.endRollback(id, .failed(failure))
+      }
       reopenApplies(after: id, &pass)
     }
     let number = (pass.state.tasks[id]?.attempts.count ?? 0) + 1
@@ -45,6 +50,23 @@ enum AttemptStarter {
     pass.record(.attemptStarted(id, attempt))
     pass.request(.follow(attempt.key))
     return .active
+  }
+
+  /// Looks at the task's host, values and approvals once more. Returns nil if its action may start.
+  private static func obstacle(to id: TaskID, _ pass: inout SchedulingPass) -> Advancement? {
+    if let outcome = pass.state.outcomeWithoutHost(id) { return pass.end(id, outcome) }
+    if let step = pass.state.index.step(id.step),
+      let failure = pass.absentValues(of: id).failure(of: step)
+    {
+      return pass.end(id, .failed(failure))
+    }
+    if let reason = pass.state.departure(of: id) {
+      return pass.end(id, .failed(.notStarted(reason)))
+    }
+    if pass.state.awaitsApproval(id) { return .idle }
+    let questions = pass.state.outdatedApprovals(for: id)
+    for question in questions { pass.reopen(question) }
+    return questions.isEmpty ? nil : .idle
   }
 
   /// A rollback never runs on a guess. It waits for values that can still be read, and otherwise for an operator.

@@ -51,6 +51,8 @@ struct BlockScheduler {
     guard let when, let environment, !pass.state.enteredScopes.contains(instance) else {
       return nil
     }
+    // Its steps will be abandoned, and the condition may read what they never set.
+    if pass.state.isDeserted(instance) { return nil }
     guard mayStart, !pass.gate.isHeld else { return .idle }
     switch pass.state.decide(when, environment: environment, at: instance) {
     case .success(true):

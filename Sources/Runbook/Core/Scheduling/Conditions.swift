@@ -13,11 +13,15 @@ extension RunState {
     }
     if case .bool(let holds)? = value(of: condition) { return .success(holds) }
     let missing = condition.names.first { value(of: .name($0)) == nil }
+    let reader = TaskID(place.path, on: host.map(Target.host) ?? .local, batch: place.batch)
+    let reason = missing.flatMap { outputReference($0, environment: environment) }
+      .map { " (\(AbsentValues(state: self, id: reader).reason(for: $0)))" }
     let place = host.map { " on \($0)" } ?? ""
     return .failure(
       Undecided(
         failure: .output(
-          missing ?? "", "it has no value\(place), so `\(condition.text)` can't be decided")))
+          missing ?? "",
+          "it has no value\(place), so `\(condition.text)` can't be decided" + (reason ?? ""))))
   }
 
   func isFalse(_ check: Check, _ id: TaskID, _ step: Step) -> Bool {

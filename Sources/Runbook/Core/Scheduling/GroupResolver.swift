@@ -23,7 +23,19 @@ enum GroupResolver {
     for word in pass.state.words(of: output, at: place) where !names.contains(word) {
       names.append(word)
     }
-    if names.isEmpty, !isOptional { return fail("the output \(output.name) names no host") }
+    if !pass.state.formerMembers.isEmpty {
+      let pool = pass.state.pool(of: within)
+      names.removeAll { pass.state.formerMembers.contains($0) && !pool.contains($0) }
+    }
+    if names.isEmpty {
+      let values = AbsentValues(
+        state: pass.state, id: TaskID(place.path, batch: place.batch), isForecast: !pass.waits)
+      // `optional` allows an output that names nobody, not one that was never read.
+      if values.isAbsentEverywhere(output), values.isWithheld(output) {
+        return fail("the output \(output.name) has no value, because " + values.reason(for: output))
+      }
+      if !isOptional { return fail("the output \(output.name) names no host") }
+    }
     let lost = Set((pass.state.binding.lost ?? [:]).values.joined())
     // In a batch, the output may name hosts of other batches. Only those of this batch, if any,
     // become members.

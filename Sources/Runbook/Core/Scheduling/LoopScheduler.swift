@@ -11,6 +11,7 @@ struct LoopScheduler {
   ) -> Advancement {
     if pass.state.steps[instance]?.failure != nil { return .failed }
     if pass.state.iterations[instance] == nil {
+      if pass.state.isDeserted(instance) { return .ended }
       guard mayStart, !pass.gate.isHeld else { return .idle }
       do {
         try recordIterations(&pass)
@@ -40,7 +41,9 @@ struct LoopScheduler {
         }
         continue
       }
-      guard progress == .failed, mayFail > 0, pass.state.droppedOut(of: instance).count <= mayFail
+      // Later batches don't count here: one that has started must be able to finish.
+      guard progress == .failed, mayFail > 0,
+        pass.state.droppedOut(of: instance, batches: position + 1).count <= mayFail
       else { return progress }
       hasFailed = true
     }
@@ -61,8 +64,12 @@ struct LoopScheduler {
       pass.record(.batchesFixed(instance, batches: batches))
     case .items(let source):
       guard let items = pass.state.list(of: loop, at: instance) else {
+        let values = AbsentValues(state: pass.state, id: TaskID(node.name, batch: instance.batch))
+        let reason =
+          pass.state.outputReference(source.list.text, environment: loop.environment)
+          .map { " (\(values.reason(for: $0)))" } ?? ""
         throw Undecided(
-          failure: .output(source.list.text, "it has no value, so the loop can't start"))
+          failure: .output(source.list.text, "it has no value, so the loop can't start" + reason))
       }
       pass.record(.itemsFixed(instance, items: items, body: pass.state.index.paths(in: node.id)))
     }

@@ -96,15 +96,17 @@ extension RunState {
   /// The hosts of a `rolling` on which a task or its rollback failed (they may still be out of
   /// a load balancer), and all hosts of a batch that can't continue at all. A retried host
   /// counts only if it fails again.
-  package mutating func droppedOut(of rolling: Instance) -> Set<String> {
+  package mutating func droppedOut(of rolling: Instance, batches: Int = .max) -> Set<String> {
     let known = cache.outages ?? findOutages()
     cache.outages = known
-    return droppedOut(of: rolling, known)
+    return droppedOut(of: rolling, known, batches: batches)
   }
 
-  private func droppedOut(of rolling: Instance, _ known: [Instance: Outage]) -> Set<String> {
+  private func droppedOut(
+    of rolling: Instance, _ known: [Instance: Outage], batches: Int = .max
+  ) -> Set<String> {
     var hosts: Set<String> = []
-    for (position, iteration) in (iterations[rolling] ?? []).enumerated() {
+    for (position, iteration) in (iterations[rolling] ?? []).prefix(batches).enumerated() {
       let batch = rolling.iteration(at: position)
       guard let outage = known[batch] else { continue }
       hosts.formUnion(outage.hosts)
@@ -127,21 +129,25 @@ extension RunState {
         let step = index.step(task.id.step), step.action == nil, step.rollback == .notNeeded
       else { return false }
       return task.id.batch.starts(with: scope.batch) && task.endOrder ?? 0 > end
-        && task.outcome?.isGood ?? false
+        && task.hasSucceeded
+        && failed.batch.starts(with: sharedBatch(of: task.id.instance, with: failed.step))
         && (task.id.target == failed.target || task.id.target == .local || failed.target == .local)
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
   /// The steps and scopes that a condition skipped after the first of `tasks`. Retrying the tasks may change
-  /// these conditions, so they are evaluated again, except in a `first of` that has started an alternative.
+  /// these conditions, so they are evaluated again, except in a `first of` that has started an alternative
+  /// and in an iteration that has finished.
   package func leftOut(after tasks: [TaskID]) -> [Instance] {
     guard let first = tasks.compactMap({ index.node(of: $0.step) }).min() else { return [] }
     let leftOutSteps = steps.keys.filter { instance in
       guard let step = index.step(instance.path) else { return false }
       return steps[instance]?.isLeftOut ?? false && (step.when != nil || step.condition != nil)
     }
+    var finished = FinishedIterations(self)
     return leftOutScopes.union(leftOutSteps).filter { instance in
-      guard let node = index.node(named: instance.path), node > first else { return false }
+      guard let node = index.node(named: instance.path), node > first, !finished.contain(instance)
+      else { return false }
       return !surroundings(of: node, batch: instance.batch).contains { _, parent, scope in
         if case .firstOf = index[parent].kind {
           hasBegun(parent, batch: scope.batch)
@@ -193,7 +199,7 @@ extension RunState {
             ?? false
         return (isMember ? [id.target] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
       }
-    }.filter { !isUndone($0) }
+    }.filter { !isUndone($0) && !isGone($0) }
   }
 
   /// The tasks that an outage kept from starting, in reading order. A step without tasks is

@@ -5,10 +5,11 @@ extension Step {
 
 extension RunState {
   /// The discoveries to repeat: for each step and host, the task that succeeded last.
-  func lastingDiscoveries() -> Set<TaskID> {
+  func lastingDiscoveries(includingGone: Bool = false) -> Set<TaskID> {
     guard index.hasLastingDiscovery else { return [] }
     let done = tasks.values.filter {
       $0.outcome == .done && index.step($0.id.step)?.isLastingDiscovery == true && !isUndone($0.id)
+        && (includingGone || !isGone($0.id))
     }
     return Set(
       Dictionary(grouping: done) { TaskID($0.id.step, on: $0.id.target) }.values
@@ -47,13 +48,8 @@ extension RunState {
   /// The outputs that select the step's hosts and come from a discovery whose result has changed.
   func changedSelectors(of step: StepPath) -> [OutputReference] {
     guard !changedDiscoveries.isEmpty else { return [] }
-    var selectors: [OutputReference] = []
-    var group = index.step(step)?.group
-    while let id = group, case .found(let within, let output)? = plan.group(id)?.selection {
-      if !changedDiscoveries.isDisjoint(with: output.writers) { selectors.append(output) }
-      group = within
-    }
-    return selectors
+    let all = index.step(step)?.group.map(selectors) ?? []
+    return all.filter { !changedDiscoveries.isDisjoint(with: $0.writers) }
   }
 
   /// Whether a repeated discovery has taken the task's host out of its step.

@@ -14,7 +14,7 @@ extension RunState {
       guard let task = tasks[id], let step = index.step(id.step),
         !(step.isApply ?? false)
       else { continue }
-      let onlyUndoes = step.action == nil && task.outcome?.isGood ?? false
+      let onlyUndoes = step.action == nil && task.hasSucceeded
       guard task.isTouched || onlyUndoes || isForecast && mayBeActing(task) else { continue }
       switch step.rollback {
       case .notNeeded, .refused, .noReturn: continue

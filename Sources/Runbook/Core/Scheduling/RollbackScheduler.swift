@@ -59,7 +59,7 @@ enum RollbackScheduler {
     guard state.owner.only != nil else { return false }
     return ids.contains { id in
       if case .ended? = state.tasks[id]?.undo { return false }
-      return state.isDeferred(id)
+      return state.isDeferred(id) && !state.isAbandoned(id.target)
     }
   }
 

@@ -16,7 +16,8 @@ struct ScheduleCache: Sendable {
   mutating func invalidate(after event: Event, in index: PlanIndex) {
     if !event.keepsUndoOrder { undoQueues = [:] }
     switch event {
-    case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted:
+    case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted,
+      .hostAbandoned:
       self = ScheduleCache()
     case .scopeLeftOut(let scope):
       if index.node(named: scope.path).map(index.isAlternative) ?? true { outages = nil }

@@ -34,8 +34,9 @@ package enum Scheduler {
     for id in pass.state.dueRechecks { pass.request(.recheck(id), for: id) }
     pass.gate = StartGate(pass.state)
     var blocks = BlockScheduler()
-    let progress = blocks.run(
+    var progress = blocks.run(
       pass.state.index.root, batch: [], mayStart: true, goesOn: false, &pass)
+    if progress != .active, followsStragglers(&pass) { progress = .active }
     if pass.state.closedBy != nil {
       // Closing does not wait for attempts on hosts that were given up.
       let isOver = pass.state.inFlight.allSatisfy { key in
@@ -62,10 +63,24 @@ package enum Scheduler {
     }
   }
 
+  /// Follows started tasks that the walk did not reach, because something before them failed or is asked again.
+  /// Returns true while there are any: a run does not end or stop with an action unaccounted for.
+  private static func followsStragglers(_ pass: inout SchedulingPass) -> Bool {
+    var isActive = false
+    let started = pass.state.unfinishedTasks.filter { $0.phase != .toCome && $0.undo == .none }
+    for id in started.map(\.id).sorted(by: { $0.description < $1.description })
+    where !pass.state.isUndone(id) {
+      guard let step = pass.state.index.step(id.step), step.question == nil else { continue }
+      if TaskScheduler(step).run(id, mayStart: false, &pass) == .active { isActive = true }
+    }
+    return isActive
+  }
+
   /// Records the final event, but only after the locks on the hosts are released. A crash in between leaves
   /// an open run that takes its locks again, never an ended run that still holds one.
   private static func finish(_ outcome: RunOutcome, _ pass: inout SchedulingPass) {
-    if releasesLocks(&pass) { pass.record(.runEnded(outcome)) }
+    guard releasesLocks(&pass) else { return }
+    pass.record(.runEnded(outcome, without: pass.state.abandonedHosts.keys.sorted()))
   }
 
   /// Requests the release of all host locks; returns true once none is held. Waits for locking in progress

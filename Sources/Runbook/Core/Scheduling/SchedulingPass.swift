@@ -62,6 +62,11 @@ struct SchedulingPass {
     reopened.insert(id)
   }
 
+  /// The result refers to the state, so don't keep it while events are recorded.
+  func absentValues(of id: TaskID) -> AbsentValues {
+    AbsentValues(state: state, id: id, isForecast: !waits)
+  }
+
   /// Whether the host is connected. If not, requests a connection, unless the host was given up.
   mutating func isUp(_ host: Target) -> Bool {
     switch state.owner.connections[host] {

@@ -45,6 +45,10 @@ enum StepScheduler {
   private static func open(
     _ step: Step, node: Int, _ instance: Instance, _ pass: inout SchedulingPass
   ) -> Advancement {
+    if pass.state.isDeserted(instance) {
+      let hosts = step.group.map { pass.state.members(of: $0, at: instance).map(Target.host) } ?? []
+      return start(step, node: node, instance, on: hosts.isEmpty ? [.local] : hosts, &pass)
+    }
     if let when = step.when {
       switch pass.state.decide(when, environment: step.environment, at: instance) {
       case .success(true): break
@@ -75,6 +79,8 @@ enum StepScheduler {
         }
         switch pass.state.decide(condition, environment: step.environment, at: instance, on: host.name) {
         case .success(let holds): if holds { chosen.append(host) }
+        case .failure where pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)):
+          chosen.append(host)
         case .failure(let reason):
           pass.record(.stepFailed(instance, reason.failure))
           return .failed
@@ -86,7 +92,18 @@ enum StepScheduler {
       }
       hosts = chosen
     }
+    return start(step, node: node, instance, on: hosts, &pass)
+  }
+
+  private static func start(
+    _ step: Step, node: Int, _ instance: Instance, on hosts: [Target], _ pass: inout SchedulingPass
+  ) -> Advancement {
     pass.record(.stepStarted(instance, hosts: hosts))
+    // A task that one adoption dropped may be wanted again after another.
+    for id in hosts.map({ TaskID(step.path, on: $0, batch: instance.batch) })
+    where pass.state.tasks[id]?.outcome == .abandoned && !pass.state.isGone(id) {
+      pass.reopen(id)
+    }
     return run(step, node: node, batch: instance.batch, mayStart: true, &pass)
   }
 }

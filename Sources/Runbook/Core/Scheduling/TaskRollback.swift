@@ -6,6 +6,10 @@ enum TaskRollback {
     let task = pass.state.tasks[id] ?? TaskState(id)
     switch task.undo {
     case .none:
+      if let person = id.host.flatMap({ pass.state.abandonedHosts[$0] }) {
+        pass.record(.rollbackSkipped(id, by: person))
+        return .ended
+      }
       guard pass.state.cancelledBy == nil else { return .idle }
       // Take the locks first: another run may have started on these hosts since this run stopped.
       guard pass.state.owner.refusedLocks.isEmpty else { return .idle }

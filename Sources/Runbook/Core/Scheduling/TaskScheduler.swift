@@ -13,7 +13,7 @@ struct TaskScheduler {
 
   func run(_ id: TaskID, mayStart: Bool, _ pass: inout SchedulingPass) -> Advancement {
     guard let task = pass.state.tasks[id] else { return .idle }
-    if task.outcome == nil, pass.state.isDeferred(id) {
+    if task.outcome == nil, pass.state.isDeferred(id), task.phase != .toCome || !pass.state.isGone(id) {
       return task.phase == .toCome ? .idle : .active
     }
     switch task.phase {
@@ -23,6 +23,8 @@ struct TaskScheduler {
       return mayStart && !pass.gate.isHeld ? begin(id, &pass) : .idle
     case .inFlight:
       return follow(id, task, &pass)
+    case .polling(_, .afterAction) where pass.state.isGone(id):
+      return pass.end(id, .abandoned)
     case .polling(let since, let polling):
       guard pass.waits else { return follow(id, task, &pass) }
       return poll(id, task, since: since, polling, &pass)
@@ -45,6 +47,7 @@ struct TaskScheduler {
   }
 
   private func begin(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    if let outcome = pass.state.outcomeWithoutHost(id) { return pass.end(id, outcome) }
     for (when, environment, place) in pass.state.conditionsMissed(by: id) {
       if case .success(false) = pass.state.decide(when, environment: environment, at: place) {
         return pass.end(id, .satisfied)
@@ -53,14 +56,15 @@ struct TaskScheduler {
     // An action that failed halfway may have made its own condition false.
     let isHalfDone =
       pass.state.tasks[id].map { $0.isTouched && $0.condition == step.condition } ?? false
-    if !isHalfDone, let condition = step.condition,
-      case .success(false) = pass.state.decide(
-        condition, environment: step.environment, at: id.instance, on: id.host)
-    {
-      return pass.end(id, .satisfied)
+    if !isHalfDone, let condition = step.condition {
+      switch pass.state.decide(condition, environment: step.environment, at: id.instance, on: id.host) {
+      case .success(let holds): if !holds { return pass.end(id, .satisfied) }
+      case .failure(let reason): if pass.waits { return pass.end(id, .failed(reason.failure)) }
+      }
     }
     for (position, check) in step.requires.enumerated() where pass.state.isFalse(check, id, step) {
-      return pass.end(id, .failed(.require(position)))
+      let absence = pass.absentValues(of: id).failure(ofRequirement: check, step)
+      return pass.end(id, .failed(absence ?? .require(position)))
     }
     for (position, check) in step.unless.enumerated() {
       guard case .expression(let expression) = check.subject else { continue }
@@ -71,8 +75,11 @@ struct TaskScheduler {
       case .failure: return pass.end(id, .failed(.unlessCannotTell(position)))
       }
     }
-    guard step.needsHost else { return conclude(id, &pass) }
-    return AttemptStarter.start(id, .forward, &pass)
+    if step.needsHost { return AttemptStarter.start(id, .forward, &pass) }
+    if let failure = pass.absentValues(of: id).failure(of: step) {
+      return pass.end(id, .failed(failure))
+    }
+    return conclude(id, &pass)
   }
 
   /// Follows the task's attempt in flight, or handles its result.
@@ -242,10 +249,10 @@ struct TaskScheduler {
     return pass.end(id, .done)
   }
 
-  /// Schedules another attempt if `retry` allows one; otherwise fails the task.
+  /// Schedules another attempt if `retry` allows one and nothing of the last is left running; otherwise fails the task.
   private func fail(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass) -> Advancement {
     let policy = pass.state.retryPolicy(step)
-    if pass.waits, pass.state.cancelledBy == nil, !isUndoing,
+    if pass.waits, pass.state.cancelledBy == nil, !isUndoing, pass.state.survivors(of: id).isEmpty,
       let pause = policy.pause(after: pass.state.tasks[id]?.attemptsInSeries ?? 1)
     {
       pass.record(.retryScheduled(id, at: pass.now + pause, after: failure))

@@ -74,7 +74,7 @@ final class HostConnections {
   /// The hosts that earlier owners reached, and that still have state of the run.
   var knownHosts: Set<Target> {
     let met = run.state.hosts.filter { host, known in
-      known.directoryID != nil && !known.isCleanedUp
+      known.directoryID != nil && !known.isCleanedUp && !run.state.isAbandoned(host)
         && (try? run.state.destination(of: host)) != nil
     }
     return Set(met.keys)
@@ -111,7 +111,7 @@ final class HostConnections {
 
   /// Tries once to connect to each host that has no link, without recording anything.
   nonisolated(nonsending) func connectOnce(to hosts: Set<Target>) async {
-    let dialers = hosts.filter { links[$0] == nil }.map(dialer)
+    let dialers = hosts.filter { links[$0] == nil && !run.state.isAbandoned($0) }.map(dialer)
     // Connect concurrently, so that the timeouts of silent hosts do not add up.
     let results = await withTaskGroup(of: DriverContext.Input.self) { group in
       for dial in dialers { group.addTask { await dial() } }
@@ -231,6 +231,7 @@ final class HostConnections {
       let directoryID = known.directoryID, directoryID != facts.directoryID, facts.claims.isEmpty,
       !run.state.owner.isDriftIgnored
     else { return false }
+    if known.isReaddressed { return true }
     return !run.state.inFlight.contains { key in
       guard let attempt = run.state.attempts[key], attempt.task.target == host else { return false }
       return attempt.attempt.purpose == .rollback

@@ -13,7 +13,7 @@ package enum JSONReport {
         ("events", document.events), ("chainHead", document.chainHead),
         ("tasks", document.rows.map { Task(row: $0, words: words) }), ("checks", document.checks),
         ("outputs", document.outputs), ("decisions", document.decisions),
-        ("inputs", document.inputs))
+        ("inputs", document.inputs), ("leftBehind", document.leftBehind.unlessEmpty))
     }
     return text + "\n"
   }
@@ -54,6 +54,7 @@ package enum JSONReport {
     case .accepted: "accepted"
     case .failed: "failed"
     case .leftOut: "leftOut"
+    case .abandoned: "abandoned"
     }
   }
 }

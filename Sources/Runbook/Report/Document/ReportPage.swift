@@ -54,6 +54,7 @@ struct ReportPage {
     chainHead = document.chainHead.map { (words("chain head", "tête de chaîne"), $0) }
     let tests = self.tests
     blocks = [.items(facts(tests: tests))]
+    add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.leftBehind.map(leftBehind)))
     add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
     add(words("Results", "Constats"), .items(results))
     add("Tests", .table(["", "test", words("hosts", "hôtes"), words("found", "constaté")], tests))
@@ -139,6 +140,12 @@ struct ReportPage {
     return items
   }
 
+  private func leftBehind(_ host: HostLeftBehind) -> ReportBlock.Item {
+    var item = item("⊘ " + host.name, words("by ", "par ") + host.by)
+    item.details = host.facts(in: document.state, words).map { self.item($0.label, $0.text) }
+    return item
+  }
+
   private func failure(_ row: RunDocument.FailureRow) -> ReportBlock.Item {
     let (what, why) = words.headline(row)
     var item = item("❌ " + what, why)
@@ -182,7 +189,9 @@ struct ReportPage {
   private var tests: [[ReportBlock.Cell]] {
     let checks = Dictionary(
       grouping: document.checks.filter { $0.stage == .check }, by: \.task.step)
-    return steps(where: { $0.isChecked && !$0.hasMovedAway }).map { tasks in
+    return steps(where: { $0.isChecked && !$0.hasMovedAway }).map { all in
+      let present = all.filter { if case .abandoned = $0.state { false } else { true } }
+      let tasks = present.isEmpty ? all : present
       let step = tasks[0]
       let answers = checks[step.task.step] ?? []
       let name = ReportBlock.Cell(step.title ?? step.task.step)
@@ -202,7 +211,7 @@ struct ReportPage {
         ]
       case .done, .byCheck, .accepted:
         return [.init("✅", .good), name, hosts(tasks.map(\.task)), .init("")]
-      case .toCome, .notReached, .running, .waiting, .doubt, .failed, .leftOut:
+      case .toCome, .notReached, .running, .waiting, .doubt, .failed, .leftOut, .abandoned:
         return [
           .init("·", .quiet), name, hosts([]), .init(words("not run", "non exécuté")),
         ]
@@ -312,6 +321,7 @@ struct ReportPage {
     case .running, .waiting: return .active
     case .doubt: return .doubt
     case .failed: return .bad
+    case .abandoned: return .attention
     }
   }
 

@@ -30,6 +30,8 @@ package struct ReportWords: Sendable {
     case .accepted(let by): self("✅ accepted as done by \(by)", "✅ considéré comme fait par \(by)")
     case .failed(let failure, let isUnknown): "❌ " + self.failure(failure, isUnknown)
     case .leftOut: self("- skipped", "- non concerné")
+    case .abandoned(hasStarted: true): self("⊘ started, then abandoned", "⊘ commencé, puis abandonné")
+    case .abandoned(hasStarted: false): self("⊘ abandoned", "⊘ abandonné")
     }
   }
 
@@ -137,6 +139,7 @@ package struct ReportWords: Sendable {
       document.outcome, document.stopped, hasFailed: !document.failures.isEmpty,
       isPartial: document.rows.contains { $0.undo == .leftOut },
       isInterrupted: document.isInterrupted)
+      + (document.outcome == nil ? "" : without(document.leftBehind.map(\.name)))
   }
 
   /// - Parameter isPartial: an operator has skipped the rollback of a task.
@@ -198,6 +201,7 @@ package struct ReportWords: Sendable {
       self("overrode the point of no return", "ignoré le point de non-retour")
     case .driftIgnored:
       self("ignored drift", "ignoré ce qui ne tient plus")
+    case .hostAbandoned: self("left a host behind", "abandonné un hôte")
     case .rolledBack: self("requested a rollback", "demandé le retour arrière")
     }
   }

@@ -33,6 +33,8 @@ package struct RunDocument: Sendable {
     /// - Parameter isUnknown: the check answered "can't tell" rather than "does not hold".
     case failed(Failure, isUnknown: Bool)
     case leftOut
+    /// - Parameter hasStarted: the action ran, or may have.
+    case abandoned(hasStarted: Bool)
   }
 
   package struct CheckRow: Sendable {
@@ -61,6 +63,8 @@ package struct RunDocument: Sendable {
       /// The operator requested a rollback of the run.
       case rolledBack
       case rollbackSkipped, answered, noReturnOverridden, stopped
+      /// The comment is the host.
+      case hostAbandoned
     }
     package var time: Timestamp
     package var kind: Kind
@@ -96,6 +100,7 @@ package struct RunDocument: Sendable {
       case .answered(let id, let name, let value, let by):
         decide(.answered, id, by, "\(name) = \(value.inputText)")
       case .noReturnOverridden(let by, let file): decide(.noReturnOverridden, nil, by, file)
+      case .hostAbandoned(let host, let by): decide(.hostAbandoned, nil, by, host)
       case .driftIgnored(let by): decide(.driftIgnored, nil, by)
       case .confirmed(let id, let by, let comment): decide(.confirmed, id, by, comment)
       case .denied(let id, let by, let comment): decide(.denied, id, by, comment)
@@ -130,6 +135,9 @@ package struct RunDocument: Sendable {
   package var decisions: [Decision] { decided.all }
   private var decided = Decisions()
   package var failures: [FailureRow] = []
+  package var leftBehind: [HostLeftBehind] = []
+  /// The state that `leftBehind` is described from.
+  let state: RunState
   /// The run has no owner, and the last one recorded no reason for stopping.
   package var isInterrupted = false
   /// Hash of the last event, where the caller knows it.
@@ -143,6 +151,8 @@ package struct RunDocument: Sendable {
     description =
       state.description
       ?? RunDescription(id: "", runbook: state.plan.name, title: nil, operator: "", machine: "")
+    self.state = state
+    leftBehind = state.hostsLeftBehind
     documentation = state.plan.documentation
     declaredLanguage = state.plan.reports.first?.language
     hosts = state.binding.hosts.map(\.name)
@@ -240,6 +250,7 @@ package struct RunDocument: Sendable {
     case .toCome: outcome == nil ? .toCome : .notReached
     case .inFlight, .polling, .pausing: .running
     case .inDoubt(let doubt): .doubt(doubt)
+    case .ended(.abandoned): .abandoned(hasStarted: task.isTouched)
     case .ended(let outcome): rowState(outcome, task.lastAnswers)
     }
   }
@@ -250,6 +261,7 @@ package struct RunDocument: Sendable {
     case .doneByCheck: .byCheck
     case .accepted(let by): .accepted(by: by)
     case .satisfied: .satisfied
+    case .abandoned: .abandoned(hasStarted: false)
     case .failed(let failure):
       .failed(failure, isUnknown: failure.answer(among: answers)?.answer == .cannotTell)
     }

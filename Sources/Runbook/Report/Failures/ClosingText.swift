@@ -33,8 +33,8 @@ package struct ClosingText {
   /// The lines for an observer of the run: its results, or why it stopped and the command to continue.
   package func lines(_ state: RunSummary.State) -> [Line] {
     switch state {
-    case .running: asked
-    case .ended(.succeeded): results
+    case .running: leftBehind.hosts + asked
+    case .ended(.succeeded): results + leftBehind.lines + LockText(self.state).lines
     case .interrupted: interrupted
     case .stopped(let reason): lines(stopped: reason)
     case .ended(let outcome): lines(ended: outcome)
@@ -42,8 +42,12 @@ package struct ClosingText {
   }
 
   package func lines(ended outcome: RunOutcome) -> [Line] {
-    lines(of: outcome) + LockText(state).lines
+    // A closed run names its unfinished actions with their hosts.
+    (outcome == .closed ? leftBehind.hosts : leftBehind.lines) + lines(of: outcome)
+      + LockText(state).lines
   }
+
+  private var leftBehind: LeftBehindText { LeftBehindText(state: state) }
 
   private func lines(of outcome: RunOutcome) -> [Line] {
     switch outcome {
@@ -71,7 +75,7 @@ package struct ClosingText {
         ? "To roll back:  " : "To undo the steps that can be undone:  "
       let back = Line(lead).ending(with: commands.rollback(run))
       return failures + notUndone + owed + noReturn + (state.hasSomethingToUndo ? back : [])
-        + skipHint
+        + skipHint + withoutHint
         + last("stopped", ". After fixing it:  ", resume)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
@@ -83,15 +87,15 @@ package struct ClosingText {
         + last(
           "was cancelled\(by) during rollback", ". To undo the rest:  ", commands.rollback(run))
     case .rolledBack:
-      var what = skipped.isEmpty ? "is rolled back" : "is partly rolled back"
+      var what = state.skippedRollbacks.isEmpty ? "is rolled back" : "is partly rolled back"
       if state.tasks.values.contains(where: { $0.hasFailed && !$0.wasCancelled }) {
-        what = "failed, and " + (notUndone.isEmpty ? "everything it changed " : "") + what
+        what = "failed, and " + (notUndone.isEmpty && state.skippedRollbacks.isEmpty ? "everything it changed " : "") + what
       }
       return (hasFailedNow ? failures : []) + notUndone
         + last(what, ". To start again:  ", commands.beginAnew(state))
     case .closed: return owed + noReturn + closed
     case .rollbackFailed:
-      return failures + notUndone + skipHint
+      return failures + notUndone + skipHint + withoutHint
         + last("stopped during rollback", ". After fixing it:  ", resume)
     }
   }
@@ -101,7 +105,7 @@ package struct ClosingText {
     // Hosts that may still have the run's state directory.
     let left = state.hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp
-        && state.owner.giveUpCauses[host] != .stateMissing
+        && state.owner.giveUpCauses[host] != .stateMissing && !state.isAbandoned(host)
     }.keys
     let lines = state.inInventoryOrder(Array(left), by: \.name).map { host in
       let isAtWork = state.inFlight.contains { state.attempts[$0]?.task.target == host }
@@ -131,7 +135,7 @@ package struct ClosingText {
 
   private var skipped: [Line] {
     if state.skippedRollbacks.isEmpty { return [] }
-    return RollbackPreview(state).section("Not undone, by an operator's decision:", .skipped)
+    return RollbackPreview(state).onRemainingHosts(of: state).section("Not undone, by an operator's decision:", .skipped)
   }
 
   /// How to get past rollbacks that have failed.
@@ -142,6 +146,16 @@ package struct ClosingText {
     let flags = names.sorted().map { " --skip-rollback " + $0 }.joined()
     return Line("To leave that change in place and continue:  ").ending(
       with: commands.resume(state, flags))
+  }
+
+  /// How to go on if the unreachable hosts will not return.
+  private var withoutHint: [Line] {
+    let hosts = state.abandonable
+    guard (1...20).contains(hosts.count), hosts.count < state.hostCount || state.hasTouchedHosts
+    else { return [] }
+    let subject = hosts.count == 1 ? "\(hosts[0]) is" : "they are"
+    return Line("If \(subject) gone for good:  ").ending(
+      with: commands.resume(state, Commands.without(hosts)))
   }
 
   /// How to roll back without unreachable hosts that have nothing to undo.
@@ -204,6 +218,13 @@ package struct ClosingText {
 
   package func lines(stopped reason: StopReason) -> [Line] {
     switch reason {
+    case .superseded, .queued, .copied: ending(reason)
+    default: leftBehind.lines + ending(reason)
+    }
+  }
+
+  private func ending(_ reason: StopReason) -> [Line] {
+    switch reason {
     case .detached:
       let running = state.inFlight.count
       let later = running == 0 ? state.deferredHosts : []
@@ -229,7 +250,7 @@ package struct ClosingText {
       }
       return failures + [head]
         + DoubtText(state: state, clock: clock, commands: commands, lineCounts: evidence.lineCounts)
-        .lines
+        .lines + withoutHint
     case .waitingForPerson: return waiting
     case .denied:
       let by = state.owner.denied.map { " by \($0.by)" } ?? ""
@@ -246,7 +267,7 @@ package struct ClosingText {
             commands.resume(state, " --accept-new-host-keys"))
       }
       // A cancel that could not reach these hosts is incomplete, so suggest `cancel` again.
-      return lines + anew(without: hosts) + lockHint(hosts)
+      return lines + anew(without: hosts) + lockHint(hosts) + withoutHint
         + last(
           "stopped", goingOn(without: hosts),
           state.cancelledBy == nil ? resume : commands.cancel(run))
@@ -283,7 +304,7 @@ package struct ClosingText {
 
   /// For a run whose owner died without recording a reason.
   package var interrupted: [Line] {
-    failures + last("was interrupted", ": its process died. To continue:  ", resume)
+    leftBehind.lines + failures + last("was interrupted", ": its process died. To continue:  ", resume)
   }
 
   /// `✓ Option A : réinstallation complète · run 7f3c done in 41s: 12 steps on 3 hosts`
@@ -292,7 +313,13 @@ package struct ClosingText {
     line.append(ShownState.done.glyph)
     line.append(" " + (state.plan.title ?? state.plan.name), .strong)
     line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count, "step"))
-    if state.hostCount > 0 { line.append(" on " + Words.count(state.hostCount, "host")) }
+    let lost = state.abandonedHosts.keys.sorted()
+    let count = state.binding.hosts.count { host in
+      !lost.contains(host.name)
+        && (!state.formerMembers.contains(host.name) || state.binding.groups.values.joined().contains(host.name))
+    }
+    if count > 0 { line.append(" on " + Words.count(count, "host")) }
+    if !lost.isEmpty { line.append("," + Words.without(lost), .attention) }
     return line
   }
 
@@ -349,7 +376,7 @@ package struct ClosingText {
     let failed = state.tasks.values.filter(\.hasFailed)
     let steps = Set(failed.map(\.id.instance))
     let siblings = state.tasks.values.filter {
-      steps.contains($0.id.instance) && $0.undo == .none && $0.outcome?.isGood ?? false
+      steps.contains($0.id.instance) && $0.undo == .none && $0.hasSucceeded
     }
     let good = Set(siblings.map(\.id.host)).subtracting(failed.map(\.id.host)).count
     var line = Line()
@@ -406,7 +433,7 @@ package struct ClosingText {
     let asked = ids.first.flatMap { state.index.step($0.step)?.askedValue }
     let name =
       asked.map { " --answer \($0.name)=\($0.type.rawValue.uppercased())" } ?? ids.first.map {
-        " --approve \($0.step)"
+        " --approve \($0.step)" + Commands.seen($0.step, in: state)
       } ?? ""
     return answeredTogether(ids).flatMap { ids in
       question(ids) + [

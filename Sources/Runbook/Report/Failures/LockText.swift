@@ -6,7 +6,7 @@ struct LockText {
 
   var lines: [Line] {
     let unreached = state.unreleasedHosts.filter { state.owner.hasGivenUp(.host($0)) }
-      .map { ($0, "it can't be reached") }
+      .map { ($0, state.isAbandoned(.host($0)) ? "it was left behind" : "it can't be reached") }
     let kept = state.keptLocks.map { ($0.key, $0.value) } + unreached
     return kept.sorted { $0.0 < $1.0 }.flatMap(lines)
   }

@@ -8,7 +8,7 @@ package struct RollbackPreview: Hashable, Sendable {
     case pointOfNoReturn
     /// The step has a rollback, but does not follow the point of no return.
     case protected
-    /// An operator has skipped its rollback.
+    /// An operator has skipped its rollback, or left its host behind.
     case skipped
     /// The rollback would stop for an operator's decision, unless a check settles the doubt.
     case inDoubt
@@ -60,12 +60,21 @@ package struct RollbackPreview: Hashable, Sendable {
       add(.protected, pending, "protected by the point of no return", state)
     }
     for group in state.permittedUndoOrder(state.index.root, Instance(""), isForecast: true) {
-      let pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
+      var pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
+      add(.skipped, pending.filter { state.isAbandoned($0.target) }, "its host is left behind", state)
+      pending.removeAll { state.isAbandoned($0.target) }
       guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
       var how = "revert " + (step.action?.line ?? step.name)
       if case .code(let code, _) = step.rollback { how = "`\(code.firstLine)`" }
       add(.wouldUndo, pending, how, state)
     }
+  }
+
+  /// The entries that are not only about hosts that the run has left behind.
+  func onRemainingHosts(of state: RunState) -> RollbackPreview {
+    var preview = self
+    preview.entries.removeAll { $0.tasks.allSatisfy { state.isAbandoned($0.target) } }
+    return preview
   }
 
   /// Whether the rollback would leave none of the run's changes in place.

@@ -51,6 +51,7 @@ package struct PlainLog: Sendable {
       if case .taskEnded(let id, let outcome) = fact.event {
         var shown: ShownState =
           outcome == .satisfied ? .satisfied : outcome.isGood ? .done : .failed
+        if outcome == .abandoned { shown = .abandoned }
         if shown == .satisfied, state.hasMovedAway(from: id) { shown = .leftOut }
         var isAway = false
         if case .failed(.unreachable) = outcome { isAway = true }
@@ -164,6 +165,8 @@ package struct PlainLog: Sendable {
       line.append(": " + FailureWords.of(failure, tasks.first?.lastAnswers ?? []))
     } else if group.shown == .satisfied {
       line.append(", already satisfied", .quiet)
+    } else if group.shown == .abandoned {
+      line.append(", abandoned", .quiet)
     } else if group.shown == .leftOut {
       line.append(", no longer in the group", .quiet)
     }
@@ -191,6 +194,7 @@ package struct PlainLog: Sendable {
     case .hostGivenUp(let host, let reason, _, let cause):
       state(
         .failed, Words.host(host) + (cause == .distrusted ? ": " : " can't be reached: ") + reason)
+    case .hostAbandoned(let host, let by): state(.abandoned, "\(host) is left behind, by \(by)")
     case .hostGreeted(let host, _, _, _):
       guard lastReason.removeValue(forKey: host) != nil else { return nil }
       line.append("connected to \(Words.host(host))")
@@ -201,7 +205,7 @@ package struct PlainLog: Sendable {
       state(.leftOut, "\(instance.path) skipped: \(self.state.reasonForNoHosts(instance))")
     case .stepStarted(let instance, let hosts):
       let ids = hosts.map { TaskID(instance.path, on: $0, batch: instance.batch) }
-        .filter { !self.state.isDeferred($0) }
+        .filter { !self.state.isDeferred($0) && !self.state.isGone($0) }
       if ids.isEmpty { return nil }
       state(.running, instance.path + self.state.place(ids))
     case .stepFailed(let instance, let failure):
@@ -274,7 +278,7 @@ package struct PlainLog: Sendable {
     case .exchangeEnded(let key, _, _):
       guard let told = toldSkips[key] else { return nil }
       return skipped(key, told.reason, atLeast: told.length, fact.time)
-    case .ownerLeft, .runEnded, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
+    case .ownerLeft, .runEnded, .runCopied, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused,
       .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,

@@ -32,6 +32,7 @@ package struct TaskText {
     case .inDoubt where task.doubt == .valueLost: return words.doubt(.valueLost)
     case .inDoubt: return "unknown whether it completed"
     case .unwatched: return "started; no process is monitoring it"
+    case .abandoned: return "abandoned"
     case .waiting, .rolledBack, .leftOut, .toCome: return ""
     }
   }

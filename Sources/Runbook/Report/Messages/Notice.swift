@@ -79,14 +79,17 @@ package struct Notices: Sendable {
         .lacking, .copied:
         tell(.stops, ReportWords(.en).status(nil, reason), fact)
       }
-    case .runEnded(let outcome):
+    case .runEnded(let outcome, let hosts):
       let hasFailed = outcome == .failed || outcome == .rollbackFailed
       let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
       let status = ReportWords(.en).status(outcome, isPartial: !state.skippedRollbacks.isEmpty)
       tell(
         hasFailed ? .fails : .ends,
-        status + " after " + DurationText.of(length) + (hasFailed ? failure : "")
+        status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure : "")
           + (outcome == .rolledBack ? notUndone : ""), fact)
+    case .taskReopened(let id, _) where state.mayChange(question: id.step):
+      asked.remove(id)
+      ask(id.step, fact)
     case .scopeReopened: asked.formIntersection(state.questions)
     case .rediscovered:
       // Open questions may read differently now.

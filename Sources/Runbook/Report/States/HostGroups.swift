@@ -28,13 +28,13 @@ package struct HostGroups {
     if tasks.count <= Self.named { return tasks.map(Group.single) }
     let groups = Dictionary(grouping: tasks) { state.shown($0) }
     let order: [ShownState] = [
-      .inDoubt, .failed, .waiting, .done, .satisfied, .rolledBack, .running, .unwatched, .toCome,
+      .inDoubt, .failed, .waiting, .abandoned, .done, .satisfied, .rolledBack, .running, .unwatched, .toCome,
       .leftOut,
     ]
     return order.compactMap { shown in
       guard let tasks = groups[shown] else { return nil }
       switch shown {
-      case .inDoubt, .failed, .waiting: return .named(shown, tasks)
+      case .inDoubt, .failed, .waiting, .abandoned: return .named(shown, tasks)
       case .running, .unwatched, .done, .satisfied, .rolledBack, .toCome, .leftOut:
         return .folded(shown, tasks)
       }
@@ -110,7 +110,7 @@ package struct HostGroups {
     switch shown {
     case .running: return DurationText.elapsed(length)
     case .done, .failed, .rolledBack: return DurationText.of(length)
-    case .unwatched, .satisfied, .waiting, .inDoubt, .leftOut, .toCome: return nil
+    case .unwatched, .satisfied, .waiting, .inDoubt, .leftOut, .toCome, .abandoned: return nil
     }
   }
 }

@@ -17,7 +17,7 @@ package struct NodePicture {
     case .done, .satisfied, .leftOut, .rolledBack: true
     // A scope that stopped halfway has something to show.
     case .toCome: steps.keys.allSatisfy { [.toCome, .leftOut].contains($0) }
-    case .running, .unwatched, .waiting, .inDoubt, .failed: false
+    case .running, .unwatched, .waiting, .inDoubt, .failed, .abandoned: false
     }
   }
 
@@ -125,6 +125,7 @@ package struct RunPicture {
     }
     if began.contains(.rolledBack) { return .rolledBack }
     if began.contains(.done) { return .done }
+    if began == [.abandoned] { return .abandoned }
     return began.contains(.satisfied) ? .satisfied : states.isEmpty ? .done : .leftOut
   }
 }

@@ -18,6 +18,7 @@ extension RunState {
     case .ended(.done), .ended(.doneByCheck), .ended(.accepted): return .done
     case .ended(.satisfied): return .satisfied
     case .ended(.failed): return .failed
+    case .ended(.abandoned): return .abandoned
     }
   }
 
@@ -75,7 +76,7 @@ extension RunState {
       return max(0, now.milliseconds - undoing.startedAt.milliseconds)
     }
     // The time at which an operator accepted the task says nothing about the action's duration.
-    if task.outcome?.isAccepted ?? false { return nil }
+    if task.outcome?.isAccepted ?? false || task.outcome == .abandoned { return nil }
     // The only attempt started with the task, which saves looking it up.
     let only: Timestamp? = task.attempts.count == 1 ? task.startedAt : nil
     guard let start = only ?? lastForwardAttempt(of: task)?.startedAt else { return nil }
@@ -134,13 +135,13 @@ extension RunState {
   package var hasSomethingToUndo: Bool {
     if !barrier().isEmpty {
       return permittedUndoOrder(index.root, Instance("")).joined().contains {
-        tasks[$0]?.isUndoneWell != true
+        tasks[$0]?.isUndoneWell != true && !isAbandoned($0.target)
       }
     }
     return tasks.values.contains { task in
-      guard task.isTouched, !isUndone(task.id), let step = index.step(task.id.step) else {
-        return false
-      }
+      guard task.isTouched, !isUndone(task.id), !isAbandoned(task.id.target),
+        let step = index.step(task.id.step)
+      else { return false }
       switch step.rollback {
       case .notNeeded, .refused, .noReturn: return false
       case .code, .byAction: return true

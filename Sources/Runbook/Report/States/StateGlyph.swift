@@ -4,6 +4,8 @@ package enum ShownState: String, CaseIterable, Hashable, Sendable {
   /// Started, but no engine is watching; the action keeps running on its host.
   case unwatched
   case waiting, inDoubt, failed, rolledBack, leftOut, toCome
+  /// Given up along with its host.
+  case abandoned
 
   /// As a word, for tables and `--json`.
   package var word: String {
@@ -18,6 +20,7 @@ package enum ShownState: String, CaseIterable, Hashable, Sendable {
     case .rolledBack: "rolled back"
     case .leftOut: "skipped"
     case .toCome: "pending"
+    case .abandoned: "abandoned"
     }
   }
 
@@ -25,7 +28,7 @@ package enum ShownState: String, CaseIterable, Hashable, Sendable {
 }
 
 /// One sign and one colour for each state, the same everywhere. In ASCII the signs are
-/// `+ = > ) ? ! x < - .` (see `Printable.ascii`).
+/// `+ = > ) ? ! x < - . /` (see `Printable.ascii`).
 package struct StateGlyph: Hashable, Sendable {
   package let sign: String
   package let tone: Tone
@@ -43,6 +46,7 @@ package struct StateGlyph: Hashable, Sendable {
       case .rolledBack: ("↩", .attention)
       case .leftOut: ("-", .quiet)
       case .toCome: ("·", .quiet)
+      case .abandoned: ("⊘", .attention)
       }
   }
 }

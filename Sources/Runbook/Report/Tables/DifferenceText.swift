@@ -3,14 +3,19 @@ package struct DifferenceText {
   private let difference: PlanDifference
   private let state: RunState
   private let after: PlanIndex
+  private let hosts: (added: [String], removed: [String])
   private let commands: Commands
   /// The most changed lines to show for one text.
   private static let mostLines = 12
 
   /// - Parameter plan: the edited one.
   package init(
-    _ difference: PlanDifference, of state: RunState, to plan: Plan, commands: Commands
+    _ difference: PlanDifference, of state: RunState, to plan: Plan, _ binding: Binding,
+    commands: Commands
   ) {
+    let (old, new) = (Set(state.binding.groups.values.joined()), Set(binding.groups.values.joined()))
+    let isListed: (String) -> Bool = { state.abandonedHosts[$0] == nil }
+    hosts = (new.subtracting(old).filter(isListed).sorted(), old.subtracting(new).filter(isListed).sorted())
     self.difference = difference
     self.state = state
     after = PlanIndex(plan)
@@ -22,6 +27,12 @@ package struct DifferenceText {
       return [Line("The runbook is the same one that run \(state.runID) uses: nothing to adopt.")]
     }
     var lines = [Line("The edited runbook, compared with the one that run \(state.runID) uses:")]
+    for host in hosts.added {
+      lines.append(head("+ host", host, "gets every step of its groups, also those that have run"))
+    }
+    for host in hosts.removed {
+      lines.append(head("- host", host, "gets no further step; a rollback still covers it"))
+    }
     for step in difference.added {
       lines.append(
         head("+ added", step, isEarly(step) ? "later steps have already run: it runs next" : ""))
@@ -106,6 +117,7 @@ package struct DifferenceText {
     case .rolledBack: "rolled back"
     case .leftOut: "skipped"
     case .toCome: "pending"
+    case .abandoned: "abandoned"
     }
   }
 

@@ -89,7 +89,10 @@ package struct HistoryRows {
           + self.only(only ?? []),
         by: name)
     case .ownerLeft(let reason): add(time, .event, words.stopped(reason))
-    case .runEnded(let outcome): add(time, .event, words.ended(outcome))
+    case .runEnded(let outcome, let hosts):
+      add(time, .event, words.ended(outcome) + words.without(hosts))
+    case .runCopied(let place): add(time, .event, words("copied to \(place)", "copié vers \(place)"))
+    case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)
     case .stopRequested(let by):
       add(time, .decision, words("stop requested", "arrêt demandé"), by: by)
     case .cancelRequested(let by): add(time, .decision, words("cancelled", "annulé"), by: by)
@@ -253,6 +256,7 @@ package struct HistoryRows {
       close(id, .leftOut, at: time, words("no longer in the group", "n'est plus dans le groupe"))
     case .satisfied: close(id, .satisfied, at: time, note(outcome, id))
     case .failed: close(id, .failed, at: time, note(outcome, id))
+    case .abandoned: close(id, .abandoned, at: time, note(outcome, id))
     case .doneByCheck: close(id, .done, at: time, note(outcome, id))
     case .accepted:
       close(id, .done, at: time, note(outcome, id))
@@ -261,8 +265,24 @@ package struct HistoryRows {
     }
   }
 
+  private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
+    var row = HistoryRow(time, .decision, note: words("left behind", "abandonné"), by: person)
+    row.host = host
+    rows.append(row)
+    for id in flights.keys.filter({ $0.host == host }).sorted(by: { $0.description < $1.description }) {
+      let note =
+        flights[id]?.end == nil
+        ? words("its outcome is unknown", "son résultat est inconnu")
+        : words("its checks were not completed", "ses vérifications sont inachevées")
+      close(id, .abandoned, at: time, note)
+      rows[rows.count - 1].duration = nil
+    }
+  }
+
   private func why(_ failure: Failure, _ id: TaskID) -> String {
-    words.why(failure, flights[id]?.answers ?? [])
+    let survivors = flights[id]?.end?.survivors ?? []
+    return words.why(failure, flights[id]?.answers ?? [])
+      + (survivors.isEmpty ? "" : "; " + Words.survivors(survivors))
   }
 
   private var isFalse: String { words("its condition is false", "sa condition est fausse") }
@@ -274,6 +294,7 @@ package struct HistoryRows {
   private func note(_ outcome: TaskOutcome, _ id: TaskID) -> String {
     switch outcome {
     case .done: ""
+    case .abandoned: words("the run continues without its host", "l'exécution continue sans son hôte")
     case .doneByCheck:
       words("was in doubt; its check passes", "était en doute ; sa vérification est remplie")
     case .accepted(let by):

@@ -31,7 +31,7 @@ extension RunSummary {
     case .interrupted: isRollingBack ? "rollback interrupted" : "interrupted"
     case .stopped(let reason):
       isRollingBack ? "rollback " + FailureWords.of(reason) : FailureWords.of(reason)
-    case .ended(let outcome): (isPartlyRolledBack ? "partly " : "") + FailureWords.of(outcome)
+    case .ended(let outcome): (isPartlyRolledBack ? "partly " : "") + FailureWords.of(outcome) + Words.without(without)
     }
   }
 }
@@ -101,7 +101,8 @@ package enum RunsTable {
         ("started", row.started.rfc3339), ("last", row.last.rfc3339), ("by", row.by),
         ("hosts", row.hostCount), ("isResumable", row.isResumable),
         ("isWaiting", row.isWaiting ? true : nil), ("isRollingBack", row.isRollingBack ? true : nil),
-        ("isPartlyRolledBack", row.isPartlyRolledBack ? true : nil)
+        ("isPartlyRolledBack", row.isPartlyRolledBack ? true : nil),
+        ("without", row.without.unlessEmpty)
       )
     }
   }

@@ -66,6 +66,16 @@ package struct Commands: Hashable, Sendable {
     words.isEmpty ? "" : " --limit " + quoted(words.joined(separator: ","))
   }
 
+  /// ` --without db-1,db-2`, or nothing.
+  package static func without(_ hosts: [String]) -> String {
+    hosts.isEmpty ? "" : " --without " + quoted(hosts.joined(separator: ","))
+  }
+
+  /// ` --seen 1f0c22ab` for a question whose text may change, so that a copied command can't answer another.
+  static func seen(_ step: StepPath, in state: RunState) -> String {
+    state.mayChange(question: step) ? " --seen " + state.mark(of: Instance(step)) : ""
+  }
+
   package func rollback(_ run: String) -> String {
     "reprise rollback \(run)" + stateFlags + hostFlags
   }
@@ -86,6 +96,7 @@ package struct Commands: Hashable, Sendable {
       " --value " + $0.type.rawValue.uppercased()
     }
     return approve(state.runID, state.commandName(of: TaskID(step))) + (value ?? "")
+      + Self.seen(step, in: state)
   }
 
   package func deny(_ run: String, _ step: String) -> String {

@@ -15,6 +15,7 @@ extension ReportWords {
     case .rolledBack: self("rolled back", "défait")
     case .leftOut: self("skipped", "non concerné")
     case .toCome: self("pending", "à venir")
+    case .abandoned: self("abandoned", "abandonné")
     }
   }
 
@@ -49,8 +50,13 @@ extension ReportWords {
     case .running: status(nil)
     case .interrupted: status(nil, isInterrupted: true)
     case .stopped(let reason): status(nil, reason)
-    case .ended(let outcome): status(outcome, isPartial: run.isPartlyRolledBack)
+    case .ended(let outcome): status(outcome, isPartial: run.isPartlyRolledBack) + without(run.without)
     }
+  }
+
+  /// ` without db-2`; nothing if the run has all its hosts.
+  func without(_ hosts: [String]) -> String {
+    hosts.isEmpty ? "" : self(" without ", " sans ") + list(hosts)
   }
 
   /// Why something failed, in the history.
@@ -79,6 +85,7 @@ extension ReportWords {
     let meanings = [
       (" --rerun ", self("start it again", "le relancer")),
       (" --accept ", self("accept it as done", "le considérer comme fait")),
+      (" --without ", self("continue without the lost hosts", "continuer sans les hôtes perdus")),
       (" --ignore-drift", self("continue anyway", "continuer malgré tout")),
       (
         " --accept-new-host-keys",

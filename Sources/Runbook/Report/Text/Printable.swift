@@ -102,7 +102,7 @@ package enum Printable {
   /// ASCII look-alikes for our own signs and for accented Latin letters.
   private static let likenesses: [Character: Character] = {
     var result: [Character: Character] = [
-      "✓": "+", "▶": ">", "▷": ")", "✗": "x", "↩": "<", "·": ".", "→": ">", "…": "~", "–": "-",
+      "⊘": "/", "✓": "+", "▶": ">", "▷": ")", "✗": "x", "↩": "<", "·": ".", "→": ">", "…": "~", "–": "-",
       "—": "-",
       "’": "'",
       "‘": "'", "“": "\"", "”": "\"", "«": "\"", "»": "\"", "\u{A0}": " ", "\u{202F}": " ",

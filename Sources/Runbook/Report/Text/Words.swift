@@ -45,6 +45,16 @@ package enum Words {
     return names.isEmpty ? "" : " on " + list(names)
   }
 
+  /// `still running: 4711 (sleep)`
+  static func survivors(_ processes: [String]) -> String {
+    "still running: " + list(processes.map { Printable.text($0) }, most: ExchangeEnd.mostSurvivors)
+  }
+
+  /// ` without db-2`; nothing if the run has all its hosts.
+  package static func without(_ hosts: [String]) -> String {
+    hosts.isEmpty ? "" : " without " + list(hosts)
+  }
+
   /// Says how much of an action's output is not in the journal, and why.
   package static func skipped(_ length: Int, _ reason: SkipReason) -> String {
     switch reason {

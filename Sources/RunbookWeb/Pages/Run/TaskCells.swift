@@ -80,7 +80,7 @@ struct TaskCells {
       return "<span class=\"time\">\(view.timer(since: view.context.now + -length))\(usual)</span>"
     case .done, .failed, .rolledBack:
       return "<span class=\"time\">\(DurationText.of(length))</span>"
-    case .unwatched, .satisfied, .waiting, .inDoubt, .leftOut, .toCome: return ""
+    case .unwatched, .satisfied, .waiting, .inDoubt, .leftOut, .toCome, .abandoned: return ""
     }
   }
 }

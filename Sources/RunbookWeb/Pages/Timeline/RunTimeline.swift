@@ -52,7 +52,7 @@ struct RunTimeline: Sendable {
     case .hostGreeted(.host, _, _, _): connected(at: time, as: .done)
     case .hostGivenUp: connected(at: time, as: .failed)
     case .ownerLeft(let reason): updateSession { $0.ending = .left(reason) }
-    case .runEnded(let outcome):
+    case .runEnded(let outcome, _):
       updateSession { $0.ending = .ended(outcome) }
       for id in working.keys { close(id, at: time, as: .unwatched) }
     case .stepStarted(let step, _):

@@ -1,6 +1,17 @@
 /// What the hosts reported in their latest handshakes, under any owner.
 struct HostLedger: Codable, Sendable {
   private(set) var hosts: [Target: HostState] = [:]
+  /// The hosts that the run continues without, and who decided that.
+  private(set) var abandoned: [String: String] = [:]
+  /// Hosts that an adoption has taken out of the group of some step or `rolling`.
+  private(set) var formerMembers: Set<String> = []
+
+  mutating func abandon(_ host: String, by person: String) { abandoned[host] = person }
+
+  mutating func adopted(removed: Set<String>, readdressed: [String]) {
+    formerMembers.formUnion(removed)
+    for host in readdressed { hosts[.host(host)]?.isReaddressed = true }
+  }
 
   /// - Parameter machine: where the owner's process runs.
   mutating func greeted(

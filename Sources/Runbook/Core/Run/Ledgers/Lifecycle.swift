@@ -13,6 +13,8 @@ struct Lifecycle: Codable, Sendable {
   private(set) var isWithStandbys: Bool = false
   private(set) var wasClosed: Bool = false
   private(set) var isNoReturnOverridden: Bool = false
+  /// Where the run was copied after its final outcome.
+  private(set) var copiedTo: String?
 
   mutating func apply(_ event: Event) {
     switch event {
@@ -25,9 +27,11 @@ struct Lifecycle: Codable, Sendable {
         isTriedAgain = true
       }
       outcome = nil
+      copiedTo = nil
+    case .runCopied(let place): copiedTo = place
     case .ownerLeft(.queued): isWithStandbys = true
     case .ownerLeft(.detached): isWithStandbys = false
-    case .runEnded(let outcome):
+    case .runEnded(let outcome, _):
       self.outcome = outcome
       if outcome.isFinal { hadEnded = true }
       if outcome == .closed { wasClosed = true }

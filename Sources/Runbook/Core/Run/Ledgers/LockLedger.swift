@@ -48,7 +48,7 @@ extension RunState {
   /// An unreachable host may still have the locks of an earlier owner. Or an operator has chosen to roll back
   /// the run without it.
   private func mayProceedWithoutLocking(_ host: String) -> Bool {
-    unreleasedHosts.contains(host)
+    unreleasedHosts.contains(host) || isAbandoned(.host(host))
       || rollbacks[Instance("")] != nil
         && (owner.isDriftIgnored
           || tasks.values.contains { $0.id.host == host && $0.rollbackSkippedBy != nil })

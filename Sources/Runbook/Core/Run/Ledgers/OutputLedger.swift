@@ -5,13 +5,21 @@ struct OutputLedger: Codable, Sendable {
   private(set) var secretWriters: [OutputSlot: TaskID] = [:]
   /// The steps whose lasting outputs have changed since they were first read.
   private(set) var changedDiscoveries: Set<StepPath> = []
+  /// Lasting outputs that can't be read again. They have no value, not even their default.
+  private(set) var unknown: Set<OutputSlot> = []
 
   mutating func set(_ slot: OutputSlot, to value: Value) {
     for slot in Self.withOuterSlots(slot) { values[slot] = value }
+    if !unknown.isEmpty { unknown.subtract(Self.withOuterSlots(slot)) }
   }
 
-  mutating func rediscover(_ slot: OutputSlot, as value: Value) {
-    set(slot, to: value)
+  mutating func rediscover(_ slot: OutputSlot, as value: Value?) {
+    if let value {
+      set(slot, to: value)
+    } else {
+      for slot in Self.withOuterSlots(slot) { values[slot] = nil }
+      unknown.formUnion(Self.withOuterSlots(slot))
+    }
     changedDiscoveries.insert(slot.step)
   }
 
@@ -27,6 +35,7 @@ struct OutputLedger: Codable, Sendable {
 
   mutating func rename(_ new: StepRenaming) {
     changedDiscoveries = Set(changedDiscoveries.map { new($0) })
+    unknown = Set(unknown.map { new($0) })
     values = Dictionary(values.map { (new($0), $1) }) { $1 }
     secretWriters = Dictionary(secretWriters.map { (new($0), new($1)) }) { $1 }
   }

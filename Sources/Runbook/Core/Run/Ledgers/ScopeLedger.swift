@@ -68,6 +68,12 @@ struct ScopeLedger: Codable, Sendable {
     }
   }
 
+  mutating func restore(_ step: Instance, as state: StepState) { steps[step] = state }
+
+  mutating func append(batches: [[String]], to loop: Instance) {
+    iterations[loop, default: []] += batches.map { Iteration(hosts: $0) }
+  }
+
   mutating func forget(groups: [Instance]) {
     for group in groups { foundGroups[group] = nil }
   }

@@ -177,7 +177,7 @@ extension TaskState {
   mutating func reopen() {
     // A task that was undone needs no rollback until it starts again.
     if isUndoneWell { isTouched = false }
-    if outcome?.isGood == true { attemptsBeforeRerun = attempts.count }
+    if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none
     attemptsInSeries = 0

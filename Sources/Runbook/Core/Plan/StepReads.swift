@@ -1,0 +1,67 @@
+/// The names that a step reads in its strings and its code.
+struct StepReads {
+  private let table: NameTable
+  private let inStrings: Set<String>
+  private let codes: [(code: Code, mentions: Mentions)]
+
+  /// - Parameter isRollback: only what its rollback reads.
+  init(_ step: Step, _ table: NameTable, isRollback: Bool = false) {
+    self.table = table
+    let checks = (isRollback ? [] : step.requires + step.unless + step.checks) + step.rollbackChecks
+    let strings =
+      (step.action?.templates ?? []) + checks.flatMap(\.templates)
+      + (step.userEnvironment == nil ? [step.user].compactMap(\.self) : [])
+    inStrings = Set(strings.flatMap(\.names))
+    codes = (isRollback ? step.rollbackCodes : step.codes).map { ($0, Mentions(in: $0, table)) }
+  }
+
+  /// Whether the step may read the name.
+  func mentions(_ name: String) -> Bool {
+    inStrings.contains(name) || codes.contains { $0.mentions.contains(name) }
+  }
+
+  /// Whether the step reads the name, and has no fallback of its own such as `${name:-none}`.
+  func needs(_ name: String) -> Bool {
+    inStrings.contains(name)
+      || codes.contains { code, mentions in
+        guard mentions.contains(name) else { return false }
+        let isCalled = code.isShell && mentions.isInFunctions(name)
+        return Self.reads(name, in: code.text, isShell: code.isShell)
+          || isCalled && Self.reads(name, in: table.shell, isShell: true)
+      }
+  }
+
+  private static func reads(_ name: String, in text: String, isShell: Bool) -> Bool {
+    text.split(separator: "\n").contains { line in
+      line.ranges(of: name).contains { range in
+        let (before, after) = (line[..<range.lowerBound], line[range.upperBound...])
+        if [before.utf8.last, after.utf8.first].contains(where: { $0.map(isWordByte) ?? false }) {
+          return false
+        }
+        guard isShell else { return before.last.map("\"'{$.".contains) ?? false }
+        if before.hasSuffix("${") {
+          return !["-", ":-", "+", ":+", "=", ":="].contains(where: after.hasPrefix)
+        }
+        // Also `os.environ["name"]` in embedded code, and a bare name in arithmetic.
+        return ["$", "${#", "[\"", "['"].contains(where: before.hasSuffix)
+          || before.ranges(of: "$((").count > before.ranges(of: "))").count
+      }
+    }
+  }
+}
+
+extension NameTable {
+  /// The names under which a declaration may be read.
+  static func forms(of name: String) -> [String] { [name, name + "_addresses", name + "_by_host"] }
+}
+
+extension Check {
+  fileprivate var templates: [Template] {
+    switch subject {
+    case .code(_, let says): [says].compactMap(\.self)
+    case .tcp(let address): [address]
+    case .http(let address, _, let says): [address, says].compactMap(\.self)
+    case .expression: []
+    }
+  }
+}

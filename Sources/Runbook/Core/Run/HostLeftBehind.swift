@@ -1,0 +1,80 @@
+/// What a run did and did not do on a host that it continues without.
+package struct HostLeftBehind: Hashable, Sendable {
+  package let name: String
+  /// Who decided to continue without it.
+  package let by: String
+  /// Actions and rollbacks whose outcome never arrived. They may have run in part, or still be running.
+  package private(set) var unknown: [TaskID] = []
+  /// Actions that ran there and have not been undone.
+  package private(set) var changed: [TaskID] = []
+  /// Its tasks that never started, and those on other machines in a batch that had no other host.
+  package private(set) var notRun: [TaskID] = []
+  /// A lock of the run may still be on the host.
+  package let keepsLock: Bool
+
+  fileprivate init(_ name: String, by: String, _ state: RunState) {
+    self.name = name
+    self.by = by
+    keepsLock = state.unreleasedHosts.contains(name)
+    for task in state.tasks.values {
+      guard task.id.host == name else {
+        if task.outcome == .abandoned, !task.isTouched, !state.isAbandoned(task.id.target),
+          state.batchHosts(of: task.id)?.contains(name) == true
+        {
+          notRun.append(task.id)
+        }
+        continue
+      }
+      let isSkipped = task.rollbackSkippedBy != nil
+      let last = task.attempts.last.flatMap { state.attempts[$0] }
+      let isCut = last?.attempt.purpose == .rollback ? isSkipped : task.outcome == .abandoned
+      if !task.isTouched {
+        if !task.hasSucceeded { notRun.append(task.id) }
+      } else if isCut, last?.isInFlight == true || last?.wasInDoubt == true {
+        unknown.append(task.id)
+      } else if isSkipped || !task.isUndoneWell {
+        changed.append(task.id)
+      }
+    }
+  }
+}
+
+extension HostLeftBehind: JSONWritable {
+  package func write(to json: inout JSONWriter) {
+    func names(_ ids: [TaskID]) -> [String] { ids.map(\.description) }
+    json.object {
+      $0.fields(
+        ("host", name), ("by", by), ("unknown", names(unknown)), ("changed", names(changed)),
+        ("notRun", names(notRun)), ("keepsLock", keepsLock))
+    }
+  }
+}
+
+extension RunState {
+  /// The hosts that the run continues without, by name.
+  package var hostsLeftBehind: [HostLeftBehind] {
+    abandonedHosts.sorted { $0.key < $1.key }.map { HostLeftBehind($0.key, by: $0.value, self) }
+  }
+
+  /// What the run would leave behind on these hosts.
+  package func preview(without hosts: [String]) -> [HostLeftBehind] {
+    assuming(abandoning(hosts, by: "")).hostsLeftBehind.filter { hosts.contains($0.name) }
+  }
+
+  /// The hosts to suggest for `--without`: those that the last owner could not reach or use.
+  package var abandonable: [String] {
+    owner.giveUpCauses.keys.filter(owner.hasGivenUp).compactMap(\.name).sorted()
+  }
+
+  /// Every host that `--without` may name.
+  package var hostNames: [String] {
+    let names = binding.hosts.map(\.name)
+    return names + formerMembers.subtracting(names).sorted()
+  }
+
+  package func abandoning(_ hosts: [String], by person: String) -> [Event] {
+    Set(hosts).subtracting(abandonedHosts.keys).sorted().map {
+      .hostAbandoned(host: $0, by: person)
+    }
+  }
+}

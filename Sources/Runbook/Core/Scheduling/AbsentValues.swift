@@ -1,0 +1,129 @@
+/// Finds the values that a task needs and that don't exist. Such a task fails before it starts: in a string, an
+/// absent value would be empty text.
+struct AbsentValues {
+  let state: RunState
+  let id: TaskID
+  /// A forecast assumes that steps succeed without learning their outputs.
+  var isForecast: Bool = false
+
+  /// The failure for the first absent value, if there is one.
+  func failure(of step: Step, isRollback: Bool = false) -> Failure? {
+    var absent = absences(in: step.environment)
+    if !absent.isEmpty {
+      let reads = StepReads(
+        step, state.plan.environments[step.environment], isRollback: isRollback)
+      let undecided = undecidedNames(in: isRollback ? [] : step.checks, step)
+      absent = absent.filter { reads.needs($0.key) || undecided.contains($0.key) }
+    }
+    if let environment = step.userEnvironment, let names = step.user?.names {
+      absent.merge(absences(in: environment).filter { names.contains($0.key) }) { $1 }
+    }
+    return absent.min { $0.key < $1.key }.map { failure(for: $0.value) }
+  }
+
+  /// The failure of a `require` whose expression can't be evaluated.
+  func failure(ofRequirement check: Check, _ step: Step) -> Failure? {
+    let names = undecidedNames(in: [check], step)
+    if names.isEmpty { return nil }
+    return absences(in: step.environment).filter { names.contains($0.key) }
+      .min { $0.key < $1.key }.map { failure(for: $0.value) }
+  }
+
+  /// Why the output has no value for this task, in half a sentence.
+  func reason(for output: OutputReference) -> String {
+    let writer = output.writers.last { !tasks(of: $0).isEmpty } ?? output.writers.last ?? ""
+    let own = tasks(of: writer).filter {
+      !output.isByHost || id.host == nil || $0.id.host == id.host
+    }
+    if let host = own.lazy.filter({ state.isGone($0.id) }).compactMap(\.id.host).first {
+      return "the run continues without \(host), where `\(writer)` sets it"
+    }
+    if own.contains(where: \.hasFailed) { return "`\(writer)` failed" }
+    if own.isEmpty, isLimited(writer) { return "--limit excludes the hosts of `\(writer)`" }
+    return "`\(writer)` was skipped"
+  }
+
+  /// Whether the step that sets the output did not run where it should have.
+  func isWithheld(_ output: OutputReference) -> Bool {
+    output.writers.contains { writer in
+      let own = tasks(of: writer)
+      return own.isEmpty
+        ? isLimited(writer) : own.allSatisfy { $0.hasFailed || state.isGone($0.id) }
+    }
+  }
+
+  /// Whether no host has given the output a value, and it has no default.
+  func isAbsentEverywhere(_ output: OutputReference) -> Bool {
+    guard output.isByHost else { return isAbsent(output, on: nil) }
+    return state.binding.hosts.allSatisfy { isAbsent(output, on: $0.name) }
+  }
+
+  private func failure(for output: OutputReference) -> Failure {
+    .output(output.name, "it has no value, because " + reason(for: output))
+  }
+
+  /// The names without a value, each with the output that it lacks.
+  private func absences(in environment: Int) -> [String: OutputReference] {
+    var absent: [String: OutputReference] = [:]
+    for (name, meaning) in state.plan.environments[environment].meanings {
+      for piece in meaning.pieces {
+        switch piece {
+        case .output(let output) where isDue(output):
+          if !output.isByHost || id.host != nil, isAbsent(output, on: id.host) {
+            absent[name] = output
+          }
+          if output.isByHost, isAbsentEverywhere(output), isWithheld(output) {
+            absent[name + "_by_host"] = output
+          }
+        case .group(let group):
+          let output = state.selectors(of: group).first {
+            isDue($0) && isAbsentEverywhere($0) && isWithheld($0)
+          }
+          if let output { for form in NameTable.forms(of: name) { absent[form] = output } }
+        case .output, .literal, .input, .secret, .item, .joined: break
+        }
+      }
+    }
+    return absent
+  }
+
+  /// Whether the output might lack a value although it comes from an earlier step.
+  private func isDue(_ output: OutputReference) -> Bool {
+    guard output.defaultValue == nil || !state.unknownOutputs.isEmpty,
+      !output.writers.contains(id.step), let own = state.index.node(of: id.step)
+    else { return false }
+    return output.writers.contains { state.index.node(of: $0) ?? own < own }
+  }
+
+  private func isAbsent(_ output: OutputReference, on host: String?) -> Bool {
+    guard state.value(of: output, host: host, at: id.instance) == nil else { return false }
+    let slots = state.slots(of: output, host: host, at: id.instance)
+    if slots.contains(where: { state.secretWriters[$0] != nil }) { return false }
+    return !isForecast
+      || !output.writers.contains { tasks(of: $0).contains(where: \.hasSucceeded) }
+  }
+
+  private func isLimited(_ writer: StepPath) -> Bool {
+    guard let group = state.index.step(writer)?.group, let lost = state.binding.lost else {
+      return false
+    }
+    return lost[group] != nil || !state.selectors(of: group).isEmpty
+  }
+
+  /// The writer's tasks in the iterations that this task shares with it.
+  private func tasks(of writer: StepPath) -> [TaskState] {
+    let batch = state.sharedBatch(of: id.instance, with: writer)
+    return state.tasks(inBatch: batch).filter { $0.step == writer }.compactMap { state.tasks[$0] }
+  }
+
+  private func undecidedNames(in checks: [Check], _ step: Step) -> Set<String> {
+    var names: Set<String> = []
+    for case .expression(let expression) in checks.map(\.subject)
+    where state.evaluate(expression, environment: step.environment, at: id.instance, on: id.host)
+      == nil
+    {
+      names.formUnion(expression.names)
+    }
+    return names
+  }
+}

@@ -1,0 +1,82 @@
+import RunbookTestSupport
+import Testing
+
+@testable import Runbook
+
+@Suite("Values that don't exist")
+struct AbsentValueTests {
+  private static let writer = #"hosts one is "db1" step find on one { output old from `old` } "#
+  private let world = ChangingWorld()
+
+  private func failures(of run: Simulation) async -> Set<Failure> {
+    Set(RunDocument.failures(await run.state).map(\.failure))
+  }
+
+  @Test(arguments: [
+    #"step s on db { stash "/rel/$old/*" }"#,
+    #"step s on db { write "/etc/a" { content "$old" } }"#,
+    #"step s { confirm "Remove $old?" }"#,
+    #"step s on db { as "$old" run `a` no rollback "a test" }"#,
+    #"step s on db { check http "http://localhost/$old" }"#,
+    #"step s on db { require old != "" run `a` no rollback "a test" }"#,
+    #"step s on db { run `a` check old != "" no rollback "a test" }"#,
+    #"step s on db { run `rm -r "/rel/${old}"` no rollback "a test" }"#,
+    #"step s on db { run `a` rollback `ln -s "$old" current` }"#,
+    #"shell `f() { echo "$old"; }` step s on db { run `f` no rollback "a test" }"#,
+  ])
+  func aReaderFailsBeforeItStartsAndSaysWhy(_ reader: String) async throws {
+    let run = try world.simulate(Self.writer + reader, limit: ["db2"])
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(await run.state.attempts.count == 0)
+    #expect(
+      await failures(of: run) == [
+        .output("old", "it has no value, because --limit excludes the hosts of `find`")
+      ])
+  }
+
+  @Test(arguments: ["echo old", #"echo "${old:-none}""#, "echo $older"])
+  func codeThatDoesNotNeedTheValueRuns(_ code: String) async throws {
+    let body = #"input older = "" step s on db { run `\#(code)` no rollback "a test" }"#
+    let run = try world.simulate(Self.writer + body, limit: ["db2"])
+    #expect(try await run.drive() == .ended(.succeeded))
+  }
+
+  @Test func aLostHostsOutputIsAbsent() async throws {
+    let run = try world.simulate(Self.writer + #"step s { run `a $old` no rollback "a test" }"#)
+    run.fleet.setReachable("db1", false)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .ended(.failed))
+    #expect(
+      await failures(of: run) == [
+        .output(
+          "old", "it has no value, because the run continues without db1, where `find` sets it")
+      ])
+    #expect(world.log == [])
+  }
+
+  @Test func aDefaultDoesNotReplaceALastingValueThatCannotBeReadAgain() async throws {
+    world.answer("old", "v1")
+    let run = try world.simulate(
+      """
+      hosts one is "db1"
+      step find on one { output old = "" from `old` lasting }
+      step go { confirm "Go?" }
+      step s { run `a $old` no rollback "a test" }
+      """)
+    _ = try await run.drive()
+    let end = try await run.drive(ResumeOptions(without: ["db1"], approving: ["go"]))
+    #expect(end == .ended(.failed))
+    #expect(world.log == [])
+  }
+
+  @Test(arguments: [
+    #"step s { run `a $found` no rollback "a test" }"#,
+    #"step s on found { run `a` no rollback "a test" }"#,
+  ])
+  func anOptionalGroupIsNotEmptyBecauseNobodyLooked(_ reader: String) async throws {
+    let body = Self.writer + "hosts found optional in db from output old " + reader
+    let run = try world.simulate(body, limit: ["db2"])
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(world.log == [])
+  }
+}

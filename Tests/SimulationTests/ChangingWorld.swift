@@ -1,0 +1,83 @@
+import RunbookTestSupport
+import Synchronization
+
+@testable import Runbook
+
+/// Simulated hosts that log every action, and whose answers a test changes between two engines.
+final class ChangingWorld: Sendable {
+  private struct Facts {
+    var log: [String] = []
+    var failing: Set<String> = []
+    var answers: [String: String] = [:]
+  }
+
+  private let facts = Mutex(Facts())
+
+  /// Every action that started, as `SCRIPT@HOST`, with the values of its `$names`.
+  var log: [String] { facts.withLock { $0.log } }
+
+  /// Makes these actions and probes fail from now on, and all others succeed.
+  func fail(_ scripts: String...) { facts.withLock { $0.failing = Set(scripts) } }
+
+  /// Sets what a probe prints: `SCRIPT` for all hosts, or `SCRIPT@HOST`.
+  func answer(_ probe: String, _ text: String) { facts.withLock { $0.answers[probe] = text } }
+
+  /// An action whose script starts with `slow` ends only after some status requests.
+  func simulate(_ body: String, hosts: Int = 3, limit: Set<String>? = nil) throws -> Simulation {
+    let fleet = SimulatedFleet(answer: { call, _ in
+      let words = call.script.split(separator: " ").map { word in
+        word.hasPrefix("$") ? call.values[String(word.dropFirst())] ?? "" : String(word)
+      }
+      let script = words.joined(separator: " ")
+      let name = "\(script)@\(call.host)"
+      return self.facts.withLock {
+        if call.probe == nil { $0.log.append(name) }
+        return .init(
+          status: $0.failing.contains(name) ? 1 : 0,
+          output: $0.answers[name] ?? $0.answers[script] ?? "",
+          looks: script.hasPrefix("slow") ? 5 : 0)
+      }
+    })
+    let runbook = try TestRunbook(body, hosts: hosts)
+    let binding = limit.map(runbook.binding.limited) ?? runbook.binding
+    return Simulation(runbook.plan, binding: binding, fleet: fleet)
+  }
+}
+
+extension ResumeOptions {
+  init(without: [String] = [], approving: [StepPath] = [], review: AdoptionReview? = nil) {
+    self.init()
+    self.without = without
+    approved = approving
+    self.review = review
+  }
+}
+
+extension Simulation {
+  /// Reviews an edit. The hosts all have one address unless `binding` changes that.
+  func review(
+    _ body: String, hosts: [String] = ["db1", "db2", "db3"], rerun: [String] = [],
+    accept: [String] = [], without: [String] = [], binding: (inout Binding) -> Void = { _ in }
+  ) async throws -> AdoptionReview {
+    var edited = try TestRunbook(body, hostNames: hosts)
+    binding(&edited.binding)
+    return AdoptionReview(
+      await state, plan: edited.plan, binding: edited.binding, sources: [:],
+      rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, without: without,
+      by: "test")
+  }
+
+  /// Drives the run until it stops, with a host that disappears when the step starts there.
+  func lose(_ host: String, during step: StepPath) async throws {
+    var simulation = self
+    simulation.observe = { [fleet] update in
+      guard case .facts(let facts) = update else { return }
+      for case .attemptStarted(let id, _) in facts.map(\.event)
+      where id.step == step && id.host == host {
+        fleet.setReachable(host, false)
+        fleet.powerCut(host)
+      }
+    }
+    _ = try await simulation.drive()
+  }
+}

@@ -1,0 +1,137 @@
+import RunbookTestSupport
+import Testing
+
+@testable import Runbook
+
+@Suite("Continuing without a host")
+struct LostHostTests {
+  private static let upgrade = """
+    lock "db" on db
+    step stop on db { run `stop` rollback `-stop` check `stopped` lasting }
+    step install on db { run `slow` rollback `-install` }
+    step start on db { run `start` rollback `-start` }
+    """
+
+  @Test func theOthersFinishAndWhatIsLeftThereIsNamed() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(Self.upgrade)
+    try await run.lose("db2", during: "install")
+    #expect(await run.state.owner.stopReason == .hostUnreachable(["db2"]))
+    #expect(await run.state.abandonable == ["db2"])
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+    #expect(world.log.filter { $0.hasPrefix("start") }.sorted() == ["start@db1", "start@db3"])
+    let left = try #require(await run.state.hostsLeftBehind.first)
+    #expect(left.name == "db2" && left.by == "test" && left.keepsLock)
+    #expect(left.changed == [TaskID("stop", host: "db2")])
+    #expect(left.unknown == [TaskID("install", host: "db2")])
+    #expect(left.notRun == [TaskID("start", host: "db2")])
+    #expect(await run.journal.facts.last?.event == .runEnded(.succeeded, without: ["db2"]))
+  }
+
+  @Test func aHostThatReturnsIsNotContactedEvenByALaterRollback() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(Self.upgrade)
+    try await run.lose("db2", during: "install")
+    run.fleet.setReachable("db2", true)
+    let before = await run.journal.facts.count
+    _ = try await run.drive(ResumeOptions(without: ["db2"]))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.filter { $0.hasPrefix("-") }.count == 6)
+    #expect(!world.log.contains { $0.hasPrefix("-") && $0.hasSuffix("db2") })
+    for case .hostGreeted(let host, _, _, _) in await run.journal.facts[before...].map(\.event) {
+      #expect(host != "db2")
+    }
+    #expect(await run.state.skippedRollbacks.map(\.name) == ["install@db2", "stop@db2"])
+  }
+
+  @Test func aStuckRollbackFinishesWithoutTheHost() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(Self.upgrade)
+    _ = try await run.drive()
+    run.fleet.setReachable("db2", false)
+    #expect(try await run.rollBack() == .stopped(.hostUnreachable(["db2"])))
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.rolledBack))
+    #expect(await run.state.hostsLeftBehind.first?.changed.count == 3)
+  }
+
+  @Test func aBatchWithNoHostLeftOnlyUndoesItsTemporaryChanges() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      """
+      rolling db by 1 {
+        step drain { run `drain $db` rollback at end `enable $db` }
+        step install on db { run `slow` no rollback "a test" }
+        step verify { run `verify $db` no rollback "a test" }
+      }
+      """)
+    try await run.lose("db2", during: "install")
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+    #expect(world.log.filter { $0.contains(" db2") } == ["drain db2@local", "enable db2@local"])
+    #expect(world.log.contains("verify db3@local"))
+    #expect(await run.state.hostsLeftBehind.first?.notRun == [TaskID("verify", batch: [2])])
+  }
+
+  @Test func aStepOnTheLeaderWaitsForAnotherOneInsteadOfBeingSkipped() async throws {
+    let world = ChangingWorld()
+    world.answer("who", "db2")
+    let run = try world.simulate(
+      """
+      step find { output leader from `who` lasting }
+      hosts primary in db from output leader
+      step migrate on primary { run `migrate` no rollback "a test" }
+      """)
+    run.fleet.setReachable("db2", false)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.failed))
+    world.answer("who", "db3")
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log == ["migrate@db3"])
+  }
+
+  @Test func whatTheLostHostSaidAboutItselfNoLongerCounts() async throws {
+    let world = ChangingWorld()
+    world.answer("who@db2", "db2")
+    let run = try world.simulate(
+      """
+      step find on db { output leader from `who` lasting }
+      hosts primary single in db from output leader
+      step go { confirm "Continue?" }
+      step migrate on primary { run `migrate` no rollback "a test" }
+      """)
+    _ = try await run.drive()
+    run.fleet.setReachable("db2", false)
+    world.answer("who@db3", "db3")
+    let end = try await run.drive(ResumeOptions(without: ["db2"], approving: ["go"]))
+    #expect(end == .ended(.succeeded))
+    #expect(world.log == ["migrate@db3"])
+  }
+
+  @Test func aQuestionOnTheLostHostIsStillAsked() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      """
+      hosts second is "db2"
+      step look on db { check `true` }
+      step go on second { confirm "Wipe?" }
+      step wipe { run `wipe` no rollback "a test" }
+      """)
+    run.fleet.setReachable("db2", false)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .stopped(.waitingForPerson))
+    #expect(world.log == [])
+  }
+
+  @Test func theEngineMayDieAtAnyEventAfterTheDecision() async throws {
+    for count in 1...60 {
+      let world = ChangingWorld()
+      let run = try world.simulate(Self.upgrade)
+      try await run.lose("db2", during: "install")
+      await run.journal.crash(at: run.journal.facts.count + count)
+      _ = try await run.drive(ResumeOptions(without: ["db2"]))
+      await run.journal.crash(at: nil)
+      if await run.state.outcome != nil { break }
+      #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+      #expect(Set(world.log).count == world.log.count && world.log.contains("start@db3"))
+    }
+  }
+}

@@ -1,0 +1,118 @@
+import RunbookTestSupport
+import Testing
+
+@testable import Runbook
+
+@Suite("Adopting other hosts and moved steps")
+struct ReconciliationTests {
+  private static let step = "step s on db { run `s` rollback `-s` }"
+  private static let rolling = "rolling db by 1 { \(step) }"
+  private let world = ChangingWorld()
+
+  /// A run whose step `s` has failed on db2.
+  private func failed(_ body: String) async throws -> Simulation {
+    let run = try world.simulate(body)
+    world.fail("s@db2")
+    #expect(try await run.drive() == .ended(.failed))
+    world.fail()
+    return run
+  }
+
+  @Test func aHostRemovedFromARollingGetsNothingAndNeitherDoesThisMachine() async throws {
+    let run = try await failed(Self.rolling)
+    let review = try await run.review(Self.rolling, hosts: ["db1", "db2"], accept: ["s"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(world.log == ["s@db1", "s@db2", "s@db2"])
+  }
+
+  @Test(arguments: [step, rolling])
+  func aRemovedHostIsNotRetriedButStillRolledBack(_ body: String) async throws {
+    let run = try await failed(body)
+    let review = try await run.review(body, hosts: ["db1", "db3"], accept: ["s"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(world.log.sorted() == ["s@db1", "s@db2", "s@db3"])
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.contains("-s@db2"))
+  }
+
+  @Test(arguments: [step, rolling])
+  func anAddedHostGetsAcceptedStepsToo(_ body: String) async throws {
+    let body = "step first on db { run `first` rollback `-first` } " + body
+    let run = try await failed(body)
+    let review = try await run.review(
+      body, hosts: ["db1", "db2", "db3", "db4"], accept: ["first", "s"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(world.log.filter { $0.hasSuffix("db4") } == ["first@db4", "s@db4"])
+    #expect(world.log.filter { $0.hasSuffix("db1") } == ["first@db1", "s@db1"])
+  }
+
+  @Test func aHostThatIsAddedAgainGetsWhatItMissed() async throws {
+    let body = Self.rolling + #" step go { confirm "Go?" }"#
+    let run = try await failed(body)
+    let fewer = try await run.review(body, hosts: ["db1", "db2"], accept: ["s"])
+    _ = try await run.drive(ResumeOptions(review: fewer))
+    _ = try await run.drive(ResumeOptions(review: run.review(body, accept: ["s"])))
+    #expect(world.log == ["s@db1", "s@db2", "s@db2", "s@db3"])
+  }
+
+  @Test(arguments: [
+    rolling, #"for x in ["a"] { \#(step) }"#, "phase p { \(rolling) }",
+    "step s { run `s` rollback `-s` }",
+  ])
+  func anAcceptedStepCannotMoveWhereItWouldRunAgain(_ edited: String) async throws {
+    let run = try await failed(Self.step)
+    #expect(try await run.review(edited, accept: ["s"]).problems == [.moved("s")])
+  }
+
+  @Test func aStepMayMoveIntoALoopIfItIsRunAgain() async throws {
+    let run = try await failed(Self.step)
+    let review = try await run.review(Self.rolling, rerun: ["s"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(world.log.suffix(3) == ["s@db1", "s@db2", "s@db3"])
+    #expect(await run.state.tasks.values.allSatisfy { $0.outcome != nil })
+  }
+
+  @Test func aStepThatIsMovedAndChangedKeepsItsResults() async throws {
+    let run = try await failed(Self.step)
+    let edited = "phase p { step s on db { run `fixed` rollback `-s` } }"
+    let review = try await run.review(edited, accept: ["s"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(world.log.filter { $0.hasPrefix("fixed") } == ["fixed@db2"])
+  }
+
+  @Test func aRenamedHostIsRefusedUnlessTheOldOneIsLeftBehind() async throws {
+    let run = try await failed(Self.step)
+    let hosts = ["one", "db2", "db3"]
+    let renamed = try await run.review(Self.step, hosts: hosts, accept: ["s"])
+    #expect(renamed.problems == [.hostRenamed("db1", to: "one")])
+    let replaced = try await run.review(Self.step, hosts: hosts, accept: ["s"], without: ["db1"])
+    let end = try await run.drive(ResumeOptions(without: ["db1"], review: replaced))
+    #expect(end == .ended(.succeeded))
+    #expect(world.log.contains("s@one"))
+  }
+
+  @Test func aHostThatAnOutputMightSelectCannotJoinLate() async throws {
+    world.answer("who@db1", "db1")
+    world.answer("who@db2", "db2")
+    let body = """
+      step find on db { output stale from `who` }
+      hosts old in db from output stale
+      step s on old { run `s` rollback `-s` }
+      """
+    let run = try await failed(body)
+    let review = try await run.review(
+      body, hosts: ["db1", "db2", "db3", "db4"], accept: ["find", "s"])
+    #expect(review.problems == [.uncertainHosts("s")])
+  }
+
+  @Test func anApprovalDoesNotSurviveAnEditOfItsText() async throws {
+    func body(_ name: String) -> String {
+      #"input name = "\#(name)" step go { confirm "Wipe $name?" } \#(Self.step)"#
+    }
+    let run = try world.simulate(body("a"))
+    _ = try await run.drive()
+    let options = try await ResumeOptions(approving: ["go"], review: run.review(body("b")))
+    #expect(try await run.drive(options) == .stopped(.waitingForPerson))
+    #expect(world.log == [])
+  }
+}
