@@ -11,6 +11,8 @@ extension DatabaseStore {
       throw .copied(run: run, to: there)
     }
     let target = try await DatabaseStore.open(forWriting: true, at: place)
+    // Every reader of the run sees this address, so leave out the password.
+    let shown = PostgresAddress(place)?.shown ?? place
     // Take the run, so that no process drives it during the copy. A read-only state can't grant that, and is
     // copied anyway; but there an expired lease does not prove that the owner is gone.
     let taken: (any Journal, StoredRun)?
@@ -32,10 +34,14 @@ extension DatabaseStore {
       }
     }
     do throws(JournalError) {
-      try await copyRows(run, to: target, place)
-      if let (journal, stored) = taken, stored.facts.last?.event.isFinal != true {
-        // Every reader of the run sees this address, so leave out the password.
-        try await leave(journal, stored, for: PostgresAddress(place)?.shown ?? place)
+      let last = taken?.1.facts.last
+      try await copyRows(run, to: target, place) { () async throws(JournalError) in
+        // Hosts keep two copies of an open run apart, but have forgotten one that has ended.
+        guard let last, last.event.isFinal else { return }
+        try await taken?.0.append([JournalEntry(Fact(time: last.time, event: .runCopied(to: shown)))])
+      }
+      if let (journal, stored) = taken, last?.event.isFinal != true, last?.event.isCopyMark != true {
+        try await leave(journal, stored, for: shown)
       }
     } catch {
       await taken?.0.release()
@@ -64,8 +70,12 @@ extension DatabaseStore {
       [took, .ownerLeft(.copied(to: place))].map { JournalEntry(Fact(time: time, event: $0)) })
   }
 
+  /// A run that is marked as copied takes the mark along, so that only one of its copies can ever act.
+  ///
+  /// - Parameter giveUp: marks the source, just before the run becomes visible in the target.
   func copyRows(
-    _ run: String, to target: DatabaseStore, _ place: String
+    _ run: String, to target: DatabaseStore, _ place: String,
+    giveUp: () async throws(JournalError) -> Void
   ) async throws(JournalError) {
     let number = try await read { db in try RunRows(of: run, db).number }
     let copied = try await read { db in try CopiedRows(of: .run, number, db) }
@@ -74,6 +84,12 @@ extension DatabaseStore {
     let isBack = try await read { db in
       try left.map { try Self.event($0.sequence, of: number, db)?.hash == $0.hash } ?? false
     }
+    // An earlier copy to this place was interrupted after it had marked the source.
+    let own = try await read { db in try Self.departure(of: run, db) }
+    let isPartial = try await target.read { db in
+      try RunRows.number(of: run, db).map { try RunRows.head($0, db) == nil } ?? false
+    }
+    let unmarked = isPartial && own?.place == PostgresAddress(place)?.shown ?? place ? own : nil
     let newNumber = try await target.write { db in
       if let there = try RunRows.number(of: run, db) {
         let head = try RunRows.head(there, db)
@@ -106,9 +122,15 @@ extension DatabaseStore {
     let receivers = try await read { db in
       try db.all("SELECT receiver FROM told WHERE run = ?", number) { try $0.count(0) }.count
     }
+    try await giveUp()
     try await target.write { db in
       try HeldLocks.apply(.locksTaken(locks), run: newNumber, db)
       for rows in rest { try rows.insert(newNumber, db) }
+      if let unmarked {
+        try db.run("DELETE FROM event WHERE run = ? AND sequence > ?", newNumber, unmarked.sequence)
+        try db.run(
+          "UPDATE head SET events = ?, hash = ? WHERE run = ?", unmarked.sequence, unmarked.hash, newNumber)
+      }
       // Receivers start at the current event: the source state notifies them of earlier ones.
       try ReceiverRows.begin(run: newNumber, receivers: receivers, db)
     }
@@ -117,15 +139,20 @@ extension DatabaseStore {
 
 extension DatabaseStore {
   /// For a run that was copied away: its last event before the copy, and its current head. Otherwise nil.
-  private static func departure(
+  static func departure(
     of run: String, _ db: any Database
-  ) throws -> (sequence: Int, hash: [UInt8], head: [UInt8])? {
-    guard let number = try RunRows.number(of: run, db), let head = try RunRows.head(number, db),
-      let last = try event(head.events, of: number, db), case .ownerLeft(.copied) = last.event,
-      // Skip the two events that the copy appended: `ownerTook` and `ownerLeft`.
-      let before = try event(head.events - 2, of: number, db)
+  ) throws -> (sequence: Int, hash: [UInt8], head: [UInt8], place: String)? {
+    guard let number = try RunRows.number(of: run, db), let head = try RunRows.head(number, db)
     else { return nil }
-    return (head.events - 2, before.hash, head.hash)
+    let sequence: Int
+    let place: String
+    switch try event(head.events, of: number, db)?.event {
+    // Skip the two events that the copy appended: `ownerTook` and `ownerLeft`.
+    case .ownerLeft(.copied(let there))?: (sequence, place) = (head.events - 2, there)
+    case .runCopied(let there)?: (sequence, place) = (head.events - 1, there)
+    default: return nil
+    }
+    return try event(sequence, of: number, db).map { (sequence, $0.hash, head.hash, place) }
   }
 
   private static func event(
@@ -138,8 +165,12 @@ extension DatabaseStore {
 }
 
 extension Event {
+  fileprivate var isCopyMark: Bool {
+    if case .runCopied = self { true } else { false }
+  }
+
   fileprivate var isFinal: Bool {
-    if case .runEnded(let outcome) = self { outcome.isFinal } else { false }
+    if case .runEnded(let outcome, _) = self { outcome.isFinal } else { false }
   }
 }
 

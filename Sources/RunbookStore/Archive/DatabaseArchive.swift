@@ -64,29 +64,62 @@ private struct DatabaseArchive: RunArchive {
     guard case .intact(let events, let hash) = try await source.verify(id) else { return .damaged }
     // A rollback has started since the run was selected.
     guard events == run.eventCount else { return .owned }
-    let archived = try await target.read { db in
-      try RunRows.number(of: id, db).flatMap { try RunRows.head($0, db) }
-    }
-    if let archived, try await has(source, id, event: archived.events, archived.hash) {
-      try await target.write { db in try RunRemoval.remove(RunRows(of: id, db).number, db) }
-      try await source.copyRows(id, to: target, directory)
-    } else if archived == nil {
-      try await source.copyRows(id, to: target, directory)
+    let left = try await source.read { db in try DatabaseStore.departure(of: id, db) }
+    // The history that the archive must have: all but a mark that the run was copied.
+    let (count, digest) = left.map { ($0.sequence, $0.hash) } ?? (events, hash)
+    if try await needsCopy(id, upTo: count, digest) {
+      try await target.write { db in
+        if let number = try RunRows.number(of: id, db), try RunRows.head(number, db) != nil {
+          try RunRemoval.remove(number, db)
+        }
+      }
+      try await source.copyRows(id, to: target, directory) { () async throws(JournalError) in
+        if left == nil { try await markAsCopied(run, as: owner) }
+      }
     }
     // The archive may have more events: the run can be rolled back there.
-    guard try await has(target, id, event: events, hash), case .intact = try await target.verify(id)
+    guard try await has(target, id, event: count, digest), case .intact = try await target.verify(id)
     else { return .conflict }
     let isSQLite = source.backend is SQLiteBackend
     return try await source.write { db -> ArchiveObstacle? in
       // A transaction is retried if its acknowledgement was lost.
       guard let number = try RunRows.number(of: id, db) else { return nil }
-      guard try owner.assert(number, db), try RunRows.head(number, db)?.hash == hash else {
-        return .owned
-      }
+      let last = try DatabaseStore.departure(of: id, db)?.hash ?? RunRows.head(number, db)?.hash
+      guard try owner.assert(number, db), last == digest else { return .owned }
       // Debian's SQLite would write zeros for every deleted page to the log, on a disk that may be full.
       if isSQLite { try db.run("PRAGMA secure_delete = FAST") }
       try RunRemoval.remove(number, db)
       return nil
+    }
+  }
+
+  /// Whether the archive lacks the run, or has only an older copy or one that gave the run away.
+  private func needsCopy(_ run: String, upTo count: Int, _ hash: [UInt8]) async throws(JournalError)
+    -> Bool
+  {
+    let archived = try await target.read { db -> (events: Int, hash: [UInt8], isLeft: Bool)? in
+      if let left = try DatabaseStore.departure(of: run, db) { return (left.sequence, left.hash, true) }
+      let head = try RunRows.number(of: run, db).flatMap { try RunRows.head($0, db) }
+      return head.map { ($0.events, $0.hash, false) }
+    }
+    guard let archived else { return true }
+    guard try await has(source, run, event: archived.events, archived.hash) else { return false }
+    if archived.isLeft || archived.events < count { return true }
+    return try await target.verify(run) != .intact(events: count, head: hash)
+  }
+
+  /// If the move is interrupted while the run is in both places, only the archive's copy can be rolled back.
+  private func markAsCopied(_ run: RunSummary, as owner: any Ownership) async throws(JournalError) {
+    let entry = JournalEntry(Fact(time: run.lastEvent, event: .runCopied(to: directory)))
+    try await source.write { db in
+      let number = try RunRows(of: run.id, db).number
+      // A transaction is retried if its acknowledgement was lost.
+      guard let head = try RunRows.head(number, db), head.events == run.eventCount else { return }
+      var chain = ChainWriter(
+        run: run.id, epoch: head.epoch,
+        head: ChainHead(number: number, sequence: head.events, hash: head.hash), beginning: nil)
+      chain.isFirst = false
+      _ = try chain.batch([entry]).insert(db, as: owner)
     }
   }
 

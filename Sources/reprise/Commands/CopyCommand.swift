@@ -11,8 +11,8 @@ struct CopyCommand: Command {
       reprise copy 7f3c --to /var/lib/reprise                 before its database is repaired
       reprise copy 7f3c --to postgres://reprise@db/reprise    so that others can resume it
 
-      Copies the run's events, output and hashes. The run continues at the destination, and the \
-      original points there. It can be copied back.
+      Copies the run's events, output and hashes. Only the destination can then resume it or roll it \
+      back, and the original points there. It can be copied back.
       """)
 
   static let isOutputOnly = false
@@ -40,10 +40,10 @@ struct CopyCommand: Command {
         "run \(holder) in \(place) holds the lock \"\(name)\", which run \(summary.id) holds here",
         help: "copy it when that one has ended: `\(there.show(holder))`")
     }
-    if !isTold, !summary.isOver {
+    if !isTold {
       Output.error.write(
         "\(common.location.shownState) can't be written: it does not record that the run has moved. "
-          + "Resume it in one place only.\n")
+          + (summary.isOver ? "Roll it back" : "Resume it") + " in one place only.\n")
     }
     let lead = "Run \(summary.id) is in \(place) now. "
     let lines =
