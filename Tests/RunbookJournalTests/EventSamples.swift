@@ -95,9 +95,9 @@ enum EventSamples {
       .stopRequested(by: "ada"),
       .cancelRequested(by: "root@install-01"), .closeRequested(by: "root@install-01"),
     ] + reasons.map(Event.ownerLeft)
-    + outcomes.map { Event.runEnded($0) }
+    + ends.map { Event.runEnded($0) }
 
-  private static let outcomes: [RunOutcome] = [
+  private static let ends: [RunOutcome] = [
     .succeeded, .failed, .cancelled, .rolledBack, .rollbackFailed, .closed,
   ]
 
