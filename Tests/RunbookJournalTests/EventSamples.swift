@@ -95,9 +95,9 @@ enum EventSamples {
       .stopRequested(by: "ada"),
       .cancelRequested(by: "root@install-01"), .closeRequested(by: "root@install-01"),
     ] + reasons.map(Event.ownerLeft)
-    + ends.map { Event.runEnded($0) }
+    + runOutcomes.map { Event.runEnded($0) }
 
-  private static let ends: [RunOutcome] = [
+  private static let runOutcomes: [RunOutcome] = [
     .succeeded, .failed, .cancelled, .rolledBack, .rollbackFailed, .closed,
   ]
 
