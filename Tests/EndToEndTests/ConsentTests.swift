@@ -31,7 +31,7 @@ struct ConsentTests {
     #expect(question.contains("production") && question.contains("app:***@db"), "\(question)")
     try await browser.type(
       "NO, backup is broken\(Browser.enter)see the log", into: "[name=comment]")
-    try await browser.click(".no")
+    try await browser.press(".no")
     try await browser.see("NO, backup is broken see the log")
     #expect(try await !place.reprise("history", "deploy").text.contains("confirmed"))
     #expect(try await browser.text("#inputs").contains("production"))

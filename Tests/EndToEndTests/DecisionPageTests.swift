@@ -66,16 +66,15 @@ struct DecisionPageTests {
     let browser = try await page.browse("/run/ask", of: ada)
     #expect(try await browser.text(".yes") == "Approve")
     try await browser.type("the backup", into: "[name=comment]")
-    // Notes whether the button takes clicks at the moment at which its label changes.
+    // Clicks at the moment at which the button's label changes.
     _ = try await browser.run(
       """
       const yes = document.querySelector('.yes');
-      new MutationObserver(() => window.pointer ??= getComputedStyle(yes).pointerEvents)
-        .observe(yes, { childList: true });
+      new MutationObserver(() => yes.click()).observe(yes, { childList: true });
       """)
     run.kill()
     try await browser.see("Approve and resume")
-    #expect(try await browser.run("return window.pointer") as? String == "none")
+    try await browser.see("Your click was ignored", in: "#ignored")
     #expect(try await browser.run("return document.activeElement.name") as? String == "comment")
     try await browser.type(" is fresh", into: "[name=comment]")
 

@@ -237,7 +237,7 @@ struct PageTests {
     try await browser.see("no process is running it")
     let resumed = try place.start(["resume", "ask", "--wait-for-answers"])
     try await browser.see("run by")
-    try await browser.click(".yes")
+    try await browser.press(".yes")
     #expect(try await resumed.wait().status == 0)
     try await browser.see("ada confirmed go")
     // The policy lets nothing but the page's own script and style in, and it needs no more.

@@ -1,4 +1,5 @@
 import Runbook
+import RunbookSystem
 
 /// Carries out a guest's decisions, for the page and the API. A run's owner gets the same requests as from
 /// the command line; for a run without one, the command itself is started.
@@ -12,6 +13,8 @@ import Runbook
   package enum Refusal: Error, Sendable {
     /// The run has changed since the person saw it.
     case stale
+    /// A process holds the run, but takes no requests yet.
+    case beingTakenOver
     case notAvailable
     case notAsked
     case notApprover
@@ -103,7 +106,7 @@ import Runbook
 
   /// Resumes a run after an answer, unless a standby will or somebody else already has.
   private func resume(_ id: String, after asking: RunState, by person: String) async throws {
-    let (run, state) = try await load(id, seen: nil)
+    let (run, state) = try await (store.summary(of: id), store.state(of: id))
     guard run.isResumable, run.state != .stopped(.queued),
       state.owner.epoch == asking.owner.epoch + 1
     else { return }
@@ -111,10 +114,16 @@ import Runbook
     try await launcher.takeOver(run, arguments, as: person)
   }
 
+  /// Waits for a takeover to be journaled, because a new owner refuses all earlier requests.
   private func load(_ id: String, seen: String?) async throws -> (RunSummary, RunState) {
-    let run = try await store.summary(of: id)
-    let state = try await store.state(of: id)
-    if let seen, seen != run.revision(state) { throw Refusal.stale }
-    return (run, state)
+    let clock = SystemClock()
+    let deadline = clock.now() + Self.patience
+    while true {
+      let (run, state) = try await (store.summary(of: id), store.state(of: id))
+      if let seen, seen != run.revision(state) { throw Refusal.stale }
+      guard run.isBeingTakenOver(state) else { return (run, state) }
+      guard clock.now() < deadline else { throw Refusal.beingTakenOver }
+      await clock.sleep(until: clock.now() + 200)
+    }
   }
 }

@@ -138,6 +138,12 @@ extension RunSummary {
   /// Identifies the state that a person saw, so that a decision can't apply to a later one. It is constant
   /// while one process drives the run; otherwise it changes with every event.
   package func revision(_ state: RunState) -> String {
-    owner.map { "\(state.owner.epoch).\($0.process)" } ?? "\(eventCount)"
+    let epoch = state.owner.epoch + (isBeingTakenOver(state) ? 1 : 0)
+    return owner.map { "\(epoch).\($0.process)" } ?? "\(eventCount)"
+  }
+
+  /// A process holds the run but has not journaled that yet, so `state.owner` is still its predecessor.
+  package func isBeingTakenOver(_ state: RunState) -> Bool {
+    owner.map { $0.process != state.owner.process } ?? false
   }
 }

@@ -29,6 +29,10 @@ struct PageFrame {
       " data-stream=\"\($0.address)\" data-event=\"\($0.event)\""
     }
     let lost = words("As of %, reconnecting …", "État de %, nouvel essai …")
+    let ignored = words(
+      "Your click was ignored, because the button had just appeared or changed. Check the page and click again.",
+      "Votre clic a été ignoré, car le bouton venait d'apparaître ou de changer. Vérifiez la page et cliquez de nouveau."
+    )
     return """
       <!DOCTYPE html>
       <html lang="\(language.rawValue)"><head><meta charset="utf-8">
@@ -38,13 +42,14 @@ struct PageFrame {
       <link rel="stylesheet" href="\(Markup.address("page.css"))?\(PageAssets.version)">
       <script src="\(Markup.address("page.js"))?\(PageAssets.version)" defer></script></head>
       <body data-name="\(title)" data-now="\(now.milliseconds)" data-asof="\(clock.time(now))" \
-      data-lost="\(lost)"\(live)>
+      data-lost="\(lost)" data-ignored="\(ignored)"\(live)>
       <header><a class="brand" href="\(Markup.address())">Reprise</a>
       <a href="\(Markup.address())">\(words.runs)</a><span class="person">\(person)</span>
       <a lang="\(other.rawValue)" href="\(Markup.address("language", other.rawValue, query: [("back", place)]))">\
       \(other == .en ? "English" : "Français")</a></header>
       <div id="link" role="status"></div>
       <main>\(body)</main>
+      <div id="ignored" role="alert"></div>
       </body></html>
 
       """

@@ -52,12 +52,32 @@
     }
   };
 
-  // A button that has just appeared, moved or changed its meaning is dimmed, and ignores the pointer
-  // for a second: the click was aimed at whatever was there before.
+  // A button that has just appeared, moved or changed its meaning is dimmed, and ignores clicks
+  // for a second: they were aimed at whatever was there before.
   const hold = button => {
-    const held = { pointerEvents: "none", opacity: 0.35 };
-    button.animate([held, held], 1000);
+    button.heldUntil = performance.now() + 1000;
+    button.animate({ opacity: [0.35, 0.35] }, 1000);
   };
+  const isHeld = button => performance.now() < button.heldUntil;
+  let fading;
+  const tellIgnored = () => {
+    const notice = document.getElementById("ignored");
+    notice.textContent = page.ignored;
+    clearTimeout(fading);
+    fading = setTimeout(() => { notice.textContent = ""; }, 8000);
+  };
+  document.addEventListener("click", event => {
+    const button = event.target.closest(".decide");
+    if (!button || !isHeld(button)) return;
+    event.preventDefault();
+    tellIgnored();
+  });
+  // A button that moves or goes away while it is pressed gets no click at all.
+  let pressed;
+  document.addEventListener("pointerdown", event => { pressed = event.target.closest(".decide"); });
+  document.addEventListener("pointerup", () => {
+    if (pressed && (!pressed.isConnected || isHeld(pressed))) tellIgnored();
+  });
   const buttons = () => new Map([...document.querySelectorAll(".decide")].map(button => [button, {
     top: button.getBoundingClientRect().top,
     meaning: `${button.textContent} ${button.form?.elements.seen.value}`,

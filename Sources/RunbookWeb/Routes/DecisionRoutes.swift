@@ -53,6 +53,7 @@ import RunbookApp
     } catch let refusal as RunControl.Refusal {
       switch refusal {
       case .stale, .notAvailable: note = "stale"
+      case .beingTakenOver: note = "takeover"
       case .notAsked: note = "answered"
       case .notApprover: note = "others"
       case .invalidValue: note = "invalid"

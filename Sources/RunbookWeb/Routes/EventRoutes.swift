@@ -70,6 +70,8 @@ struct EventRoutes {
     for visit: Visit
   ) async throws -> (event: Int, isDriven: Bool, parts: [String: Markup]) {
     let run = try await runs.facts(of: visit.parameter("run"))
-    return (run.event, run.summary.owner != nil, run.parts(for: visit.reader))
+    // A takeover changes the page before it adds an event.
+    let isDriven = run.summary.owner != nil && !run.summary.isBeingTakenOver(run.state)
+    return (run.event, isDriven, run.parts(for: visit.reader))
   }
 }

@@ -62,6 +62,8 @@ struct RequestFailure {
   {
     switch refusal {
     case .stale: (.conflict, "stale", "The run has changed since you read it. Nothing was done.")
+    case .beingTakenOver:
+      (.conflict, "notAvailable", "A process is still taking the run over. Nothing was done.")
     case .notAvailable:
       (.conflict, "notAvailable", "That decision is not available in the run's current state.")
     case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")

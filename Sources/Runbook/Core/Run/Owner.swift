@@ -16,6 +16,8 @@ package struct Owner: Codable, Sendable {
 
   /// Higher than that of every owner before; 0 before the first one.
   package private(set) var epoch = 0
+  /// The id of its process, on its machine.
+  package private(set) var process: Int = 0
   package private(set) var since: Timestamp?
   /// Who took the run over: `ada@desk`.
   package private(set) var name = ""
@@ -56,8 +58,9 @@ package struct Owner: Codable, Sendable {
 
   init() {}
 
-  init(epoch: Int, since: Timestamp, name: String, only: [String]? = nil) {
+  init(epoch: Int, process: Int = 0, since: Timestamp, name: String, only: [String]? = nil) {
     self.epoch = epoch
+    self.process = process
     self.name = name
     self.only = only.map(Set.init)
     self.since = since

@@ -46,9 +46,9 @@ package struct RunState: Sendable {
     switch fact.event {
     case .runStarted(let description):
       self.description = description
-    case .ownerTook(let epoch, _, let name, let only, _):
+    case .ownerTook(let epoch, let process, let name, let only, _):
       precondition(epoch > owner.epoch, "owner \(epoch) took a run of owner \(owner.epoch)")
-      owner = Owner(epoch: epoch, since: time, name: name, only: only)
+      owner = Owner(epoch: epoch, process: process, since: time, name: name, only: only)
       for host in abandonedHosts.keys { owner.leaveBehind(host) }
       takeOver(at: time)
     case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)

@@ -72,6 +72,11 @@ enum RunPage {
       words(
         "The run's process has not picked up your decision yet.",
         "Le processus qui conduit l'exécution n'a pas encore pris votre décision.")
+    case "takeover":
+      words(
+        "Your decision was not applied, because a process is still taking the run over. Try again.",
+        "Votre décision n'a pas été appliquée, car un processus est en train de reprendre l'exécution. Réessayez."
+      )
     case "stale":
       words(
         "Your decision was not applied, because the run had changed. This is its current state.",

@@ -70,6 +70,11 @@ struct StatusBanner {
       return view.summary.isOver
         ? nil : words("no process is running it", "aucun processus ne la conduit")
     }
+    if view.summary.isBeingTakenOver(view.state) {
+      return words(
+        "process \(owner.process) is taking it over",
+        "le processus \(owner.process) est en train de la reprendre")
+    }
     let name = view.state.owner.name
     if owner.isStopped {
       return words(
