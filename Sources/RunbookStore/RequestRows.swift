@@ -24,8 +24,12 @@ enum RequestRows {
     let step: String?
     let comment: String?
     switch kind {
-    case .approve(let asked, let said): (word, step, comment) = ("approve", text(asked), said)
-    case .deny(let asked, let said): (word, step, comment) = ("deny", text(asked), said)
+    case .approve(let asked, let said, let mark):
+      (word, step, comment) = ("approve", text(asked, mark: mark), said)
+    case .deny(let asked, let said, let mark):
+      (word, step, comment) = ("deny", text(asked, mark: mark), said)
+    // Earlier versions ignore the comment of a cancel.
+    case .cancelSeen(let watermark): (word, step, comment) = ("cancel", nil, String(watermark))
     case .cancel: (word, step, comment) = ("cancel", nil, nil)
     case .stop: (word, step, comment) = ("stop", nil, nil)
     }
@@ -37,9 +41,10 @@ enum RequestRows {
     return id
   }
 
-  /// `STEP#BATCH`; earlier versions leave the batch out.
-  private static func text(_ asked: Instance) -> String {
-    TaskID(asked.path, batch: asked.batch).description
+  /// `STEP@MARK#BATCH`. Earlier versions may leave out the batch. They take the mark for a host, which they
+  /// ignore.
+  private static func text(_ asked: Instance, mark: String?) -> String {
+    TaskID(asked.path + (mark.map { "@" + $0 } ?? ""), batch: asked.batch).description
   }
 
   private static func instance(_ text: String) -> Instance {
@@ -58,9 +63,12 @@ enum RequestRows {
       let comment = try row.optional(4, row.text)
       let kind: OperatorRequest.Kind
       switch (try row.text(1), step) {
-      case ("approve", let step?): kind = .approve(instance(step), comment: comment)
-      case ("deny", let step?): kind = .deny(instance(step), comment: comment)
-      case ("cancel", nil): kind = .cancel
+      case ("approve", let step?):
+        kind = .approve(instance(step), comment: comment, mark: TaskName(step).host)
+      case ("deny", let step?):
+        kind = .deny(instance(step), comment: comment, mark: TaskName(step).host)
+      case ("cancel", nil):
+        kind = comment.flatMap { Int($0) }.map { .cancelSeen(watermark: $0) } ?? .cancel
       case ("stop", nil): kind = .stop
       default: throw Damage(detail: "request \(id)")
       }

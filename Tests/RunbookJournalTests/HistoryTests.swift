@@ -171,6 +171,17 @@ import Testing
     }
   }
 
+  @Test func aRequestKeepsWhatThePersonSaw() async throws {
+    let file = try await DatabaseStore.open(forWriting: true, at: directory.state)
+    let journal = try await file.begin(sampleSource("7f3c"))
+    let kinds: [OperatorRequest.Kind] = [
+      .approve(Instance("phase/go", batch: [2, 1]), comment: "12", mark: "00000012"),
+      .deny(Instance("go"), mark: "89abcdef"), .cancelSeen(watermark: 0),
+    ]
+    for kind in kinds { _ = try await file.request(kind, of: "7f3c", by: "ada") }
+    #expect(try await journal.requests().map(\.kind) == kinds)
+  }
+
   @Test func runIDsAreShortNewAndNoWords() async throws {
     let file = try await DatabaseStore.open(forWriting: true, at: directory.state)
     for _ in 0..<50 {

@@ -57,9 +57,12 @@ package struct JournalEntry: Hashable, Sendable {
 package struct OperatorRequest: Codable, Hashable, Sendable {
   package enum Kind: Codable, Hashable, Sendable {
     /// Names the batch that the person was asked about: the next batch needs its own answer.
-    case approve(Instance, comment: String? = nil)
-    case deny(Instance, comment: String? = nil)
+    /// With a `mark`, it is refused unless the question still has that mark.
+    case approve(Instance, comment: String? = nil, mark: String? = nil)
+    case deny(Instance, comment: String? = nil, mark: String? = nil)
     case cancel
+    /// A cancel that is refused if it would kill a changing action that the person has not seen.
+    case cancelSeen(watermark: Int)
     /// Detach, as after Ctrl-C.
     case stop
   }

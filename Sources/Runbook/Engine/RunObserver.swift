@@ -34,9 +34,10 @@ package enum DriveEnd: Hashable, Sendable {
 package enum OperatorCommand: Hashable, Sendable {
   /// First Ctrl-C or SIGTERM: nothing new starts, and actions on the hosts keep running.
   case detach
-  /// For an `ask`, `comment` is the value.
-  case confirm(TaskID, by: String, comment: String? = nil)
-  case deny(TaskID, by: String, comment: String? = nil)
+  /// For an `ask`, `comment` is the value. With a `wording`, an answer counts only if the question still
+  /// reads that way.
+  case confirm(TaskID, by: String, comment: String? = nil, wording: String? = nil)
+  case deny(TaskID, by: String, comment: String? = nil, wording: String? = nil)
   case cancel(by: String)
 }
 

@@ -319,13 +319,15 @@ extension RunState {
 extension RunOpening {
   /// Records the answer to a `confirm` of a run without an owner. The next owner acts on it.
   ///
-  /// - Throws: if the step is not waiting for an answer. Nothing is changed then.
+  /// - Throws: if the step is not waiting for an answer, or its question no longer has the `mark`. Nothing is
+  ///   changed then.
   package init(
-    answering question: Instance, isApproved: Bool, comment: String? = nil, in state: RunState,
-    by opener: Opener
+    answering question: Instance, mark: String? = nil, isApproved: Bool, comment: String? = nil,
+    in state: RunState, by opener: Opener
   ) throws(NotAskedProblem) {
     let asked = state.questions(of: question)
     if state.outcome != nil || asked.isEmpty { throw NotAskedProblem() }
+    if state.hasChanged(question, since: mark) { throw NotAskedProblem() }
     self.state = state
     facts = []
     takeOver(opener, only: state.owner.only?.sorted())

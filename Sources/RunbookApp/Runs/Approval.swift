@@ -9,6 +9,8 @@ package struct Approval: Sendable {
     case recorded
     /// The question is no longer open.
     case tooLate
+    /// The question is open, but no longer the one that the person saw.
+    case changed
     /// The process that drives the run has not responded yet.
     case pending(process: Int)
   }
@@ -16,13 +18,18 @@ package struct Approval: Sendable {
   package static let longestComment: Int = 1000
 
   private let question: Instance
+  /// The mark of the question as the person saw it; nil accepts any.
+  private let mark: String?
   private let isGranted: Bool
   /// For a granted `ask`, the value.
   private let comment: String?
   private let person: String
 
-  package init(of question: Instance, isGranted: Bool, comment: String?, by person: String) {
+  package init(
+    of question: Instance, mark: String?, isGranted: Bool, comment: String?, by person: String
+  ) {
     self.question = question
+    self.mark = mark
     self.isGranted = isGranted
     self.comment = comment
     self.person = person
@@ -37,17 +44,25 @@ package struct Approval: Sendable {
     if run.owner != nil {
       let request = OwnerRequest(store: store, run: run.id, patience: timeout, epoch: epoch)
       let kind: OperatorRequest.Kind =
-        isGranted ? .approve(question, comment: comment) : .deny(question, comment: comment)
+        isGranted
+        ? .approve(question, comment: comment, mark: mark)
+        : .deny(question, comment: comment, mark: mark)
       switch try await request.make(kind, by: person) {
       case .taken: return .delivered
-      case .refused: return .tooLate
+      case .refused: return try await refusal(in: run, store)
       case .none(let process): return .pending(process: process)
       case .ownerLeft: break
       }
     }
     let isRecorded = try await RunSession.answer(
       question, of: run.id, isApproved: isGranted, comment: comment, by: person, in: store,
-      epoch: epoch)
-    return isRecorded ? .recorded : .tooLate
+      epoch: epoch, mark: mark)
+    return isRecorded ? .recorded : try await refusal(in: run, store)
+  }
+
+  private func refusal(in run: RunSummary, _ store: any RunStore) async throws(JournalError)
+    -> Outcome
+  {
+    try await store.state(of: run.id).hasChanged(question, since: mark) ? .changed : .tooLate
   }
 }

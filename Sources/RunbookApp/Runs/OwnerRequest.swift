@@ -52,8 +52,10 @@ package struct OwnerRequest {
     switch kind {
     case .stop: return state.owner.stopReason == nil
     case .cancel: return state.cancelledBy == nil
-    case .approve(let asked, _), .deny(let asked, _):
-      return !state.questions(of: asked).isEmpty
+    case .cancelSeen(let watermark):
+      return state.cancelledBy == nil && !state.isChanging(after: watermark)
+    case .approve(let asked, _, let mark), .deny(let asked, _, let mark):
+      return !state.questions(of: asked).isEmpty && !state.hasChanged(asked, since: mark)
     }
   }
 

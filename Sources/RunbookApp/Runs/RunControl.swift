@@ -13,12 +13,16 @@ import RunbookSystem
   package enum Refusal: Error, Sendable {
     /// The run has changed since the person saw it.
     case stale
+    /// The run is in the same hands, but the decision would not do what the person saw.
+    case changed
     /// A process holds the run, but takes no requests yet.
     case beingTakenOver
     case notAvailable
     case notAsked
     case notApprover
     case invalidValue(String)
+    /// A limited guest's answer would lead a path on the server out of its directory.
+    case forbiddenPath(String)
   }
 
   /// A reply to a `confirm` or an `ask`.
@@ -51,19 +55,22 @@ import RunbookSystem
     self.launcher = launcher
   }
 
-  /// - Parameter seen: the run's `revision` when the person decided; nil accepts any.
+  /// - Parameter seen: the run's `Revision` when the person decided; nil accepts any.
   package func decide(
     _ decision: RunDecision, on id: String, seen: String?, by person: String
   ) async throws -> Outcome {
+    let seen = try revision(seen)
     let (run, state) = try await load(id, seen: seen)
     guard decision.applies(to: run, state) else { throw Refusal.notAvailable }
+    if seen?.stillHolds(for: decision, state) == false { throw Refusal.changed }
     guard run.owner != nil else {
       try await launcher.takeOver(run, decision.arguments(for: state), as: person)
       return .recorded
     }
     let request = OwnerRequest(
       store: store, run: id, patience: Self.patience, epoch: state.owner.epoch)
-    switch try await request.make(decision == .stop ? .stop : .cancel, by: person) {
+    let cancel: OperatorRequest.Kind = seen?.watermark.map { .cancelSeen(watermark: $0) } ?? .cancel
+    switch try await request.make(decision == .stop ? .stop : cancel, by: person) {
     case .taken:
       // The owner exits in a moment. Wait, so that the caller sees what can be decided next.
       _ = try await request.wait { () async throws(JournalError) in
@@ -71,33 +78,46 @@ import RunbookSystem
       }
       return .recorded
     case .none: return .pending
+    case .refused where decision == .cancel: throw Refusal.changed
     case .refused, .ownerLeft: throw Refusal.stale
     }
   }
 
   package func answer(
-    _ answer: Answer, on id: String, seen: String?, by person: String
+    _ answer: Answer, on id: String, seen: String?, by guest: Invitations.Guest
   ) async throws -> Outcome {
+    let (person, seen) = try (guest.name, revision(seen))
     let (run, state) = try await load(id, seen: seen)
     guard !run.isOver, let task = state.questions.first(where: { $0.description == answer.task })
     else { throw Refusal.notAsked }
     guard state.mayAnswer(task.step, person, isKnown: true) else { throw Refusal.notApprover }
+    let mark = state.mark(of: task.instance)
+    if seen?.includes(question: mark) == false { throw Refusal.changed }
     var text = answer.comment
     if answer.isYes, let asked = state.index.step(task.step)?.askedValue {
       text = answer.value
+      let value: Value
       do {
-        _ = try asked.parse(answer: text ?? "")
+        value = try asked.parse(answer: text ?? "")
       } catch {
         throw Refusal.invalidValue(error.text)
       }
+      let paths = ServerPaths(
+        of: state.plan, given: [.answer(task.step): value], inputs: state.binding.inputs)
+      if !guest.runbooks.isEmpty, let problem = paths.problem {
+        throw Refusal.forbiddenPath(problem)
+      }
     }
-    let approval = Approval(of: task.instance, isGranted: answer.isYes, comment: text, by: person)
+    let approval = Approval(
+      of: task.instance, mark: seen == nil ? nil : mark, isGranted: answer.isYes, comment: text,
+      by: person)
     switch try await approval.submit(
       to: run, in: store, timeout: Self.patience, epoch: seen == nil ? nil : state.owner.epoch)
     {
     case .delivered: return .recorded
     case .pending: return .pending
     case .tooLate: throw Refusal.notAsked
+    case .changed: throw Refusal.changed
     case .recorded:
       if answer.isYes, answer.resumes { try await resume(id, after: state, by: person) }
       return .recorded
@@ -114,13 +134,19 @@ import RunbookSystem
     try await launcher.takeOver(run, arguments, as: person)
   }
 
+  private func revision(_ text: String?) throws(Refusal) -> Revision? {
+    guard let text else { return nil }
+    guard let revision = Revision(text) else { throw .stale }
+    return revision
+  }
+
   /// Waits for a takeover to be journaled, because a new owner refuses all earlier requests.
-  private func load(_ id: String, seen: String?) async throws -> (RunSummary, RunState) {
+  private func load(_ id: String, seen: Revision?) async throws -> (RunSummary, RunState) {
     let clock = SystemClock()
     let deadline = clock.now() + Self.patience
     while true {
       let (run, state) = try await (store.summary(of: id), store.state(of: id))
-      if let seen, seen != run.revision(state) { throw Refusal.stale }
+      if let seen, seen.base != Revision(run, state).base { throw Refusal.stale }
       guard run.isBeingTakenOver(state) else { return (run, state) }
       guard clock.now() < deadline else { throw Refusal.beingTakenOver }
       await clock.sleep(until: clock.now() + 200)

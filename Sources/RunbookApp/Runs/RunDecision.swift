@@ -112,6 +112,16 @@ package enum RunDecision: Hashable, Sendable {
     }
   }
 
+  /// Whether the `overridden by` files decide how far it rolls back. A resume continues a halted rollback if
+  /// they exist.
+  func obeysOverrideFiles(in state: RunState) -> Bool {
+    switch self {
+    case .rollback(let isPast): !isPast
+    case .resume, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
+    case .stop, .cancel, .close: false
+    }
+  }
+
   /// The command line that carries the decision out, for a run without an owner.
   func arguments(for state: RunState) -> [String] {
     let limit = state.limitWords.map { "--limit=" + $0 }
@@ -131,19 +141,5 @@ extension RunState {
   fileprivate var mayIgnoreDrift: Bool {
     owner.stopReason == .drifted || owner.giveUpCauses.values.contains(.stateMissing)
       || isRollingBack && !lockNames.isEmpty && !owner.giveUpCauses.isEmpty
-  }
-}
-
-extension RunSummary {
-  /// Identifies the state that a person saw, so that a decision can't apply to a later one. It is constant
-  /// while one process drives the run; otherwise it changes with every event.
-  package func revision(_ state: RunState) -> String {
-    let epoch = state.owner.epoch + (isBeingTakenOver(state) ? 1 : 0)
-    return owner.map { "\(epoch).\($0.process)" } ?? "\(eventCount)"
-  }
-
-  /// A process holds the run but has not journaled that yet, so `state.owner` is still its predecessor.
-  package func isBeingTakenOver(_ state: RunState) -> Bool {
-    owner.map { $0.process != state.owner.process } ?? false
   }
 }

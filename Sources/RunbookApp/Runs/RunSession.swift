@@ -120,12 +120,14 @@ package struct RunSession {
   /// Records a person's answer in a run that has no owner. Returns false if the question is no longer open.
   package static func answer(
     _ question: Instance, of run: String, isApproved: Bool, comment: String? = nil,
-    by name: String = Person.current.signature, in store: any RunStore, epoch: Int? = nil
+    by name: String = Person.current.signature, in store: any RunStore, epoch: Int? = nil,
+    mark: String? = nil
   ) async throws(JournalError) -> Bool {
     let taken = try await takeOver(run, in: store, options: DriveOptions(), by: name) {
       (state, opener) throws(NotAskedProblem) in
       try RunOpening(
-        answering: question, isApproved: isApproved, comment: comment, in: state, by: opener)
+        answering: question, mark: mark, isApproved: isApproved, comment: comment, in: state,
+        by: opener)
     }
     guard case .success(let session) = taken else { return false }
     if let epoch, session.before.owner.epoch != epoch {

@@ -29,7 +29,7 @@ import RunbookApp
       task: body.required("task"), isYes: word == "yes", comment: comment,
       value: body.string("value"), resumes: body.flag("resume"))
     let outcome = try await control.answer(
-      answer, on: visit.parameter("run"), seen: body.required("seen"), by: visit.guest.name)
+      answer, on: visit.parameter("run"), seen: body.required("seen"), by: visit.guest)
     return try await response(to: outcome, visit)
   }
 

@@ -15,20 +15,27 @@ import RunbookApp
     }
     let decisions = guest.mayWrite ? RunDecision.available(for: run, state) : []
     let questions = run.isOver ? [] : state.questions
+    let marks = Dictionary(
+      uniqueKeysWithValues: Set(questions.map(\.instance)).map { ($0, state.mark(of: $0)) })
     let more: [(String, JSON)] = [
       ("listedName", .string(state.description?.listedName ?? run.runbook)),
-      ("revision", .string(run.revision(state))),
-      ("questions", .array(questions.map { question($0, state, guest) })),
+      ("revision", .string(Revision(run, state).description)),
+      (
+        "questions",
+        .array(questions.map { question($0, mark: marks[$0.instance] ?? "", state, guest) })
+      ),
       ("doubts", .array(state.unsettled.map { doubt($0, state) })),
       ("decisions", .array(decisions.map(decision))),
     ]
     return .object(members + more.map(JSON.Member.init))
   }
 
-  private static func question(_ id: TaskID, _ state: RunState, _ guest: Invitations.Guest) -> JSON
-  {
+  private static func question(
+    _ id: TaskID, mark: String, _ state: RunState, _ guest: Invitations.Guest
+  ) -> JSON {
     [
       "task": .string(id.description), "text": .string(state.questionText(id) ?? ""),
+      "mark": .string(mark),
       "type": .string(state.index.step(id.step)?.askedValue?.type.rawValue ?? "confirm"),
       "mayAnswer": .bool(guest.mayWrite && state.mayAnswer(id.step, guest.name, isKnown: true)),
     ]

@@ -457,7 +457,10 @@ components:
     Task: {type: string, description: "`STEP`, `STEP@HOST` or `STEP@HOST#BATCH`"}
     Revision:
       type: string
-      description: Identifies the state that the caller saw. A decision with an older one is refused as `stale`.
+      description: |
+        Identifies the state that the caller saw; opaque. A decision is refused as `stale` if the run has stopped or
+        been resumed since, or if what it decides about has changed: the question, the changing actions that a cancel
+        would kill, or the `overridden by` files of a rollback.
     Runbook:
       type: object
       required: [runbook, mistakes, inputs]
@@ -511,6 +514,7 @@ components:
                 properties:
                   task: {$ref: "#/components/schemas/Task"}
                   text: {type: string}
+                  mark: {type: string, description: "One answer covers all with this mark; also for `reprise approve --seen`"}
                   type: {type: string, description: "`confirm`, or the type of the value that is asked for"}
                   mayAnswer: {type: boolean}
             doubts:

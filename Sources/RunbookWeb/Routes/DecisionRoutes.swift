@@ -15,14 +15,14 @@ import RunbookApp
 
   private func answer(_ visit: Visit) async throws -> Response {
     let form = visit.form
-    return try await redirect(visit) { run in
+    return try await redirect(visit, askingAgainAt: nil) { run in
       guard let task = form["task"], let word = form["answer"], ["yes", "no"].contains(word) else {
         throw RunControl.Refusal.notAsked
       }
       let answer = RunControl.Answer(
         task: task, isYes: word == "yes", comment: form["comment"], value: form["value"],
         resumes: form["resume"] == "yes")
-      return try await control.answer(answer, on: run, seen: form["seen"], by: visit.guest.name)
+      return try await control.answer(answer, on: run, seen: form["seen"], by: visit.guest)
     }
   }
 
@@ -37,14 +37,17 @@ import RunbookApp
     guard let decision, seen != nil || isReleasedForm else {
       throw HTTPError(.badRequest, message: "This form is incomplete. Reload the page.")
     }
-    return try await redirect(visit) {
+    return try await redirect(visit, askingAgainAt: decision) {
       try await control.decide(decision, on: $0, seen: seen, by: visit.guest.name)
     }
   }
 
   /// Returns to the run's page, with a note if the decision shows no effect there.
+  ///
+  /// - Parameter decision: its confirmation page is shown instead if its effects have changed.
   private func redirect(
-    _ visit: Visit, after work: (String) async throws -> RunControl.Outcome
+    _ visit: Visit, askingAgainAt decision: RunDecision?,
+    after work: (String) async throws -> RunControl.Outcome
   ) async throws -> Response {
     let run = try visit.parameter("run")
     let note: String
@@ -53,6 +56,13 @@ import RunbookApp
     } catch let refusal as RunControl.Refusal {
       switch refusal {
       case .stale, .notAvailable: note = "stale"
+      case .changed:
+        if let decision {
+          let query = decision.fields + [("note", "changed")]
+          return .redirect(to: Markup.address("run", run, decision.name, query: query))
+        }
+        note = "reworded"
+      case .forbiddenPath: note = "path"
       case .beingTakenOver: note = "takeover"
       case .notAsked: note = "answered"
       case .notApprover: note = "others"

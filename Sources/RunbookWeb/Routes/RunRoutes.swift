@@ -51,7 +51,9 @@ import RunbookSystem
     guard let option = DecisionOption(decision, view) else {
       return .redirect(to: Markup.address("run", view.run, query: [("note", "stale")]))
     }
-    let body = ConfirmationPage(view: view, option: option).body
+    let body = ConfirmationPage(
+      view: view, option: option, isRepeated: visit.query["note"] == "changed"
+    ).body
     return visit.page(visit.personalized(body), title: option.text.label)
   }
 

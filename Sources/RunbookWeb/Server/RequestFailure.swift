@@ -62,12 +62,18 @@ struct RequestFailure {
   {
     switch refusal {
     case .stale: (.conflict, "stale", "The run has changed since you read it. Nothing was done.")
+    case .changed:
+      (
+        .conflict, "stale",
+        "What you decided about has changed since you read the run. Nothing was done."
+      )
     case .beingTakenOver:
       (.conflict, "notAvailable", "A process is still taking the run over. Nothing was done.")
     case .notAvailable:
       (.conflict, "notAvailable", "That decision is not available in the run's current state.")
     case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
+    case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)
     case .invalidValue(let reason): (.conflict, "invalidValue", "Invalid answer: \(reason).")
     }
   }

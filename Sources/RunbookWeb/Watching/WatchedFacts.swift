@@ -23,6 +23,8 @@ import RunbookSystem
   private var evidence = ClosingText.Evidence()
   /// The tasks that the evidence is about, and how many attempts they had made.
   private var troubled: [TaskID: Int] = [:]
+  /// The `overridden by` files appear and disappear without an event.
+  private var fileOverride: NoReturnOverride?
   /// Incremented on every change that may be visible.
   private var version = 0
   private var drawn: [RunPage.Reader: (version: Int, at: Timestamp, parts: [String: Markup])] = [:]
@@ -94,8 +96,9 @@ import RunbookSystem
       if page.count < 1000 { break }
     }
     now.addDetails(of: state)
-    if now != summary { version += 1 }
-    summary = now
+    let override = now.owner == nil ? state.fileOverride : nil
+    if now != summary || override != fileOverride { version += 1 }
+    (summary, fileOverride) = (now, override)
     try await readLastLines(printed)
     let failed = state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }
     let tasks = failed + state.doubts.compactMap { state.tasks[$0.task] }

@@ -24,6 +24,11 @@ struct ApproveCommand: Command {
   @Option(help: ArgumentHelp("A comment to record in the history.", valueName: "text"))
   var comment: String?
   @Option(help: "The answer to an `ask`.") var value: String?
+  @Option(
+    help: ArgumentHelp(
+      "Answer only if the question is the one that was shown with this mark.",
+      valueName: "mark"))
+  var seen: String?
   @Flag(help: "One JSON object (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
@@ -34,10 +39,19 @@ struct ApproveCommand: Command {
     if comment?.count ?? 0 > Approval.longestComment {
       throw ValidationError("a comment is limited to \(Approval.longestComment) characters")
     }
+    if let seen, seen.count != 8 || !seen.allSatisfy("0123456789abcdef".contains) {
+      throw ValidationError("--seen takes the 8 hexadecimal digits of a question's mark")
+    }
   }
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.location.openStore()
+    try await answer(in: common.location.openStore(), isRepeated: false)
+  }
+
+  /// - Parameter isRepeated: the question changed between reading and answering it, and `--seen` is not given.
+  @MainActor private func answer(
+    in store: any RunStore, isRepeated: Bool
+  ) async throws -> ExitStatus {
     let summary = try await store.find(run)
     let state = try await store.state(of: summary.id)
     let asked = try question(summary, state)
@@ -55,13 +69,24 @@ struct ApproveCommand: Command {
     } else if value != nil {
       throw CommandError.usage("`\(step)` does not ask for a value", help: "remove --value")
     }
+    let texts = state.wordings(of: state.questions(of: asked)).map(\.text)
+    // Without `--seen`, the mark only makes sure that the texts printed are those answered.
     let approval = Approval(
-      of: asked, isGranted: !deny, comment: value ?? comment, by: Person.current.signature)
+      of: asked, mark: seen ?? (isRepeated ? nil : state.mark(of: asked)), isGranted: !deny,
+      comment: value ?? comment, by: Person.current.signature)
     switch try await approval.submit(to: summary, in: store, timeout: 30_000) {
     case .delivered:
-      write(summary.id, asked.path)
+      write(summary.id, asked.path, texts)
       return .done
-    case .recorded: return try await explainRecorded(summary, asked, store)
+    case .recorded:
+      write(summary.id, asked.path, texts)
+      return try await explainRecorded(summary, store)
+    case .changed where seen == nil: return try await answer(in: store, isRepeated: true)
+    case .changed:
+      let lead = Line("Nothing was answered: the question has changed. To read it:  ")
+      Output.error.write(
+        lead.ending(with: common.commands.show(summary.id)).rendered(common.errorStyle))
+      return .stopped
     case .tooLate: throw try await notAsked(summary, store)
     case .pending(let process):
       Output.error.write(
@@ -109,9 +134,8 @@ struct ApproveCommand: Command {
 
   /// Says how to continue after an answer to a run that no process drives.
   @MainActor private func explainRecorded(
-    _ summary: RunSummary, _ asked: Instance, _ store: any RunStore
+    _ summary: RunSummary, _ store: any RunStore
   ) async throws -> ExitStatus {
-    write(summary.id, asked.path)
     if case .stopped(.queued) = try await store.summary(of: summary.id).state {
       (json ? Output.error : .standard).write("A standby will resume run \(summary.id).\n")
       return .done
@@ -131,12 +155,13 @@ struct ApproveCommand: Command {
     return .done
   }
 
-  @MainActor private func write(_ run: String, _ path: StepPath) {
+  @MainActor private func write(_ run: String, _ path: StepPath, _ texts: [String]) {
     if json {
       Output.standard.writeJSON {
         $0.fields(
           ("run", run), ("step", path), ("answer", deny ? "denied" : "approved"),
-          ("by", Person.current.signature), ("comment", comment), ("value", value))
+          ("by", Person.current.signature), ("comment", comment), ("value", value),
+          ("questions", texts))
       }
       return
     }
@@ -144,6 +169,6 @@ struct ApproveCommand: Command {
     line.append(deny ? ShownState.failed.glyph : ShownState.done.glyph)
     line.append(" \(path)", .strong)
     line.append(" of run \(run) is \(deny ? "denied" : value == nil ? "approved" : "answered")")
-    Output.standard.write([line].rendered(common.style))
+    Output.standard.write(([line] + texts.map { Line("  " + $0) }).rendered(common.style))
   }
 }

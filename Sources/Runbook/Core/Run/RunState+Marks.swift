@@ -25,7 +25,7 @@ extension RunState {
       } == true
   }
 
-  func wholeQuestion(_ id: TaskID) -> String? {
+  package func wholeQuestion(_ id: TaskID) -> String? {
     index.step(id.step).flatMap { step in
       step.question.map { text($0, for: id, environment: step.environment) }
     }

@@ -53,13 +53,17 @@ final class OperatorInbox {
   func handle(_ request: OperatorRequest) {
     switch request.kind {
     case .cancel: handle(.cancel(by: request.by), request: request.id)
+    case .cancelSeen(let watermark):
+      if run.state.isChanging(after: watermark) { return refusedRequests.append(request.id) }
+      handle(.cancel(by: request.by), request: request.id)
     case .stop:
       guard run.state.outcome == nil, run.end == nil else { return }
       run.record(.stopRequested(by: request.by), request: request.id)
       // Not queued, even under a standby: the next one would resume the run at once.
       run.leave(.detached)
-    case .approve(let asked, let comment), .deny(let asked, let comment):
+    case .approve(let asked, let comment, let mark), .deny(let asked, let comment, let mark):
       guard run.state.outcome == nil, run.end == nil else { return }
+      if run.state.hasChanged(asked, since: mark) { return refusedRequests.append(request.id) }
       let waiting = run.state.questions(of: asked).filter {
         run.state.mayAnswer($0.step, request.by, isKnown: true)
       }
@@ -80,13 +84,17 @@ final class OperatorInbox {
     guard run.state.outcome == nil, run.end == nil else { return }
     switch command {
     case .detach: run.leave(context.options.isStandby ? .queued : .detached)
-    case .confirm(let id, let by, let comment):
+    case .confirm(let id, _, _, let wording?) where !isAsking(wording, id),
+      .deny(let id, _, _, let wording?) where !isAsking(wording, id):
+      context.observe(
+        .notice("Ignored your answer, because the question has changed or is closed."))
+    case .confirm(let id, let by, let comment, _):
       if let reply = run.state.reply(to: id, with: comment, by: by) {
         run.record(reply, request: request)
       } else if let request {
         refusedRequests.append(request)
       }
-    case .deny(let id, let by, let comment):
+    case .deny(let id, let by, let comment, _):
       run.record(.denied(id, by: by, comment: comment), request: request)
     case .cancel(let by):
       guard run.state.cancelledBy == nil else {
@@ -96,6 +104,11 @@ final class OperatorInbox {
       run.record(.cancelRequested(by: by), request: request)
       for key in run.state.inFlight { run.afterCommit { self.attempts.cancel(key) } }
     }
+  }
+
+  private func isAsking(_ wording: String, _ id: TaskID) -> Bool {
+    run.state.tasks[id].map(run.state.isUnanswered) == true
+      && run.state.wholeQuestion(id) == wording
   }
 
   /// Polls the journal once a second for requests from other processes.

@@ -6,12 +6,14 @@ import RunbookApp
 struct ConfirmationPage {
   let view: RunView
   let option: DecisionOption
+  /// The reader has confirmed before, but the effects had changed by then.
+  let isRepeated: Bool
 
   private var words: ReportWords { view.words }
 
   var body: Markup {
     """
-    \(RunHeader.markup(view.state, current: nil, words))
+    \(RunHeader.markup(view.state, current: nil, words))\(note)
     <article class="card confirmation bad"><h1>\(option.text.label)\(words("?", " ?"))</h1>
     <p>\(option.text.explanation)</p>
     <p class="quiet">\(words("Current state", "État actuel"))\(words.colon) \(words.plainStatus(view.summary))</p>
@@ -19,6 +21,14 @@ struct ConfirmationPage {
     <a class="button" href="\(Markup.address("run", view.run))">\(words("Back to the run", "Retour à l'exécution"))</a>\
     </div></article>
     """
+  }
+
+  private var note: Markup {
+    let text = words(
+      "Your decision was not applied, because its effects had changed. This is what it would do now.",
+      "Votre décision n'a pas été appliquée, car ses effets avaient changé. Voici ce qu'elle ferait maintenant."
+    )
+    return isRepeated ? "<p class=\"note\" role=\"alert\">\(text)</p>" : ""
   }
 
   private var consequences: Markup {

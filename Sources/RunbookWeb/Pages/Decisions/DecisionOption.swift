@@ -41,28 +41,21 @@ struct DecisionOption {
   /// The form that makes the decision.
   var form: Markup {
     let style = isDestructive ? "danger primary" : isRecommended ? "primary" : ""
-    let hidden = fields.map { Markup.hidden($0.0, $0.1) }
+    let hidden = decision.fields.map { Markup.hidden($0.0, $0.1) }
     return view.form(
-      decision.name, "\(hidden)<button class=\"decide \(style)\">\(text.label)</button>")
+      decision.name, seen: view.revision.narrowed(to: decision, view.state),
+      "\(hidden)<button class=\"decide \(style)\">\(text.label)</button>")
   }
 
   private var item: Markup {
     let link: Markup = """
-      <a class="button decide danger" href="\(Markup.address("run", view.run, decision.name, query: fields))">\(text.label)…</a>
+      <a class="button decide danger" href="\(Markup.address("run", view.run, decision.name, query: decision.fields))">\(text.label)…</a>
       """
     // The label is part of the key, so that a button whose meaning changes counts as a new one.
     return """
       <li data-key="\(text.label) \(decision.task?.description ?? "")" data-decision="\(decision.name)">\
       \(isDestructive ? link : form)<p>\(text.explanation)</p></li>
       """
-  }
-
-  private var fields: [(String, String)] {
-    [
-      decision.task.map { ("task", $0.description) },
-      decision.option.map { ($0.field, "yes") },
-    ]
-    .compactMap(\.self)
   }
 
   /// It may lose work or repeat a change, so it needs a confirmation.
@@ -78,6 +71,13 @@ struct DecisionOption {
   private var isRecommended: Bool {
     decision == .resume(ignoresDrift: false) && view.state.question == nil
       && view.state.doubts.allSatisfy(\.doubt.mayBeRunning)
+  }
+}
+
+extension RunDecision {
+  /// What a form or the address of a confirmation page needs besides the decision's name.
+  var fields: [(String, String)] {
+    [task.map { ("task", $0.description) }, option.map { ($0.field, "yes") }].compactMap(\.self)
   }
 }
 

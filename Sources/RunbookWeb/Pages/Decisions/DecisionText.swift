@@ -103,6 +103,14 @@ struct DecisionText {
           "Continues the rollback where it stopped, retrying what failed.",
           "Continue le retour arrière là où il s'est arrêté, en réessayant ce qui a échoué.")
       )
+    case .halted? where state.fileOverride != nil:
+      return (
+        words("Resume the rollback", "Reprendre le retour arrière"),
+        words(
+          "Continues the rollback past the point of no return, because its override file exists.",
+          "Continue le retour arrière au-delà du point de non-retour, car son fichier de dérogation existe."
+        )
+      )
     case .halted?:
       return (
         words("Run forward again", "Repartir en avant"),

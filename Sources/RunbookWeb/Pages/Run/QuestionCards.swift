@@ -10,13 +10,24 @@ struct QuestionCards {
 
   var markup: Markup {
     guard state.question != nil else { return "" }
-    let cards = Dictionary(grouping: state.questions, by: \.step).sorted { $0.key < $1.key }
-      .compactMap { path, ids in state.index.step(path).map { card($0, ids) } }
+    let cards = Dictionary(grouping: state.questions, by: \.instance).values
+      .sorted { $0[0].description < $1[0].description }
+      .compactMap { ids in state.index.step(ids[0].step).map { card($0, ids) } }
     return "\(cards)"
   }
 
   private func card(_ step: Step, _ ids: [TaskID]) -> Markup {
-    let text = state.questionText(ids[0]) ?? ""
+    let wordings = state.wordings(of: ids)
+    let text =
+      wordings.count == 1
+      ? wordings[0].text
+      : words(
+        "One answer covers these \(wordings.count) questions",
+        "Une seule réponse vaut pour ces \(wordings.count) questions")
+    let items = wordings.map { wording -> Markup in
+      "<li><b>\(wording.text)</b><span class=\"quiet\">\(view.place(of: wording.tasks))</span></li>"
+    }
+    let list: Markup = wordings.count == 1 ? "" : "<ul class=\"spaced wordings\">\(items)</ul>"
     let answerers: Markup? = state.answerersText(step.path, words).map { " · \($0)" }
     let warning = state.pointOfNoReturn(after: ids[0]).flatMap { next -> Markup? in
       next.pointOfNoReturn.map {
@@ -36,7 +47,7 @@ struct QuestionCards {
     return """
       <article class="card question attention" data-key="\(ids[0].description)">\
       <h2 role="alert"\(text.count > 300 ? " class=\"long\"" : "" as Markup)>\(text)</h2>
-      <p class="quiet">\(words("Step", "Étape")) \(step.path)\(view.place(of: ids))\(answerers)</p>\(warning)
+      <p class="quiet">\(words("Step", "Étape")) \(step.path)\(view.place(of: ids))\(answerers)</p>\(list)\(warning)
       <div class="context">\(context)</div>\(form(step, ids[0]))</article>
       """
   }
@@ -58,7 +69,7 @@ struct QuestionCards {
         """
     }
     return view.form(
-      "answer",
+      "answer", seen: view.revision.narrowed(toQuestion: state.mark(of: id.instance)),
       """
       \(Markup.hidden("task", id.description))\(field(step.askedValue))<div class="buttons">\
       <button name="answer" value="yes" class="decide primary yes">\(yes)</button>\

@@ -68,6 +68,14 @@ enum RunPage {
       words(
         "That is not a valid value of the requested type.",
         "Cette valeur n'est pas du type demandé.")
+    case "path":
+      words(
+        "That value would name a path on the server that your invitation does not cover.",
+        "Cette valeur désignerait un chemin du serveur que votre invitation ne couvre pas.")
+    case "reworded":
+      words(
+        "Your answer was not applied, because the question had changed. Read it again.",
+        "Votre réponse n'a pas été appliquée, car la question avait changé. Relisez-la.")
     case "late":
       words(
         "The run's process has not picked up your decision yet.",

@@ -24,13 +24,13 @@ struct RunView {
   let mayWrite: Bool
   /// What this reader can decide now.
   let available: [RunDecision]
-  private let revision: String
+  let revision: Revision
   /// `page.js` fills in the running timers. If false, they are rendered with their current values.
   private let hasClocks: Bool
 
   init(_ state: RunState, _ context: Context, for reader: RunPage.Reader, hasClocks: Bool) {
     let summary = context.summary
-    revision = summary.revision(state)
+    revision = Revision(summary, state)
     available = reader.mayWrite ? RunDecision.available(for: summary, state) : []
     var state = state
     // The owner died before it could record that it left.
@@ -85,11 +85,13 @@ struct RunView {
   }
 
   /// A form that applies only to the state that is displayed.
-  func form(_ route: String, _ content: Markup) -> Markup {
+  ///
+  /// - Parameter seen: only the details that concern this form, so that other events leave it alone.
+  func form(_ route: String, seen: Revision, _ content: Markup) -> Markup {
     """
     <form method="post" action="\(Markup.address("run", run, route))">\
     <input type="hidden" name="token" value="\(RunPage.token)">\
-    <input type="hidden" name="seen" value="\(revision)">\(content)</form>
+    <input type="hidden" name="seen" value="\(seen.description)">\(content)</form>
     """
   }
 

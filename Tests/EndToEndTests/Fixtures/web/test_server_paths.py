@@ -89,6 +89,18 @@ class ServerPaths(ServedTest):
         self.refuses(loop, envs=f"live\r\n{OUTSIDE}")
         self.assertIn("for live", self.preview(self.guest, loop, envs="live, staging"))
 
+    def test_an_answer_stays_in_its_directory_too(self):
+        self.place.write(
+            "push", 'step which { ask env: string "Which?" }\n' + self.upload("conf/$env")
+        )
+        run = self.guest.wait(self.guest.start("push"), lambda now: now["questions"])
+        answer = {"task": "which", "answer": "yes"}
+        refused = self.guest.decide(run, "answer", 409, value=OUTSIDE, **answer)
+        self.assertEqual(refused["error"], "invalidValue")
+        self.guest.decide(run, "answer", value="live", **answer)
+        self.guest.wait(run, "succeeded")
+        self.assertEqual(self.target.read_text(), "for live\n")
+
     def test_defaults_other_values_and_full_guests_are_not_limited(self):
         whole = f'input file = "../private/note"\n{self.upload("$file")}'
         self.assertIn(CANARY, self.preview(self.guest, whole, file="../private/note"))
