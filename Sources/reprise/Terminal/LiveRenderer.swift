@@ -17,8 +17,8 @@ struct LiveRenderer: Renderer {
   var notices: [Line] = []
   var isDirty = true
   var lastDrawn = Timestamp(milliseconds: 0)
-
-  var question: TaskID? { view.question }
+  /// The question in the last frame. The view may already have another.
+  var question: ShownQuestion?
 
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp) {
     isDirty = true
@@ -66,6 +66,7 @@ struct LiveRenderer: Renderer {
   private mutating func draw(at now: Timestamp) {
     isDirty = false
     lastDrawn = now
+    question = ShownQuestion(view.question, in: view.state)
     guard output.isOpen else { return }
     let (width, height) = Terminal.size(output)
     // The last column stays free: some terminals wrap as soon as it is written.

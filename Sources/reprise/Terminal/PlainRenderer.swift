@@ -11,11 +11,13 @@ struct PlainRenderer: Renderer {
   /// Nobody is at the terminal, but the run waits for answers anyway (`--wait-for-answers`).
   var isPatient = false
   /// The question currently shown.
-  var asked: TaskID?
+  var asked: ShownQuestion?
   /// Questions already written to the log.
-  var told: Set<TaskID> = []
+  var told: Set<ShownQuestion> = []
 
-  var question: TaskID? { isAttended ? log.state.question : nil }
+  var question: ShownQuestion? {
+    isAttended ? ShownQuestion(log.state.question, in: log.state) : nil
+  }
 
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp) {
     var lines: [Line] = []
@@ -40,11 +42,11 @@ struct PlainRenderer: Renderer {
     }
     if question != asked {
       asked = question
-      if let asked { lines += log.question(asked, at: now) }
+      if let asked { lines += log.question(asked.task, at: now) }
     }
     if isPatient {
-      let new = log.state.questions.filter { told.insert($0).inserted }
-      lines += log.asked(new, at: now)
+      let open = log.state.questions.compactMap { ShownQuestion($0, in: log.state) }
+      lines += log.asked(open.filter { told.insert($0).inserted }.map(\.task), at: now)
     }
     if !lines.isEmpty { Output.standard.write(lines.rendered(style)) }
   }
@@ -59,7 +61,7 @@ struct JSONRenderer: Renderer {
   /// Number of the last event that is in the journal.
   var sequence: Int
 
-  var question: TaskID? { nil }
+  var question: ShownQuestion? { nil }
 
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp) {
     for case .engine(let update) in updates {
@@ -82,7 +84,7 @@ struct JSONRenderer: Renderer {
 
 /// Shows nothing.
 struct SilentRenderer: Renderer {
-  var question: TaskID? { nil }
+  var question: ShownQuestion? { nil }
 
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp) {}
   mutating func tick(at now: Timestamp) {}

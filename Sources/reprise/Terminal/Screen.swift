@@ -26,6 +26,18 @@ enum ScreenUpdate: Sendable {
   }
 }
 
+/// A question as it is displayed.
+struct ShownQuestion: Hashable, Sendable {
+  let task: TaskID
+  let wording: String
+
+  init?(_ task: TaskID?, in state: RunState) {
+    guard let task, let wording = state.wholeQuestion(task) else { return nil }
+    self.task = task
+    self.wording = wording
+  }
+}
+
 /// One way of showing a run that is driven: on a terminal, as lines, as JSON.
 protocol Renderer: Sendable {
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp)
@@ -33,8 +45,8 @@ protocol Renderer: Sendable {
   mutating func tick(at now: Timestamp)
   /// The run is not driven any more; nothing follows.
   mutating func close(at now: Timestamp)
-  /// The question that waits for a typed answer.
-  var question: TaskID? { get }
+  /// The question that is on the screen and waits for a typed answer.
+  var question: ShownQuestion? { get }
 }
 
 /// Passes the updates of a run to its renderer on a separate queue, so that a blocked terminal or pipe never
@@ -55,7 +67,7 @@ final class Screen: Sendable {
     let source = DispatchSource.makeTimerSource(queue: queue)
     source.schedule(deadline: .now(), repeating: .milliseconds(100))
     source.setEventHandler { [self] in
-      renderer.withLock { $0.tick(at: clock.now()) }
+      render { $0.tick(at: clock.now()) }
     }
     source.resume()
     let kept = EventSource(source)
@@ -81,7 +93,7 @@ final class Screen: Sendable {
   }
 
   /// The question that waits for a typed answer.
-  func question() -> TaskID? { renderer.withLock { $0.question } }
+  func question() -> ShownQuestion? { renderer.withLock { $0.question } }
 
   private func drain() {
     let updates = inbox.withLock { inbox in
@@ -89,9 +101,20 @@ final class Screen: Sendable {
       return inbox.updates
     }
     if updates.isEmpty { return }
-    renderer.withLock { renderer in
+    render { renderer in
       renderer.take(updates, at: clock.now())
       if updates.contains(where: \.closesQuestion) { AnswerDebouncer.terminal.questionClosed() }
+    }
+  }
+
+  /// If that replaces the question on the screen, an answer that is being typed was meant for the old one.
+  private func render(_ work: (inout any Renderer) -> Void) {
+    renderer.withLock { renderer in
+      let before = renderer.question
+      work(&renderer)
+      guard let before, let now = renderer.question, now != before else { return }
+      AnswerDebouncer.terminal.questionClosed()
+      if now.task == before.task { Terminal.discardTypeahead() }
     }
   }
 }

@@ -88,17 +88,18 @@ import Synchronization
       }
     }
     messenger.start(isUrgent: session.opening.state.plan.receivers != nil)
-    let hasRecorded = Mutex(false)
+    let recorded = Mutex(0)
     let (end, state) = await session.drive(reaching: manner.hosts.access, commands: commands) {
       update in
-      if case .facts = update { hasRecorded.withLock { $0 = true } }
+      if case .facts(let facts) = update { recorded.withLock { $0 += facts.count } }
       screen.show(.engine(update))
       if Output.standard.isTerminalGone { interruptions.terminalIsGone() }
     }
     isShown = false
     await screen.close()
     interruptions.runIsOver()
-    await close(end, state, manner, hasRecorded: hasRecorded.withLock(\.self))
+    let newEvents = recorded.withLock(\.self)
+    await close(end, state, manner, hasRecorded: newEvents > 0)
     let status =
       session.isRollbackRequested && end == .ended(.rolledBack) ? ExitStatus.done : ExitStatus(end)
     // Notifications may be slow. The result is already printed, so a signal may now end the process.
@@ -107,7 +108,8 @@ import Synchronization
     interruptions.stop()
     if manner.isAttended, end == .stopped(.inDoubt) {
       interruptions.restoreSignals()
-      if let next = try await decideAboutChanges(state, manner) {
+      let events = session.eventCount + newEvents
+      if let next = try await decideAboutChanges(state, events: events, manner) {
         return try await next.drive(manner)
       }
     }
@@ -116,8 +118,10 @@ import Synchronization
 
   /// Asks once whether to restore or leave all files that were changed after the run left them. Returns the
   /// resumed run, or nil if the decision is postponed.
+  ///
+  /// - Parameter events: how many events `state` reflects. The answer applies to no later state.
   private func decideAboutChanges(
-    _ state: RunState, _ manner: Manner
+    _ state: RunState, events: Int, _ manner: Manner
   ) async throws -> WatchedRun? {
     let doubts = state.doubts
     guard doubts.allSatisfy({ $0.doubt == .changed }) else { return nil }
@@ -130,16 +134,25 @@ import Synchronization
       name.batch = doubt.task.batch
       return name
     }
-    let resumed = try await RunSession.resume(
-      session.store, run: session.run,
-      { _ in
-        var resumeOptions = ResumeOptions()
-        resumeOptions.only = state.owner.only?.sorted()
-        if answer == "b" { resumeOptions.rerun = names } else { resumeOptions.accepted = names }
-        return resumeOptions
-      }, options: manner.driveOptions)
-    // If somebody else took the run first, the closing lines above still say how to continue.
-    return (try? resumed.get()).map { WatchedRun(session: $0, expected: expected) }
+    var options = manner.driveOptions
+    options.expectedEvents = events
+    do throws(JournalError) {
+      let resumed = try await RunSession.resume(
+        session.store, run: session.run,
+        { _ in
+          var resumeOptions = ResumeOptions()
+          resumeOptions.only = state.owner.only?.sorted()
+          if answer == "b" { resumeOptions.rerun = names } else { resumeOptions.accepted = names }
+          return resumeOptions
+        }, options: options)
+      return (try? resumed.get()).map { WatchedRun(session: $0, expected: expected) }
+    } catch {
+      guard case .superseded = error else { throw error }
+      let lead = Line("The run has changed since you were asked, so nothing was done. To see it:  ")
+      manner.output.write(
+        lead.ending(with: manner.commands.show(session.run)).rendered(manner.style))
+      return nil
+    }
   }
 
   private func renderer(_ manner: Manner) -> any Renderer {
@@ -168,7 +181,8 @@ import Synchronization
     Terminal.discardTypeahead()
     interruptions.readLines { text in
       if let text { screen.show(.typed(text)) }
-      guard let question = screen.question() else { return }
+      guard let shown = screen.question() else { return }
+      let (question, wording) = (shown.task, shown.wording)
       // End of input: nobody will answer, so stop as if there were no terminal.
       guard let text else { return interruptions.leave() }
       let answer = text.lowercased().filter { !$0.isWhitespace }
@@ -183,7 +197,7 @@ import Synchronization
       }
       if let asked {
         guard let problem = Self.problem(with: text, for: asked) else {
-          sender.yield(.confirm(question, by: person, comment: text))
+          sender.yield(.confirm(question, by: person, comment: text, wording: wording))
           return
         }
         screen.show(.engine(.notice(problem)))
@@ -196,8 +210,8 @@ import Synchronization
           screen.show(.engine(.notice(notice)))
           return screen.show(.unclear)
         }
-        sender.yield(.confirm(question, by: person))
-      case "n", "no": sender.yield(.deny(question, by: person))
+        sender.yield(.confirm(question, by: person, wording: wording))
+      case "n", "no": sender.yield(.deny(question, by: person, wording: wording))
       default: screen.show(.unclear)
       }
     }
