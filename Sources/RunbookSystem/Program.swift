@@ -126,7 +126,7 @@ package struct Program {
 package final class DetachedProgram: Sendable {
   package let process: Int
   private let errors: Int32
-  private let end = Atomic(false)
+  private let end: Mutex<Int32?> = Mutex(nil)
 
   /// - Parameter environment: added to our own.
   package init(
@@ -149,13 +149,16 @@ package final class DetachedProgram: Sendable {
     _ = OperatingSystemThread.start { [self] in
       var status: Int32 = 0
       while waitpid(child.pid, &status, 0) < 0 && errno == EINTR {}
-      end.store(true, ordering: .releasing)
+      end.withLock { [status] in $0 = status }
     }
   }
 
   deinit { close(errors) }
 
-  package var hasEnded: Bool { end.load(ordering: .acquiring) }
+  package var hasEnded: Bool { end.withLock { $0 != nil } }
+
+  /// Whether it has exited with this status, and was not killed.
+  package func hasExited(with status: Int32) -> Bool { end.withLock { $0 == status << 8 } }
 
   /// The beginning of what it wrote to its standard error.
   package var complaint: String {

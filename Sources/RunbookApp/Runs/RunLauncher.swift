@@ -11,10 +11,19 @@ import RunbookSystem
     package let words: [String]
   }
 
+  /// What `reprise plan` has printed.
+  package struct Preview: Sendable {
+    package var program: Program
+    /// Nil if the runbook, the inventory or the inputs have mistakes.
+    package let digest: PreviewDigest?
+  }
+
   /// Why nothing has started.
   package struct Refusal: Error {
     package enum Kind: Sendable {
       case invalid, keyReused, busy, failed
+      /// The run would differ from its preview.
+      case changed
     }
     package let kind: Kind
     package let reason: String
@@ -112,7 +121,7 @@ import RunbookSystem
   }
 
   /// Runs `reprise plan`, with colours or as JSON.
-  package func forecast(_ request: Request, asJSON: Bool) async throws -> Program {
+  package func forecast(_ request: Request, asJSON: Bool) async throws -> Preview {
     guard previews < Self.mostPreviews else {
       throw Refusal(kind: .busy, reason: "\(Self.mostPreviews) previews are already running.")
     }
@@ -120,8 +129,8 @@ import RunbookSystem
     defer { previews -= 1 }
     let command =
       ["LC_ALL=C.UTF-8", Self.executable, "plan", asJSON ? "--json" : "--color=always"]
-      + arguments(request) + location.stateFlags
-    return try await blocking { () -> Result<Program, Refusal> in
+      + ["--with-digest"] + arguments(request) + location.stateFlags
+    var program = try await blocking { () -> Result<Program, Refusal> in
       do throws(Program.Failure) {
         return .success(try Program.run("env", command, seconds: 120))
       } catch {
@@ -129,11 +138,17 @@ import RunbookSystem
         return .failure(Refusal(reason: "`reprise plan` did not finish within two minutes."))
       }
     }.get()
+    let line = program.output.prefix { $0 != UInt8(ascii: "\n") }
+    let digest = PreviewDigest(argument: String(decoding: line, as: UTF8.self))
+    if digest != nil { program.output = Array(program.output.dropFirst(line.count + 1)) }
+    return Preview(program: program, digest: digest)
   }
 
   /// Starts a run, unless this person's key already has.
+  ///
+  /// - Parameter previewed: the only runbook, inputs and hosts that may start; nil accepts any.
   package func start(
-    _ request: Request, as person: String, idempotencyKey: [String]
+    _ request: Request, previewed: PreviewDigest?, as person: String, idempotencyKey: [String]
   ) async throws -> (run: String, isNew: Bool) {
     let key = StartKey(key: [person] + idempotencyKey, request: request.words)
     func started() async throws -> String? {
@@ -145,8 +160,16 @@ import RunbookSystem
     if let run = try await started() { return (run, false) }
     // With a shared database, leave the run to a standby.
     let mode = location.isDatabase ? "--queue" : "--wait-for-answers"
-    let command = ["run", mode, "--start-key", key.description] + arguments(request)
-    return try await launch(command, as: person) { _ in try await started() }
+    let command =
+      ["run", mode, "--start-key", key.description] + arguments(request)
+      + (previewed.map { ["--previewed=\($0)"] } ?? [])
+    return try await launch(command, as: person) { program in
+      let hasStopped = program.hasExited(with: ExitStatus.stopped.rawValue)
+      if let run = try await started() { return run }
+      // Only a different digest makes it stop before there is a run.
+      if hasStopped { throw Refusal(kind: .changed, reason: program.complaint) }
+      return nil
+    }
   }
 
   /// Starts a command such as `resume` on a run without an owner. It fails if the run has changed since

@@ -32,9 +32,9 @@ struct Paging {
   }
 
   /// - Parameter items: JSON texts, as the commands print them.
-  static func page(_ items: [String], next: String?) -> Response {
-    let cursor = JSONWriter.text { $0.fields(("next", next)) }.dropFirst()
-    let text = "{\"items\":[\(items.joined(separator: ","))]\(next == nil ? "" : ",")\(cursor)\n"
+  static func page(_ items: [String], next: String?, digest: String? = nil) -> Response {
+    let rest = JSONWriter.text { $0.fields(("next", next), ("digest", digest)) }.dropFirst()
+    let text = "{\"items\":[\(items.joined(separator: ","))]\(rest == "}" ? "" : ",")\(rest)\n"
     return .content(text, type: "application/json")
   }
 }

@@ -23,12 +23,14 @@ import RunbookApp
   }
 
   private func preview(_ visit: Visit) async throws -> Response {
-    let done = try await launcher.forecast(request(visit), asJSON: true)
+    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit"])
+    let preview = try await launcher.forecast(request(body, visit), asJSON: true)
+    let done = preview.program
     let statuses: [ExitStatus] = [.done, .failed, .unreachable]
     guard statuses.map(\.rawValue).contains(done.exitStatus) else {
       throw RunLauncher.Refusal(reason: done.errors)
     }
-    return Paging.page(done.lines.map(String.init), next: nil)
+    return Paging.page(done.lines.map(String.init), next: nil, digest: preview.digest?.description)
   }
 
   private func start(_ http: Request, _ visit: Visit) async throws -> Response {
@@ -36,7 +38,14 @@ import RunbookApp
     guard (1...255).contains(key.count) else {
       throw JSONBody.invalid("`Idempotency-Key` must have 1 to 255 characters.")
     }
-    return try await start(request(visit), key: ["api", key], visit)
+    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit", "digest"])
+    let digest = try body.string("digest").map { text in
+      guard let digest = PreviewDigest(argument: text) else {
+        throw JSONBody.invalid("`digest` must be the one that `/plans` has returned.")
+      }
+      return digest
+    }
+    return try await start(request(body, visit), previewed: digest, key: ["api", key], visit)
   }
 
   /// Alertmanager's webhook can't choose its body or send a key, so the query names the runbook and the
@@ -57,21 +66,23 @@ import RunbookApp
     guard let episode = try AlertGroup(JSONBody(visit, fields: nil)).episode else {
       return Response(status: .noContent)
     }
-    return try await start(request, key: ["alert"] + episode + request.words, visit)
+    return try await start(request, previewed: nil, key: ["alert"] + episode + request.words, visit)
   }
 
-  private func start(_ request: RunLauncher.Request, key: [String], _ visit: Visit) async throws
+  private func start(
+    _ request: RunLauncher.Request, previewed: PreviewDigest?, key: [String], _ visit: Visit
+  ) async throws
     -> Response
   {
-    let (id, isNew) = try await launcher.start(request, as: visit.guest.name, idempotencyKey: key)
+    let (id, isNew) = try await launcher.start(
+      request, previewed: previewed, as: visit.guest.name, idempotencyKey: key)
     let run = try await RunResource.json(of: id, in: runs, for: visit.guest)
     return Response.json(run, status: isNew ? .created : .ok)
       .with(.location, Markup.address("api", "v1", "runs", id))
   }
 
-  private func request(_ visit: Visit) throws -> RunLauncher.Request {
-    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit"])
-    return try launcher.request(
+  private func request(_ body: JSONBody, _ visit: Visit) throws -> RunLauncher.Request {
+    try launcher.request(
       for: body.required("runbook"), inputs: body.scalars("inputs"),
       limit: limit(body.string("limit")), by: visit.guest)
   }

@@ -35,7 +35,7 @@ paths:
     post:
       operationId: plan
       summary: Preview a run; its checks run on the hosts, and nothing changes
-      requestBody: {$ref: "#/components/requestBodies/Start"}
+      requestBody: {$ref: "#/components/requestBodies/Preview"}
       responses:
         "200": {$ref: "#/components/responses/Verdicts"}
         4XX: *error
@@ -375,6 +375,21 @@ components:
       description: The `next` of the previous page
       schema: {type: integer, minimum: 0, maximum: 2147483647}
   requestBodies:
+    Preview:
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [runbook]
+            additionalProperties: false
+            properties:
+              runbook: &runbook {type: string, description: A name from `/runbooks`}
+              inputs: &inputs
+                type: object
+                additionalProperties:
+                  anyOf: [{type: string}, {type: number}, {type: boolean}]
+              limit: {$ref: "#/components/schemas/Limit"}
     Start:
       required: true
       content:
@@ -384,12 +399,10 @@ components:
             required: [runbook]
             additionalProperties: false
             properties:
-              runbook: {type: string, description: A name from `/runbooks`}
-              inputs:
-                type: object
-                additionalProperties:
-                  anyOf: [{type: string}, {type: number}, {type: boolean}]
+              runbook: *runbook
+              inputs: *inputs
               limit: {$ref: "#/components/schemas/Limit"}
+              digest: {$ref: "#/components/schemas/Digest"}
     Seen:
       required: true
       content:
@@ -437,6 +450,7 @@ components:
                     step: {type: string}
                     host: {type: string}
                     verdict: {type: string}
+              digest: {$ref: "#/components/schemas/Digest"}
               next: {$ref: "#/components/schemas/Next"}
     Error:
       description: |
@@ -455,6 +469,12 @@ components:
     Next: {type: string, description: Pass it as `after`. The last page has none.}
     Limit: {type: string, minLength: 1, description: "Hosts or groups, separated by commas"}
     Task: {type: string, description: "`STEP`, `STEP@HOST` or `STEP@HOST#BATCH`"}
+    Digest:
+      type: string
+      pattern: "^[0-9a-f]{32}$"
+      description: |
+        From `/plans`: identifies the runbook, inputs and hosts that were previewed. A start with a digest is refused
+        as `stale` if any of them differs.
     Revision:
       type: string
       description: |

@@ -1,4 +1,5 @@
 import Runbook
+import RunbookApp
 
 /// The form that begins a run.
 enum StartPage {
@@ -22,9 +23,11 @@ enum StartPage {
 
   /// - Parameters:
   ///   - given: the submitted values, by field name.
-  ///   - found: the output of `plan` for these values; nil if it has not run yet.
+  ///   - preview: for these values; nil if there is none yet.
+  ///   - isOutdated: the reader tried to start the run from an earlier preview, which no longer applied.
   static func form(
-    _ plan: Plan, given: [String: String], found: String?, language: ReportWords.Language
+    _ plan: Plan, given: [String: String], preview: RunLauncher.Preview?, isOutdated: Bool,
+    language: ReportWords.Language
   ) -> Markup {
     let words = ReportWords(language)
     let main = plan.inputs.filter { $0.origin.file == plan.origin.file || $0.defaultValue == nil }
@@ -36,22 +39,32 @@ enum StartPage {
       <details><summary>\(words("Site-wide inputs", "Paramètres de tout le site"))</summary>
       \(others.map { field($0, given, words) })</details>
       """
+    let found = preview.map {
+      String(decoding: $0.program.output, as: UTF8.self) + $0.program.errors
+    }
+    let outdated = words(
+      "Nothing was started, because the runbook, its inputs or its hosts had changed since the preview. This is the new one.",
+      "Rien n'a été lancé, car la procédure, ses paramètres ou ses hôtes avaient changé depuis l'aperçu. Voici le nouveau."
+    )
+    let note: Markup = isOutdated ? "<p class=\"note\" role=\"alert\">\(outdated)</p>" : ""
     let forecast = Markup.panel(
       words("What it would do", "Ce qu'elle ferait"), found.map(Markup.terminal) ?? "")
-    let run: Markup =
-      found == nil
-      ? ""
-      : "<button name=\"do\" value=\"run\" class=\"primary\">\(words("Start the run", "Lancer l'exécution"))</button>"
+    let run: Markup? = preview?.digest.map {
+      """
+      \(Markup.hidden("digest", $0.description))\
+      <button name="do" value="run" class="primary">\(words("Start the run", "Lancer l'exécution"))</button>
+      """
+    }
     return """
       <div class="heading"><p><a href="\(Markup.address("start"))">← \(words("All runbooks", "Toutes les procédures"))</a></p>
-      <h1>\(plan.title ?? plan.name)</h1><p class="quiet">\(plan.documentation)</p></div>
+      <h1>\(plan.title ?? plan.name)</h1><p class="quiet">\(plan.documentation)</p></div>\(note)
       <div class="start"><form method="post" class="panel" action="\(Markup.address("start", plan.name))">
       <input type="hidden" name="token" value="\(RunPage.token)">
       <input type="hidden" name="once" value="\(once)">
       \(main.map { field($0, given, words) })\(more)
       <label class="field"><b>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))</b>
       <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>
-      <div class="buttons"><button name="do" value="plan"\(found == nil ? " class=\"primary\"" : "" as Markup)>\
+      <div class="buttons"><button name="do" value="plan"\(run == nil ? " class=\"primary\"" : "" as Markup)>\
       \(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>\(run)</div></form>\(forecast)</div>
       """
   }

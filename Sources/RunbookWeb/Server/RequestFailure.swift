@@ -23,6 +23,7 @@ struct RequestFailure {
       switch refusal.kind {
       case .invalid: (status, code) = (.conflict, "invalidInput")
       case .keyReused: (status, code) = (.conflict, "keyReused")
+      case .changed: (status, code) = (.conflict, "stale")
       case .failed: (status, code) = (.conflict, "notStarted")
       case .busy:
         (status, code) = (.tooManyRequests, "tooManyRequests")

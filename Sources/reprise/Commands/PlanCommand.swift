@@ -25,6 +25,8 @@ struct PlanCommand: Command {
   @Flag(help: "Show complete diffs, not only the first 40 lines.") var full = false
   /// For `reprise mcp`.
   @Flag(help: .hidden) var onlyAllowed = false
+  /// For `reprise serve`: the first line of the output is the `PreviewDigest`.
+  @Flag(help: .private) var withDigest: Bool = false
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup(visibility: .hidden) var driving: DrivingOptions
   @OptionGroup(visibility: .hidden) var consent: ConsentOptions
@@ -33,6 +35,7 @@ struct PlanCommand: Command {
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let (loaded, binding) = try chosen.load(
       common.errorStyle, onlyAllowed: onlyAllowed)
+    if withDigest { Output.standard.write("\(try PreviewDigest(of: loaded.plan, binding))\n") }
     let clock = SystemClock()
     let transport = SessionTransport(chosen.hosts.access, hiding: loaded.plan.secretVariables)
     let directory = Path.absolute(Path.directory(of: loaded.plan.origin.file))

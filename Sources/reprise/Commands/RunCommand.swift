@@ -4,6 +4,7 @@ import RunbookApp
 import RunbookSystem
 
 extension StartKey: ExpressibleByArgument {}
+extension PreviewDigest: ExpressibleByArgument {}
 
 /// `reprise run NAME`
 struct RunCommand: Command {
@@ -34,6 +35,7 @@ struct RunCommand: Command {
   var place: String?
   /// For `reprise serve`.
   @Option(help: .private) var startKey: StartKey?
+  @Option(help: .private) var previewed: PreviewDigest?
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup var driving: DrivingOptions
   @OptionGroup var answers: AnswerOptions
@@ -46,6 +48,10 @@ struct RunCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let (loaded, binding) = try chosen.load(common.errorStyle)
+    if let previewed, try previewed != PreviewDigest(of: loaded.plan, binding) {
+      Output.error.write("The runbook, its inputs or its hosts have changed since the preview.\n")
+      return .stopped
+    }
     let manner = WatchedRun.Manner(
       common: common, hosts: chosen.hosts, driving: driving, confirmsAll: consent.confirmsAll,
       isJSON: json, answers: answers.presets)

@@ -239,3 +239,43 @@ class Rollbacks(SeenTest):
         self.override.touch()
         self.assertEqual(self.ada.decide(run, "resume", 409)["error"], "stale")
         eventually(lambda: "its override file exists" in self.page(f"/run/{run['run']}"))
+
+
+class Previews(SeenTest):
+    def write(self, question="Greet $whom?", hosts="a ansible_host=127.0.0.1"):
+        (self.files / "hosts.ini").write_text(hosts + "\n")
+        self.place.write(
+            "greet",
+            f"""inventory "hosts.ini"
+            input whom = "world"
+            hosts db where name != ""
+            step go on db {{ confirm "{question}" }}""",
+        )
+
+    def test_a_digest_starts_only_what_was_previewed(self):
+        self.write()
+        body = {"runbook": "greet"}
+        body["digest"] = self.ada.api("/plans", body)["digest"]
+        for edits, fields in (
+            ({"question": "Wipe $whom?"}, {}),
+            ({"hosts": "a ansible_host=127.0.0.2"}, {}),
+            ({}, {"inputs": {"whom": "you"}}),
+        ):
+            self.write(**edits)
+            self.assertEqual(self.ada.api("/runs", {**body, **fields}, 409)["error"], "stale")
+        self.ada.api("/runs", {**body, "digest": "--yes"}, 400)
+        self.assertEqual(self.place.runs(), [])
+        key = {"Idempotency-Key": "once"}
+        run = self.ada.api("/runs", body, 201, key)
+        self.write(question="Wipe $whom?")
+        self.assertEqual(self.ada.api("/runs", body, 200, key)["run"], run["run"])
+
+    def test_the_page_previews_again_after_a_change(self):
+        self.write()
+        preview = self.submit(self.form(self.page("/start/greet"), "greet"), do="plan")
+        self.write(question="Wipe $whom?")
+        again = self.submit(self.form(preview.text, "greet"), do="run")
+        self.assertEqual((again.status, self.place.runs()), (409, []))
+        self.assertIn("had changed since the preview", again.text)
+        self.assertIn("Wipe world?", again.text)
+        self.assertEqual(self.submit(self.form(again.text, "greet"), do="run").status, 303)
