@@ -18,6 +18,7 @@ import RunbookSystem
     /// A process holds the run, but takes no requests yet.
     case beingTakenOver
     case notAvailable
+    case noSuchHost(String)
     case notAsked
     case notApprover
     case invalidValue(String)
@@ -62,6 +63,9 @@ import RunbookSystem
     let seen = try revision(seen)
     let (run, state) = try await load(id, seen: seen)
     guard decision.applies(to: run, state) else { throw Refusal.notAvailable }
+    if let host = Set(decision.hostsToLeave).subtracting(state.hostNames).min() {
+      throw Refusal.noSuchHost(host)
+    }
     if seen?.stillHolds(for: decision, state) == false { throw Refusal.changed }
     guard run.owner != nil else {
       try await launcher.takeOver(run, decision.arguments(for: state), as: person)

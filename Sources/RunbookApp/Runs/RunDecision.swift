@@ -15,6 +15,8 @@ package enum RunDecision: Hashable, Sendable {
   case accept(TaskName)
   case rerun(TaskName)
   case skipRollback(TaskName)
+  /// A resume or a rollback that leaves these hosts behind for good.
+  indirect case without([String], RunDecision)
 
   /// A variant of a decision that the person must ask for explicitly.
   package enum Option: String, CaseIterable, Sendable {
@@ -25,8 +27,8 @@ package enum RunDecision: Hashable, Sendable {
     "stop", "cancel", "resume", "rollback", "close", "accept", "rerun", "skip-rollback",
   ]
 
-  /// Nil unless the task and the options are those that a decision of this name takes.
-  package init?(name: String, task: String?, options: Set<Option>) {
+  /// Nil unless the task, the options and the hosts are those that a decision of this name takes.
+  package init?(name: String, task: String?, options: Set<Option>, without hosts: [String] = []) {
     let task = task.map { TaskName($0) }
     let all: [RunDecision] =
       task.map { [.accept($0), .rerun($0), .skipRollback($0)] } ?? [
@@ -39,7 +41,8 @@ package enum RunDecision: Hashable, Sendable {
         $0.name == name && Set($0.option.map { [$0] } ?? []) == options
       })
     else { return nil }
-    self = meant
+    guard hosts.isEmpty || ["resume", "rollback"].contains(name) else { return nil }
+    self = hosts.isEmpty ? meant : .without(Set(hosts).sorted(), meant)
   }
 
   /// The last component of its route.
@@ -53,13 +56,14 @@ package enum RunDecision: Hashable, Sendable {
     case .accept: "accept"
     case .rerun: "rerun"
     case .skipRollback: "skip-rollback"
+    case .without(_, let decision): decision.name
     }
   }
 
   package var task: TaskName? {
     switch self {
     case .accept(let task), .rerun(let task), .skipRollback(let task): task
-    case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close: nil
+    case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close, .without: nil
     }
   }
 
@@ -68,11 +72,17 @@ package enum RunDecision: Hashable, Sendable {
     case .resume(ignoresDrift: true): .ignoreDrift
     case .resumeOnAllHosts: .allHosts
     case .rollback(pastPointOfNoReturn: true): .pastPointOfNoReturn
+    case .without(_, let decision): decision.option
     default: nil
     }
   }
 
-  /// The decisions to offer now, the most specific first.
+  /// The hosts that it leaves behind.
+  package var hostsToLeave: [String] {
+    if case .without(let hosts, _) = self { hosts } else { [] }
+  }
+
+  /// The decisions to offer now, the most specific first. `without` also applies to hosts that are not offered.
   package static func available(for run: RunSummary, _ state: RunState) -> [RunDecision] {
     if let owner = run.owner {
       if owner.isStopped { return [] }
@@ -96,7 +106,19 @@ package enum RunDecision: Hashable, Sendable {
     }
     if state.outcome == nil { decisions.append(.cancel) }
     if !run.isOver { decisions.append(.close) }
+    // Last, so that a program that takes the first `resume` leaves no host behind.
+    let plain: [RunDecision] = [
+      .resume(ignoresDrift: false), .rollback(pastPointOfNoReturn: false),
+    ]
+    for hosts in run.isOver ? [] : choices(among: state.abandonable) {
+      decisions += plain.filter(decisions.contains).map { .without(hosts, $0) }
+    }
     return decisions
+  }
+
+  /// Each of a few hosts, and all of them together. The names have to fit in the address of a confirmation.
+  private static func choices(among hosts: [String]) -> [[String]] {
+    (hosts.count <= 3 ? hosts.map { [$0] } : []) + ((2...50).contains(hosts.count) ? [hosts] : [])
   }
 
   /// Whether the decision is available. A step's name stands for all of its tasks.
@@ -109,6 +131,7 @@ package enum RunDecision: Hashable, Sendable {
       return all.contains { $0.name == name } && !task.fitting(state.skippableRollbacks).isEmpty
     case .resume, .resumeOnAllHosts: return all.contains { $0.name == name }
     case .stop, .cancel, .rollback, .close: return all.contains(self)
+    case .without(_, let decision): return decision.applies(to: run, state)
     }
   }
 
@@ -119,6 +142,7 @@ package enum RunDecision: Hashable, Sendable {
     case .rollback(let isPast): !isPast
     case .resume, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
     case .stop, .cancel, .close: false
+    case .without(_, let decision): decision.obeysOverrideFiles(in: state)
     }
   }
 
@@ -132,6 +156,8 @@ package enum RunDecision: Hashable, Sendable {
     case .resumeOnAllHosts: return [name]
     case .accept(let task), .rerun(let task), .skipRollback(let task):
       return ["resume", "--\(name)=\(task)"] + limit
+    case .without(let hosts, let decision):
+      return decision.arguments(for: state) + hosts.map { "--without=" + $0 }
     }
   }
 }

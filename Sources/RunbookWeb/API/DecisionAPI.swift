@@ -37,13 +37,18 @@ import RunbookApp
     let known = RunDecision.Option.allCases
     let possible = known.filter { RunDecision(name: name, task: nil, options: [$0]) != nil }
     let takesTask = RunDecision(name: name, task: "", options: []) != nil
-    let body = try JSONBody(
-      visit, fields: Set(["seen"] + possible.map(\.rawValue) + (takesTask ? ["task"] : [])))
+    var fields = Set(["seen"] + possible.map(\.rawValue))
+    if takesTask { fields.insert("task") }
+    if RunDecision(name: name, task: nil, options: [], without: [""]) != nil {
+      fields.insert("without")
+    }
+    let body = try JSONBody(visit, fields: fields)
     let options = try Set(possible.filter { try body.flag($0.rawValue) })
     let seen = try body.required("seen")
     guard
       let decision = try RunDecision(
-        name: name, task: takesTask ? body.required("task") : nil, options: options)
+        name: name, task: takesTask ? body.required("task") : nil, options: options,
+        without: body.strings("without"))
     else { throw RunControl.Refusal.notAvailable }
     let outcome = try await control.decide(
       decision, on: visit.parameter("run"), seen: seen, by: visit.guest.name)

@@ -44,6 +44,18 @@ struct JSONBody {
     return truth
   }
 
+  /// An array of one or more strings; empty if the field is missing.
+  func strings(_ name: String) throws -> [String] {
+    guard let value = members[name] else { return [] }
+    let texts = (value.elements ?? []).compactMap { element -> String? in
+      if case .string(let text) = element { text } else { nil }
+    }
+    guard !texts.isEmpty, texts.count == value.elements?.count else {
+      throw Self.invalid("`\(name)` must be an array of one or more strings.")
+    }
+    return texts
+  }
+
   /// An object of strings, numbers and booleans, as the text that `--input` would get.
   func scalars(_ name: String) throws -> [String: String] {
     guard let value = members[name] else { return [:] }

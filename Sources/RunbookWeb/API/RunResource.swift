@@ -17,6 +17,9 @@ import RunbookApp
     let questions = run.isOver ? [] : state.questions
     let marks = Dictionary(
       uniqueKeysWithValues: Set(questions.map(\.instance)).map { ($0, state.mark(of: $0)) })
+    var writer = JSONWriter()
+    state.hostsLeftBehind.write(to: &writer)
+    let leftBehind = try JSONReader.parse(writer.bytes)
     let more: [(String, JSON)] = [
       ("listedName", .string(state.description?.listedName ?? run.runbook)),
       ("revision", .string(Revision(run, state).description)),
@@ -26,6 +29,7 @@ import RunbookApp
       ),
       ("doubts", .array(state.unsettled.map { doubt($0, state) })),
       ("decisions", .array(decisions.map(decision))),
+      ("leftBehind", leftBehind),
     ]
     return .object(members + more.map(JSON.Member.init))
   }
@@ -50,6 +54,9 @@ import RunbookApp
     var members = [JSON.Member(key: "decision", value: .string(decision.name))]
     if let task = decision.task { members.append(.init(key: "task", value: .string("\(task)"))) }
     if let option = decision.option { members.append(.init(key: option.rawValue, value: true)) }
+    if !decision.hostsToLeave.isEmpty {
+      members.append(.init(key: "without", value: .array(decision.hostsToLeave.map(JSON.string))))
+    }
     return .object(members)
   }
 }

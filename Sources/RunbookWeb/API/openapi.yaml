@@ -313,6 +313,7 @@ paths:
                 seen: {$ref: "#/components/schemas/Revision"}
                 ignoreDrift: {type: boolean, description: As `reprise resume --ignore-drift`}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
+                without: {$ref: "#/components/schemas/Without"}
       responses: *decided
   /runs/{run}/rollback:
     parameters: *run
@@ -341,6 +342,7 @@ paths:
               properties:
                 seen: {$ref: "#/components/schemas/Revision"}
                 pastPointOfNoReturn: {type: boolean}
+                without: {$ref: "#/components/schemas/Without"}
       responses: *decided
   /runs/{run}/accept:
     parameters: *run
@@ -469,6 +471,11 @@ components:
     Next: {type: string, description: Pass it as `after`. The last page has none.}
     Limit: {type: string, minLength: 1, description: "Hosts or groups, separated by commas"}
     Task: {type: string, description: "`STEP`, `STEP@HOST` or `STEP@HOST#BATCH`"}
+    Without:
+      type: array
+      minItems: 1
+      items: {type: string}
+      description: Hosts of the run to leave behind, as with `--without`. The run never contacts them again.
     Digest:
       type: string
       pattern: "^[0-9a-f]{32}$"
@@ -518,11 +525,12 @@ components:
         isWaiting: {type: boolean}
         isRollingBack: {type: boolean}
         isPartlyRolledBack: {type: boolean}
+        without: {$ref: "#/components/schemas/Without"}
     Run:
       allOf:
         - $ref: "#/components/schemas/RunSummary"
         - type: object
-          required: [listedName, revision, questions, doubts, decisions]
+          required: [listedName, revision, questions, doubts, decisions, leftBehind]
           properties:
             listedName: {type: string, description: The runbook's name in `/runbooks`}
             revision: {$ref: "#/components/schemas/Revision"}
@@ -559,3 +567,17 @@ components:
                   ignoreDrift: {type: boolean}
                   allHosts: {type: boolean}
                   pastPointOfNoReturn: {type: boolean}
+                  without: {$ref: "#/components/schemas/Without"}
+            leftBehind:
+              type: array
+              description: The hosts that the run continues without
+              items:
+                type: object
+                required: [host, by, unknown, changed, notRun, keepsLock]
+                properties:
+                  host: {type: string}
+                  by: {type: string}
+                  unknown: &tasks {type: array, items: {$ref: "#/components/schemas/Task"}}
+                  changed: *tasks
+                  notRun: *tasks
+                  keepsLock: {type: boolean}

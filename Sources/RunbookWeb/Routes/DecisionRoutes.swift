@@ -28,12 +28,10 @@ import RunbookApp
 
   private func decide(_ name: String, _ visit: Visit) async throws -> Response {
     let (form, seen) = (visit.form, visit.form["seen"])
-    let options = Set(RunDecision.Option.allCases.filter { form[$0.field] == "yes" })
+    let given = RunDecision(name: name, fields: form)
     // The first release's form for `resume` had no `seen`, and kept no limit.
-    let isReleasedForm = name == "resume" && seen == nil && options.isEmpty
-    let decision: RunDecision? =
-      isReleasedForm
-      ? .resumeOnAllHosts : RunDecision(name: name, task: form["task"], options: options)
+    let isReleasedForm = given == .resume(ignoresDrift: false) && seen == nil
+    let decision: RunDecision? = isReleasedForm ? .resumeOnAllHosts : given
     guard let decision, seen != nil || isReleasedForm else {
       throw HTTPError(.badRequest, message: "This form is incomplete. Reload the page.")
     }
@@ -55,7 +53,7 @@ import RunbookApp
       note = try await work(run) == .pending ? "late" : ""
     } catch let refusal as RunControl.Refusal {
       switch refusal {
-      case .stale, .notAvailable: note = "stale"
+      case .stale, .notAvailable, .noSuchHost: note = "stale"
       case .changed:
         if let decision {
           let query = decision.fields + [("note", "changed")]

@@ -45,7 +45,7 @@ import RunbookSystem
   private func confirmation(of name: String, _ visit: Visit) async throws -> Response {
     guard visit.guest.mayWrite else { throw WriteGuard.readOnly }
     let view = try await runs.facts(of: visit.parameter("run")).view(for: visit.reader)
-    guard let decision = DecisionOption.decision(named: name, visit.query) else {
+    guard let decision = RunDecision(name: name, fields: visit.query) else {
       throw HTTPError(.notFound, message: "There is no such decision to confirm.")
     }
     guard let option = DecisionOption(decision, view) else {

@@ -72,6 +72,8 @@ struct RequestFailure {
       (.conflict, "notAvailable", "A process is still taking the run over. Nothing was done.")
     case .notAvailable:
       (.conflict, "notAvailable", "That decision is not available in the run's current state.")
+    case .noSuchHost(let name):
+      (.conflict, "invalidValue", "The run has no host `\(name.prefix(64))`.")
     case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
     case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)

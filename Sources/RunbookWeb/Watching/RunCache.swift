@@ -84,6 +84,7 @@ import RunbookSystem
     run.isDeadEnd = known.isDeadEnd
     run.isPartlyRolledBack = known.isPartlyRolledBack
     run.limit = known.limit
+    run.without = known.without
     return run
   }
 }

@@ -36,6 +36,12 @@ struct ConfirmationPage {
     case .rollback(let isOverride):
       let preview = view.state.rollbackPreview(pastPointOfNoReturn: isOverride)
       return RollbackList(view: view, preview: preview).markup
+    case .without(let hosts, let decision):
+      let left = LeftBehindCards(view: view).preview(without: hosts)
+      guard case .rollback(let isOverride) = decision else { return left }
+      let preview = view.state.assuming(view.state.abandoning(hosts, by: ""))
+        .rollbackPreview(pastPointOfNoReturn: isOverride)
+      return left + RollbackList(view: view, preview: preview).markup
     case .cancel, .close:
       let running = view.state.inFlight.compactMap { view.state.attempts[$0]?.task }
       return list(words("Will be killed", "Sera tué"), running)

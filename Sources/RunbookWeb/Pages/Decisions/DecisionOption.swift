@@ -32,12 +32,6 @@ struct DecisionOption {
     return items.isEmpty ? "" : "<ul class=\"options\">\(items)</ul>"
   }
 
-  /// The decision that the address of a confirmation page names.
-  static func decision(named name: String, _ query: [String: String]) -> RunDecision? {
-    let options = RunDecision.Option.allCases.filter { query[$0.field] == "yes" }
-    return RunDecision(name: name, task: query["task"], options: Set(options))
-  }
-
   /// The form that makes the decision.
   var form: Markup {
     let style = isDestructive ? "danger primary" : isRecommended ? "primary" : ""
@@ -53,7 +47,7 @@ struct DecisionOption {
       """
     // The label is part of the key, so that a button whose meaning changes counts as a new one.
     return """
-      <li data-key="\(text.label) \(decision.task?.description ?? "")" data-decision="\(decision.name)">\
+      <li data-key="\(text.label) \(decision.task?.description ?? "")" data-decision="\(decision.name)\(decision.hostsToLeave.isEmpty ? "" : "-without")">\
       \(isDestructive ? link : form)<p>\(text.explanation)</p></li>
       """
   }
@@ -63,7 +57,7 @@ struct DecisionOption {
     switch decision {
     case .stop, .accept, .resumeOnAllHosts: false
     case .resume(let ignoresDrift): ignoresDrift
-    case .cancel, .rollback, .close, .rerun, .skipRollback: true
+    case .cancel, .rollback, .close, .rerun, .skipRollback, .without: true
     }
   }
 
@@ -75,9 +69,22 @@ struct DecisionOption {
 }
 
 extension RunDecision {
+  /// The inverse of `fields`.
+  init?(name: String, fields: [String: String]) {
+    let hosts = fields["without"]?.split(separator: ",", omittingEmptySubsequences: false) ?? []
+    self.init(
+      name: name, task: fields["task"],
+      options: Set(Option.allCases.filter { fields[$0.field] == "yes" }),
+      without: hosts.map(String.init))
+  }
+
   /// What a form or the address of a confirmation page needs besides the decision's name.
   var fields: [(String, String)] {
-    [task.map { ("task", $0.description) }, option.map { ($0.field, "yes") }].compactMap(\.self)
+    var fields: [(String, String)] = []
+    if let task { fields.append(("task", task.description)) }
+    if let option { fields.append((option.field, "yes")) }
+    if !hostsToLeave.isEmpty { fields.append(("without", hostsToLeave.joined(separator: ","))) }
+    return fields
   }
 }
 

@@ -72,6 +72,7 @@ struct DecisionText {
             "La termine définitivement et libère ses verrous. Ses changements restent ; elle ne peut plus reprendre."
           )
         )
+      case .without(let hosts, let decision): Self.without(hosts, decision, words)
       case .accept: Self.accept(task, view)
       case .rerun: Self.rerun(task, view)
       case .skipRollback:
@@ -138,6 +139,27 @@ struct DecisionText {
       words(
         "Continues where it stopped. Nothing that succeeded is repeated.",
         "Continue là où elle s'est arrêtée. Rien de ce qui a réussi n'est refait.")
+    )
+  }
+
+  private static func without(
+    _ hosts: [String], _ decision: RunDecision, _ words: ReportWords
+  ) -> (String, String) {
+    let names = words.list(hosts, most: 3)
+    guard case .rollback = decision else {
+      return (
+        words("Resume without \(names)", "Reprendre sans \(names)"),
+        words(
+          "Continues on the other hosts. This run never contacts \(names) again.",
+          "Continue sur les autres hôtes. Cette exécution ne contactera plus jamais \(names).")
+      )
+    }
+    return (
+      words("Roll back without \(names)", "Revenir en arrière sans \(names)"),
+      words(
+        "Reverts the changes on the other hosts. This run never contacts \(names) again.",
+        "Défait les changements sur les autres hôtes. Cette exécution ne contactera plus jamais \(names)."
+      )
     )
   }
 

@@ -52,7 +52,9 @@ struct RollbackList {
     case .pointOfNoReturn:
       return "\(words("point of no return", "point de non-retour"))\(words.colon) \(entry.detail)"
     case .protected: return "\(words(entry.detail, "protégé par le point de non-retour"))"
-    case .skipped: return "\(words(entry.detail, "ignoré par \(task?.rollbackSkippedBy ?? "")"))"
+    case .skipped:
+      let french = task?.rollbackSkippedBy.map { "ignoré par " + $0 } ?? "son hôte est abandonné"
+      return "\(words(entry.detail, french))"
     case .inDoubt: return "\(task?.doubt.map(words.doubt) ?? entry.detail)"
     }
   }

@@ -75,7 +75,12 @@ struct FailureCards {
   }
 
   private var unreachable: Markup {
-    guard case .stopped(.hostUnreachable(let hosts)) = view.summary.state else { return "" }
+    let options = withoutOptions
+    guard case .stopped(.hostUnreachable(let hosts)) = view.summary.state else {
+      let names = words.list(state.abandonable, most: 6)
+      let title = words("Gave up on \(names)", "Sans nouvelles de \(names)")
+      return options.isEmpty ? "" : card(title, key: "unreachable", options)
+    }
     let items = hosts.prefix(20).map { host -> (term: String, value: Markup) in
       guard case .givenUp(let reason, let remedy)? = state.owner.connections[host] else {
         return (Words.host(host), "\(words("no response", "pas de réponse"))")
@@ -85,7 +90,16 @@ struct FailureCards {
     let count = words.count(hosts.count, "host")
     return card(
       words("Can't reach \(count)", "Impossible de joindre \(count)"), key: "unreachable",
-      .definitions(items))
+      Markup.definitions(items) + options)
+  }
+
+  /// With several hosts, the choices for a single one are folded away.
+  private var withoutOptions: Markup {
+    let several = DecisionOption.list(view.available.filter { $0.hostsToLeave.count > 1 }, view)
+    let single = DecisionOption.list(view.available.filter { $0.hostsToLeave.count == 1 }, view)
+    if several.isEmpty || single.isEmpty { return several + single }
+    let summary = words("Leave only one of them behind", "N'en abandonner qu'un seul")
+    return "\(several)<details><summary>\(summary)</summary>\(single)</details>"
   }
 
   private func card(_ title: String, key: String, _ content: Markup) -> Markup {

@@ -1,0 +1,53 @@
+import Runbook
+
+/// The hosts that a run continues without, and what it has left on each.
+struct LeftBehindCards {
+  let view: RunView
+
+  private static let mostHosts: Int = 20
+  private var words: ReportWords { view.words }
+
+  var markup: Markup {
+    sections(for: view.state.hostsLeftBehind, in: view.state) { host, facts in
+      let title = words("was left behind", "a été abandonné")
+      return """
+        <article class="card left-behind attention" data-key="without \(host.name)">\
+        <h2>\(ShownState.abandoned.glyph.markup) \(host.name) \(title)</h2>\
+        <p class="quiet">\(words("Decided by", "Décision de")) \(host.by)</p>\(facts)</article>
+        """
+    }
+  }
+
+  /// What would be left behind on these hosts, for a confirmation.
+  func preview(without hosts: [String]) -> Markup {
+    sections(for: view.state.preview(without: hosts), in: view.state) { host, facts in
+      "<h2>\(words("Left behind on", "Laissé sur")) \(host.name)</h2>\(facts)"
+    }
+  }
+
+  /// Hosts with an unknown outcome come first, then those that were changed.
+  private func sections(
+    for hosts: [HostLeftBehind], in state: RunState, _ section: (HostLeftBehind, Markup) -> Markup
+  ) -> Markup {
+    func rank(_ host: HostLeftBehind) -> Int {
+      host.unknown.isEmpty ? host.changed.isEmpty ? 2 : 1 : 0
+    }
+    let sorted = hosts.sorted { (rank($0), $0.name) < (rank($1), $1.name) }
+    let shown = sorted.prefix(Self.mostHosts).map { section($0, facts(of: $0, in: state)) }
+    let rest = sorted.dropFirst(Self.mostHosts).map(\.name)
+    if rest.isEmpty { return "\(shown)" }
+    let label = words("Also left behind", "Également abandonnés") + words.colon
+    return "\(shown)<p class=\"note\">\(label) \(rest.joined(separator: ", "))</p>"
+  }
+
+  private func facts(of host: HostLeftBehind, in state: RunState) -> Markup {
+    var items = host.facts(in: state, words).map { fact -> (term: String, value: Markup) in
+      (fact.label.prefix(1).uppercased() + fact.label.dropFirst(), "\(fact.text)")
+    }
+    if host.keepsLock {
+      let text = words("may still be on the host", "peut être resté sur l'hôte")
+      items.append((words("Lock", "Verrou"), "\(text)"))
+    }
+    return .definitions(items)
+  }
+}
