@@ -108,6 +108,8 @@ package final class SimulatedFleet: Transport {
     var choices: Choices
     var accidents: Accidents
     var unreachable: Set<String> = []
+    /// The addresses of machines that are gone for good: their open links break too.
+    var lost: Set<String> = []
     var freeBytes: [String: Int] = [:]
     var cleanedUp: Set<String> = []
     /// Hosts whose power fails with the frame at hand.
@@ -130,14 +132,18 @@ package final class SimulatedFleet: Transport {
   let behave: @Sendable (_ call: Call, _ startedBefore: Int) -> Result
   /// Told of each action before it starts.
   let witness: @Sendable (Call) -> Void
+  /// The name of the simulated host that a row of the inventory leads to.
+  private let naming: @Sendable (Host) -> String
 
   init(
     seed: UInt64 = 1, accidents: Accidents = Accidents(), fault: Fault? = nil,
+    naming: @escaping @Sendable (Host) -> String = { $0.name },
     answer: @escaping @Sendable (Call, Int) -> Result,
     witness: @escaping @Sendable (Call) -> Void = { _ in }
   ) {
     state = Mutex(State(choices: Choices(seed: seed), accidents: accidents, fault: fault))
     self.witness = witness
+    self.naming = naming
     behave = answer
   }
 
@@ -145,6 +151,7 @@ package final class SimulatedFleet: Transport {
   init(_ state: State, answer: @escaping @Sendable (Call, Int) -> Result) {
     self.state = Mutex(state)
     witness = { _ in }
+    naming = { $0.name }
     behave = answer
   }
 
@@ -183,6 +190,9 @@ package final class SimulatedFleet: Transport {
     }
   }
 
+  /// The machine never answers again, not even on an open link.
+  package func lose(address: String) { state.withLock { _ = $0.lost.insert(address) } }
+
   package func setFree(_ bytes: Int, on host: String) {
     state.withLock { $0.freeBytes[host] = bytes }
   }
@@ -194,12 +204,14 @@ package final class SimulatedFleet: Transport {
   package func loseDirectory(of host: String) { state.withLock { $0.loseDirectory(of: host) } }
 
   package func connect(
-    to destination: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
+    to destination: Destination, handshake: Handshake,
+    receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
-    let name = destination.host?.name ?? "local"
+    let name = destination.host.map(naming) ?? "local"
+    let address = destination.host?.address ?? ""
     var failure: TransportError?
     let facts = state.withLock { state -> HostFacts? in
-      if state.unreachable.contains(name) {
+      if state.unreachable.contains(name) || state.lost.contains(address) {
         failure = .unreachable("no route to \(name)")
         return nil
       }
@@ -223,7 +235,8 @@ package final class SimulatedFleet: Transport {
     if let failure { throw failure }
     guard let facts else { throw .unreachable("no facts") }
     return (
-      SimulatedLink(fleet: self, host: name, fence: handshake.epoch, receive: receive), facts
+      SimulatedLink(
+        fleet: self, host: name, address: address, fence: handshake.epoch, receive: receive), facts
     )
   }
 
@@ -237,7 +250,8 @@ package final class SimulatedFleet: Transport {
     if isCut { throw .interrupted("the connection broke") }
     do throws(LocalFileProblem) {
       let bytes = try await uploadData.read(0, uploadData.size)
-      state.withLock { $0.hosts[destination.host?.name ?? "local"]?.brought[uploadData.key] = bytes }
+      let name = destination.host.map(naming) ?? "local"
+      state.withLock { $0.hosts[name]?.brought[uploadData.key] = bytes }
     } catch {
       throw .local(error)
     }

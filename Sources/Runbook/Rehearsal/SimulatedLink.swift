@@ -4,16 +4,18 @@ import Synchronization
 final class SimulatedLink: HostLink {
   private let fleet: SimulatedFleet
   private let host: String
+  private let address: String
   private let fence: Int
   private let receive: @Sendable (HostReport) -> Void
   private let isBroken = Mutex(false)
 
   init(
-    fleet: SimulatedFleet, host: String, fence: Int,
+    fleet: SimulatedFleet, host: String, address: String, fence: Int,
     receive: @escaping @Sendable (HostReport) -> Void
   ) {
     self.fleet = fleet
     self.host = host
+    self.address = address
     self.fence = fence
     self.receive = receive
   }
@@ -22,6 +24,7 @@ final class SimulatedLink: HostLink {
 
   func send(_ frame: HostFrame) {
     guard !isBroken.withLock({ $0 }), !fleet.state.withLock({ $0.engineIsDead }) else { return }
+    if fleet.state.withLock({ $0.lost.contains(address) }) { return drop() }
     switch drawAccident(frame) {
     case .before: drop()
     case .after:

@@ -62,11 +62,14 @@ package struct Simulation: Sendable {
     package var description: String
   }
 
-  private func drive(_ opening: RunOpening) async throws -> DriveEnd {
+  /// - Parameter commands: what a person at the terminal tells the engine.
+  package func drive(
+    _ opening: RunOpening, commands: AsyncStream<OperatorCommand> = AsyncStream { $0.finish() }
+  ) async throws -> DriveEnd {
     let driver = RunDriver(
       opening: opening, journal: journal, transport: fleet, clock: clock, secrets: secrets,
       files: files,
-      options: options, commands: AsyncStream { $0.finish() }, observe: observe)
+      options: options, commands: commands, observe: observe)
     let end = await driver.drive()
     if case .journalFailed = end { return end }
     guard comparesStates else { return end }
