@@ -80,7 +80,10 @@ import Testing
       try $0.run("CREATE TRIGGER cut BEFORE INSERT ON \(table) BEGIN SELECT RAISE(FAIL, ''); END")
     }
     await #expect(throws: JournalError.self) { try await move("aaa1", from: store) }
-    #expect(try await head("aaa1", in: store) == before)
+    // The source gives the run up just before the archive gets its head.
+    let left = try await store.read { try DatabaseStore.departure(of: "aaa1", $0)?.hash }
+    let now = try await head("aaa1", in: store)
+    #expect((table == "head" ? left : now) == before)
     #expect(try await archive.runs().isEmpty)
     try await archive.write { try $0.run("DROP TRIGGER cut") }
     #expect(try await move("aaa1", from: store) == nil)
@@ -104,7 +107,7 @@ import Testing
     let archive = try await state(at: place)
     if continuesHere { try await end("aaa1", in: store, as: .rolledBack) }
     if continuesThere { try await end("aaa1", in: archive, as: .closed) }
-    let longer = try #require(await head("aaa1", in: continuesThere ? archive : store))
+    let longer = try #require(await head("aaa1", in: continuesHere && !continuesThere ? store : archive))
     let diverged = continuesHere && continuesThere
     #expect(try await move("aaa1", from: store) == (diverged ? .conflict : nil))
     #expect(try await store.runs().count == (diverged ? 1 : 0))

@@ -77,6 +77,7 @@ import Testing
       closing(story).lines(stopped: .hostUnreachable(["web-2"])).golden == """
         ✗ web-2 can't be reached: connection refused
         To start again without it:  reprise run test --limit web-1,web-3
+        If web-2 is gone for good:  reprise resume 7f3c --without web-2
         Run 7f3c stopped after 0ms. Once it is reachable:  reprise resume 7f3c
         """)
     let without = { (story: Story) in

@@ -44,7 +44,7 @@ import Testing
     let style = Style(isUnicode: false, isColored: false)
     var signs = Line()
     for state in ShownState.allCases { signs.append(state.glyph) }
-    #expect(signs.rendered(style) == "+=>)?!x<-.")
+    #expect(signs.rendered(style) == "+=>)?!x<-./")
     #expect(Line("É \u{9B} – réussi…").rendered(style) == "E <9B> - reussi~")
   }
 

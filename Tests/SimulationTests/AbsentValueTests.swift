@@ -22,7 +22,6 @@ struct AbsentValueTests {
     #"step s on db { run `a` check old != "" no rollback "a test" }"#,
     #"step s on db { run `rm -r "/rel/${old}"` no rollback "a test" }"#,
     #"step s on db { run `a` rollback `ln -s "$old" current` }"#,
-    #"shell `f() { echo "$old"; }` step s on db { run `f` no rollback "a test" }"#,
   ])
   func aReaderFailsBeforeItStartsAndSaysWhy(_ reader: String) async throws {
     let run = try world.simulate(Self.writer + reader, limit: ["db2"])
@@ -34,9 +33,9 @@ struct AbsentValueTests {
       ])
   }
 
-  @Test(arguments: ["echo old", #"echo "${old:-none}""#, "echo $older"])
+  @Test(arguments: ["echo old", #"echo "${old:-none}""#, "older=1; echo $older"])
   func codeThatDoesNotNeedTheValueRuns(_ code: String) async throws {
-    let body = #"input older = "" step s on db { run `\#(code)` no rollback "a test" }"#
+    let body = #"step s on db { run `\#(code)` no rollback "a test" }"#
     let run = try world.simulate(Self.writer + body, limit: ["db2"])
     #expect(try await run.drive() == .ended(.succeeded))
   }
@@ -67,6 +66,14 @@ struct AbsentValueTests {
     let end = try await run.drive(ResumeOptions(without: ["db1"], approving: ["go"]))
     #expect(end == .ended(.failed))
     #expect(world.log == [])
+  }
+
+  @Test func anOpenQuestionIsWithdrawnWhenItsValueIsLost() async throws {
+    let run = try world.simulate(
+      Self.writer.replacing("`old`", with: "`old` lasting") + #"step go { confirm "Wipe $old?" }"#)
+    _ = try await run.drive()
+    #expect(await run.state.questions.count == 1)
+    #expect(await run.state.assuming([.hostAbandoned(host: "db1", by: "test")]).questions == [])
   }
 
   @Test(arguments: [

@@ -66,18 +66,23 @@ extension Simulation {
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, without: without,
       by: "test")
   }
+}
 
-  /// Drives the run until it stops, with a host that disappears when the step starts there.
-  func lose(_ host: String, during step: StepPath) async throws {
-    var simulation = self
-    simulation.observe = { [fleet] update in
-      guard case .facts(let facts) = update else { return }
-      for case .attemptStarted(let id, _) in facts.map(\.event)
-      where id.step == step && id.host == host {
-        fleet.setReachable(host, false)
-        fleet.powerCut(host)
-      }
+extension ChangingWorld {
+  /// A run that has stopped because db2 disappeared after its step `install` was started there.
+  static func losingAHost(_ body: String) async throws -> (ChangingWorld, Simulation) {
+    for count in 1...500 {
+      let world = ChangingWorld()
+      let run = try world.simulate(body)
+      await run.journal.crash(at: count)
+      _ = try await run.drive()
+      await run.journal.crash(at: nil)
+      let tasks = await run.state.tasks { $0.id.name == "install@db2" && $0.phase == .inFlight }
+      if tasks.isEmpty { continue }
+      run.fleet.setReachable("db2", false)
+      _ = try await run.drive()
+      return (world, run)
     }
-    _ = try await simulation.drive()
+    throw TestFailure("`install` never starts on db2")
   }
 }

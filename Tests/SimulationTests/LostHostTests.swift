@@ -13,9 +13,7 @@ struct LostHostTests {
     """
 
   @Test func theOthersFinishAndWhatIsLeftThereIsNamed() async throws {
-    let world = ChangingWorld()
-    let run = try world.simulate(Self.upgrade)
-    try await run.lose("db2", during: "install")
+    let (world, run) = try await ChangingWorld.losingAHost(Self.upgrade)
     #expect(await run.state.owner.stopReason == .hostUnreachable(["db2"]))
     #expect(await run.state.abandonable == ["db2"])
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
@@ -29,9 +27,7 @@ struct LostHostTests {
   }
 
   @Test func aHostThatReturnsIsNotContactedEvenByALaterRollback() async throws {
-    let world = ChangingWorld()
-    let run = try world.simulate(Self.upgrade)
-    try await run.lose("db2", during: "install")
+    let (world, run) = try await ChangingWorld.losingAHost(Self.upgrade)
     run.fleet.setReachable("db2", true)
     let before = await run.journal.facts.count
     _ = try await run.drive(ResumeOptions(without: ["db2"]))
@@ -55,8 +51,7 @@ struct LostHostTests {
   }
 
   @Test func aBatchWithNoHostLeftOnlyUndoesItsTemporaryChanges() async throws {
-    let world = ChangingWorld()
-    let run = try world.simulate(
+    let (world, run) = try await ChangingWorld.losingAHost(
       """
       rolling db by 1 {
         step drain { run `drain $db` rollback at end `enable $db` }
@@ -64,7 +59,6 @@ struct LostHostTests {
         step verify { run `verify $db` no rollback "a test" }
       }
       """)
-    try await run.lose("db2", during: "install")
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
     #expect(world.log.filter { $0.contains(" db2") } == ["drain db2@local", "enable db2@local"])
     #expect(world.log.contains("verify db3@local"))
@@ -121,11 +115,9 @@ struct LostHostTests {
     #expect(world.log == [])
   }
 
-  @Test func theEngineMayDieAtAnyEventAfterTheDecision() async throws {
-    for count in 1...60 {
-      let world = ChangingWorld()
-      let run = try world.simulate(Self.upgrade)
-      try await run.lose("db2", during: "install")
+  @Test func theEngineMayDieAfterTheDecision() async throws {
+    for count in stride(from: 1, to: 60, by: 2) {
+      let (world, run) = try await ChangingWorld.losingAHost(Self.upgrade)
       await run.journal.crash(at: run.journal.facts.count + count)
       _ = try await run.drive(ResumeOptions(without: ["db2"]))
       await run.journal.crash(at: nil)

@@ -64,6 +64,12 @@ struct ReconciliationTests {
     #expect(try await run.review(edited, accept: ["s"]).problems == [.moved("s")])
   }
 
+  @Test func aStepThatFailedHalfwayCannotLeaveItsLoop() async throws {
+    let run = try await failed(Self.rolling)
+    let edited = "rolling db by 1 { step t on db { check `true` } } " + Self.step
+    #expect(try await run.review(edited, rerun: ["s"]).problems == [.moved("s")])
+  }
+
   @Test func aStepMayMoveIntoALoopIfItIsRunAgain() async throws {
     let run = try await failed(Self.step)
     let review = try await run.review(Self.rolling, rerun: ["s"])

@@ -96,7 +96,7 @@ struct SettlingTests {
     _ = Scheduler.advance(&state, at: Timestamp(milliseconds: 2))
     #expect(
       state.steps[Instance("red")]?.failure
-        == .output("colour", "it has no value, so `colour == \"red\"` can't be decided"))
+        == .output("colour", "it has no value, so `colour == \"red\"` can't be decided (`long` was skipped)"))
     #expect(state.outcome == .failed)
   }
 
