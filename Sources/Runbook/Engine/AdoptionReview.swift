@@ -69,7 +69,10 @@ package struct AdoptionReview: Sendable {
 
   /// Under a new name, a machine would get the steps again that it has had under its old one.
   private mutating func checkHostNames(in listed: Binding) {
-    let worked = Set(state.tasks.values.filter(\.isTouched).compactMap(\.id.host))
+    let worked = Set(
+      state.tasks.values.filter(\.isTouched).flatMap {
+        [$0.id.host].compactMap(\.self) + (state.batchHosts(of: $0.id) ?? [])
+      })
     let names = Set(listed.hosts.map(\.name))
     let added = listed.hosts.filter { state.host(named: $0.name) == nil }
     for old in state.binding.hosts
@@ -124,7 +127,7 @@ package struct AdoptionReview: Sendable {
         }
       }
     }
-    if !isGone, isKept || !open.isEmpty, edit.moves(newName(of: step)) {
+    if !isGone, edit.moves(newName(of: step)), tasks.contains(where: preventsMove) {
       problems.append(.moved(step))
     } else if !isGone, isKept, edit.isUncertain(newName(of: step)) {
       problems.append(.uncertainHosts(step))
@@ -132,6 +135,15 @@ package struct AdoptionReview: Sendable {
     if !open.isEmpty { undecided.append(Undecided(step: step, tasks: open, isGone: isGone)) }
     let isUndone = tasks.contains { state.isUndone($0.id) }
     if !isGone, !isKept, !isUndone { adoption.opened.append(newName(of: step)) }
+  }
+
+  /// Whether the task would run again after a move, or be undone without its item, batch or host.
+  private func preventsMove(_ task: TaskState) -> Bool {
+    if state.isUndone(task.id) && task.isUndoneWell { return false }
+    if task.hasSucceeded, !startsAgain(task.id) { return true }
+    let isLocal = edit.isLocal(newName(of: task.id.step))
+    return task.isTouched && !task.isUndoneWell
+      && (!task.id.batch.isEmpty || isLocal != (task.id.target == .local))
   }
 
   /// Whether `--rerun` applies to the task. An argument that names the host wins over one that does not.

@@ -88,7 +88,8 @@ package struct ErrorText {
     case .moved(let step):
       return text(
         "\(step) has run, and the edited runbook moves it to another loop or kind of host",
-        "leave it where it was, or run it again there with `--rerun \(Commands.quoted(step))`")
+        "leave it where it was. A step from outside all loops can move into one with "
+          + "`--rerun \(Commands.quoted(step))`")
     case .nameTaken(let step):
       return text("an earlier step of run \(run) was called \(step)", "choose another name")
     case .hostRenamed(let old, let new):

@@ -34,6 +34,8 @@ struct AdoptedEdit {
     }.map(\.name)
   }
 
+  func isLocal(_ step: StepPath) -> Bool { after.index.step(step)?.group == nil }
+
   func gainsHosts(_ group: GroupID) -> Bool {
     !Set(after.pool(of: group)).isSubset(of: before.pool(of: group))
   }

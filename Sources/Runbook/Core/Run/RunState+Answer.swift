@@ -16,7 +16,8 @@ extension RunState {
   package func asks(_ task: TaskState) -> Bool {
     guard isUnanswered(task), let step = index.step(task.id.step) else { return false }
     switch task.phase {
-    case .toCome: return !step.needsHost
+    case .toCome:
+      return !step.needsHost && AbsentValues(state: self, id: task.id).failure(of: step) == nil
     case .inFlight:
       return task.attempts.last.flatMap { attempts[$0]?.end?.verdict } == .complete
     case .polling: return task.lastPoll?.verdict == .complete && nextPoll(at: task) == nil

@@ -8,25 +8,18 @@ struct AbsentValues {
 
   /// The failure for the first absent value, if there is one.
   func failure(of step: Step, isRollback: Bool = false) -> Failure? {
-    var absent = absences(in: step.environment)
-    if !absent.isEmpty {
-      let reads = StepReads(
-        step, state.plan.environments[step.environment], isRollback: isRollback)
-      let undecided = undecidedNames(in: isRollback ? [] : step.checks, step)
-      absent = absent.filter { reads.needs($0.key) || undecided.contains($0.key) }
-    }
-    if let environment = step.userEnvironment, let names = step.user?.names {
-      absent.merge(absences(in: environment).filter { names.contains($0.key) }) { $1 }
-    }
-    return absent.min { $0.key < $1.key }.map { failure(for: $0.value) }
+    lazy var reads = StepReads(
+      step, state.plan.environments[step.environment], isRollback: isRollback)
+    lazy var undecided = undecidedNames(in: isRollback ? [] : step.checks, step)
+    return failure(in: step.environment) { reads.needs($0) || undecided.contains($0) }
+      ?? step.userEnvironment.flatMap { environment in
+        failure(in: environment) { step.user?.names.contains($0) ?? false }
+      }
   }
 
   /// The failure of a `require` whose expression can't be evaluated.
   func failure(ofRequirement check: Check, _ step: Step) -> Failure? {
-    let names = undecidedNames(in: [check], step)
-    if names.isEmpty { return nil }
-    return absences(in: step.environment).filter { names.contains($0.key) }
-      .min { $0.key < $1.key }.map { failure(for: $0.value) }
+    failure(in: step.environment, isRead: undecidedNames(in: [check], step).contains)
   }
 
   /// Why the output has no value for this task, in half a sentence.
@@ -58,33 +51,32 @@ struct AbsentValues {
     return state.binding.hosts.allSatisfy { isAbsent(output, on: $0.name) }
   }
 
-  private func failure(for output: OutputReference) -> Failure {
-    .output(output.name, "it has no value, because " + reason(for: output))
-  }
-
-  /// The names without a value, each with the output that it lacks.
-  private func absences(in environment: Int) -> [String: OutputReference] {
-    var absent: [String: OutputReference] = [:]
+  /// The cheapest questions come first: nearly every task has all its values.
+  private func failure(in environment: Int, isRead: (String) -> Bool) -> Failure? {
+    var absent: [OutputReference] = []
     for (name, meaning) in state.plan.environments[environment].meanings {
       for piece in meaning.pieces {
         switch piece {
         case .output(let output) where isDue(output):
-          if !output.isByHost || id.host != nil, isAbsent(output, on: id.host) {
-            absent[name] = output
-          }
-          if output.isByHost, isAbsentEverywhere(output), isWithheld(output) {
-            absent[name + "_by_host"] = output
+          if !output.isByHost || id.host != nil, isAbsent(output, on: id.host), isRead(name) {
+            absent.append(output)
+          } else if output.isByHost, isAbsentEverywhere(output), isRead(name + "_by_host"),
+            isWithheld(output)
+          {
+            absent.append(output)
           }
         case .group(let group):
-          let output = state.selectors(of: group).first {
-            isDue($0) && isAbsentEverywhere($0) && isWithheld($0)
+          absent += state.selectors(of: group).filter {
+            isDue($0) && isAbsentEverywhere($0) && NameTable.forms(of: name).contains(where: isRead)
+              && isWithheld($0)
           }
-          if let output { for form in NameTable.forms(of: name) { absent[form] = output } }
         case .output, .literal, .input, .secret, .item, .joined: break
         }
       }
     }
-    return absent
+    return absent.min { $0.name < $1.name }.map {
+      .output($0.name, "it has no value, because " + reason(for: $0))
+    }
   }
 
   /// Whether the output might lack a value although it comes from an earlier step.

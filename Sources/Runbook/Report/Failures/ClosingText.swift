@@ -150,7 +150,10 @@ package struct ClosingText {
 
   /// How to go on if the unreachable hosts will not return.
   private var withoutHint: [Line] {
-    let hosts = state.abandonable
+    // A host that refused the first login is not gone.
+    let hosts = state.abandonable.filter {
+      state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil || state.hasTouchedHosts
+    }
     guard (1...20).contains(hosts.count), hosts.count < state.hostCount || state.hasTouchedHosts
     else { return [] }
     let subject = hosts.count == 1 ? "\(hosts[0]) is" : "they are"
