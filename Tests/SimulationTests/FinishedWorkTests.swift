@@ -71,6 +71,30 @@ struct FinishedWorkTests {
     #expect(world.log == ["wipe db2@local"])
   }
 
+  @Test func everyApproverIsAskedAgainIfARerunChangesTheValue() async throws {
+    func body(_ probe: String) -> String {
+      """
+      step find { output replica from `\(probe)` }
+      step one { confirm "Wipe $replica?" }
+      step two { confirm "Really wipe $replica?" }
+      step wipe { require `may` run `wipe $replica` no rollback "a test" }
+      """
+    }
+    world.answer("old", "db1")
+    world.answer("new", "db2")
+    world.fail("may@local")
+    var run = try world.simulate(body("old"))
+    run.options.confirmsAll = "test"
+    _ = try await run.drive()
+    world.fail()
+    run.options.confirmsAll = nil
+    _ = try await run.drive(ResumeOptions(review: run.review(body("new"), rerun: ["find"])))
+    #expect(try await run.drive(ResumeOptions(approving: ["one"])) == .stopped(.waitingForPerson))
+    #expect(world.log == [])
+    #expect(try await run.drive(ResumeOptions(approving: ["two"])) == .ended(.succeeded))
+    #expect(world.log == ["wipe db2@local"])
+  }
+
   @Test func anApprovalWithTheMarkOfAnEarlierTextIsRefused() async throws {
     world.answer("who", "db1")
     let run = try world.simulate(

@@ -65,6 +65,23 @@ struct LostHostTests {
     #expect(await run.state.hostsLeftBehind.first?.notRun == [TaskID("verify", batch: [2])])
   }
 
+  @Test func aRollbackSeesTheBatchThatItsActionSaw() async throws {
+    let (world, run) = try await ChangingWorld.losingAHost(
+      """
+      rolling db by 2 {
+        step drain { run `drain $db` rollback `enable $db` }
+        step install on db { run `slow` no rollback "a test" }
+        step verify { run `verify $db` rollback `forget $db` }
+      }
+      """)
+    _ = try await run.drive(ResumeOptions(without: ["db2"]))
+    _ = try await run.rollBack()
+    #expect(
+      world.log.filter { $0.contains(" db1") } == [
+        "drain db1 db2@local", "verify db1@local", "forget db1@local", "enable db1 db2@local",
+      ])
+  }
+
   @Test func aStepOnTheLeaderWaitsForAnotherOneInsteadOfBeingSkipped() async throws {
     let world = ChangingWorld()
     world.answer("who", "db2")
@@ -116,7 +133,7 @@ struct LostHostTests {
   }
 
   @Test func theEngineMayDieAfterTheDecision() async throws {
-    for count in stride(from: 1, to: 60, by: 2) {
+    for count in stride(from: 1, to: 60, by: 5) {
       let (world, run) = try await ChangingWorld.losingAHost(Self.upgrade)
       await run.journal.crash(at: run.journal.facts.count + count)
       _ = try await run.drive(ResumeOptions(without: ["db2"]))

@@ -40,39 +40,50 @@ extension RunState {
       && (!byText || wholeQuestion(id) == before.wholeQuestion(old))
   }
 
-  /// Whether a question before the task is being asked again.
-  func awaitsApproval(_ id: TaskID) -> Bool {
-    !changedDiscoveries.isEmpty
-      && unfinishedTasks.contains { task in
-        !task.earlierOutputs.isEmpty && isUnanswered(task) && !isUndone(task.id)
-          && index.follows(id.instance, task.id.instance)
-      }
+  /// Whether an attempt that an earlier owner journaled must no longer be sent.
+  func isOutdated(_ id: TaskID) -> Bool {
+    isGone(id) || awaitsApproval(id) || !outdatedApprovals(for: id).isEmpty
   }
 
-  /// The answered questions to ask again before the task's action starts: it uses a lasting output that has
-  /// changed since the last question that showed it.
+  /// Whether a question before the task is being asked again.
+  func awaitsApproval(_ id: TaskID) -> Bool {
+    questionTasks(before: id).contains { $0.approvedValues != nil && isUnanswered($0) }
+  }
+
+  /// The answered questions to ask again before the task's action starts: they showed an output that the
+  /// action uses, and what they showed has changed since.
   func outdatedApprovals(for id: TaskID) -> [TaskID] {
-    guard !changedDiscoveries.isEmpty, let step = index.step(id.step), step.changesHost else {
-      return []
+    let outdated = questionTasks(before: id).filter {
+      $0.outcome == .done && $0.approvedValues != nil && $0.approvedValues != shownValues(of: $0.id)
     }
-    var used = outputs(usedBy: step).filter { !changedDiscoveries.isDisjoint(with: $0.writers) }
-    var outdated: [TaskID] = []
-    for asking in index.steps.reversed() where asking.question != nil && !used.isEmpty {
-      guard let node = index.node(of: asking.path) else { continue }
-      let place = Instance(asking.path, batch: Array(id.batch.prefix(index.batchDepth(of: node))))
-      let shown = outputsInQuestion(asking)
-      let answered = (steps[place]?.hosts ?? []).map {
-        TaskID(place.path, on: $0, batch: place.batch)
-      }
-      .filter { tasks[$0]?.outcome == .done && !isUndone($0) }
-      guard !answered.isEmpty, !used.isDisjoint(with: shown), index.follows(id.instance, place)
-      else { continue }
-      used.subtract(shown)
-      outdated += answered.filter { question in
-        asSeen(by: question).map { $0.wholeQuestion(question) != wholeQuestion(question) } ?? false
-      }
+    guard !outdated.isEmpty, let step = index.step(id.step), step.changesHost else { return [] }
+    let used = outputs(usedBy: step)
+    return outdated.map(\.id).filter {
+      index.step($0.step).map { !used.isDisjoint(with: outputsInQuestion($0)) } ?? false
     }
-    return outdated
+  }
+
+  /// A mark of the outputs' values in a question; nil if it shows none.
+  func shownValues(of id: TaskID) -> String? {
+    guard let step = index.step(id.step), let question = step.question else { return nil }
+    let names = question.names.filter { !outputs(named: [$0], in: step.environment).isEmpty }
+    if names.isEmpty { return nil }
+    return Mark.of(
+      names.map { text(Template([.name($0)]), for: id, environment: step.environment) })
+  }
+
+  /// The questions with values that the task waits for. Of one that is asked on the task's own host, only that.
+  private func questionTasks(before id: TaskID) -> [TaskState] {
+    index.questionsWithNames.flatMap { node -> [TaskState] in
+      // A question in another loop has no such place.
+      let batch = sharedBatch(of: id.instance, with: index[node].name)
+      let place = Instance(index[node].name, batch: batch)
+      guard let hosts = steps[place]?.hosts, index.follows(id.instance, place) else { return [] }
+      let own = TaskID(place.path, on: id.target, batch: batch)
+      let ids = tasks.contains(own) ? [own] : hosts.map { TaskID(place.path, on: $0, batch: batch) }
+      return ids.filter { !isUndone($0) }
+        .compactMap { tasks[$0] }
+    }
   }
 
   private func outputsInQuestion(_ step: Step) -> Set<OutputReference> {

@@ -140,11 +140,13 @@ package struct RunState: Sendable {
         $0.raise(doubt, known.attempt.purpose, of: index.step(id.step), at: time)
       }
     case .confirmed(let id, let by, _):
-      taskLedger.update(id) { ($0.confirmedBy, $0.earlierOutputs) = (by, [:]) }
+      let shown = shownValues(of: id)
+      taskLedger.update(id) { ($0.confirmedBy, $0.approvedValues) = (by, shown) }
       owner.addRechecks(of: lastingDiscoveries())
     case .answered(let id, let name, let value, let by):
       outputLedger.set(slot(of: name, by: id), to: value)
-      taskLedger.update(id) { ($0.confirmedBy, $0.outputsSet, $0.earlierOutputs) = (by, [name], [:]) }
+      let shown = shownValues(of: id)
+      taskLedger.update(id) { ($0.confirmedBy, $0.outputsSet, $0.approvedValues) = (by, [name], shown) }
       owner.addRechecks(of: lastingDiscoveries())
     case .rediscovered(let id, let name, let value): rediscover(slot(of: name, by: id), as: value)
     case .scopeReopened(let scope): reopen(ScopeReopening(scope, in: self))
@@ -233,20 +235,29 @@ package struct RunState: Sendable {
     }
   }
 
-  /// The state with the lasting outputs that the task's action saw; nil if none has changed since.
+  /// The state with the lasting outputs and the batch that the task's action saw; nil if neither has changed.
   func asSeen(by id: TaskID) -> RunState? {
-    guard let earlier = tasks[id]?.earlierOutputs, !earlier.isEmpty else { return nil }
+    let earlier = tasks[id]?.earlierOutputs ?? [:]
+    let lost = hasLostHosts && !id.batch.isEmpty ? hostsLost(since: id) : []
+    if earlier.isEmpty, lost.isEmpty { return nil }
     var state = self
+    state.hostLedger.restore(lost)
     for (slot, value) in earlier { state.outputLedger.set(slot, to: value) }
     state.forgetGroups(foundBy: Set(earlier.keys.map(\.step)))
     state.taskLedger.update(id) { $0.earlierOutputs = [:] }
     return state
   }
 
+  private func hostsLost(since id: TaskID) -> [String] {
+    guard let key = lastAction(of: id)?.attempt.key, let epoch = key.split(separator: ".").last.flatMap({ Int($0) })
+    else { return [] }
+    return hostLedger.lostUnder.filter { $0.value > epoch }.map(\.key)
+  }
+
   /// Ends whatever is underway on the host. The scheduler abandons the tasks that have yet to start, since a
   /// repeated discovery may still move them elsewhere.
   private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
-    hostLedger.abandon(host, by: person)
+    hostLedger.abandon(host, by: person, epoch: owner.epoch)
     owner.leaveBehind(host)
     for id in lastingDiscoveries(includingGone: true) where id.host == host {
       for output in index.step(id.step)?.outputs ?? [] where output.isLasting == true {
@@ -290,7 +301,8 @@ package struct RunState: Sendable {
       index.step($0.path) == nil && adoption.renamed[$0.path] == nil
     }
     let edit = AdoptedEdit(from: before, to: self, renaming: new)
-    hostLedger.adopted(removed: edit.removedHosts, readdressed: edit.readdressedHosts)
+    hostLedger.adopted(
+      removed: edit.removedHosts, readdressed: edit.readdressedHosts, epoch: owner.epoch)
     let settled = adoption.reconcilesHosts ? edit.settledSkips : []
     let skipped = steps.filter { settled.contains($0.key) }
     scopeLedger.reopen(adoption.opened)

@@ -9,6 +9,7 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var lastPoll: ExchangeEnd?
     var heldSince: Timestamp?
     var confirmedBy: String?
+    var approvedValues: String?
     var outputsSet: Set<String> = []
     var secretChecks: [String: Int] = [:]
     var changedSecrets: Set<String> = []
@@ -78,6 +79,12 @@ extension TaskState {
   package var confirmedBy: String? {
     get { details.read { $0.confirmedBy } }
     set { if newValue != confirmedBy { details.change { $0.confirmedBy = newValue } } }
+  }
+
+  /// The mark of the outputs that the question showed when it was last answered.
+  var approvedValues: String? {
+    get { details.read { $0.approvedValues } }
+    set { if newValue != approvedValues { details.change { $0.approvedValues = newValue } } }
   }
 
   /// Outputs that the present attempt has set.

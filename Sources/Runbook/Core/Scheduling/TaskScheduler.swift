@@ -118,8 +118,9 @@ struct TaskScheduler {
     case .outputFailed(let position, _):
       return fail(id, outputs.failure(at: position, end, task.lastAnswers), &pass)
     case .notStarted
-    where !task.earlierOutputs.isEmpty && !isUndoing && pass.state.cancelledBy == nil:
-      // Start again with what the repeated discovery has found.
+    where (!task.earlierOutputs.isEmpty || pass.state.isOutdated(id)) && !isUndoing
+      && pass.state.cancelledBy == nil:
+      // Start again with the hosts and values as they are now.
       pass.reopen(id)
       return .active
     case .notStarted(let reason): return pass.end(id, .failed(.notStarted(reason)))

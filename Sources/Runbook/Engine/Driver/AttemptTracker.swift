@@ -281,6 +281,10 @@ final class AttemptTracker {
         let end = ExchangeEnd(verdict: .notStarted("a lasting output has changed"))
         return .take(.end(end, mayLackOutput: false))
       }
+      if attempt.attempt.purpose == .forward, run.state.isOutdated(attempt.task) {
+        let end = ExchangeEnd(verdict: .notStarted("its hosts or its approval have changed"))
+        return .take(.end(end, mayLackOutput: false))
+      }
       // An earlier owner journaled this rollback while it still had the original secret outputs.
       if attempt.attempt.purpose == .rollback,
         !run.state.lostOutputs(ofRollback: attempt.task).isEmpty

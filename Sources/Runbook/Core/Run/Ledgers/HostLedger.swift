@@ -5,11 +5,23 @@ struct HostLedger: Codable, Sendable {
   private(set) var abandoned: [String: String] = [:]
   /// Hosts that an adoption has taken out of the group of some step or `rolling`.
   private(set) var formerMembers: Set<String> = []
+  /// For each of these two kinds, the epoch of the first owner that did without the host.
+  private(set) var lostUnder: [String: Int] = [:]
 
-  mutating func abandon(_ host: String, by person: String) { abandoned[host] = person }
+  mutating func abandon(_ host: String, by person: String, epoch: Int) {
+    abandoned[host] = person
+    lostUnder[host] = lostUnder[host] ?? epoch
+  }
 
-  mutating func adopted(removed: Set<String>, readdressed: [String]) {
+  /// Forgets that the hosts were lost.
+  mutating func restore(_ hosts: [String]) {
+    formerMembers.subtract(hosts)
+    for host in hosts { (abandoned[host], lostUnder[host]) = (nil, nil) }
+  }
+
+  mutating func adopted(removed: Set<String>, readdressed: [String], epoch: Int) {
     formerMembers.formUnion(removed)
+    for host in removed where abandoned[host] == nil { lostUnder[host] = epoch }
     for host in readdressed { hosts[.host(host)]?.isReaddressed = true }
   }
 
