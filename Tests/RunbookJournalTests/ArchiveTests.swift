@@ -107,7 +107,8 @@ import Testing
     let archive = try await state(at: place)
     if continuesHere { try await end("aaa1", in: store, as: .rolledBack) }
     if continuesThere { try await end("aaa1", in: archive, as: .closed) }
-    let longer = try #require(await head("aaa1", in: continuesHere && !continuesThere ? store : archive))
+    let longer = try #require(
+      await head("aaa1", in: continuesHere && !continuesThere ? store : archive))
     let diverged = continuesHere && continuesThere
     #expect(try await move("aaa1", from: store) == (diverged ? .conflict : nil))
     #expect(try await store.runs().count == (diverged ? 1 : 0))

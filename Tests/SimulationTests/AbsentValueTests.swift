@@ -21,6 +21,7 @@ struct AbsentValueTests {
     #"step s on db { require old != "" run `a` no rollback "a test" }"#,
     #"step s on db { run `a` check old != "" no rollback "a test" }"#,
     #"step s on db { run `rm -r "/rel/${old}"` no rollback "a test" }"#,
+    #"step s on db { run `perl -e 'print $ENV{old}'` no rollback "a test" }"#,
     #"step s on db { run `a` rollback `ln -s "$old" current` }"#,
   ])
   func aReaderFailsBeforeItStartsAndSaysWhy(_ reader: String) async throws {

@@ -117,6 +117,40 @@ struct LostHostTests {
     #expect(world.log == ["migrate@db3"])
   }
 
+  @Test func aPointOfNoReturnWaitsForAStepThatRanNowhere() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      """
+      hosts second is "db2"
+      step backup on second { run `backup` no rollback "a test" }
+      step wipe { run `wipe` point of no return "a test" }
+      """)
+    run.fleet.setReachable("db2", false)
+    _ = try await run.drive()
+    #expect(await run.state.stepsWithNoOtherHost(than: ["db2"]) == ["backup"])
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.failed))
+    #expect(world.log == [])
+    var options = ResumeOptions()
+    options.ignoresDrift = true
+    #expect(try await run.drive(options) == .ended(.succeeded))
+  }
+
+  @Test func theNextAlternativeRunsIfOneHasLostItsHost() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      """
+      hosts second is "db2"
+      first of {
+        phase one { step s on second { run `one` rollback `-one` } }
+        phase two { step s { run `two` rollback `-two` } }
+      }
+      """)
+    run.fleet.setReachable("db2", false)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+    #expect(world.log == ["two@local"])
+  }
+
   @Test func aQuestionOnTheLostHostIsStillAsked() async throws {
     let world = ChangingWorld()
     let run = try world.simulate(

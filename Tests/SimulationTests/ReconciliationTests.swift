@@ -31,6 +31,7 @@ struct ReconciliationTests {
     let review = try await run.review(body, hosts: ["db1", "db3"], accept: ["s"])
     #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
     #expect(world.log.sorted() == ["s@db1", "s@db2", "s@db3"])
+    #expect(await run.state.hostsLeftBehind.map { $0.failed.map(\.name) } == [["s@db2"]])
     #expect(try await run.rollBack() == .ended(.rolledBack))
     #expect(world.log.contains("-s@db2"))
   }
@@ -46,13 +47,42 @@ struct ReconciliationTests {
     #expect(world.log.filter { $0.hasSuffix("db1") } == ["first@db1", "s@db1"])
   }
 
-  @Test func aHostThatIsAddedAgainGetsWhatItMissed() async throws {
+  @Test func aHostCannotReturnToABatchThatWasPassed() async throws {
     let body = Self.rolling + #" step go { confirm "Go?" }"#
     let run = try await failed(body)
     let fewer = try await run.review(body, hosts: ["db1", "db2"], accept: ["s"])
     _ = try await run.drive(ResumeOptions(review: fewer))
-    _ = try await run.drive(ResumeOptions(review: run.review(body, accept: ["s"])))
-    #expect(world.log == ["s@db1", "s@db2", "s@db2", "s@db3"])
+    #expect(try await run.review(body, accept: ["s"]).problems == [.hostReturns("db3")])
+  }
+
+  @Test func aPassedBatchRecordsNoHostsStepAsLocal() async throws {
+    world.answer("who", "db1")
+    let body = """
+      step find { output leader from `who` }
+      hosts primary in db from output leader
+      rolling db by 1 { \(Self.step) step t on primary { check `true` } }
+      """
+    let run = try await failed(body)
+    _ = try await run.drive(ResumeOptions(without: ["db2"]))
+    #expect(await run.state.tasks { $0.id.step == "t" }.map(\.id.host) == ["db1", "db2"])
+  }
+
+  @Test func anApprovalDoesNotCoverAnAddedHost() async throws {
+    let body = #"step go { confirm "Wipe them?" } "# + Self.step
+    let run = try world.simulate(body)
+    world.fail("s@db2")
+    _ = try await run.drive()
+    _ = try await run.drive(ResumeOptions(approving: ["go"]))
+    let review = try await run.review(body, hosts: ["db1", "db2", "db3", "db4"], accept: ["s"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .stopped(.waitingForPerson))
+    #expect(!world.log.contains("s@db4"))
+  }
+
+  @Test func anotherStepWithTheSameNameIsNotTakenForAMove() async throws {
+    let run = try await failed("phase a { \(Self.step) }")
+    let edited = "phase b { step s on db { run `other` rollback `-other` } }"
+    let review = try await run.review(edited, accept: ["a/s"])
+    #expect(review.difference.removed == ["a/s"] && review.difference.added == ["b/s"])
   }
 
   @Test(arguments: [

@@ -49,7 +49,9 @@ import Testing
   ) -> RunState {
     let binding = TestPlan.binding(hosts: count)
     var state = RunState(plan: TestPlan.make([TestPlan.step("work")]), binding: binding)
-    var events: [Event] = [.stepStarted(Instance("work"), hosts: binding.hosts.map { .host($0.name) })]
+    var events: [Event] = [
+      .stepStarted(Instance("work"), hosts: binding.hosts.map { .host($0.name) })
+    ]
     for (number, host) in binding.hosts.enumerated() {
       let (id, key) = (TaskID("work", host: host.name), "\(number).1")
       let answer = ProbeAnswer(

@@ -59,6 +59,7 @@ package struct AdoptionReview: Sendable {
       problems.append(.nameTaken(names.new))
     }
     checkHostNames(in: listed)
+    problems += edit.returningHosts.map(AdoptionProblem.hostReturns)
     checkLocks()
     checkRollbacks()
     checkBatches()
@@ -111,7 +112,8 @@ package struct AdoptionReview: Sendable {
       .sorted { $0.id.description < $1.id.description }
     for task in tasks {
       switch standing(task, isGone: isGone) {
-      case .free: break
+      // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
+      case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
       case .underway: problems.append(.underway(task.id))
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
       case .ran:
@@ -277,6 +279,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case nameTaken(StepPath)
   /// A host on which the run has acted is listed under another name.
   case hostRenamed(String, to: String)
+  /// A host is added again after a `rolling` has passed its batch without it.
+  case hostReturns(String)
   /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
   case uncertainHosts(String)
   /// An accepted task has no value for an output of the edited step.

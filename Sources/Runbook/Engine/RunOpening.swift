@@ -116,7 +116,9 @@ package struct RunOpening: Sendable {
     var looks: Set<TaskID> = []
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {
       looks.formUnion(self.state.looks(after: id))
-      record(.taskReopened(id, by: opener.operator), opener)
+      record(
+        self.state.isBeyondRetry(id) ? .taskEnded(id, .abandoned) : .taskReopened(id, by: opener.operator),
+        opener)
       reopened.append(id)
     }
     for id in looks.sorted(by: { $0.description < $1.description }) {

@@ -96,6 +96,10 @@ package struct ErrorText {
       return text(
         "\(new) has the address of \(old), on which run \(run) has made changes",
         "keep the name \(old). If \(new) is a new machine, add `--without \(Commands.quoted(old))`")
+    case .hostReturns(let host):
+      return text(
+        "run \(run) has passed the batch of \(host) without it, and the inventory lists it again",
+        "finish without it, then give it a run of its own with `--limit \(Commands.quoted(host))`")
     case .uncertainHosts(let step):
       return text(
         "\(step) has started on hosts that an output selected, and might select others after the edit",
@@ -103,7 +107,7 @@ package struct ErrorText {
     case .locks:
       return text(
         "the edited runbook declares different locks from those that run \(run) holds",
-        "leave its locks as they were, or start a new run")
+        "leave its locks and their hosts as they were, or start a new run. For a host that is gone, add --without HOST")
     case .rolledBack(let scope):
       let what = scope.isEmpty ? "the runbook" : scope
       return text(

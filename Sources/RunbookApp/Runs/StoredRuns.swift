@@ -71,7 +71,7 @@ extension RunSummary {
     isDeadEnd = state.isDeadEnd
     isPartlyRolledBack = isOver && !state.skippedRollbacks.isEmpty
     limit = state.limitWords
-    without = state.abandonedHosts.keys.sorted()
+    without = state.namesLeftBehind
   }
 
   /// Whether a process drives the run or a standby soon may. Noticing a lost machine takes a while.

@@ -78,7 +78,8 @@ private struct DatabaseArchive: RunArchive {
       }
     }
     // The archive may have more events: the run can be rolled back there.
-    guard try await has(target, id, event: count, digest), case .intact = try await target.verify(id)
+    guard try await has(target, id, event: count, digest),
+      case .intact = try await target.verify(id)
     else { return .conflict }
     let isSQLite = source.backend is SQLiteBackend
     return try await source.write { db -> ArchiveObstacle? in
@@ -98,7 +99,9 @@ private struct DatabaseArchive: RunArchive {
     -> Bool
   {
     let archived = try await target.read { db -> (events: Int, hash: [UInt8], isLeft: Bool)? in
-      if let left = try DatabaseStore.departure(of: run, db) { return (left.sequence, left.hash, true) }
+      if let left = try DatabaseStore.departure(of: run, db) {
+        return (left.sequence, left.hash, true)
+      }
       let head = try RunRows.number(of: run, db).flatMap { try RunRows.head($0, db) }
       return head.map { ($0.events, $0.hash, false) }
     }

@@ -579,5 +579,6 @@ components:
                   by: {type: string}
                   unknown: &tasks {type: array, items: {$ref: "#/components/schemas/Task"}}
                   changed: *tasks
+                  failed: *tasks
                   notRun: *tasks
                   keepsLock: {type: boolean}

@@ -54,7 +54,8 @@ extension StateGlyph {
 extension ShownState {
   /// Those that need attention come first.
   static let byUrgency: [ShownState] = [
-    .failed, .inDoubt, .waiting, .running, .unwatched, .rolledBack, .abandoned, .done, .satisfied, .leftOut,
+    .failed, .inDoubt, .waiting, .running, .unwatched, .rolledBack, .abandoned, .done, .satisfied,
+    .leftOut,
     .toCome,
   ]
 }

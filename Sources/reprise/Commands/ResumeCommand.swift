@@ -338,7 +338,9 @@ struct ResumeCommand: Command {
   @MainActor private func introduction(_ opening: RunOpening) -> [Line] {
     for step in opening.notAsked {
       var line = Line(step, .strong)
-      line.append(" has not asked yet: it can't be approved in advance")
+      let isOpen = opening.state.questions.contains { $0.step == step }
+      line.append(
+        isOpen ? " asks something else now, so it was not approved" : " has not asked yet: it can't be approved in advance")
       Output.error.write([line].rendered(common.errorStyle))
     }
     let reopened = opening.reopened.filter { !opening.state.isDeferred($0) && !opening.state.isGone($0) }

@@ -69,6 +69,38 @@ struct AdoptedEdit {
     return state.members(of: group, at: place).filter { !known.contains($0) }.map(Target.host)
   }
 
+  /// The `confirm` tasks whose yes would let an action reach hosts that the run did not have then.
+  func approvalsForFewerHosts(in state: RunState) -> [TaskID] {
+    let widened = state.index.steps.filter { step in
+      step.changesHost && step.group.map(gainsHosts) == true
+        && before.index.step(oldNames[step.path] ?? step.path) != nil
+    }
+    if widened.isEmpty { return [] }
+    return state.tasks.values.filter { task in
+      guard task.outcome == .done, task.id.batch.isEmpty, !state.isUndone(task.id),
+        case .confirm? = state.index.step(task.id.step)?.action
+      else { return false }
+      return widened.contains { state.index.follows(Instance($0.path), task.id.instance) }
+    }.map(\.id)
+  }
+
+  /// The hosts that return to a `rolling` which has passed their batch without them.
+  var returningHosts: [String] {
+    var hosts: Set<String> = []
+    for task in before.tasks.values where task.outcome == .abandoned {
+      for loop in before.loops(around: task.id.instance) {
+        guard let group = loop.loop?.group else { continue }
+        let batch = before.iteration(at: task.id.instance) { $0.group == group }?.hosts ?? []
+        hosts.formUnion(
+          batch.filter {
+            before.abandonedHosts[$0] == nil && before.isGone($0, from: group)
+              && after.pool(of: group).contains($0)
+          })
+      }
+    }
+    return hosts.sorted()
+  }
+
   /// Whether it can't be known yet which hosts the step or loop, by its new name, would select now.
   func isUncertain(_ name: String) -> Bool {
     guard let group = after.index.node(named: name).flatMap({ after.index[$0].group }),

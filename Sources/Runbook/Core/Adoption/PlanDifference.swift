@@ -50,7 +50,7 @@ package struct PlanDifference: Hashable, Sendable {
     for (step, facets) in gone {
       let twin =
         fresh.firstIndex { after.step($0.path)?.name == step.name && $0.facets.raw == facets.raw }
-        ?? fresh.firstIndex { after.step($0.path)?.name == step.name }
+        ?? fresh.firstIndex { after.step($0.path).map(step.isNamesake) ?? false }
         ?? fresh.firstIndex { $0.facets.raw == facets.raw }
       guard let moved = twin.map({ fresh.remove(at: $0) }) else {
         removed.append(step.path)
@@ -188,5 +188,15 @@ package struct PlanDifference: Hashable, Sendable {
       Part(
         name: "order", before: old.joined(separator: "\n"), after: new.joined(separator: "\n"))
     ]
+  }
+}
+
+extension Step {
+  /// Whether another step of this name is probably this one: only phases were put around it or taken away, or it
+  /// has the same action. A name alone says little, since many parts have a `stop`.
+  fileprivate func isNamesake(of other: Step) -> Bool {
+    guard name == other.name else { return false }
+    return path.hasSuffix("/" + other.path) || other.path.hasSuffix("/" + path)
+      || action != nil && action?.source == other.action?.source
   }
 }

@@ -42,8 +42,10 @@ struct StepReads {
         if before.hasSuffix("${") {
           return !["-", ":-", "+", ":+", "=", ":="].contains(where: after.hasPrefix)
         }
-        // Also `os.environ["name"]` in embedded code, and a bare name in arithmetic.
-        return ["$", "${#", "[\"", "['"].contains(where: before.hasSuffix)
+        // Also the usual ways in which embedded code reads its environment, and a bare name in arithmetic.
+        return [
+          "$", "${#", "[\"", "['", "(\"", "('", "ENV{", "ENV{\"", "ENV{'", "env.", "printenv ",
+        ].contains(where: before.hasSuffix)
           || before.ranges(of: "$((").count > before.ranges(of: "))").count
       }
     }

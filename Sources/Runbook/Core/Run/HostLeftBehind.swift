@@ -5,6 +5,8 @@ package struct HostLeftBehind: Hashable, Sendable {
   package let by: String
   /// Actions and rollbacks whose outcome never arrived. They may have run in part, or still be running.
   package private(set) var unknown: [TaskID] = []
+  /// Tasks whose last attempt failed there, perhaps halfway.
+  package private(set) var failed: [TaskID] = []
   /// Actions that ran there and have not been undone.
   package private(set) var changed: [TaskID] = []
   /// Its tasks that never started, and those on other machines in a batch that had no other host.
@@ -28,13 +30,26 @@ package struct HostLeftBehind: Hashable, Sendable {
       let isSkipped = task.rollbackSkippedBy != nil
       let last = task.attempts.last.flatMap { state.attempts[$0] }
       let isCut = last?.attempt.purpose == .rollback ? isSkipped : task.outcome == .abandoned
-      if !task.isTouched {
-        if !task.hasSucceeded { notRun.append(task.id) }
-      } else if isCut, last?.isInFlight == true || last?.wasInDoubt == true {
+      if task.isTouched, isCut, last?.isInFlight == true || last?.wasInDoubt == true {
         unknown.append(task.id)
+      } else if !task.hasSucceeded, isSkipped || !task.isUndoneWell,
+        state.lastForwardAttempt(of: task)?.end?.isFailure == true
+      {
+        failed.append(task.id)
+      } else if !task.isTouched {
+        if !task.hasSucceeded { notRun.append(task.id) }
       } else if isSkipped || !task.isUndoneWell {
         changed.append(task.id)
       }
+    }
+  }
+}
+
+extension ExchangeEnd {
+  fileprivate var isFailure: Bool {
+    switch verdict {
+    case .requireFailed, .unlessCannotTell, .actionFailed, .checkFailed, .outputFailed: true
+    case .complete, .satisfied, .notStarted, .alreadyClaimed, .interrupted: false
     }
   }
 }
@@ -45,7 +60,7 @@ extension HostLeftBehind: JSONWritable {
     json.object {
       $0.fields(
         ("host", name), ("by", by), ("unknown", names(unknown)), ("changed", names(changed)),
-        ("notRun", names(notRun)), ("keepsLock", keepsLock))
+        ("failed", names(failed)), ("notRun", names(notRun)), ("keepsLock", keepsLock))
     }
   }
 }
@@ -53,7 +68,20 @@ extension HostLeftBehind: JSONWritable {
 extension RunState {
   /// The hosts that the run continues without, by name.
   package var hostsLeftBehind: [HostLeftBehind] {
-    abandonedHosts.sorted { $0.key < $1.key }.map { HostLeftBehind($0.key, by: $0.value, self) }
+    whoLeftBehind.sorted { $0.key < $1.key }.map { HostLeftBehind($0.key, by: $0.value, self) }
+  }
+
+  package var namesLeftBehind: [String] { whoLeftBehind.keys.sorted() }
+
+  /// Includes the hosts that an adoption has removed after the run changed them, unless a rollback covers them.
+  private var whoLeftBehind: [String: String] {
+    guard !removedBy.isEmpty, rollbacks[Instance("")] == nil else { return abandonedHosts }
+    let changed = Set(
+      tasks.values.filter { $0.isTouched && !$0.isUndoneWell }.compactMap(\.id.host)
+    )
+    .subtracting(binding.groups.values.joined())
+    return abandonedHosts.merging(removedBy.filter { changed.contains($0.key) }) { first, _ in first
+    }
   }
 
   /// What the run would leave behind on these hosts.
@@ -69,7 +97,7 @@ extension RunState {
   /// Every host that `--without` may name.
   package var hostNames: [String] {
     let names = binding.hosts.map(\.name)
-    return names + formerMembers.subtracting(names).sorted()
+    return names + Set(formerMembers).subtracting(names).sorted()
   }
 
   package func abandoning(_ hosts: [String], by person: String) -> [Event] {

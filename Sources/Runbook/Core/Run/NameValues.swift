@@ -238,7 +238,9 @@ extension RunState {
     var slots = slots(of: reference, host: nil, at: place)
     for host in binding.hosts {
       for position in slots.indices where reference.isByHost { slots[position].host = host.name }
-      guard let value = value(in: slots, default: reference.defaultValue) else { continue }
+      // A default would speak for a host that was never asked.
+      let fallback = abandonedHosts[host.name] == nil ? reference.defaultValue : nil
+      guard let value = value(in: slots, default: fallback) else { continue }
       for line in value.environmentText.split(separator: "\n", omittingEmptySubsequences: false) {
         lines.append(host.name + "\t" + line)
       }

@@ -51,6 +51,48 @@ extension RunState {
     return step.needsHost ? .failed(.notStarted("it can't be asked without \(host)")) : nil
   }
 
+  /// Whether all tasks of the step were abandoned, although its batch, if any, has hosts left.
+  func hasNoHostLeft(_ step: Instance) -> Bool {
+    guard hasLostHosts, let hosts = steps[step]?.hosts, !hosts.isEmpty else { return false }
+    return hosts.allSatisfy {
+      tasks[TaskID(step.path, on: $0, batch: step.batch)]?.outcome == .abandoned
+    }
+      && !isDeserted(step)
+  }
+
+  /// Why the task must not start: a step that ran nowhere, such as a backup, comes before this point of no
+  /// return, or was itself the point that this change builds on.
+  func missingPrecondition(of id: TaskID) -> String? {
+    guard hasLostHosts, !index.pointsOfNoReturn.isEmpty, !owner.isDriftIgnored,
+      let step = index.step(id.step), step.changesHost || step.pointOfNoReturn != nil
+    else { return nil }
+    let missed = steps.keys.filter {
+      (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)) && hasNoHostLeft($0)
+        && index.follows(id.instance, $0) && !isUndone(TaskID($0.path, batch: $0.batch))
+    }
+    return missed.map(\.path).min().map {
+      "`\($0)` had no host left, and the run has a point of no return; `resume --ignore-drift` continues anyway"
+    }
+  }
+
+  /// The steps that would run nowhere without these hosts.
+  func stepsWithNoOtherHost(than hosts: [String]) -> [StepPath] {
+    let done = Set(tasks.values.filter(\.hasSucceeded).map(\.id.step))
+    return index.steps.filter { step in
+      guard let group = step.group, !done.contains(step.path), lastingSelector(of: group) == nil
+      else { return false }
+      let all = members(of: group, at: nil)
+      return all.contains(where: hosts.contains)
+        && all.allSatisfy { hosts.contains($0) || isGone($0, from: group) }
+    }.map(\.path)
+  }
+
+  /// Whether a failed task can be abandoned as it is. One that follows a role may yet move to another host.
+  func isBeyondRetry(_ id: TaskID) -> Bool {
+    outcomeWithoutHost(id) == .abandoned
+      && index.step(id.step)?.group.flatMap(lastingSelector) == nil
+  }
+
   /// The hosts that a group may have: its members or, if it is found at run time, those it is found among.
   func pool(of group: GroupID) -> [String] {
     guard case .found(let within, _)? = plan.group(group)?.selection else {

@@ -17,9 +17,10 @@ extension RunState {
     Mark.of(questions(of: question).flatMap { [$0.description, wholeQuestion($0) ?? ""] })
   }
 
-  /// Whether the question's text depends on a lasting output, and so can change while it is open.
+  /// Whether the step may ask something else a moment later: it is in a loop, or shows a lasting output.
   package func mayChange(question step: StepPath) -> Bool {
-    index.hasLastingDiscovery
+    if index.node(of: step).map(index.batchDepth) ?? 0 > 0 { return true }
+    return index.hasLastingDiscovery
       && index.step(step).map(outputsInQuestion)?.contains { output in
         output.writers.contains { index.step($0)?.isLastingDiscovery == true }
       } == true

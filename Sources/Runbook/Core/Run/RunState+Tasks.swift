@@ -45,6 +45,13 @@ extension RunState {
       }.map(\.id))
   }
 
+  func lastForwardAttempt(of task: TaskState) -> AttemptState? {
+    for key in task.attempts.reversed() {
+      if let attempt = attempts[key], attempt.attempt.purpose == .forward { return attempt }
+    }
+    return nil
+  }
+
   /// The processes of the task's last attempt that a timeout or a cancel could not end.
   package func survivors(of id: TaskID) -> [String] {
     tasks[id]?.attempts.last.flatMap { attempts[$0]?.end?.survivors } ?? []

@@ -276,6 +276,10 @@ package struct RunState: Sendable {
       case .inFlight, .polling, .inDoubt:
         guard index.step(id.step)?.changesHost ?? true else { fallthrough }
         taskLedger.update(id) { $0.isTouched = true }
+        // A default is for an action that did not run.
+        for output in index.step(id.step)?.outputs ?? [] where !task.outputsSet.contains(output.name) {
+          outputLedger.lose(slot(of: output.name, by: id))
+        }
         taskLedger.end(id, .abandoned, isCancelled: false, at: time)
       case .pausing: taskLedger.update(id) { $0.phase = .toCome }
       }
@@ -302,7 +306,8 @@ package struct RunState: Sendable {
     }
     let edit = AdoptedEdit(from: before, to: self, renaming: new)
     hostLedger.adopted(
-      removed: edit.removedHosts, readdressed: edit.readdressedHosts, epoch: owner.epoch)
+      removing: edit.removedHosts, readdressed: edit.readdressedHosts, by: adoption.by,
+      epoch: owner.epoch)
     let settled = adoption.reconcilesHosts ? edit.settledSkips : []
     let skipped = steps.filter { settled.contains($0.key) }
     scopeLedger.reopen(adoption.opened)
@@ -330,6 +335,7 @@ package struct RunState: Sendable {
       scopeLedger.restore(step, as: known)
       taskLedger.add(step, hosts: joined)
     }
+    for id in edit.approvalsForFewerHosts(in: self) { taskLedger.reopen(id, in: index) }
     var unused: Set<TaskID> = []
     for (id, task) in tasks where !task.hasSucceeded && task.undo == .none && !isUndone(id) {
       if steps[id.instance]?.hosts.contains(id.target) == true {
@@ -394,7 +400,8 @@ extension RunState {
 
   package var hosts: [Target: HostState] { hostLedger.hosts }
   package var abandonedHosts: [String: String] { hostLedger.abandoned }
-  var formerMembers: Set<String> { hostLedger.formerMembers }
+  var removedBy: [String: String] { hostLedger.removed }
+  var formerMembers: Dictionary<String, String>.Keys { hostLedger.removed.keys }
 
   package var lockNames: [String] { lockLedger.names }
   package var unreleasedHosts: Set<String> { lockLedger.unreleasedHosts }

@@ -55,6 +55,9 @@ enum AttemptStarter {
   /// Looks at the task's host, values and approvals once more. Returns nil if its action may start.
   private static func obstacle(to id: TaskID, _ pass: inout SchedulingPass) -> Advancement? {
     if let outcome = pass.state.outcomeWithoutHost(id) { return pass.end(id, outcome) }
+    if id.target == .local, pass.waits, pass.state.index.step(id.step)?.group != nil {
+      return pass.end(id, .failed(.notStarted("it is meant for hosts, not for this machine")))
+    }
     if let step = pass.state.index.step(id.step),
       let failure = pass.absentValues(of: id).failure(of: step)
     {

@@ -80,7 +80,7 @@ package enum Scheduler {
   /// an open run that takes its locks again, never an ended run that still holds one.
   private static func finish(_ outcome: RunOutcome, _ pass: inout SchedulingPass) {
     guard releasesLocks(&pass) else { return }
-    pass.record(.runEnded(outcome, without: pass.state.abandonedHosts.keys.sorted()))
+    pass.record(.runEnded(outcome, without: pass.state.namesLeftBehind))
   }
 
   /// Requests the release of all host locks; returns true once none is held. Waits for locking in progress

@@ -68,7 +68,10 @@ struct SecretReloader {
     if pass.isUp(writer.target) {
       pass.request(.reloadSecretOutputs(writer))
     } else if pass.state.owner.hasGivenUp(writer.target) {
-      pass.record(.outputLost(writer, name: slot.name, problem: "its host can't be reached"))
+      let problem =
+        pass.state.isAbandoned(writer.target)
+        ? "its host was left behind" : "its host can't be reached"
+      pass.record(.outputLost(writer, name: slot.name, problem: problem))
       return reload(slot, of: writer, readers: readers, &pass)
     }
     return .underway

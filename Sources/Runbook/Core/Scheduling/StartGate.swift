@@ -51,7 +51,9 @@ struct StartGate {
       needed.insert(id.target)
     }
     // A rollback that is underway needs every host that it has to undo something on.
-    if state.rollbacks.values.contains(.underway) { needed.formUnion(state.tasks.keys.map(\.target)) }
+    if state.rollbacks.values.contains(.underway) {
+      needed.formUnion(state.tasks.keys.map(\.target))
+    }
     return givenUp.intersection(needed)
   }
 }

@@ -18,7 +18,8 @@ enum StepScheduler {
     var results: Set<Advancement> = []
     for host in known.hosts {
       let id = TaskID(step.path, on: host, batch: batch)
-      if pass.state.tasks[id]?.phase == .toCome, pass.state.isExcluded(node, batch: batch, on: host.name)
+      if pass.state.tasks[id]?.phase == .toCome,
+        pass.state.isExcluded(node, batch: batch, on: host.name)
       {
         continue
       }
@@ -38,7 +39,10 @@ enum StepScheduler {
       pass.record(.rollbackStarted(instance))
       return RollbackScheduler.undo(node, instance, &pass)
     }
-    return results.contains(.idle) ? .idle : .ended
+    if results.contains(.idle) { return .idle }
+    // An alternative that has lost the hosts of a step has not done its job: the next one gets its turn.
+    return pass.state.hasNoHostLeft(instance) && pass.state.index.isInAlternative(node)
+      ? .failed : .ended
   }
 
   /// Evaluates `when`, resolves the step's hosts, and records both.
@@ -46,8 +50,11 @@ enum StepScheduler {
     _ step: Step, node: Int, _ instance: Instance, _ pass: inout SchedulingPass
   ) -> Advancement {
     if pass.state.isDeserted(instance) {
-      let hosts = step.group.map { pass.state.members(of: $0, at: instance).map(Target.host) } ?? []
-      return start(step, node: node, instance, on: hosts.isEmpty ? [.local] : hosts, &pass)
+      // Its tasks are only recorded as abandoned. A group that was never found is stood in for by the batch.
+      let batch = pass.state.batchHosts(of: TaskID(step.path, batch: instance.batch)) ?? []
+      let members = step.group.map { pass.state.members(of: $0, at: instance) }
+      let hosts = members.map { ($0.isEmpty ? batch : $0).map(Target.host) } ?? [.local]
+      return start(step, node: node, instance, on: hosts, &pass)
     }
     if let when = step.when {
       switch pass.state.decide(when, environment: step.environment, at: instance) {
@@ -77,7 +84,9 @@ enum StepScheduler {
           chosen.append(host)
           continue
         }
-        switch pass.state.decide(condition, environment: step.environment, at: instance, on: host.name) {
+        switch pass.state.decide(
+          condition, environment: step.environment, at: instance, on: host.name)
+        {
         case .success(let holds): if holds { chosen.append(host) }
         case .failure where pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)):
           chosen.append(host)

@@ -13,7 +13,9 @@ struct TaskScheduler {
 
   func run(_ id: TaskID, mayStart: Bool, _ pass: inout SchedulingPass) -> Advancement {
     guard let task = pass.state.tasks[id] else { return .idle }
-    if task.outcome == nil, pass.state.isDeferred(id), task.phase != .toCome || !pass.state.isGone(id) {
+    if task.outcome == nil, pass.state.isDeferred(id),
+      task.phase != .toCome || !pass.state.isGone(id)
+    {
       return task.phase == .toCome ? .idle : .active
     }
     switch task.phase {
@@ -57,7 +59,9 @@ struct TaskScheduler {
     let isHalfDone =
       pass.state.tasks[id].map { $0.isTouched && $0.condition == step.condition } ?? false
     if !isHalfDone, let condition = step.condition {
-      switch pass.state.decide(condition, environment: step.environment, at: id.instance, on: id.host) {
+      switch pass.state.decide(
+        condition, environment: step.environment, at: id.instance, on: id.host)
+      {
       case .success(let holds): if !holds { return pass.end(id, .satisfied) }
       case .failure(let reason): if pass.waits { return pass.end(id, .failed(reason.failure)) }
       }
@@ -74,6 +78,9 @@ struct TaskScheduler {
       case .success(let holds): if holds != check.isNegated { return pass.end(id, .satisfied) }
       case .failure: return pass.end(id, .failed(.unlessCannotTell(position)))
       }
+    }
+    if let reason = pass.state.missingPrecondition(of: id) {
+      return pass.end(id, .failed(.notStarted(reason)))
     }
     if step.needsHost { return AttemptStarter.start(id, .forward, &pass) }
     if let failure = pass.absentValues(of: id).failure(of: step) {

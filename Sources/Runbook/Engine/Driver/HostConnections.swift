@@ -130,7 +130,8 @@ final class HostConnections {
     let destination = Result { () throws(TransportError) in try run.state.login(to: host) }
     return { [context] in
       do throws(TransportError) {
-        let made = try await context.transport.connect(to: destination.get(), handshake: handshake) {
+        let made = try await context.transport.connect(to: destination.get(), handshake: handshake)
+        {
           context.mailbox.put(.report(host: host, link: number, $0))
         }
         return .connected(host: host, link: made.link, made.facts, number: number)

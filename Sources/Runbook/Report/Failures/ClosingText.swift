@@ -157,8 +157,14 @@ package struct ClosingText {
     guard (1...20).contains(hosts.count), hosts.count < state.hostCount || state.hasTouchedHosts
     else { return [] }
     let subject = hosts.count == 1 ? "\(hosts[0]) is" : "they are"
-    return Line("If \(subject) gone for good:  ").ending(
-      with: commands.resume(state, Commands.without(hosts)))
+    let lead = Line("If \(subject) gone for good:  ")
+    if state.rollbacks[Instance("")] != nil, !state.isRollbackHalted {
+      return lead.ending(with: commands.rollback(run + Commands.without(hosts)))
+    }
+    let skipped = state.stepsWithNoOtherHost(than: hosts)
+    let warning = Line("  That skips \(Words.list(skipped)), for which there is no other host.")
+    return lead.ending(with: commands.resume(state, Commands.without(hosts)))
+      + (skipped.isEmpty ? [] : [warning])
   }
 
   /// How to roll back without unreachable hosts that have nothing to undo.
@@ -316,7 +322,7 @@ package struct ClosingText {
     line.append(ShownState.done.glyph)
     line.append(" " + (state.plan.title ?? state.plan.name), .strong)
     line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count, "step"))
-    let lost = state.abandonedHosts.keys.sorted()
+    let lost = state.namesLeftBehind
     let count = state.binding.hosts.count { host in
       !lost.contains(host.name)
         && (!state.formerMembers.contains(host.name) || state.binding.groups.values.joined().contains(host.name))

@@ -48,9 +48,10 @@ struct LeftBehindText {
 
   /// Actions that failed halfway and that an adoption has taken out of the run.
   private var dropped: [Line] {
+    let named = state.namesLeftBehind.map(Target.host)
     let ids = state.tasks {
       $0.outcome == .abandoned && $0.isTouched && !$0.isUndoneWell
-        && !state.isAbandoned($0.id.target)
+        && !named.contains($0.id.target)
         && state.isGone($0.id)
     }.map(\.id)
     if ids.isEmpty { return [] }
@@ -85,7 +86,8 @@ extension HostLeftBehind {
         "peut-être exécuté en partie, ou encore en cours")
       facts.append((words("unknown", "inconnu"), steps(unknown) + words.colon + " " + why))
     }
-    if !changed.isEmpty || unknown.isEmpty {
+    if !failed.isEmpty { facts.append((words("failed", "échec"), steps(failed))) }
+    if !changed.isEmpty || unknown.isEmpty && failed.isEmpty {
       facts.append(
         (words("changed", "modifié"), changed.isEmpty ? words("nothing", "rien") : steps(changed)))
     }

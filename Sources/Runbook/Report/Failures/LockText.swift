@@ -12,7 +12,9 @@ struct LockText {
   }
 
   private func lines(on host: String, _ problem: String) -> [Line] {
-    let names = state.lockNames(on: host)
+    // An adopted inventory may no longer list the host.
+    let known = state.lockNames(on: host)
+    let names = known.isEmpty ? state.lockNames : known
     var line = Line()
     line.append(ShownState.failed.glyph)
     line.append(" \(host) still holds " + (names.count == 1 ? "a lock" : "locks"), .strong)

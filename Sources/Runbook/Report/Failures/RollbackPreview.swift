@@ -61,7 +61,8 @@ package struct RollbackPreview: Hashable, Sendable {
     }
     for group in state.permittedUndoOrder(state.index.root, Instance(""), isForecast: true) {
       var pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
-      add(.skipped, pending.filter { state.isAbandoned($0.target) }, "its host is left behind", state)
+      add(
+        .skipped, pending.filter { state.isAbandoned($0.target) }, "its host is left behind", state)
       pending.removeAll { state.isAbandoned($0.target) }
       guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
       var how = "revert " + (step.action?.line ?? step.name)

@@ -255,6 +255,8 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by.rawValue)")
     case .rollbackSkipped(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
+    case .taskReopened(let id, _) where self.state.tasks[id]?.approvedValues != nil:
+      line.append("  \(id.step)\(self.state.place([id])): the earlier answer no longer applies")
     case .taskReopened(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): retried by \(by)")
     case .answered(let id, let name, let value, let by):

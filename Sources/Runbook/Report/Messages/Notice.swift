@@ -87,7 +87,7 @@ package struct Notices: Sendable {
         hasFailed ? .fails : .ends,
         status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure : "")
           + (outcome == .rolledBack ? notUndone : ""), fact)
-    case .taskReopened(let id, _) where state.mayChange(question: id.step):
+    case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil:
       asked.remove(id)
       ask(id.step, fact)
     case .scopeReopened: asked.formIntersection(state.questions)

@@ -117,13 +117,6 @@ extension RunState {
     task.attempts.count { attempts[$0]?.attempt.purpose == .forward }
   }
 
-  func lastForwardAttempt(of task: TaskState) -> AttemptState? {
-    for key in task.attempts.reversed() {
-      if let attempt = attempts[key], attempt.attempt.purpose == .forward { return attempt }
-    }
-    return nil
-  }
-
   private func atWork(undoing task: TaskState) -> Bool {
     switch task.undo {
     case .inFlight, .polling, .settling: true

@@ -3,8 +3,8 @@ struct HostLedger: Codable, Sendable {
   private(set) var hosts: [Target: HostState] = [:]
   /// The hosts that the run continues without, and who decided that.
   private(set) var abandoned: [String: String] = [:]
-  /// Hosts that an adoption has taken out of the group of some step or `rolling`.
-  private(set) var formerMembers: Set<String> = []
+  /// Hosts that an adoption has taken out of the group of some step or `rolling`, and whose adoption it was.
+  private(set) var removed: [String: String] = [:]
   /// For each of these two kinds, the epoch of the first owner that did without the host.
   private(set) var lostUnder: [String: Int] = [:]
 
@@ -15,14 +15,15 @@ struct HostLedger: Codable, Sendable {
 
   /// Forgets that the hosts were lost.
   mutating func restore(_ hosts: [String]) {
-    formerMembers.subtract(hosts)
-    for host in hosts { (abandoned[host], lostUnder[host]) = (nil, nil) }
+    for host in hosts { (abandoned[host], removed[host], lostUnder[host]) = (nil, nil, nil) }
   }
 
-  mutating func adopted(removed: Set<String>, readdressed: [String], epoch: Int) {
-    formerMembers.formUnion(removed)
-    for host in removed where abandoned[host] == nil { lostUnder[host] = epoch }
-    for host in readdressed { hosts[.host(host)]?.isReaddressed = true }
+  mutating func adopted(
+    removing hosts: Set<String>, readdressed: [String], by person: String, epoch: Int
+  ) {
+    for host in hosts { removed[host] = person }
+    for host in hosts where abandoned[host] == nil { lostUnder[host] = epoch }
+    for host in readdressed { self.hosts[.host(host)]?.isReaddressed = true }
   }
 
   /// - Parameter machine: where the owner's process runs.

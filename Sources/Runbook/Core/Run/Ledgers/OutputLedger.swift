@@ -5,7 +5,7 @@ struct OutputLedger: Codable, Sendable {
   private(set) var secretWriters: [OutputSlot: TaskID] = [:]
   /// The steps whose lasting outputs have changed since they were first read.
   private(set) var changedDiscoveries: Set<StepPath> = []
-  /// Lasting outputs that can't be read again. They have no value, not even their default.
+  /// Outputs that were lost with their host. They have no value, not even their default.
   private(set) var unknown: Set<OutputSlot> = []
 
   mutating func set(_ slot: OutputSlot, to value: Value) {
@@ -14,13 +14,13 @@ struct OutputLedger: Codable, Sendable {
   }
 
   mutating func rediscover(_ slot: OutputSlot, as value: Value?) {
-    if let value {
-      set(slot, to: value)
-    } else {
-      for slot in Self.withOuterSlots(slot) { values[slot] = nil }
-      unknown.formUnion(Self.withOuterSlots(slot))
-    }
+    if let value { set(slot, to: value) } else { lose(slot) }
     changedDiscoveries.insert(slot.step)
+  }
+
+  mutating func lose(_ slot: OutputSlot) {
+    for slot in Self.withOuterSlots(slot) { values[slot] = nil }
+    unknown.formUnion(Self.withOuterSlots(slot))
   }
 
   mutating func forget(_ slot: OutputSlot) {
