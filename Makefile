@@ -72,7 +72,7 @@ fuzz:
 fuzz-host:
 	swift run -c release -Xswiftc -enable-testing fuzz-host
 
-# A hundred thousand generated runbooks in a simulated fleet, each with interruptions of its own.
+# Generated runbooks in a simulated fleet: 100,000 that are interrupted, and 100,000 under which the world changes.
 soak-runs:
 	swift run -c release -Xswiftc -enable-testing soak-runs
 

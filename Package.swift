@@ -128,7 +128,8 @@ let package = Package(
         "Runbook", "RunbookTestSupport", "GeneratedRuns",
       ]),
     .testTarget(
-      name: "EndToEndTests", dependencies: ["RunbookTestSupport", "RunbookWeb", "reprise"],
+      name: "EndToEndTests",
+      dependencies: ["RunbookTestSupport", "GeneratedRuns", "RunbookWeb", "reprise"],
       exclude: ["Fixtures"]),
     .testTarget(
       name: "LabTests", dependencies: ["RunbookTestSupport"]),

@@ -12,7 +12,7 @@ struct GeneratedRunTests {
     for seed in (part * 50)..<(part * 50 + 50) {
       let trial = Trial(GeneratedRunbook(seed: seed))
       let violations = try await trial.violations(.drawn(seed))
-      #expect(violations.isEmpty, "swift run soak-runs 1 \(seed)")
+      #expect(violations.isEmpty, "swift run soak-runs interruptions 1 \(seed)")
     }
   }
 

@@ -1,0 +1,29 @@
+import GeneratedRuns
+import Testing
+
+@Suite("Generated runs under which the world changes")
+struct ChangingWorldTests {
+  /// `make soak` goes on from here.
+  @Test(arguments: 0..<4)
+  func keepEveryPromise(part: UInt64) async throws {
+    for seed in (part * 100)..<(part * 100 + 100) {
+      let story = try await ChangeTrial(seed: seed).simulate()
+      #expect(story.findings.isEmpty, "swift run soak-runs changes 1 \(seed)\n\(story)")
+    }
+  }
+
+  @Test(arguments: PlantedBug.allCases)
+  func noticeAPlantedBug(_ bug: PlantedBug) async throws {
+    for seed in 0..<5000 as Range<UInt64> {
+      let story = try await ChangeTrial(seed: seed, bug: bug).simulate()
+      guard story.findings.contains(where: { $0.oracle == bug.oracle }) else { continue }
+      #expect(try await ChangeTrial(seed: seed).simulate().findings.isEmpty, "seed \(seed)")
+      return
+    }
+    Issue.record("nothing was noticed in 5,000 runs")
+  }
+
+  @Test func everyOracleHasAPlantedBug() {
+    #expect(Set(PlantedBug.allCases.map(\.oracle)) == Set(Finding.Oracle.allCases))
+  }
+}
