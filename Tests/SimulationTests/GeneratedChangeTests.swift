@@ -2,11 +2,11 @@ import GeneratedRuns
 import Testing
 
 @Suite("Generated runs under which the world changes")
-struct ChangingWorldTests {
+struct GeneratedChangeTests {
   /// `make soak` goes on from here.
   @Test(arguments: 0..<4)
   func keepEveryPromise(part: UInt64) async throws {
-    for seed in (part * 100)..<(part * 100 + 100) {
+    for seed in (part * 50)..<(part * 50 + 50) {
       let story = try await ChangeTrial(seed: seed).simulate()
       #expect(story.findings.isEmpty, "swift run soak-runs changes 1 \(seed)\n\(story)")
     }

@@ -3,11 +3,11 @@ import RunbookTestSupport
 import Testing
 
 @Suite("Generated runs on real hosts that change")
-struct ChangingHostsTests {
+struct GeneratedChangeTests {
   @Test(.timeLimit(.minutes(60)))
   func keepEveryPromise() async throws {
     let options = LoopbackSSHD.Options(hostKeyTypes: ["ed25519"])
-    try await LoopbackSSHD.run(count: Machine.count, options: options) { servers in
+    try await LoopbackSSHD.run(count: GeneratedRuns.Machine.count, options: options) { servers in
       var executions = 0
       for seed in Sample.of(1...100 as ClosedRange<UInt64>, 6, for: "changing hosts") {
         let venue = try LoopbackVenue(servers)
