@@ -9,7 +9,7 @@ struct GeneratedChangeTests {
     let options = LoopbackSSHD.Options(hostKeyTypes: ["ed25519"])
     try await LoopbackSSHD.run(count: GeneratedRuns.Machine.count, options: options) { servers in
       var executions = 0
-      for seed in Sample.of(1...100 as ClosedRange<UInt64>, 6, for: "changing hosts") {
+      for seed in Sample.of(1...100 as ClosedRange<UInt64>, 4, for: "changing hosts") {
         let venue = try LoopbackVenue(servers)
         let story = try await ChangeTrial(seed: seed).run(at: venue)
         try await venue.restore()

@@ -2,6 +2,8 @@
 
 /// Draws the edits of one run. It never gives a name, a number or a machine out twice.
 struct Editor {
+  /// The hosts that the run continues without. Under a new name, such a machine is a new host.
+  var leftBehind: Set<Int> = []
   private var lastNumber = 10
   private var lastMachine: Int
   private let original: [RunbookModel.Member]
@@ -81,6 +83,7 @@ struct Editor {
       return "restore \(gone.name)"
     case .rename:
       model.members[position].name += "n"
+      if leftBehind.contains(member.id) { model.members[position].id += 10 }
       return "rename \(member.name)"
     case .replace:
       guard let machine = newMachine() else { return nil }

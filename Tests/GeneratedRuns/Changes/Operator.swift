@@ -11,6 +11,7 @@ struct Operator {
   private var last: Reply = .stopped("")
   /// Hosts whose machine is lost, or is no longer the one that the run knows.
   private var doomed: Set<Int> = []
+  private var lost: Set<Machine> = []
   private var leader = RunbookModel.head
   /// Every question that somebody has seen, and may still have on a screen.
   private var views: [QuestionView] = []
@@ -114,6 +115,8 @@ struct Operator {
 
   /// Edits the files until they compile, reads the difference, and decides about each step in it.
   private mutating func addEdit(to command: inout Command, in state: RunState) {
+    editor.leftBehind = auditor.leftBehind.union(
+      command.without.compactMap { auditor.members[$0]?.id })
     for _ in 0..<5 where command.sources == nil {
       var edited = model
       let summary = editor.edit(&edited, &choices)
@@ -171,9 +174,9 @@ struct Operator {
   }
 
   private func hostsToLeave(in state: RunState) -> [String] {
-    let left = state.hostsLeftBehind.map(\.name)
-    return state.binding.hosts.map(\.name).filter { name in
-      !left.contains(name) && auditor.members[name].map { doomed.contains($0.id) } ?? false
+    state.binding.hosts.map(\.name).filter { name in
+      !state.isAbandoned(.host(name))
+        && auditor.members[name].map { doomed.contains($0.id) } ?? false
     }
   }
 
@@ -189,6 +192,7 @@ struct Operator {
     switch change {
     case .elect(let name): leader = name
     case .lose(let machine):
+      lost.insert(machine)
       doomed.formUnion(auditor.members.values.filter { $0.machine == machine }.map(\.id))
       auditor.noteOutage()
     }
@@ -231,6 +235,7 @@ struct Operator {
     }) {
       doomed.insert(member.id)
     }
+    doomed.formUnion(edited.members.filter { lost.contains($0.machine) }.map(\.id))
     let names = command.rerun.compactMap { $0.split(separator: "/").last.map(String.init) }
     let rerun = (model.steps + edited.steps).filter { names.contains($0.name) }
     auditor.adopt(edited, rerun: Set(rerun.map(\.id)))

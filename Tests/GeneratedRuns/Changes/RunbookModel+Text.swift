@@ -1,5 +1,3 @@
-import RunbookTestSupport
-
 @testable import Runbook
 
 /// The parts of a generated site that depend on where it runs.
