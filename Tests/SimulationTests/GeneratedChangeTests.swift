@@ -14,13 +14,13 @@ struct GeneratedChangeTests {
 
   @Test(arguments: PlantedBug.allCases)
   func noticeAPlantedBug(_ bug: PlantedBug) async throws {
-    for seed in 0..<5000 as Range<UInt64> {
+    for seed in (0..<100_000 as Range<UInt64>).lazy.filter(bug.mayShow).prefix(1000) {
       let story = try await ChangeTrial(seed: seed, bug: bug).simulate()
       guard story.findings.contains(where: { $0.oracle == bug.oracle }) else { continue }
       #expect(try await ChangeTrial(seed: seed).simulate().findings.isEmpty, "seed \(seed)")
       return
     }
-    Issue.record("nothing was noticed in 5,000 runs")
+    Issue.record("nothing was noticed in 1,000 runs")
   }
 
   @Test func everyOracleHasAPlantedBug() {

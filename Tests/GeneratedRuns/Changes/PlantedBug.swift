@@ -35,6 +35,24 @@ package enum PlantedBug: Sendable, CaseIterable {
     }
   }
 
+  /// Whether the runbook of this seed has what the bug needs. Most don't, for the rarer bugs.
+  package func mayShow(in seed: UInt64) -> Bool {
+    let model = RunbookModel(seed: seed)
+    return model.steps.contains { step in
+      switch self {
+      case .reopensSkippedSteps:
+        guard case .output(_, is: "h2")? = step.condition else { return false }
+        return step.undo != nil && step.itemLoop != nil && step.place != .head
+      case .ignoresTheView:
+        return step.undo != nil && model.questions(before: step).contains { !$0.reads.isEmpty }
+      case .emptiesAbsentValues:
+        return step.reads.compactMap(model.step).contains { $0.place == .head && !$0.hasDefault }
+      case .keepsRemovedHosts: return step.undo != nil && step.place == .all() && step.isInRolling
+      default: return true
+      }
+    }
+  }
+
   /// The command as the defective engine understands it.
   ///
   /// - Parameter current: the model that the run follows; nil before it starts.
