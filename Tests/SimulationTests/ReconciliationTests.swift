@@ -78,6 +78,54 @@ struct ReconciliationTests {
     #expect(!world.log.contains("s@db4"))
   }
 
+  @Test func anAcceptedQuestionIsAskedAgainIfAnInputChangesItsText() async throws {
+    func body(_ name: String) -> String {
+      #"input name = "\#(name)" step go { confirm "Wipe $name?" } \#(Self.step)"#
+    }
+    let run = try world.simulate(body("a"))
+    world.fail("s@db2")
+    _ = try await run.drive()
+    _ = try await run.drive(ResumeOptions(approving: ["go"]))
+    let review = try await run.review(body("b"), accept: ["go"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .stopped(.waitingForPerson))
+  }
+
+  @Test func aHostThatAnEditedFilterSelectsGetsTheAcceptedStep() async throws {
+    func body(_ filter: String) -> String {
+      "step first on db \(filter) { run `first` rollback `-first` } " + Self.step
+    }
+    let run = try await failed(body(#"where host != "db3""#))
+    let review = try await run.review(body(""), accept: ["first"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(
+      world.log.filter { $0.hasPrefix("first") }.sorted() == [
+        "first@db1", "first@db2", "first@db3",
+      ])
+  }
+
+  @Test func noHostJoinsAFinishedScopeThatItsFailureWouldUndo() async throws {
+    let body = "phase p { on failure rollback step t on db { run `t` rollback `-t` } } " + Self.step
+    let run = try await failed(body)
+    let review = try await run.review(
+      body, hosts: ["db1", "db2", "db3", "db4"], accept: ["t", "s"])
+    #expect(review.problems == [.builtUpon("p")])
+  }
+
+  @Test func eachRollingSearchesItsOwnBatchForAFoundGroup() async throws {
+    world.answer("who", "db1 db2 db3")
+    let run = try world.simulate(
+      """
+      step find { output some from `who` }
+      hosts found in db from output some
+      rolling db by 1 { step one on found { run `one` rollback `-one $found` } }
+      rolling db by 3 { step two on found { run `two` no rollback "a test" } }
+      """)
+    _ = try await run.drive()
+    _ = try await run.rollBack()
+    #expect(world.log.count { $0.hasPrefix("two") } == 3)
+    #expect(world.log.last == "-one db1@db1")
+  }
+
   @Test func anotherStepWithTheSameNameIsNotTakenForAMove() async throws {
     let run = try await failed("phase a { \(Self.step) }")
     let edited = "phase b { step s on db { run `other` rollback `-other` } }"

@@ -59,6 +59,7 @@ package struct AdoptionReview: Sendable {
       problems.append(.nameTaken(names.new))
     }
     checkHostNames(in: listed)
+    problems += edit.scopesBuiltUpon.map(AdoptionProblem.builtUpon)
     problems += edit.returningHosts.map(AdoptionProblem.hostReturns)
     checkLocks()
     checkRollbacks()
@@ -108,6 +109,7 @@ package struct AdoptionReview: Sendable {
   private mutating func judge(_ step: StepPath, isGone: Bool) {
     var open: [TaskID] = []
     var isKept = false
+    let removed = edit.removedHosts.subtracting(adoption.binding.groups.values.joined())
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
     for task in tasks {
@@ -122,6 +124,7 @@ package struct AdoptionReview: Sendable {
           continue
         }
         if !isGone, startsAgain(task.id) {
+          if task.id.host.map(removed.contains) == true { continue }
           adoption.rerun.append(StepRenaming(names: adoption.renamed)(task.id))
         } else {
           isKept = true
@@ -281,6 +284,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case hostRenamed(String, to: String)
   /// A host is added again after a `rolling` has passed its batch without it.
   case hostReturns(String)
+  /// Hosts are added to a finished scope that would be rolled back if they failed, although later steps have run.
+  case builtUpon(String)
   /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
   case uncertainHosts(String)
   /// An accepted task has no value for an output of the edited step.

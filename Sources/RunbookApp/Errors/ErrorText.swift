@@ -100,6 +100,10 @@ package struct ErrorText {
       return text(
         "run \(run) has passed the batch of \(host) without it, and the inventory lists it again",
         "finish without it, then give it a run of its own with `--limit \(Commands.quoted(host))`")
+    case .builtUpon(let scope):
+      return text(
+        "\(scope) has finished, and a failure on an added host would roll it back on all hosts",
+        "finish with the hosts as they were, then give the new ones a run of their own with --limit")
     case .uncertainHosts(let step):
       return text(
         "\(step) has started on hosts that an output selected, and might select others after the edit",

@@ -279,7 +279,8 @@ struct ResumeCommand: Command {
       state, rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) },
       without: without.hosts)
     let text = DifferenceText(
-      review.difference, of: state, to: edited.plan, edited.binding, commands: manner.commands)
+      review.difference, of: state.assuming(state.abandoning(without.hosts, by: "")),
+      to: edited.plan, edited.binding, commands: manner.commands)
     manner.output.write(text.lines.rendered(manner.style))
     guard review.problems.isEmpty else {
       throw .cannotAdopt(review.problems, run: state.runID)

@@ -61,38 +61,99 @@ struct AdoptedEdit {
   /// - Parameter state: the state with the new batches.
   func newcomers(to place: Instance, in state: RunState) -> [Target] {
     let oldPlace = Instance(oldNames[place.path] ?? place.path, batch: place.batch)
-    guard let group = state.index.step(place.path)?.group, state.selectors(of: group).isEmpty,
+    guard let group = state.index.step(place.path)?.group,
+      state.selectors(of: group).isEmpty || changesFilter(of: place.path),
       !state.isUndone(TaskID(place.path, batch: place.batch))
     else { return [] }
     let old = before.index.step(oldPlace.path)?.group.map { before.members(of: $0, at: oldPlace) }
-    let known = Set(old ?? [])
+    // The scheduler evaluates `where` for each of them.
+    let known = Set(changesFilter(of: place.path) ? [] : old ?? [])
     return state.members(of: group, at: place).filter { !known.contains($0) }.map(Target.host)
   }
 
-  /// The `confirm` tasks whose yes would let an action reach hosts that the run did not have then.
-  func approvalsForFewerHosts(in state: RunState) -> [TaskID] {
-    let widened = state.index.steps.filter { step in
-      step.changesHost && step.group.map(gainsHosts) == true
-        && before.index.step(oldNames[step.path] ?? step.path) != nil
-    }
-    if widened.isEmpty { return [] }
+  /// The answered `confirm` tasks to ask again: their yes would reach more hosts than it did, or their text has
+  /// changed while an action that they guard is still to come.
+  func outdatedConfirmations(in state: RunState) -> [TaskID] {
+    let changing = state.index.steps.filter(\.changesHost).map(\.path)
+    let widened = changing.filter(widens)
     return state.tasks.values.filter { task in
-      guard task.outcome == .done, task.id.batch.isEmpty, !state.isUndone(task.id),
-        case .confirm? = state.index.step(task.id.step)?.action
+      let id = task.id
+      guard task.outcome == .done, !state.isUndone(id), !state.isGone(id),
+        case .confirm? = state.index.step(id.step)?.action
       else { return false }
-      return widened.contains { state.index.follows(Instance($0.path), task.id.instance) }
+      func guarded(_ steps: [StepPath]) -> [Instance] {
+        steps.map { Instance($0, batch: state.sharedBatch(of: id.instance, with: $0)) }
+          .filter { $0.batch == id.batch && state.index.follows($0, id.instance) }
+      }
+      // An added host gets a batch, and so a question, of its own.
+      if state.batchHosts(of: id) == nil, !guarded(widened).isEmpty { return true }
+      let old = TaskID(oldNames[id.step] ?? id.step, on: id.target, batch: id.batch)
+      return before.wholeQuestion(old) != state.wholeQuestion(id)
+        && guarded(changing).contains { step in
+          state.steps[step]?.hosts.contains {
+            state.tasks[TaskID(step.path, on: $0, batch: step.batch)]?.outcome?.isGood != true
+          } ?? true
+        }
     }.map(\.id)
+  }
+
+  /// Whether an existing step, by its new path, may now run on hosts that it could not select before.
+  private func widens(_ path: StepPath) -> Bool {
+    guard let new = after.index.step(path)?.group,
+      let old = before.index.step(oldNames[path] ?? path)
+    else { return false }
+    return changesFilter(of: path)
+      || !Set(after.pool(of: new)).isSubset(of: old.group.map(before.pool) ?? [])
+  }
+
+  /// Whether the step had a `where` that may now select other hosts.
+  private func changesFilter(of path: StepPath) -> Bool {
+    let old = oldNames[path] ?? path
+    guard before.index.step(old)?.condition != nil else { return false }
+    return before.conditions(of: old) != after.conditions(of: path)
+      || before.binding.hosts.contains { host in
+        after.host(named: host.name).map { $0.columns != host.columns } ?? false
+      }
+  }
+
+  /// The scopes that a failure on an added host would roll back on all hosts, although later steps build on them.
+  var scopesBuiltUpon: [String] {
+    var scopes: Set<String> = []
+    let touched = Set(
+      before.tasks.values.filter { $0.isTouched && !$0.isUndoneWell }.map(\.id.instance))
+    for path in Set(touched.map(\.path)) where widens(renaming(path)) {
+      guard let own = before.index.node(of: path) else { continue }
+      // A `rolling` gives an added host its own batch.
+      for id in sequence(first: own, next: { before.index[$0].parent })
+      where before.index[id].rollsBack || before.index.isAlternative(id) {
+        let loops = before.index.loopNames(around: id).compactMap(before.index.node(named:))
+        guard loops.allSatisfy({ before.index[$0].loop?.group == nil }) else { continue }
+        let scope = Instance(before.index[id].name, batch: loops.map { _ in 1 })
+        if touched.contains(where: { before.index.follows($0, scope) }) {
+          scopes.insert(scope.path)
+        }
+      }
+    }
+    return scopes.sorted()
   }
 
   /// The hosts that return to a `rolling` which has passed their batch without them.
   var returningHosts: [String] {
+    guard before.hasLostHosts else { return [] }
     var hosts: Set<String> = []
-    for task in before.tasks.values where task.outcome == .abandoned {
-      for loop in before.loops(around: task.id.instance) {
-        guard let group = loop.loop?.group else { continue }
-        let batch = before.iteration(at: task.id.instance) { $0.group == group }?.hosts ?? []
+    for (loop, iterations) in before.iterations {
+      guard let node = before.index.node(named: loop.path), let group = before.index[node].group
+      else { continue }
+      let batches = iterations.indices.map { position in
+        before.tasks(in: node, loop.iteration(at: position)).compactMap { before.tasks[$0] }
+      }
+      let reached = batches.lastIndex { !$0.isEmpty } ?? 0
+      for (position, tasks) in batches.enumerated()
+      where tasks.contains(where: { $0.outcome == .abandoned })
+        || tasks.isEmpty && position < reached
+      {
         hosts.formUnion(
-          batch.filter {
+          (iterations[position].hosts ?? []).filter {
             before.abandonedHosts[$0] == nil && before.isGone($0, from: group)
               && after.pool(of: group).contains($0)
           })
@@ -172,6 +233,15 @@ extension PlanIndex {
 }
 
 extension PlanIndex.Node {
+  fileprivate var rollsBack: Bool {
+    switch kind {
+    case .step(let step): step.onFailure == .rollback
+    case .sequence(let policy, _, _): policy == .rollback
+    case .loop(let loop): loop.onFailure == .rollback
+    case .parallel, .firstOf: false
+    }
+  }
+
   /// The group of a step or a `rolling`.
   fileprivate var group: GroupID? {
     if case .step(let step) = kind { step.group } else { loop?.group }

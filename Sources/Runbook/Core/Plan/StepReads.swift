@@ -44,7 +44,8 @@ struct StepReads {
         }
         // Also the usual ways in which embedded code reads its environment, and a bare name in arithmetic.
         return [
-          "$", "${#", "[\"", "['", "(\"", "('", "ENV{", "ENV{\"", "ENV{'", "env.", "printenv ",
+          "$", "${#", "[\"", "['", "getenv(\"", "getenv('", "environ.get(\"", "environ.get('",
+          "ENV{", "ENV{\"", "ENV{'", "env.", "printenv ",
         ].contains(where: before.hasSuffix)
           || before.ranges(of: "$((").count > before.ranges(of: "))").count
       }

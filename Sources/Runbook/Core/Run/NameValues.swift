@@ -108,7 +108,13 @@ extension RunState {
     let batch = place?.batch ?? []
     if !batch.isEmpty, let members = batchMembers(of: group, at: place) { return members }
     for prefix in selectionBatches(of: group, at: place) {
-      if let members = foundGroups[Instance(group, batch: prefix)] { return members }
+      guard let found = foundGroups[Instance(group, batch: prefix)] else { continue }
+      guard let place, !prefix.isEmpty, case .found(let within, let output)? = plan.group(group)?.selection
+      else { return found }
+      // The record may be that of the batch with this number in another `rolling`.
+      let own = Instance(place.path, batch: prefix)
+      let named = Set(words(of: output, at: own))
+      return members(of: within, at: own).filter(named.contains)
     }
     return binding.groups[group] ?? []
   }

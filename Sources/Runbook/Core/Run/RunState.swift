@@ -335,7 +335,7 @@ package struct RunState: Sendable {
       scopeLedger.restore(step, as: known)
       taskLedger.add(step, hosts: joined)
     }
-    for id in edit.approvalsForFewerHosts(in: self) { taskLedger.reopen(id, in: index) }
+    for id in edit.outdatedConfirmations(in: self) { taskLedger.reopen(id, in: index) }
     var unused: Set<TaskID> = []
     for (id, task) in tasks where !task.hasSucceeded && task.undo == .none && !isUndone(id) {
       if steps[id.instance]?.hosts.contains(id.target) == true {

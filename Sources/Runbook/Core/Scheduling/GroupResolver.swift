@@ -5,10 +5,7 @@ enum GroupResolver {
     _ id: GroupID, at place: Instance, _ pass: inout SchedulingPass
   ) -> Result<[String], Undecided> {
     let known = pass.state.members(of: id, at: place)
-    if pass.state.binding.lost?[id] != nil { return .success(known) }
-    if !known.isEmpty, !isFromAnotherLoop(known, id, at: place, pass.state) {
-      return .success(known)
-    }
+    if !known.isEmpty || pass.state.binding.lost?[id] != nil { return .success(known) }
     func fail(_ reason: String) -> Result<[String], Undecided> {
       .failure(Undecided(failure: .group(id, reason)))
     }
@@ -55,19 +52,5 @@ enum GroupResolver {
       pass.record(.groupResolved(id, batch: found.batch, members: members))
     }
     return .success(members)
-  }
-
-  /// A selection is recorded by batch number, and the batch of that number in another `rolling` may have
-  /// other hosts.
-  private static func isFromAnotherLoop(
-    _ members: [String], _ id: GroupID, at place: Instance, _ state: RunState
-  ) -> Bool {
-    guard case .found(let within, _)? = state.plan.group(id)?.selection else { return false }
-    let batch = state.selectionBatches(of: id, at: place)[0]
-    guard !batch.isEmpty, state.foundGroups[Instance(id, batch: batch)] == members else {
-      return false
-    }
-    let pool = state.members(of: within, at: place)
-    return !Set(members).isSubset(of: pool) || isFromAnotherLoop(pool, within, at: place, state)
   }
 }

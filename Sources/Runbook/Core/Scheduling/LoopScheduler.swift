@@ -47,6 +47,13 @@ struct LoopScheduler {
       else { return progress }
       hasFailed = true
     }
+    // Older versions adopted an added host without giving it a batch.
+    if mayStart, pass.waits, case let missing = pass.state.missingBatches(of: instance),
+      !missing.isEmpty
+    {
+      pass.record(.batchesFixed(instance, batches: iterations.compactMap(\.hosts) + missing))
+      return .active
+    }
     return hasFailed ? .failed : .ended
   }
 
