@@ -12,7 +12,8 @@ struct CutTests {
     case servers
   }
 
-  /// Each run is cut every 8 events; `make soak` has three of a kind, which begin with other ones.
+  /// Each cut comes 5 events after the last, or later if a busy machine delivers them in bursts.
+  /// `make soak` has three runs of a kind, which begin with other events.
   @Test(.timeLimit(.minutes(4)), arguments: Cut.allCases, Sample.of([10, 12, 14], 1, for: "cuts"))
   func loseNoTaskAndNoByte(_ kind: Cut, _ first: Int) async throws {
     try await Site.run { site in
@@ -26,7 +27,7 @@ struct CutTests {
           !process.isRunning || process.outputSoFar.utf8.count { $0 == 0x0A } >= next
         }
         guard process.isRunning else { break }
-        next = process.outputSoFar.utf8.count { $0 == 0x0A } + 8
+        next = process.outputSoFar.utf8.count { $0 == 0x0A } + 5
         switch kind {
         case .sessions:
           if site.servers.map({ $0.killSessions() }).contains(true) { cuts += 1 }
