@@ -38,8 +38,7 @@ struct CutTests {
       }
       let result = try await process.wait()
       #expect(result.status == 0, "\(result.errorText)")
-      // The run doesn't wait for the test, so a busy machine leaves time for fewer cuts.
-      #expect(cuts >= 7, "\(cuts) moments")
+      #expect(cuts >= 10, "\(cuts) moments")
       let events = try await site.events(site.newestRun())
       let lost = events.count { $0["event"] as? String == "hostLost" }
       #expect(lost >= 10, "\(lost) connections in \(cuts) moments")

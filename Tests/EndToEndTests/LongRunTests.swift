@@ -15,7 +15,7 @@ import Testing
     return try await place.shell("python3 -c '\(code)' '\(statement)'").text
   }
 
-  @Test(.timeLimit(.minutes(8)))
+  @Test(.timeLimit(.minutes(3)))
   func readsTheSameWithAndWithoutItsSnapshot() async throws {
     let place = try Workplace()
     _ = try await place.shell("cp '\(Self.fixtures)/long.runbook' runbooks")

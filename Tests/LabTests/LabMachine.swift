@@ -149,8 +149,7 @@ struct WithLab: SuiteTrait, TestScoping {
     let before = try LabMachine.network()
     try killedUpLeavesNothing()
     let started = Date()
-    // A machine's first `up` builds the images, while other suites share its cores.
-    print(try LabMachine.must("lab/up", within: 1500))
+    print(try LabMachine.must("lab/up", within: 600))
     print("lab/up took \(Int(Date().timeIntervalSince(started))) s")
     do {
       #expect(try LabMachine.network() == before, "the lab is in the machine's own network")

@@ -87,13 +87,13 @@ package final class SpawnedProcess: Sendable {
     }
   }
 
-  /// Runs a line of shell, at most five minutes; both of its streams together.
+  /// Runs a line of shell, at most two minutes; both of its streams together.
   package static func shell(
     _ line: String, _ shell: String = "/bin/sh", in directory: String? = nil,
     environment: [String: String]? = nil
   ) throws -> (status: Int, text: String) {
     let (process, log) = try start(line, shell, directory, environment)
-    waitUntil(.seconds(300)) { !process.isRunning }
+    waitUntil(.seconds(120)) { !process.isRunning }
     return try process.endOfShell(line, log)
   }
 
@@ -103,7 +103,7 @@ package final class SpawnedProcess: Sendable {
     environment: [String: String]? = nil
   ) async throws -> (status: Int, text: String) {
     let (process, log) = try start(line, shell, directory, environment)
-    await waitUntil(.seconds(300)) { !process.isRunning }
+    await waitUntil(.seconds(120)) { !process.isRunning }
     return try process.endOfShell(line, log)
   }
 
