@@ -1,4 +1,3 @@
-import Dispatch
 import RunbookTestSupport
 
 @testable import Runbook
@@ -369,22 +368,6 @@ package struct Trial: Sendable {
     let locked = world.now.locked.sorted()
     return locked.isEmpty
       ? [] : [Violation(.locks, "it keeps its lock on \(locked.joined(separator: ", "))")]
-  }
-}
-
-/// Runs everything of a trial in the order in which it became ready.
-package final class OneThread: TaskExecutor {
-  private let queue = DispatchQueue(label: "trial")
-
-  package static func run<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value)
-    async throws -> Value
-  {
-    try await Task(executorPreference: OneThread(), operation: work).value
-  }
-
-  package func enqueue(_ job: consuming ExecutorJob) {
-    let job = UnownedJob(job)
-    queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
   }
 }
 

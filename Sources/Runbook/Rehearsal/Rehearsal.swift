@@ -1,4 +1,3 @@
-import Dispatch
 import Synchronization
 
 /// One test of a runbook in a simulated fleet: run once undisturbed, then with every kind of interruption.
@@ -314,15 +313,5 @@ private struct RehearsedFiles: LocalFiles {
 private struct RehearsedSecrets: SecretReader {
   func read(_ secret: SecretDeclaration) async throws(SecretProblem) -> [UInt8] {
     Array("rehearsed \(secret.id)".utf8)
-  }
-}
-
-/// Runs all jobs of a simulated run serially, in the order in which they became ready.
-private final class OneThread: TaskExecutor {
-  private let queue = DispatchQueue(label: "rehearsal")
-
-  func enqueue(_ job: consuming ExecutorJob) {
-    let job = UnownedJob(job)
-    queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
   }
 }

@@ -70,7 +70,8 @@ package struct Simulation: Sendable {
       opening: opening, journal: journal, transport: fleet, clock: clock, secrets: secrets,
       files: files,
       options: options, commands: commands, observe: observe)
-    let end = await driver.drive()
+    let isSerial = withUnsafeCurrentTask { $0?.unownedTaskExecutor != nil }
+    let end = await withTaskExecutorPreference(isSerial ? nil : OneThread()) { await driver.drive() }
     if case .journalFailed = end { return end }
     guard comparesStates else { return end }
     let difference = await driver.state.difference(from: state)
