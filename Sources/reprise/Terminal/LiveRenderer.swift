@@ -18,7 +18,9 @@ struct LiveRenderer: Renderer {
   var isDirty = true
   var lastDrawn = Timestamp(milliseconds: 0)
   /// The question in the last frame. The view may already have another.
-  var question: ShownQuestion?
+  var prompt: Prompt = .init()
+
+  var question: ShownQuestion? { prompt.question }
 
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp) {
     isDirty = true
@@ -66,7 +68,7 @@ struct LiveRenderer: Renderer {
   private mutating func draw(at now: Timestamp) {
     isDirty = false
     lastDrawn = now
-    question = ShownQuestion(view.question, in: view.state)
+    prompt.willShow(ShownQuestion(view.question, in: view.state))
     guard output.isOpen else { return }
     let (width, height) = Terminal.size(output)
     // The last column stays free: some terminals wrap as soon as it is written.

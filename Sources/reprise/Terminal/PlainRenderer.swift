@@ -14,10 +14,9 @@ struct PlainRenderer: Renderer {
   var asked: ShownQuestion?
   /// Questions already written to the log.
   var told: Set<ShownQuestion> = []
+  var prompt: Prompt = .init()
 
-  var question: ShownQuestion? {
-    isAttended ? ShownQuestion(log.state.question, in: log.state) : nil
-  }
+  var question: ShownQuestion? { prompt.question }
 
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp) {
     var lines: [Line] = []
@@ -40,6 +39,7 @@ struct PlainRenderer: Renderer {
       case .connecting, .unreachable: break
       }
     }
+    if isAttended { prompt.willShow(ShownQuestion(log.state.question, in: log.state)) }
     if question != asked {
       asked = question
       if let asked { lines += log.question(asked.task, at: now) }

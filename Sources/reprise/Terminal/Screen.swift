@@ -26,18 +26,6 @@ enum ScreenUpdate: Sendable {
   }
 }
 
-/// A question as it is displayed.
-struct ShownQuestion: Hashable, Sendable {
-  let task: TaskID
-  let wording: String
-
-  init?(_ task: TaskID?, in state: RunState) {
-    guard let task, let wording = state.wholeQuestion(task) else { return nil }
-    self.task = task
-    self.wording = wording
-  }
-}
-
 /// One way of showing a run that is driven: on a terminal, as lines, as JSON.
 protocol Renderer: Sendable {
   mutating func take(_ updates: [ScreenUpdate], at now: Timestamp)
@@ -107,16 +95,7 @@ final class Screen: Sendable {
     }
   }
 
-  /// If that replaces the question on the screen, an answer that is being typed was meant for the old one.
-  private func render(_ work: (inout any Renderer) -> Void) {
-    renderer.withLock { renderer in
-      let before = renderer.question
-      work(&renderer)
-      guard let before, let now = renderer.question, now != before else { return }
-      AnswerDebouncer.terminal.questionClosed()
-      if now.task == before.task { Terminal.discardTypeahead() }
-    }
-  }
+  private func render(_ work: (inout any Renderer) -> Void) { renderer.withLock { work(&$0) } }
 }
 
 /// Updates waiting to be rendered. If the terminal or pipe is blocked (Ctrl-S, no reader), action output over
