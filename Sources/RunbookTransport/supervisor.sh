@@ -1,10 +1,11 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2009,SC2015,SC2016,SC2034,SC2046,SC2064,SC2086,SC2094,SC2154,SC3013,SC3028
+# shellcheck disable=SC2009,SC2015,SC2016,SC2034,SC2046,SC2064,SC2086,SC2094,SC2154,SC3013,SC3028,SC3045
 # The supervisor, which runs on each host. docs/supervisor.md describes its protocol and its terms.
 # places.sh and sudo.sh are sent with it.
 #
 # Rules for this file, which SupervisorProgram sends without indentation and whole-line comments:
-# - Blanks around `|`, `&&` and `;;`, and after `;` and `()`, are dropped as well, even inside quotes.
+# - Blanks and line breaks that the shell does not need are dropped as well, even inside quotes: see
+#   `SupervisorProgram.tightened`. So are the quotes of an empty value.
 # - POSIX sh for dash, bash and BusyBox ash. The loop forks only where a comment says so.
 # - Every name of ours begins with an underscore: the others belong to the runbook's values,
 #   which loop and runner keep exported. Nothing of ours is ever exported.
@@ -229,7 +230,7 @@ _finish() {
   # A stopped process acts on TERM only once it continues.
   _signal TERM CONT
   _settle "$2" || _settle 5 KILL
-  _note_survivors "$1" "${10-}"
+  _note_survivors "$1" "${10-}" "$7"
   # Without a status by now, the wrapper is dead or waits for a leader that has survived. It is replaced.
   _load "$1"
   if [ "$_inside" ] && [ ! "$_status" ] && [ "$1" = "$_key.c" ]; then
@@ -247,23 +248,51 @@ _kill_groups() {
   exit 3
 }
 
-# _note_survivors FILE FIFOS: sets _inside to the survivors and notes them. Besides the members, these are
+# _note_survivors FILE FIFOS WRAPPER: sets _inside to the survivors and notes them. Besides the members, these are
 # processes that can't be proven to be descendants, and so were not signalled: those in the leader's session,
-# and those that still write to the script's FIFOs.
+# and those that still write to the script's FIFOs. The wrapper is none: a shell may keep a command's redirections
+# while it waits, and it is listed if it started in the same clock tick as the leader.
 _note_survivors() {
   _find_session
   _inside=$_inside${_members% }
   for _member in $_table; do
     _text=/proc/${_member%.*}/fd
     [ "$_text/1" -ef "$2.o" ] || [ "$_text/2" -ef "$2.e" ] || continue
-    case $_member in *.*) _inside="$_inside $_member" ;; esac
+    case $_member in "$3") ;; *.*) _inside="$_inside $_member" ;; esac
   done
-  for _member in $_inside; do
-    _read_name
-    true >"$1+$_name+$_member"
-    true >"left.$_boot"
+  for _member in $_inside; do _note "$1"; done
+  _note_strays "${3%.*}" $_table
+}
+
+# _note_strays WRAPPER TABLE…: su and sudo may clear the tag, but not the stamp (_stamp). An orphan with only the
+# stamp, in the wrapper's control group, comes from this script or from one that ran beside it. So it is named,
+# but not signalled, and its note holds no action back.
+_note_strays() {
+  _group=$(cat "/proc/$1/cgroup")
+  shift
+  while [ $# -gt 4 ]; do
+    _member=$1 _file=/proc/${1%.*}
+    _has_stamp "$_file" && ! _has_stamp "/proc/$2" && grep -q 'locks  *u' "$_file/limits" &&
+      [ "$(cat "$_file/cgroup")" = "$_group" ] && _note "$_key.s"
+    shift 5
   done
 }
+
+_note() {
+  _read_name
+  true >"$1+$_name+$_member"
+  true >"left.$_boot"
+}
+
+_has_stamp() { read -r _text <"$1/coredump_filter" && [ $((0x$_text & 128)) != 0 ]; }
+
+# Stamps the supervisor and all that descends from it, with the bit that adds private DAX pages to a core dump.
+# The supervisor's own processes get a tag that no script has.
+_stamp() {
+  ulimit -S -x 4194303 || ulimit -S -w 4194303
+  _text=0
+  _has_stamp /proc/$$ || echo $((0x$_text | 128)) >/proc/$$/coredump_filter
+} 2>/dev/null
 
 # _has_living PREFIX FILE…: one of the files is named PREFIX PID.START after a living process; _file is that one.
 _has_living() {
@@ -690,9 +719,8 @@ _limit() {
     trap : TERM
     true 2>/dev/null >"$3"
     _tries=30
-    until _finish "$2" 10; [ "$_tries" = 0 ]; do
+    until _finish "$2" 10; [ $((_tries -= 1)) -lt 0 ]; do
       _nap 1
-      _tries=$((_tries - 1))
     done
     exit 3
   } &
@@ -1187,11 +1215,10 @@ _c() {
     done
     # Retry, since an action that is about to start has no claim yet.
     _tries=30
-    until _finish "$1.c" "$2"; [ "$_tries" = 0 ]; do
+    until _finish "$1.c" "$2"; [ $((_tries -= 1)) -lt 0 ]; do
       _load "$1.w"
       case $_status in E*) break ;; esac
       _nap 1
-      _tries=$((_tries - 1))
     done
   } </dev/null >/dev/null 2>&1 3>&- &
 }
@@ -1305,6 +1332,7 @@ _hello() {
   _proc=1
   [ -r /proc/self/stat ] || _proc=''
   command -v setsid >/dev/null || _unfit setsid
+  [ ! "$_proc" ] || _stamp
   ! _ends_with_session || _unfit logind
   _owner=${7-} _text='' _topmost=''
   [ ! "${8-}" ] || ! _find_base "$3/ended" || read -r _text 2>/dev/null <"$_base/$3/ended"

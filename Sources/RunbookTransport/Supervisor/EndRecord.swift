@@ -59,7 +59,10 @@ struct EndRecord {
       outputSize: output ?? 0, errorSize: error ?? 0, logSize: log ?? 0)
     end.outputEnd = mark ?? .whole
     end.isShuttingDown = ["a", "k"].contains(words[0]) && reason == "shutdown"
-    end.survivors = survivors
+    // A process may be noted both as a survivor and as a stray.
+    for survivor in survivors where !end.survivors.contains(survivor) {
+      end.survivors.append(survivor)
+    }
   }
 
   var mayHaveOutput: Bool { (outputSize ?? 1) > 0 || (errorSize ?? 1) > 0 }

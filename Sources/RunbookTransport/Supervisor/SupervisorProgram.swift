@@ -49,21 +49,44 @@ package enum SupervisorProgram {
     return shortened(tightened(result))
   }
 
-  /// Drops the blanks that operators do not need. It ignores quoting, so no message may contain these forms.
+  /// Drops what the shell does not need. It ignores quoting, so no message may contain these forms.
   private static func tightened(_ program: [UInt8]) -> [UInt8] {
+    func scalar(_ bytes: [UInt8], _ index: Int) -> Unicode.Scalar {
+      index >= 0 && index < bytes.count ? Unicode.Scalar(bytes[index]) : "\0"
+    }
     var result: [UInt8] = []
-    for (index, byte) in program.enumerated() {
-      let isOptional =
-        byte == UInt8(ascii: " ")
-        && (blankBefore.contains { program[(index + 1)...].starts(with: $0) }
-          || blankAfter.contains { result.suffix($0.count).elementsEqual($0) })
-      if !isOptional { result.append(byte) }
+    var index = 0
+    while index < program.count {
+      let (byte, next) = (scalar(program, index), scalar(program, index + 1))
+      index += 1
+      switch byte {
+      case "\\" where next == "\n", "'" where next == "'" && result.last == UInt8(ascii: "="):
+        index += 1
+      case " ", "\n":
+        let before = (scalar(result, result.count - 2), scalar(result, result.count - 1))
+        if isOptional(byte, after: before, before: (next, scalar(program, index + 1))) { break }
+        fallthrough
+      default: result.append(UInt8(byte.value))
+      }
     }
     return result
   }
 
-  private static let blankBefore = ["|", "&&", ";;"].map { Array($0.utf8) }
-  private static let blankAfter = ["|", "&&", ";", "()"].map { Array($0.utf8) }
+  private typealias Pair = (Unicode.Scalar, Unicode.Scalar)
+
+  private static func isOptional(_ gap: Unicode.Scalar, after last: Pair, before next: Pair) -> Bool {
+    switch (gap, last, next) {
+    case (_, (_, "|"), _), (_, ("&", "&"), _), (_, (";", ";"), _), (_, _, (";", ";")): true
+    case ("\n", (_, "("), _), ("\n", _, (")", _)): true
+    case (" ", (_, ";"), _), (" ", ("(", ")"), _), (" ", ("*", ")"), _): true
+    case (" ", _, ("|", _)), (" ", _, ("&", "&")): true
+    // A sum; `[ "$x" = + ]` is none.
+    case (" ", _, ("+", " ")): last.1 != "="
+    // After a digit or a bare `&`, a redirection would mean something else without its blank.
+    case (" ", _, ("<", _)), (" ", _, (">", _)): !"0123456789&<>".unicodeScalars.contains(last.1)
+    default: false
+    }
+  }
 
   /// Names that frames use have up to this many characters and stay as they are.
   private static let longestFixedName = 3

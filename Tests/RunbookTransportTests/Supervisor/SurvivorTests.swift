@@ -80,6 +80,26 @@ struct SurvivorTests {
     }
   }
 
+  /// PAM clears its tag, and it leaves its parent, its session and the script's output.
+  @Test(.enabled(if: canIsolate), arguments: Flavour.allCases)
+  func aDaemonStartedThroughSuIsNamed(_ flavour: Flavour) async throws {
+    try await Stand.withProcesses(flavour) { stand in
+      let station = try await connect(stand, allowing: "NOPASSWD: ALL")
+      func start(_ name: String) -> String {
+        "sudo su daemon -s /bin/sh -c 'setsid sh stay \(name) </dev/null >/dev/null 2>&1 &'"
+      }
+      #expect(try await station.run(start("earlier"), key: "j").status == 0)
+      _ = try await stand.pids(["earlier"])
+      station.send("k", [.run(start("stray") + "; sh stay leader")])
+      let pid = try await stand.pids(["stray", "leader"])[0]
+      station.link.send(.cancel(key: "k", graceSeconds: 5))
+      #expect(try await station.ended("k").end.survivors == ["\(pid) (sleep)"])
+      #expect(stand.living == ["earlier", "stray"])
+      // It might be another action's daemon, so it does not close the host to the run.
+      #expect(try await station.run("true", key: "l").status == 0)
+    }
+  }
+
   @Test func survivorsComeBeforeTheRecord() {
     let record = EndRecord("+sleep+4711.99 ++12.7 a 0 143 1 0 0 0 0 ")
     #expect(record?.end.survivors == ["4711 (sleep)", "12 (unknown)"])
