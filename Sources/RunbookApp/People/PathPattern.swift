@@ -6,6 +6,8 @@ struct PathPattern {
     case given([String])
     /// Known only during the run, such as an output or a host's name.
     case unknown
+    /// The answer to another `ask`, which the guest may also choose.
+    case answer
   }
 
   /// How a guest's value would leave the directory that the fixed text names.
@@ -57,7 +59,7 @@ struct PathPattern {
     switch piece {
     case .fixed(let text): texts = [text]
     case .given(let values): texts = values
-    case .unknown: texts = ["x", "x/"]
+    case .unknown, .answer: texts = ["x", "x/"]
     }
     var reached: Set<Position> = []
     for text in texts {
@@ -102,7 +104,7 @@ extension PathPattern.Piece {
   fileprivate var namesSomething: Bool {
     switch self {
     case .fixed(let text): text.utf8.contains { !"./".utf8.contains($0) }
-    case .given: false
+    case .given, .answer: false
     case .unknown: true
     }
   }

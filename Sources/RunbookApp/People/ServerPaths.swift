@@ -11,6 +11,7 @@ struct ServerPaths {
   }
 
   private let plan: Plan
+  private let index: PlanIndex
   private let given: [Source: Value]
   private let inputs: [String: Value]
   /// The items of the enclosing loops, by loop variable.
@@ -21,6 +22,7 @@ struct ServerPaths {
   ///   - inputs: the values of the other inputs, if they are not the defaults.
   init(of plan: Plan, given: [Source: Value], inputs: [String: Value] = [:]) {
     self.plan = plan
+    index = PlanIndex(plan)
     self.given = given
     self.inputs = inputs
   }
@@ -81,7 +83,10 @@ struct ServerPaths {
       return [value.map { .fixed($0.environmentText) } ?? .unknown]
     case .joined(let meanings)?: return meanings.flatMap { pieces(of: $0) }
     case .item(let variable)?: return [items[variable] ?? .unknown]
-    case .output?, .group?, .secret?, nil: return [.unknown]
+    case .output(let output)?:
+      let isAsked = output.writers.contains { index.step($0)?.askedValue != nil }
+      return [isAsked ? .answer : .unknown]
+    case .group?, .secret?, nil: return [.unknown]
     }
   }
 

@@ -101,6 +101,10 @@ class ServerPaths(ServedTest):
         self.guest.wait(run, "succeeded")
         self.assertEqual(self.target.read_text(), "for live\n")
 
+    def test_an_input_and_an_answer_do_not_make_a_whole_path_together(self):
+        asked = 'input dir = "conf"\nstep which { ask env: string "Which?" }\n'
+        self.refuses(asked + self.upload("$dir/$env"), dir="other")
+
     def test_defaults_other_values_and_full_guests_are_not_limited(self):
         whole = f'input file = "../private/note"\n{self.upload("$file")}'
         self.assertIn(CANARY, self.preview(self.guest, whole, file="../private/note"))
