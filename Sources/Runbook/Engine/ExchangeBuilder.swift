@@ -95,9 +95,7 @@ package struct ExchangeBuilder {
     guard let step = state.index.step(id.step), let transfer = step.action?.transfer else {
       return nil
     }
-    let path = absolutePath(transfer.localPath, id, step)
-    if path.hasSuffix("/") { return transfer.isDirectory ? path : path + "." }
-    return transfer.isDirectory ? path + "/" : path
+    return transfer.name(at: absolutePath(transfer.localPath, id, step))
   }
 
   func absolutePath(_ local: Template, _ id: TaskID, _ step: Step) -> String {

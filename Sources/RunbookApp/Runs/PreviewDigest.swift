@@ -2,15 +2,23 @@ import FoundationEssentials
 import Runbook
 import RunbookSystem
 
-/// Identifies what a preview was about: the compiled runbook, its inputs and its hosts.
+/// Identifies what a preview was about: the compiled runbook, its inputs, its hosts and the files that it uploads.
 package struct PreviewDigest: Hashable, Sendable, CustomStringConvertible {
   package let description: String
 
-  package init(of plan: Plan, _ binding: Binding) throws(CommandError) {
+  package init(of plan: Plan, _ binding: Binding) async throws(CommandError) {
+    let files = LocalFileReading()
+    var uploads: [String: String] = [:]
+    let directory = Path.absolute(Path.directory(of: plan.origin.file))
+    for path in RunState(plan: plan, binding: binding).uploadedPaths(from: directory) {
+      // A file that is missing may be made by an earlier step.
+      uploads[path] = try? await files.digest(of: path).sha256
+    }
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
     do {
-      let bytes = try [UInt8](encoder.encode(plan)) + [UInt8](encoder.encode(binding))
+      let parts = try [encoder.encode(plan), encoder.encode(binding), encoder.encode(uploads)]
+      let bytes = [UInt8](parts.joined())
       description = SHA256.hash(bytes).prefix(16).hexadecimal
     } catch {
       throw CommandError(error)

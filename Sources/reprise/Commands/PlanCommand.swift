@@ -35,7 +35,7 @@ struct PlanCommand: Command {
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let (loaded, binding) = try chosen.load(
       common.errorStyle, onlyAllowed: onlyAllowed)
-    if withDigest { Output.standard.write("\(try PreviewDigest(of: loaded.plan, binding))\n") }
+    if withDigest { Output.standard.write("\(try await PreviewDigest(of: loaded.plan, binding))\n") }
     let clock = SystemClock()
     let transport = SessionTransport(chosen.hosts.access, hiding: loaded.plan.secretVariables)
     let directory = Path.absolute(Path.directory(of: loaded.plan.origin.file))

@@ -48,8 +48,8 @@ struct RunCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let (loaded, binding) = try chosen.load(common.errorStyle)
-    if let previewed, try previewed != PreviewDigest(of: loaded.plan, binding) {
-      Output.error.write("The runbook, its inputs or its hosts have changed since the preview.\n")
+    if let previewed, try await previewed != PreviewDigest(of: loaded.plan, binding) {
+      Output.error.write("The runbook, its inputs, its hosts or its files have changed since the preview.\n")
       return .stopped
     }
     let manner = WatchedRun.Manner(
