@@ -81,11 +81,12 @@ extension DatabaseStore {
     let copied = try await read { db in try CopiedRows(of: .run, number, db) }
     // A run may be copied back to where it came from, if the history there is a prefix of this one.
     let left = try await target.read { db in try Self.departure(of: run, db) }
+    let own = try await read { db in try Self.departure(of: run, db) }
     let isBack = try await read { db in
-      try left.map { try Self.event($0.sequence, of: number, db)?.hash == $0.hash } ?? false
+      try own == nil
+        && left.map { try Self.event($0.sequence, of: number, db)?.hash == $0.hash } ?? false
     }
     // An earlier copy to this place was interrupted after it had marked the source.
-    let own = try await read { db in try Self.departure(of: run, db) }
     let isPartial = try await target.read { db in
       try RunRows.number(of: run, db).map { try RunRows.head($0, db) == nil } ?? false
     }

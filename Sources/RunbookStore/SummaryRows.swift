@@ -39,20 +39,14 @@ enum SummaryRows {
       ended: try row.optional(7, row.int).map(Timestamp.init(milliseconds:)),
       lastEvent: Timestamp(milliseconds: try row.int(11)), operator: try row.text(3),
       machine: try row.text(4), hostCount: try row.count(5), eventCount: try row.count(10))
-    summary.without = hostsLeftBehind(row)
-    return summary
-  }
-
-  /// From the run's `runEnded`, which only a `runCopied` may follow.
-  private static func hostsLeftBehind(_ row: Row) -> [String] {
+    // Only a `runCopied` may follow the run's `runEnded`.
     for column: CInt in [12, 13] where !row.isNull(column) {
-      switch try? EventCoding.decode(row.bytes(column)) {
-      case .runEnded(_, let hosts)?: return hosts
-      case .runCopied?: continue
-      default: return []
-      }
+      let event = try? EventCoding.decode(row.bytes(column))
+      if case .runEnded(_, let hosts)? = event { summary.without = hosts }
+      guard case .runCopied(let place)? = event else { break }
+      summary.copiedTo = summary.copiedTo ?? place
     }
-    return []
+    return summary
   }
 
   private static func state(

@@ -21,7 +21,10 @@ package enum Path {
 
   /// The absolute path of a file. A path that begins with `~` is left for its consumer to expand.
   package static func whole(_ path: String) -> String {
-    path.hasPrefix("~") ? path : join(absolute(directory(of: path)), name(of: path))
+    if path.hasPrefix("~") { return path }
+    // A shell completes the name of a directory with a slash.
+    if path.count > 1, path.hasSuffix("/") { return whole(String(path.dropLast())) }
+    return join(absolute(directory(of: path)), name(of: path))
   }
 
   /// Resolves `name` relative to `directory`.

@@ -146,10 +146,17 @@ struct StandbyTests {
       #expect(site.marks.count == 10)
       for mark in site.marks { #expect(site.mark(mark) == "x\n") }
       // To a place of its own, whole.
+      let history = ["history", "--events", "--json"]
+      let events = try await Self.text(history, state, site)
       let copied = try await Self.text(["copy", "work", "--to", "copy"], state, site)
       #expect(copied.contains("--state copy"))
-      let events = try await Self.text(["history", "--events", "--json"], state, site)
-      #expect(try await Self.text(["history", "--events", "--json"], "copy", site) == events)
+      #expect(try await Self.text(history, "copy", site) == events)
+      let source = try await Self.text(history, state, site).split(separator: "\n")
+      #expect(Array(source.dropLast()) == events.split(separator: "\n"))
+      #expect(source.last?.contains(#""event":"runCopied""#) == true)
+      #expect(try await Self.text(["runs"], state, site).contains("done, copied to "))
+      #expect(try await Self.text(["runs", "--json"], state, site).contains(#""copiedTo":"#))
+      #expect(try await Self.text(["show", "work"], state, site).contains("only the copy"))
       #expect(try await Self.text(["doctor"], "copy", site).contains("every chain intact"))
     }
   }

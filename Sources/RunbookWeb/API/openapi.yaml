@@ -525,6 +525,7 @@ components:
         isWaiting: {type: boolean}
         isRollingBack: {type: boolean}
         isPartlyRolledBack: {type: boolean}
+        copiedTo: {type: string, description: The state to which the run was copied after it had ended}
         without: {$ref: "#/components/schemas/Without"}
     Run:
       allOf:

@@ -45,12 +45,19 @@ struct CopyCommand: Command {
         "\(common.location.shownState) can't be written: it does not record that the run has moved. "
           + (summary.isOver ? "Roll it back" : "Resume it") + " in one place only.\n")
     }
-    let lead = "Run \(summary.id) is in \(place) now. "
+    let lead = try await arrival(of: summary.id, in: place)
     let lines =
       summary.isOver
       ? Line(lead + "To see it:  ").ending(with: there.show(summary.id))
       : Line(lead + "To continue there:  ").ending(with: there.resume(summary.id))
     Output.standard.write(lines.rendered(common.style))
     return .done
+  }
+
+  @MainActor private func arrival(of run: String, in place: String) async throws -> String {
+    let target = try await StateLocation.openStore(to, forNewRun: true)
+    let copy = try await target.summary(of: run)
+    let limit = copy.copiedTo.map { ", but only its copy in \($0) can roll it back" }
+    return "Run \(run) is in \(place) now\(limit ?? ""). "
   }
 }

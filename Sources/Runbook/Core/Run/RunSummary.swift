@@ -36,6 +36,8 @@ package struct RunSummary: Hashable, Sendable {
   package var isPartlyRolledBack: Bool = false
   /// The hosts that the run has left behind.
   package var without: [String] = []
+  /// The state to which the run was copied after its final outcome. Only that copy can roll it back.
+  package var copiedTo: String?
   /// The `--limit` arguments of the last owner.
   package var limit: [String] = []
 

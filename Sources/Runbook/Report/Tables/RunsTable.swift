@@ -32,6 +32,7 @@ extension RunSummary {
     case .stopped(let reason):
       isRollingBack ? "rollback " + FailureWords.of(reason) : FailureWords.of(reason)
     case .ended(let outcome): (isPartlyRolledBack ? "partly " : "") + FailureWords.of(outcome) + Words.without(without)
+        + (copiedTo.map { ", copied to \($0)" } ?? "")
     }
   }
 }
@@ -102,7 +103,7 @@ package enum RunsTable {
         ("hosts", row.hostCount), ("isResumable", row.isResumable),
         ("isWaiting", row.isWaiting ? true : nil), ("isRollingBack", row.isRollingBack ? true : nil),
         ("isPartlyRolledBack", row.isPartlyRolledBack ? true : nil),
-        ("without", row.without.unlessEmpty)
+        ("without", row.without.unlessEmpty), ("copiedTo", row.copiedTo)
       )
     }
   }
