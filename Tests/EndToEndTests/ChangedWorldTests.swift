@@ -60,6 +60,50 @@ struct ChangedWorldTests {
     }
   }
 
+  @Test func aNewMachineUnderAnOldNameIsRefusedBeforeAnythingChanges() async throws {
+    try await Site.run(hosts: 2) { site in
+      try await fail(Self.step, site)
+      let before = try await site.events("work").count
+      let adopt = ["resume", "--adopt", "--yes"]
+      try site.shell("sed -i 's/^h2\\t127.0.0.1/h2\\tlocalhost/' runbooks/servers.tsv")
+      try site.shell("sed -i 's/^\\[127.0.0.1\\]\\(:[0-9]*\\)/&,[localhost]\\1/' known_hosts")
+      try site.shell("mv '\(site.stateHome)/made' '\(site.stateHome)/away'")
+      let refused = try await site.start(adopt).wait()
+      #expect(refused.status == 65, "\(refused.text) \(refused.errorText)")
+      #expect(refused.errorText.contains("h2 is another machine"), "\(refused.errorText)")
+      #expect(try await site.events("work").count == before)
+      // With its state, it is the same machine at a new address.
+      try site.shell("cd '\(site.stateHome)'; rm -rf made; mv away made")
+      #expect(try await site.start(adopt).wait().status == 0)
+      #expect(log(site) == ["h1 over ssh", "h2 over ssh"])
+    }
+  }
+
+  @Test func aCopyThatCannotActDoesNotReplaceAnother() async throws {
+    let place = try Workplace()
+    try place.writeRunbook("work", "step s { run `true` rollback `true` }")
+    _ = try await place.reprise("run", "work")
+    #expect(try await place.reprise("copy", "work", "--to", "second/").status == 0)
+    #expect(
+      try await place.reprise("copy", "work", "--state", "second", "--to", "third").status == 0)
+    #expect(try await place.reprise("copy", "work", "--to", "second").status != 0)
+    #expect(
+      try await place.reprise("rollback", "work", "--state", "second").errorText.contains("third"))
+    #expect(
+      try await place.reprise("copy", "work", "--to", "fourth").text.contains("only its copy in"))
+  }
+
+  @Test func aPreviewCoversTheFilesThatAreUploaded() async throws {
+    let place = try Workplace()
+    try place.writeRunbook("work", "step s { upload \"app\" to \"\(place.directory)/live\" }")
+    try place.write("runbooks/app", "one")
+    let digest = String(try await place.reprise("plan", "work", "--with-digest").text.prefix(32))
+    try place.write("runbooks/app", "two")
+    #expect(try await place.reprise("run", "work", "--previewed", digest).status == 75)
+    try place.write("runbooks/app", "one")
+    #expect(try await place.reprise("run", "work", "--previewed", digest).status == 0)
+  }
+
   @Test func theSuggestedAdoptionAppliesOnlyToTheChangesShown() async throws {
     try await Site.run { site in
       try await fail(Self.step, site)

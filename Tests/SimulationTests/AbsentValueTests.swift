@@ -41,8 +41,9 @@ struct AbsentValueTests {
     #expect(try await run.drive() == .ended(.succeeded))
   }
 
-  @Test func aLostHostsOutputIsAbsent() async throws {
-    let run = try world.simulate(Self.writer + #"step s { run `a $old` no rollback "a test" }"#)
+  @Test(arguments: [writer, writer.replacing("old from", with: #"old = "" from"#)])
+  func aLostHostsOutputIsAbsent(_ writer: String) async throws {
+    let run = try world.simulate(writer + #"step s { run `a $old` no rollback "a test" }"#)
     run.fleet.setReachable("db1", false)
     _ = try await run.drive()
     #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .ended(.failed))

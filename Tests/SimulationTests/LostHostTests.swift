@@ -117,12 +117,13 @@ struct LostHostTests {
     #expect(world.log == ["migrate@db3"])
   }
 
-  @Test func aPointOfNoReturnWaitsForAStepThatRanNowhere() async throws {
+  @Test(arguments: [("", ""), ("rolling second by 1 {", "}")])
+  func aPointOfNoReturnWaitsForAStepThatRanNowhere(open: String, close: String) async throws {
     let world = ChangingWorld()
     let run = try world.simulate(
       """
       hosts second is "db2"
-      step backup on second { run `backup` no rollback "a test" }
+      \(open) step backup on second { run `backup` no rollback "a test" } \(close)
       step wipe { run `wipe` point of no return "a test" }
       """)
     run.fleet.setReachable("db2", false)
@@ -135,13 +136,32 @@ struct LostHostTests {
     #expect(try await run.drive(options) == .ended(.succeeded))
   }
 
-  @Test func theNextAlternativeRunsIfOneHasLostItsHost() async throws {
+  @Test func aBatchWithoutHostsHoldsNothingBackIfOthersHaveRun() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      """
+      rolling db by 1 {
+        first of {
+          phase one { step s on db { run `one` rollback `-one` } }
+          phase two { step s on db { run `two` rollback `-two` } }
+        }
+      }
+      step wipe { run `wipe` point of no return "a test" }
+      """)
+    run.fleet.setReachable("db1", false)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .ended(.succeeded))
+    #expect(world.log == ["one@db2", "one@db3", "wipe@local"])
+  }
+
+  @Test(arguments: [("", ""), ("rolling second by 1 {", "}")])
+  func theNextAlternativeRunsIfOneHasLostItsHost(open: String, close: String) async throws {
     let world = ChangingWorld()
     let run = try world.simulate(
       """
       hosts second is "db2"
       first of {
-        phase one { step s on second { run `one` rollback `-one` } }
+        phase one { \(open) step s on second { run `one` rollback `-one` } \(close) }
         phase two { step s { run `two` rollback `-two` } }
       }
       """)

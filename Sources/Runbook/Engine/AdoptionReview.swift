@@ -15,6 +15,8 @@ package struct AdoptionReview: Sendable {
   package private(set) var adoption: Adoption
   /// The `--rerun` and `--accept` arguments that matched a changed or removed step.
   package private(set) var used: Set<TaskName> = []
+  /// Changes that `rollback at end` has undone, and that are made again because added hosts need them.
+  package private(set) var repeated: [TaskID] = []
 
   private let state: RunState
   private let edit: AdoptedEdit
@@ -65,6 +67,33 @@ package struct AdoptionReview: Sendable {
     checkRollbacks()
     checkBatches()
     checkPointsOfNoReturn()
+    if problems.isEmpty { findRepeated() }
+  }
+
+  /// The hosts whose login the edit changes and that should still have state of the run, with the new login. The
+  /// caller has to look: without that state, such a host is another machine.
+  package var hostsToRecognize: [Host] {
+    edit.readdressedHosts.filter { name in
+      let known = state.hosts[.host(name)]
+      return known?.directoryID != nil && known?.isCleanedUp == false
+        && state.abandonedHosts[name] == nil
+    }.compactMap(adoption.binding.host)
+  }
+
+  private mutating func findRepeated() {
+    guard state.tasks.values.contains(where: \.isUndoneWell) else { return }
+    // Steps that start afresh have no tasks yet. If they are kept, the added hosts join them at once.
+    var kept = adoption
+    kept.opened = []
+    let edited = state.assuming([.adopted(kept)])
+    var waiting = edited.unfinishedTasks.map(\.id).filter { !edited.isGone($0) }
+    var found: Set<TaskID> = []
+    while let id = waiting.popLast() {
+      waiting += edited.temporaryChanges(around: id).filter {
+        edited.tasks[$0]?.isUndoneWell == true && found.insert($0).inserted
+      }
+    }
+    repeated = found.sorted { $0.description < $1.description }
   }
 
   private func newName(of step: StepPath) -> StepPath { adoption.renamed[step] ?? step }
@@ -282,6 +311,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case nameTaken(StepPath)
   /// A host on which the run has acted is listed under another name.
   case hostRenamed(String, to: String)
+  /// The host's new login leads to a machine that has nothing of the run.
+  case hostReplaced(String)
   /// A host is added again after a `rolling` has passed its batch without it.
   case hostReturns(String)
   /// Hosts are added to a finished scope that would be rolled back if they failed, although later steps have run.

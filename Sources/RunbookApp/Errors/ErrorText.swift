@@ -96,6 +96,10 @@ package struct ErrorText {
       return text(
         "\(new) has the address of \(old), on which run \(run) has made changes",
         "keep the name \(old). If \(new) is a new machine, add `--without \(Commands.quoted(old))`")
+    case .hostReplaced(let host):
+      return text(
+        "\(host) is another machine now: it has nothing of run \(run), whose steps would count as done there",
+        "give the new machine a new name in the inventory, and add `--without \(Commands.quoted(host))`")
     case .hostReturns(let host):
       return text(
         "run \(run) has passed the batch of \(host) without it, and the inventory lists it again",

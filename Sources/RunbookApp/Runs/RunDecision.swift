@@ -95,7 +95,9 @@ package enum RunDecision: Hashable, Sendable {
       decisions += doubts.flatMap { [.accept($0), .rerun($0)] }
       decisions.append(.resume(ignoresDrift: false))
       if !state.limitWords.isEmpty { decisions.append(.resumeOnAllHosts) }
-      if state.mayIgnoreDrift { decisions.append(.resume(ignoresDrift: true)) }
+      if state.mayIgnoreDrift || state.lacksPrecondition {
+        decisions.append(.resume(ignoresDrift: true))
+      }
       decisions += state.skippableRollbacks.map { .skipRollback(TaskName($0.description)) }
     }
     if state.outcome != .rolledBack {

@@ -124,7 +124,7 @@ struct ResumeCommand: Command {
         Output.error.write(
           DiagnosticRenderer.render(read.warnings, color: common.errorStyle.isColored) + "\n")
       }
-      if let stop = try agree(to: read, state, manner) { return stop }
+      if let stop = try await agree(to: read, state, manner) { return stop }
       edited = read
     }
     let resumeOptions = GivenOptions(
@@ -274,17 +274,21 @@ struct ResumeCommand: Command {
   /// Shows what the edited runbook changes and asks for consent. Returns nil to continue, or the exit status.
   @MainActor private func agree(
     to edited: EditedRunbook, _ state: RunState, _ manner: WatchedRun.Manner
-  ) throws(CommandError) -> ExitStatus? {
+  ) async throws(CommandError) -> ExitStatus? {
     let review = edited.review(
       state, rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) },
       without: without.hosts)
     let text = DifferenceText(
       review.difference, of: state.assuming(state.abandoning(without.hosts, by: "")),
       to: edited.plan, edited.binding, commands: manner.commands)
-    manner.output.write(text.lines.rendered(manner.style))
-    guard review.problems.isEmpty else {
-      throw .cannotAdopt(review.problems, run: state.runID)
+    manner.output.write((text.lines + text.repeated(review.repeated)).rendered(manner.style))
+    var problems = review.problems
+    if problems.isEmpty, !ignoreDrift, !review.hostsToRecognize.isEmpty {
+      let access = manner.knowing(state.description).hosts.access
+      problems = await ReplacedHosts.among(review.hostsToRecognize, of: state.runID, access)
+        .map(AdoptionProblem.hostReplaced)
     }
+    guard problems.isEmpty else { throw .cannotAdopt(problems, run: state.runID) }
     if !review.undecided.isEmpty {
       for one in review.undecided {
         manner.output.write(
@@ -293,7 +297,9 @@ struct ResumeCommand: Command {
       }
       return .stopped
     }
-    let mark = Mark.of([String(describing: review.difference)] + edited.sources.values.sorted())
+    let mark = Mark.of(
+      [String(describing: review.difference)] + edited.sources.values.sorted()
+        + edited.binding.hosts.map(\.account))
     let isAsSeen = seen ?? mark == mark
     if !isAsSeen { manner.output.write("These are not the changes that you saw.\n") }
     if isAsSeen, review.difference.isEmpty || consent.confirmsAll { return nil }

@@ -21,11 +21,12 @@ extension Auditor {
   }
 
   /// Whether a step reads an output whose only host is not in the run. A default does not replace a
-  /// lasting value that was lost.
+  /// value that was lost with its host.
   var lacksValue: Bool {
     guard members[RunbookModel.head].map(isSelected) != true else { return false }
+    let isLost = members[RunbookModel.head].map { leftBehind.contains($0.id) } ?? true
     return model.steps.flatMap(\.sources).compactMap(model.step).contains {
-      $0.place == .head && (!$0.hasDefault || $0.isLasting)
+      $0.place == .head && (!$0.hasDefault || $0.isLasting || isLost)
     }
   }
 

@@ -65,28 +65,56 @@ struct AdoptedEdit {
       state.selectors(of: group).isEmpty || changesFilter(of: place.path),
       !state.isUndone(TaskID(place.path, batch: place.batch))
     else { return [] }
+    let edited = editedConditions(around: place.path)
+    for (when, environment) in edited {
+      if case .success(false) = state.decide(when, environment: environment, at: place) {
+        return []
+      }
+    }
     let old = before.index.step(oldPlace.path)?.group.map { before.members(of: $0, at: oldPlace) }
     // The scheduler evaluates `where` for each of them.
-    let known = Set(changesFilter(of: place.path) ? [] : old ?? [])
-    return state.members(of: group, at: place).filter { !known.contains($0) }.map(Target.host)
+    let known = Set(editsFilter(of: place.path) || !edited.isEmpty ? [] : old ?? [])
+    return state.members(of: group, at: place).filter {
+      !known.contains($0) || changesColumns(readBy: place.path, of: [$0])
+    }.map(Target.host)
   }
 
-  /// The answered `confirm` tasks to ask again: their yes would reach more hosts than it did, or their text has
+  /// The `when` conditions of the step and of the phases around it that the edit has changed.
+  private func editedConditions(around path: StepPath) -> [(when: Expression, environment: Int)] {
+    guard let own = after.index.node(of: path) else { return [] }
+    return sequence(first: own) { after.index[$0].parent }.compactMap { id in
+      let name = after.index[id].name
+      guard before.conditions(of: oldNames[name] ?? name) != after.conditions(of: name) else {
+        return nil
+      }
+      switch after.index[id].kind {
+      case .step(let step): return step.when.map { ($0, step.environment) }
+      case .sequence(_, let when?, let environment?): return (when, environment)
+      case .sequence, .parallel, .loop, .firstOf: return nil
+      }
+    }
+  }
+
+  /// The answered questions to ask again: their yes would reach more hosts than it did, or their text has
   /// changed while an action that they guard is still to come.
   func outdatedConfirmations(in state: RunState) -> [TaskID] {
     let changing = state.index.steps.filter(\.changesHost).map(\.path)
     let widened = changing.filter(widens)
     return state.tasks.values.filter { task in
       let id = task.id
-      guard task.outcome == .done, !state.isUndone(id), !state.isGone(id),
-        case .confirm? = state.index.step(id.step)?.action
+      // An answer to a run without an owner is recorded before the task ends.
+      guard task.outcome == .done || task.outcome == nil && task.confirmedBy != nil,
+        !state.isUndone(id), !state.isGone(id),
+        let step = state.index.step(id.step), step.question != nil
       else { return false }
       func guarded(_ steps: [StepPath]) -> [Instance] {
         steps.map { Instance($0, batch: state.sharedBatch(of: id.instance, with: $0)) }
           .filter { $0.batch == id.batch && state.index.follows($0, id.instance) }
       }
-      // An added host gets a batch, and so a question, of its own.
-      if state.batchHosts(of: id) == nil, !guarded(widened).isEmpty { return true }
+      // An added host gets a batch, and so a question, of its own. A value is the same for all hosts.
+      if state.batchHosts(of: id) == nil, step.askedValue == nil, !guarded(widened).isEmpty {
+        return true
+      }
       let old = TaskID(oldNames[id.step] ?? id.step, on: id.target, batch: id.batch)
       return before.wholeQuestion(old) != state.wholeQuestion(id)
         && guarded(changing).contains { step in
@@ -108,12 +136,24 @@ struct AdoptedEdit {
 
   /// Whether the step had a `where` that may now select other hosts.
   private func changesFilter(of path: StepPath) -> Bool {
+    editsFilter(of: path) || changesColumns(readBy: path, of: before.binding.hosts.map(\.name))
+  }
+
+  private func editsFilter(of path: StepPath) -> Bool {
     let old = oldNames[path] ?? path
-    guard before.index.step(old)?.condition != nil else { return false }
-    return before.conditions(of: old) != after.conditions(of: path)
-      || before.binding.hosts.contains { host in
-        after.host(named: host.name).map { $0.columns != host.columns } ?? false
-      }
+    return before.index.step(old)?.condition != nil
+      && before.conditions(of: old) != after.conditions(of: path)
+  }
+
+  /// Whether the inventory says something else about one of the hosts, in a column that the step's `where` reads.
+  func changesColumns(readBy path: StepPath, of hosts: [String]) -> Bool {
+    guard let read = after.index.step(path)?.condition?.hostVariables, !read.isEmpty else {
+      return false
+    }
+    return hosts.contains { host in
+      let (old, new) = (before.hostVariables(of: host), after.hostVariables(of: host))
+      return !old.isEmpty && !new.isEmpty && read.contains { old[$0] != new[$0] }
+    }
   }
 
   /// The scopes that a failure on an added host would roll back on all hosts, although later steps build on them.
@@ -121,7 +161,8 @@ struct AdoptedEdit {
     var scopes: Set<String> = []
     let touched = Set(
       before.tasks.values.filter { $0.isTouched && !$0.isUndoneWell }.map(\.id.instance))
-    for path in Set(touched.map(\.path)) where widens(renaming(path)) {
+    // A step that only looks can fail too.
+    for path in Set(before.steps.keys.map(\.path)) where widens(renaming(path)) {
       guard let own = before.index.node(of: path) else { continue }
       // A `rolling` gives an added host its own batch.
       for id in sequence(first: own, next: { before.index[$0].parent })
@@ -245,5 +286,19 @@ extension PlanIndex.Node {
   /// The group of a step or a `rolling`.
   fileprivate var group: GroupID? {
     if case .step(let step) = kind { step.group } else { loop?.group }
+  }
+}
+
+extension Expression {
+  /// The `$host_…` variables that it reads, directly or as columns.
+  fileprivate var hostVariables: [String] {
+    switch self {
+    case .literal: []
+    case .column(let column): ["host_" + column]
+    case .name(let name): name.hasPrefix("host_") ? [name] : []
+    case .not(let operand): operand.hostVariables
+    case .and(let left, let right), .or(let left, let right), .compare(_, let left, let right):
+      left.hostVariables + right.hostVariables
+    }
   }
 }

@@ -40,7 +40,7 @@ package struct PlanDifference: Hashable, Sendable {
       let facets = was.of(step)
       if let now = after.step(step.path) {
         compare(step.path, facets, becomes.of(now))
-      } else if let twin = fresh.firstIndex(where: { $0.facets == facets }) {
+      } else if let twin = fresh.firstIndex(where: { ($0.facets.worded, $0.facets.raw) == (facets.worded, facets.raw) }) {
         renamed.append(Renaming(old: step.path, new: fresh.remove(at: twin).path))
       } else {
         gone.append((step, facets))
@@ -48,10 +48,17 @@ package struct PlanDifference: Hashable, Sendable {
     }
     // A step that was moved and changed at once is still the same step: its results must stay with it.
     for (step, facets) in gone {
+      // A name alone says little, since many parts have a `stop`.
+      let namesakes = fresh.indices.filter { after.step(fresh[$0].path)?.name == step.name }
+      let alike = fresh.indices.filter { fresh[$0].facets.subject == facets.subject }
+      let equal = alike.filter { fresh[$0].facets.raw == facets.raw }
       let twin =
-        fresh.firstIndex { after.step($0.path)?.name == step.name && $0.facets.raw == facets.raw }
-        ?? fresh.firstIndex { after.step($0.path).map(step.isNamesake) ?? false }
-        ?? fresh.firstIndex { $0.facets.raw == facets.raw }
+        namesakes.first(where: equal.contains)
+        ?? namesakes.first { Self.differOnlyInPhases(fresh[$0].path, step.path) }
+        ?? namesakes.first {
+          alike.contains($0) && step.action != nil
+            && after.step(fresh[$0].path)?.action?.source == step.action?.source
+        } ?? equal.first
       guard let moved = twin.map({ fresh.remove(at: $0) }) else {
         removed.append(step.path)
         continue
@@ -71,6 +78,11 @@ package struct PlanDifference: Hashable, Sendable {
     let masks = [CredentialMask(old, oldBinding), CredentialMask(new, newBinding)]
     around = around.map { $0.masked(by: masks) }
     changed = changed.map { Change(step: $0.step, parts: $0.parts.map { $0.masked(by: masks) }) }
+  }
+
+  /// Whether phases were put around the step, or taken away.
+  private static func differOnlyInPhases(_ one: StepPath, _ other: StepPath) -> Bool {
+    one.hasSuffix("/" + other) || other.hasSuffix("/" + one)
   }
 
   private mutating func compare(
@@ -188,15 +200,5 @@ package struct PlanDifference: Hashable, Sendable {
       Part(
         name: "order", before: old.joined(separator: "\n"), after: new.joined(separator: "\n"))
     ]
-  }
-}
-
-extension Step {
-  /// Whether another step of this name is probably this one: only phases were put around it or taken away, or it
-  /// has the same action. A name alone says little, since many parts have a `stop`.
-  fileprivate func isNamesake(of other: Step) -> Bool {
-    guard name == other.name else { return false }
-    return path.hasSuffix("/" + other.path) || other.path.hasSuffix("/" + path)
-      || action != nil && action?.source == other.action?.source
   }
 }

@@ -21,11 +21,27 @@ struct StepFacets {
     var worded: [Facet]
     /// Complete, and shown for a difference that has no wording.
     var raw: [Facet]
+    /// What the step is applied to: its group, whoever is in it, and the values that it reads. Two uses of one
+    /// part differ only in this.
+    var subject: [Facet]
   }
 
   func of(_ step: Step) -> Behaviour {
     let contents = StepContents(step)
-    return Behaviour(worded: wording(of: step) + names(in: step, contents), raw: contents.values)
+    let names = names(in: step, contents)
+    return Behaviour(
+      worded: wording(of: step) + names, raw: contents.values, subject: subject(of: step, names))
+  }
+
+  private func subject(of step: Step, _ names: [Facet]) -> [Facet] {
+    [Facet("on", step.group ?? "")]
+      + names.compactMap { facet in
+        switch plan.environments[step.environment].meanings[String(facet.name.dropFirst())] {
+        case .group(let group)?: Facet(facet.name, group)
+        case .literal?, .input?, .joined?: facet
+        case .output?, .item?, .secret?, nil: nil
+        }
+      }
   }
 
   private func wording(of step: Step) -> [Facet] {
@@ -140,6 +156,11 @@ struct StepFacets {
     for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {
       guard NameTable.forms(of: name).contains(where: words.contains) else { continue }
       facets.append(Facet("$" + name, text(of: meaning)))
+      // The list has a line for each host of the steps that set the output.
+      if case .output(let output) = meaning, output.isByHost, words.contains(name + "_by_host") {
+        let groups = output.writers.compactMap { index.step($0)?.group }.map { text(of: $0) }
+        facets.append(Facet("$\(name)_by_host", groups.joined(separator: ", ")))
+      }
     }
     // If the code calls any `shell` function, all of `shell` counts, since functions can call each other.
     if contents.hasShellCode, !table.shell.isEmpty,

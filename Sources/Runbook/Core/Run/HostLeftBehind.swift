@@ -76,8 +76,13 @@ extension RunState {
   /// Includes the hosts that an adoption has removed after the run changed them, unless a rollback covers them.
   private var whoLeftBehind: [String: String] {
     guard !removedBy.isEmpty, rollbacks[Instance("")] == nil else { return abandonedHosts }
+    let unfinished = Set(tasks.values.filter { $0.outcome == .abandoned }.map(\.id.target))
+    // A host that was drained and put back may have missed the work in between.
     let changed = Set(
-      tasks.values.filter { $0.isTouched && !$0.isUndoneWell }.compactMap(\.id.host)
+      tasks.values.filter {
+        $0.isTouched && (!$0.isUndoneWell || unfinished.contains($0.id.target))
+      }
+      .compactMap(\.id.host)
     )
     .subtracting(binding.groups.values.joined())
     return abandonedHosts.merging(removedBy.filter { changed.contains($0.key) }) { first, _ in first

@@ -254,7 +254,7 @@ extension RunState {
     return lines.joined(separator: "\n")
   }
 
-  private func hostVariables(of name: String?) -> [String: String] {
+  func hostVariables(of name: String?) -> [String: String] {
     guard let name, let host = self.host(named: name) else { return [:] }
     var values: [String: String] = [:]
     for (column, value) in host.columns { values["host_" + column] = value }

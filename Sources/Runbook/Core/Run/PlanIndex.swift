@@ -119,10 +119,6 @@ package struct PlanIndex: Sendable {
     return true
   }
 
-  func isInAlternative(_ id: Int) -> Bool {
-    sequence(first: id) { self[$0].parent }.contains(where: isAlternative)
-  }
-
   /// Every step in reading order.
   package var steps: [Step] {
     nodes.compactMap { node in

@@ -51,13 +51,52 @@ extension RunState {
     return step.needsHost ? .failed(.notStarted("it can't be asked without \(host)")) : nil
   }
 
-  /// Whether all tasks of the step were abandoned, although its batch, if any, has hosts left.
+  /// Whether the step runs nowhere: all its tasks were abandoned, and no other batch stands in for a deserted one.
   func hasNoHostLeft(_ step: Instance) -> Bool {
-    guard hasLostHosts, let hosts = steps[step]?.hosts, !hosts.isEmpty else { return false }
-    return hosts.allSatisfy {
-      tasks[TaskID(step.path, on: $0, batch: step.batch)]?.outcome == .abandoned
+    guard hasLostHosts, let known = steps[step] else { return false }
+    // After an adoption has removed its only host, the step starts afresh and selects none.
+    let hosts =
+      known.isLeftOut
+      ? formerMembers.map(Target.host).filter {
+        tasks.contains(TaskID(step.path, on: $0, batch: step.batch))
+      } : known.hosts
+    return !hosts.isEmpty
+      && hosts.allSatisfy {
+        tasks[TaskID(step.path, on: $0, batch: step.batch)]?.outcome == .abandoned
+      }
+      && !runsInAnotherBatch(step)
+  }
+
+  private func runsInAnotherBatch(_ step: Instance) -> Bool {
+    guard
+      let depth = step.batch.indices.first(where: {
+        isDeserted(Instance(step.path, batch: Array(step.batch[...$0])))
+      })
+    else { return false }
+    let loop = Instance(loops(around: step)[depth].name, batch: Array(step.batch[..<depth]))
+    return (iterations[loop] ?? []).indices.contains { !isDeserted(loop.iteration(at: $0)) }
+      || tasks.values.contains {
+        $0.id.step == step.path && $0.hasSucceeded && $0.id.batch.starts(with: loop.batch)
+      }
+  }
+
+  /// Whether the step runs nowhere and so fails an alternative of a `first of`, whose next one gets its turn.
+  func failsAlternative(_ step: Instance) -> Bool {
+    guard hasNoHostLeft(step), let node = index.node(of: step.path) else { return false }
+    return sequence(first: node) { index[$0].parent }.filter(index.isAlternative).contains {
+      // In a deserted batch, the other alternatives are abandoned too.
+      !isDeserted(
+        Instance(index[$0].name, batch: Array(step.batch.prefix(index.batchDepth(of: $0)))))
     }
-      && !isDeserted(step)
+  }
+
+  /// The outputs that have no value now that the task is abandoned, not even their default: `lag = 0` would say
+  /// that there is no lag, when nobody has looked.
+  func outputsLost(with id: TaskID) -> [OutputSlot] {
+    guard let step = index.step(id.step), step.outputs.contains(where: { $0.defaultValue != nil }),
+      hasNoHostLeft(id.instance), !failsAlternative(id.instance)
+    else { return [] }
+    return step.outputs.map { slot(of: $0.name, by: id) }.filter { outputs[$0] == nil }
   }
 
   /// Why the task must not start: a step that ran nowhere, such as a backup, comes before this point of no
@@ -75,13 +114,19 @@ extension RunState {
     }
   }
 
+  /// Whether a task has failed for a `missingPrecondition`.
+  package var lacksPrecondition: Bool {
+    hasLostHosts && !index.pointsOfNoReturn.isEmpty
+      && tasks.values.contains { $0.hasFailed && missingPrecondition(of: $0.id) != nil }
+  }
+
   /// The steps that would run nowhere without these hosts.
-  func stepsWithNoOtherHost(than hosts: [String]) -> [StepPath] {
+  package func stepsWithNoOtherHost(than hosts: [String]) -> [StepPath] {
     let done = Set(tasks.values.filter(\.hasSucceeded).map(\.id.step))
     return index.steps.filter { step in
       guard let group = step.group, !done.contains(step.path), lastingSelector(of: group) == nil
       else { return false }
-      let all = members(of: group, at: nil)
+      let all = steps[Instance(step.path)]?.hosts.compactMap(\.name) ?? members(of: group, at: nil)
       return all.contains(where: hosts.contains)
         && all.allSatisfy { hosts.contains($0) || isGone($0, from: group) }
     }.map(\.path)

@@ -17,13 +17,10 @@ extension RunState {
     Mark.of(questions(of: question).flatMap { [$0.description, wholeQuestion($0) ?? ""] })
   }
 
-  /// Whether the step may ask something else a moment later: it is in a loop, or shows a lasting output.
+  /// Whether the step may ask something else a moment later: it is in a loop, or shows a value.
   package func mayChange(question step: StepPath) -> Bool {
-    if index.node(of: step).map(index.batchDepth) ?? 0 > 0 { return true }
-    return index.hasLastingDiscovery
-      && index.step(step).map(outputsInQuestion)?.contains { output in
-        output.writers.contains { index.step($0)?.isLastingDiscovery == true }
-      } == true
+    guard let node = index.node(of: step) else { return false }
+    return index.batchDepth(of: node) > 0 || index.questionsWithNames.contains(node)
   }
 
   package func wholeQuestion(_ id: TaskID) -> String? {

@@ -6,10 +6,7 @@ extension RunState {
   /// Whether a cancel would kill a changing action that started after the watermark.
   package func isChanging(after watermark: Int) -> Bool {
     inFlight.contains { key in
-      // A key begins with the attempt's number in the run.
-      guard Int(key.prefix { $0 != "." }) ?? .max > watermark, let known = attempts[key] else {
-        return false
-      }
+      guard key.ordinal ?? .max > watermark, let known = attempts[key] else { return false }
       return known.attempt.purpose == .rollback || index.step(known.task.step)?.changesHost ?? true
     }
   }
@@ -19,4 +16,9 @@ extension RunState {
     guard let mark, !questions(of: question).isEmpty else { return false }
     return mark != self.mark(of: question)
   }
+}
+
+extension AttemptKey {
+  /// The attempt's number in the run, with which its key begins.
+  var ordinal: Int? { Int(prefix { $0 != "." }) }
 }

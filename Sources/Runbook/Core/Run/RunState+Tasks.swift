@@ -54,7 +54,24 @@ extension RunState {
 
   /// The processes of the task's last attempt that a timeout or a cancel could not end.
   package func survivors(of id: TaskID) -> [String] {
-    tasks[id]?.attempts.last.flatMap { attempts[$0]?.end?.survivors } ?? []
+    for key in (tasks[id]?.attempts ?? []).reversed() {
+      let end = attempts[key]?.end
+      // The host refuses further attempts while they live.
+      if case .notStarted? = end?.verdict { continue }
+      return end?.survivors ?? []
+    }
+    return []
+  }
+
+  /// Whether an action in the scope is still at work, although it has failed. No rollback starts by itself then.
+  func hasSurvivors(in node: Int, _ scope: Instance) -> Bool {
+    tasks(in: node, scope).contains { !survivors(of: $0).isEmpty }
+  }
+
+  /// The tasks that have left processes running, with those processes.
+  package var survivors: [(task: TaskID, processes: [String])] {
+    tasks { $0.hasFailed || $0.isUndoneBadly }.prefix(1000).map { ($0.id, survivors(of: $0.id)) }
+      .filter { !$0.1.isEmpty }
   }
 
   /// Whether the task's last attempt has no known end, and an owner has already given up waiting for it.

@@ -123,6 +123,7 @@ package struct RunState: Sendable {
     case .taskEnded(let id, let outcome):
       taskLedger.end(id, outcome, isCancelled: lifecycle.cancelledBy != nil, at: time)
       retireAttempts(of: id)
+      if outcome == .abandoned { for slot in outputsLost(with: id) { outputLedger.lose(slot) } }
     case .rollbackTaskEnded(let id, let outcome):
       taskLedger.endRollback(id, outcome, in: index, at: time)
       retireAttempts(of: id)
@@ -329,6 +330,13 @@ package struct RunState: Sendable {
     for loop in iterations.keys.sorted(by: { $0.batch.count < $1.batch.count }) {
       scopeLedger.append(batches: missingBatches(of: loop), to: loop)
     }
+    let reselected = steps.keys.filter { step in
+      guard steps[step]?.isLeftOut == true, !isUndone(TaskID(step.path, batch: step.batch)),
+        let group = index.step(step.path)?.group
+      else { return false }
+      return edit.changesColumns(readBy: step.path, of: members(of: group, at: step))
+    }
+    scopeLedger.forget(steps: reselected)
     for (step, var known) in steps where !known.isLeftOut && known.failure == nil {
       let joined = edit.newcomers(to: step, in: self).filter { !known.hosts.contains($0) }
       known.hosts += joined

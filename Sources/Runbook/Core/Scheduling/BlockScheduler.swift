@@ -126,7 +126,9 @@ struct BlockScheduler {
     switch policy {
     case .stop, .continue: return .failed
     case .rollback:
-      guard pass.state.cancelledBy == nil else { return .failed }
+      guard pass.state.cancelledBy == nil, !pass.state.hasSurvivors(in: node.id, instance) else {
+        return .failed
+      }
       // A scope that was only excluded by an outage has nothing to undo, and a resume may still start it.
       if !(pass.state.cache.outages ?? [:]).isEmpty, !hasBegun(node, instance, pass.state) {
         return .failed

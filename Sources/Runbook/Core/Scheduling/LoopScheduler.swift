@@ -22,6 +22,13 @@ struct LoopScheduler {
     }
     let iterations = pass.state.iterations[instance] ?? []
     let mayFail = pass.state.amount(node.mayFail, environment: loop.environment) ?? 0
+    // An adoption may reopen earlier batches. The one that is underway comes first: its hosts may be out of service.
+    if loop.group != nil, mayFail == 0, pass.state.cache.cursors[instance] == nil,
+      let scope = lastActiveBatch(pass.state), case let progress = body(scope, &pass),
+      progress != .ended
+    {
+      return progress
+    }
     var hasFailed = pass.state.cache.failedLoops.contains(instance)
     // The cursor keeps the cost of a turn independent of the iterations that have ended.
     for position in iterations.indices.dropFirst(pass.state.cache.cursors[instance, default: 0]) {
@@ -55,6 +62,15 @@ struct LoopScheduler {
       return .active
     }
     return hasFailed ? .failed : .ended
+  }
+
+  /// The batch with the newest attempt.
+  private func lastActiveBatch(_ state: RunState) -> Instance? {
+    let batches = (state.iterations[instance] ?? []).indices.map(instance.iteration)
+    return batches.compactMap { scope -> (scope: Instance, attempt: Int)? in
+      state.tasks(in: node.id, scope).compactMap { state.tasks[$0]?.attempts.last?.ordinal }.max()
+        .map { (scope, $0) }
+    }.max { $0.attempt < $1.attempt }?.scope
   }
 
   private func moveCursor(past position: Int, _ pass: inout SchedulingPass) {

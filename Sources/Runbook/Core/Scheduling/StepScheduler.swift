@@ -9,7 +9,7 @@ enum StepScheduler {
       guard mayStart, !pass.gate.isHeld else { return .idle }
       return open(step, node: node, instance, &pass)
     }
-    if known.isLeftOut { return .ended }
+    if known.isLeftOut { return pass.state.failsAlternative(instance) ? .failed : .ended }
     if known.failure != nil { return .failed }
     if let rollback = pass.state.rollbacks[instance] {
       return rollback == .underway ? RollbackScheduler.undo(node, instance, &pass) : .failed
@@ -35,14 +35,14 @@ enum StepScheduler {
       {
         return .idle
       }
-      guard step.onFailure == .rollback, pass.state.cancelledBy == nil else { return .failed }
+      guard step.onFailure == .rollback, pass.state.cancelledBy == nil,
+        !pass.state.hasSurvivors(in: node, instance)
+      else { return .failed }
       pass.record(.rollbackStarted(instance))
       return RollbackScheduler.undo(node, instance, &pass)
     }
     if results.contains(.idle) { return .idle }
-    // An alternative that has lost the hosts of a step has not done its job: the next one gets its turn.
-    return pass.state.hasNoHostLeft(instance) && pass.state.index.isInAlternative(node)
-      ? .failed : .ended
+    return pass.state.failsAlternative(instance) ? .failed : .ended
   }
 
   /// Evaluates `when`, resolves the step's hosts, and records both.
@@ -97,7 +97,7 @@ enum StepScheduler {
       }
       if chosen.isEmpty {
         pass.record(.stepLeftOut(instance))
-        return .ended
+        return pass.state.failsAlternative(instance) ? .failed : .ended
       }
       hosts = chosen
     }

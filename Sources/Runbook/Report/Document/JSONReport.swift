@@ -13,9 +13,19 @@ package enum JSONReport {
         ("events", document.events), ("chainHead", document.chainHead),
         ("tasks", document.rows.map { Task(row: $0, words: words) }), ("checks", document.checks),
         ("outputs", document.outputs), ("decisions", document.decisions),
-        ("inputs", document.inputs), ("leftBehind", document.leftBehind.unlessEmpty))
+        ("inputs", document.inputs), ("leftBehind", document.leftBehind.unlessEmpty),
+        ("survivors", document.state.survivors.map(Survivors.init).unlessEmpty))
     }
     return text + "\n"
+  }
+
+  private struct Survivors: JSONWritable {
+    let task: TaskID
+    let processes: [String]
+
+    func write(to json: inout JSONWriter) {
+      json.object { $0.fields(("task", task.description), ("processes", processes)) }
+    }
   }
 
   private static func state(of document: RunDocument) -> String {

@@ -54,6 +54,9 @@ struct ReportPage {
     chainHead = document.chainHead.map { (words("chain head", "tête de chaîne"), $0) }
     let tests = self.tests
     blocks = [.items(facts(tests: tests))]
+    add(
+      words("Processes that could not be ended", "Processus impossibles à arrêter"),
+      .items(document.state.survivors.map { item($0.description, $1.joined(separator: ", ")) }))
     add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.leftBehind.map(leftBehind)))
     add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
     add(words("Results", "Constats"), .items(results))

@@ -34,7 +34,7 @@ package struct ClosingText {
   package func lines(_ state: RunSummary.State) -> [Line] {
     switch state {
     case .running: leftBehind.hosts + asked
-    case .ended(.succeeded): results + leftBehind.lines + LockText(self.state).lines
+    case .ended(.succeeded): results + leftBehind.lines + LockText(self.state).lines + copied
     case .interrupted: interrupted
     case .stopped(let reason): lines(stopped: reason)
     case .ended(let outcome): lines(ended: outcome)
@@ -43,8 +43,12 @@ package struct ClosingText {
 
   package func lines(ended outcome: RunOutcome) -> [Line] {
     // A closed run names its unfinished actions with their hosts.
-    (outcome == .closed ? leftBehind.hosts : leftBehind.lines) + lines(of: outcome)
-      + LockText(state).lines
+    (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines) + lines(of: outcome)
+      + LockText(state).lines + copied
+  }
+
+  private var copied: [Line] {
+    state.copiedTo.map { [Line("Run \(run) was copied to \($0); only the copy can act.")] } ?? []
   }
 
   private var leftBehind: LeftBehindText { LeftBehindText(state: state) }

@@ -32,16 +32,14 @@ struct LeftBehindText {
       ? [] : [head(.unwatched, Words.list(names, most: 8), " may still be running")]
   }
 
-  private var survivors: [Line] {
-    state.tasks { $0.hasFailed || $0.isUndoneBadly }.prefix(1000).flatMap { task -> [Line] in
-      let processes = state.survivors(of: task.id)
-      if processes.isEmpty { return [] }
-      return [
+  var survivors: [Line] {
+    state.survivors.flatMap { id, processes in
+      [
         head(
-          .inDoubt, task.id.step + state.place([task.id]),
+          .inDoubt, id.step + state.place([id]),
           " could not be ended: " + Words.survivors(processes)),
         CheckText.line(
-          "do", "end them on \(Words.host(task.id.target)); until then nothing starts there"),
+          "do", "end them on \(Words.host(id.target)) before anything else runs there"),
       ]
     }
   }
@@ -73,11 +71,11 @@ struct LeftBehindText {
 extension HostLeftBehind {
   /// What there is to say about the host, the worst first.
   package func facts(in state: RunState, _ words: ReportWords) -> [(label: String, text: String)] {
-    func steps(_ ids: [TaskID]) -> String {
+    func steps(_ ids: [TaskID], and rest: [String] = []) -> String {
       let names = ids.map { id in
         id.step + state.itemSuffix([id]) + (id.host == name ? "" : " (\(Words.host(id.target)))")
       }
-      return words.list(names.withoutRepeats, most: 12)
+      return words.list(names.withoutRepeats + rest, most: 12)
     }
     var facts: [(label: String, text: String)] = []
     if !unknown.isEmpty {
@@ -91,7 +89,11 @@ extension HostLeftBehind {
       facts.append(
         (words("changed", "modifié"), changed.isEmpty ? words("nothing", "rien") : steps(changed)))
     }
-    if !notRun.isEmpty { facts.append((words("not run", "non exécuté"), steps(notRun))) }
+    // Only the steps that the run has reached have tasks.
+    let rest = state.outcome == .succeeded ? [] : [words("any later step", "toute étape suivante")]
+    if !notRun.isEmpty {
+      facts.append((words("not run", "non exécuté"), steps(notRun, and: rest)))
+    }
     return facts
   }
 }

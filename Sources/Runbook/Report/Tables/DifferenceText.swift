@@ -52,6 +52,15 @@ package struct DifferenceText {
     return lines
   }
 
+  /// The temporary changes that will be made again, by their new names.
+  package func repeated(_ tasks: [TaskID]) -> [Line] {
+    Dictionary(grouping: tasks, by: \.step).sorted { $0.key < $1.key }.map { step, ids in
+      head(
+        "! repeats", step + Words.place(ids.map(\.host).withoutRepeats),
+        "was undone at the end of its block, which starts again")
+    }
+  }
+
   /// The operator's choices for a step that has run and was then edited or removed.
   ///
   /// - Parameter wish: options that are given already: ` --adopt --accept other`.

@@ -50,6 +50,7 @@ package struct HistoryRows {
   package private(set) var rows: [HistoryRow] = []
   private var flights: [TaskID: Flight] = [:]
   private var keys: [AttemptKey: TaskID] = [:]
+  private var answered: Set<TaskID> = []
   private var loops: JournaledItems = .init()
   /// The hosts of the steps that started or moved after a lasting output changed; nil until one has.
   private var currentHosts: [Instance: Set<Target>]?
@@ -151,6 +152,7 @@ package struct HistoryRows {
           words("changed since: ", "modifié depuis : ") + Printable.firstLine(answer.text).text)
       }
     case .confirmed(let id, let by, let comment):
+      answered.insert(id)
       decide(id, time, .decision, words("confirmed", "confirmé"), by: by, comment)
     case .denied(let id, let by, let comment):
       decide(id, time, .decision, words("denied", "refusé"), by: by, comment)
@@ -168,8 +170,13 @@ package struct HistoryRows {
       if let flight = flights[id], flight.end?.verdict == .complete, !flight.isInDoubt {
         close(id, .done, at: time, words("may be out of date", "peut-être périmé"))
       }
-      decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
+      if answered.remove(id) != nil {
+        decide(id, time, .decision, words("to be asked again", "à redemander"), by: by)
+      } else {
+        decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
+      }
     case .answered(let id, let name, let value, let by):
+      answered.insert(id)
       decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
     case .stepStarted(let step, let hosts): currentHosts?[step] = Set(hosts)
     case .rediscovered(let id, let name, let value):

@@ -35,6 +35,14 @@ struct DecisionText {
             "Continue aussi sur les hôtes hors de la limite \(view.state.limitWords.joined(separator: ", "))."
           )
         )
+      case .resume(ignoresDrift: true) where view.state.lacksPrecondition:
+        (
+          words("Resume anyway", "Reprendre malgré tout"),
+          words(
+            "Crosses the point of no return although an earlier step ran on no host.",
+            "Franchit le point de non-retour bien qu'une étape précédente n'ait tourné sur aucun hôte."
+          )
+        )
       case .resume(ignoresDrift: true):
         (
           words("Resume anyway", "Reprendre malgré tout"),

@@ -20,9 +20,13 @@ struct LeftBehindCards {
 
   /// What would be left behind on these hosts, for a confirmation.
   func preview(without hosts: [String]) -> Markup {
-    sections(for: view.state.preview(without: hosts), in: view.state) { host, facts in
+    let left = sections(for: view.state.preview(without: hosts), in: view.state) { host, facts in
       "<h2>\(words("Left behind on", "Laissé sur")) \(host.name)</h2>\(facts)"
     }
+    let skipped = view.state.stepsWithNoOtherHost(than: hosts)
+    if skipped.isEmpty { return left }
+    let label = words("No other host can run", "Aucun autre hôte ne peut exécuter") + words.colon
+    return "<p class=\"note\">\(label) \(words.list(skipped, most: 12))</p>\(left)"
   }
 
   /// Hosts with an unknown outcome come first, then those that were changed.

@@ -1,0 +1,33 @@
+import Glibc
+import Runbook
+import RunbookSystem
+
+/// Tells a host that has a new address from a new machine under an old name, before an adoption is journaled.
+package enum ReplacedHosts {
+  /// The names of the hosts that answer and have no state of the run. One that does not answer is left to the
+  /// driver, which makes the same check when it connects.
+  package static func among(_ hosts: [Host], of run: String, _ access: HostAccess) async -> [String]
+  {
+    let transport = SessionTransport(access)
+    let clock = SystemClock()
+    let visit = "adopt-\(clock.now().milliseconds)-\(getpid())"
+    let replaced = await withTaskGroup(of: String?.self) { group in
+      for host in hosts {
+        group.addTask {
+          guard
+            let inquiry = try? await HostInquiry.open(
+              transport, to: .remote(host), name: visit, clock: clock)
+          else { return nil }
+          let runs = try? await RemoteState.directories(inquiry)
+          await inquiry.close()
+          return runs?.contains { $0.path == run } == false ? host.name : nil
+        }
+      }
+      var names: [String] = []
+      for await case let name? in group { names.append(name) }
+      return names
+    }
+    await transport.shutDown()
+    return replaced.sorted()
+  }
+}
