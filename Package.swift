@@ -2,9 +2,11 @@
 import PackageDescription
 
 // The library modules, from the pure core outwards (docs/architecture.md).
-let libraries: [Target.Dependency] = [
-  "Runbook", "RunbookSystem", "RunbookStore", "RunbookTransport", "RunbookApp",
+let pure: [Target.Dependency] = [
+  "RunbookCore", "RunbookLanguage", "RunbookEngine", "RunbookReport", "RunbookRehearsal",
 ]
+let libraries: [Target.Dependency] =
+  pure + ["RunbookSystem", "RunbookStore", "RunbookTransport", "RunbookApp"]
 
 let package = Package(
   name: "reprise",
@@ -15,7 +17,6 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
-    .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
   ],
   targets: [
     .systemLibrary(
@@ -25,19 +26,22 @@ let package = Package(
     .systemLibrary(
       name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
     .systemLibrary(name: "CSpawn"),
+    .target(name: "RunbookCore", resources: [.embedInCode("Actions/Scripts")]),
+    .target(name: "RunbookLanguage", dependencies: ["RunbookCore"]),
+    .target(name: "RunbookEngine", dependencies: ["RunbookCore"]),
+    .target(name: "RunbookReport", dependencies: ["RunbookCore"]),
     .target(
-      name: "Runbook",
-      resources: [
-        .embedInCode("Engine/Actions")
-      ]),
+      name: "RunbookRehearsal", dependencies: ["RunbookCore", "RunbookEngine", "RunbookReport"]),
     .target(
       name: "RunbookSystem",
-      dependencies: ["Runbook", "CCrypto", "CSpawn"]),
-    .target(name: "RunbookStore", dependencies: ["Runbook", "RunbookSystem", "CSQLite"]),
+      dependencies: ["RunbookCore", "RunbookEngine", "CCrypto", "CSpawn"]),
+    .target(
+      name: "RunbookStore",
+      dependencies: ["RunbookCore", "RunbookEngine", "RunbookSystem", "CSQLite"]),
     .target(
       name: "RunbookTransport",
       dependencies: [
-        "Runbook", "RunbookSystem", "CLibSSH2", "CSpawn",
+        "RunbookCore", "RunbookEngine", "RunbookReport", "RunbookSystem", "CLibSSH2", "CSpawn",
         .product(name: "Logging", package: "swift-log"),
       ],
       resources: [
@@ -47,13 +51,15 @@ let package = Package(
     .target(
       name: "RunbookApp",
       dependencies: [
-        "Runbook", "RunbookSystem", "RunbookStore", "RunbookTransport",
+        "RunbookCore", "RunbookLanguage", "RunbookEngine", "RunbookReport", "RunbookSystem",
+        "RunbookStore", "RunbookTransport",
         .product(name: "Logging", package: "swift-log"),
       ]),
     .target(
       name: "RunbookWeb",
       dependencies: [
-        "Runbook", "RunbookSystem", "RunbookStore", "RunbookApp",
+        "RunbookCore", "RunbookLanguage", "RunbookEngine", "RunbookReport", "RunbookSystem",
+        "RunbookStore", "RunbookApp",
         .product(name: "Hummingbird", package: "hummingbird"),
         .product(name: "Logging", package: "swift-log"),
       ],
@@ -73,19 +79,19 @@ let package = Package(
       path: "Tests/RunbookTestSupport"),
     .target(
       name: "GeneratedRuns",
-      dependencies: ["Runbook", "RunbookTestSupport"],
+      dependencies: ["RunbookTestSupport"],
       path: "Tests/GeneratedRuns"),
     .executableTarget(
       name: "soak-runs", dependencies: ["GeneratedRuns"], path: "Tests/soak-runs"),
     .target(
-      name: "LanguageFuzzing", dependencies: ["Runbook"],
+      name: "LanguageFuzzing", dependencies: ["RunbookCore", "RunbookLanguage"],
       path: "Benchmarks/LanguageFuzzing"),
     .target(name: "Fuzzing", path: "Benchmarks/Fuzzing"),
     .executableTarget(
       name: "fuzz-language", dependencies: ["Fuzzing", "LanguageFuzzing"],
       path: "Benchmarks/fuzz-language"),
     .target(
-      name: "HostFuzzing", dependencies: ["Runbook", "RunbookTestSupport"],
+      name: "HostFuzzing", dependencies: ["RunbookTestSupport"],
       path: "Benchmarks/HostFuzzing"),
     .executableTarget(
       name: "fuzz-host", dependencies: ["Fuzzing", "HostFuzzing"],
@@ -94,42 +100,38 @@ let package = Package(
       name: "bench-language", dependencies: ["LanguageFuzzing"],
       path: "Benchmarks/bench-language"),
     .executableTarget(
-      name: "bench-journal", dependencies: ["Runbook", "RunbookStore"],
+      name: "bench-journal", dependencies: ["RunbookCore", "RunbookEngine", "RunbookStore"],
       path: "Benchmarks/bench-journal"),
-    .executableTarget(
-      name: "bench-libraries",
-      dependencies: ["RunbookSystem", .product(name: "Subprocess", package: "swift-subprocess")],
-      path: "Benchmarks/bench-libraries"),
     .testTarget(
-      name: "RunbookCoreTests", dependencies: ["Runbook", "RunbookTestSupport"]),
+      name: "RunbookCoreTests", dependencies: ["RunbookTestSupport"]),
     .testTarget(
       name: "RunbookLanguageTests",
-      dependencies: ["Runbook", "RunbookTestSupport", "LanguageFuzzing"],
+      dependencies: ["RunbookTestSupport", "LanguageFuzzing"],
       exclude: ["Fixtures"]),
     .testTarget(
       name: "RunbookEngineTests",
-      dependencies: ["Runbook", "RunbookTestSupport"]),
+      dependencies: ["RunbookTestSupport"]),
     .testTarget(
       name: "RunbookJournalTests",
-      dependencies: ["Runbook", "RunbookTestSupport", "JournalTestWriter"],
+      dependencies: ["RunbookTestSupport", "JournalTestWriter"],
       exclude: ["Fixtures"]),
     .executableTarget(
-      name: "JournalTestWriter", dependencies: ["Runbook", "RunbookTestSupport"],
+      name: "JournalTestWriter", dependencies: ["RunbookTestSupport"],
       path: "Tests/JournalTestWriter"),
     .testTarget(
       name: "RunbookTransportTests",
-      dependencies: ["Runbook", "RunbookTestSupport", "HostFuzzing"]),
+      dependencies: ["RunbookTestSupport", "HostFuzzing"]),
     .testTarget(
       name: "RunbookReportTests",
-      dependencies: ["Runbook", "RunbookTestSupport"]),
+      dependencies: ["RunbookTestSupport"]),
     .testTarget(
       name: "SimulationTests",
-      dependencies: [
-        "Runbook", "RunbookTestSupport", "GeneratedRuns",
-      ]),
+      dependencies: ["RunbookTestSupport", "GeneratedRuns"]),
+    .testTarget(name: "RunbookAppTests", dependencies: ["RunbookTestSupport"]),
+    .testTarget(name: "RunbookWebTests", dependencies: ["RunbookTestSupport", "RunbookWeb"]),
     .testTarget(
       name: "EndToEndTests",
-      dependencies: ["RunbookTestSupport", "GeneratedRuns", "RunbookWeb", "reprise"],
+      dependencies: ["RunbookTestSupport", "GeneratedRuns", "reprise"],
       exclude: ["Fixtures"]),
     .testTarget(
       name: "LabTests", dependencies: ["RunbookTestSupport"]),

@@ -1,6 +1,8 @@
 import RunbookTestSupport
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 @testable import RunbookTransport
 
 /// What a host says on its two streams, with lies and accidents drawn by seed, and what its reader may

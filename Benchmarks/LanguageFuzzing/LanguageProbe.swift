@@ -1,5 +1,6 @@
 import Foundation
-import Runbook
+import RunbookCore
+import RunbookLanguage
 
 /// Sends one input through everything that reads runbooks and holds it to its promises.
 package struct LanguageProbe {

@@ -3,7 +3,8 @@
 import Foundation
 import RunbookStore
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 func measure(_ what: String, _ work: () async throws -> Void) async rethrows {
   let start = ContinuousClock.now

@@ -8,7 +8,8 @@
 // two runbooks the plain one has steps of three forms, the other one has every form of the language.
 import Foundation
 import LanguageFuzzing
-import Runbook
+import RunbookCore
+import RunbookLanguage
 
 let words = CommandLine.arguments.dropFirst()
 let given = words.compactMap { Int($0) }

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// A database that stores runs and tracks their owners. Calls block, so only the journal's own threads make
 /// them.

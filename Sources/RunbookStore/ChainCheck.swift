@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The end of the chain, where the owner appends: the last event's sequence number and hash.
 struct ChainHead: Sendable {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// The data that a new run's first commit writes in addition to its events.

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// A minimal SQL interface: statements, rows with columns by position, transactions.
 ///

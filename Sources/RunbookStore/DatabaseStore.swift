@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Stores runs in an SQLite file or a PostgreSQL database.
 ///

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The table `held`: which run holds which lock, kept in the transactions of the runs' events.
 ///

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 extension JournalError {
   /// Runs `work` on the state at `path` and converts any error to a `JournalError`.

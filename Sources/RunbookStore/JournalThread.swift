@@ -1,5 +1,6 @@
 import Dispatch
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// A serial queue for work that blocks on the disk, so that the cooperative pool never blocks.
 struct JournalThread: Sendable {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Names one stream of one attempt in the file.
 struct OutputName: Sendable {

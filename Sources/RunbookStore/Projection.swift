@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// The table `summary`: one row per run, updated in the same transaction as the run's events.
 enum Projection {

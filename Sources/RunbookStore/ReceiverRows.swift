@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The table `told`: the last event that each `notify` receiver of a run has been notified of.
 enum ReceiverRows {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The table `request`.
 enum RequestRows {

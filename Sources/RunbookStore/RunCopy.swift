@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Copies a run from one state to another. The run becomes visible in the target only with the last
 /// transaction; an interrupted copy starts over.

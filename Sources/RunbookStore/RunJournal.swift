@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// The journal of a run that this process owns.

@@ -1,5 +1,5 @@
 import Glibc
-import Runbook
+import RunbookCore
 
 /// Facts about this machine and its processes.
 extension RunOwner {

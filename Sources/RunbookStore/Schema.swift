@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The tables by version, in SQLite's dialect; `PostgresSQL` translates them. Never change a released
 /// version: add a migration step after it.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// The table `snapshot`: for each long run, its state after one of its events.

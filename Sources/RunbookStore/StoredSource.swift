@@ -1,5 +1,6 @@
 import FoundationEssentials
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The bytes of a `RunSource`, as they are stored and hashed.
 struct StoredSource: Sendable {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Reads the table `summary`. A run with neither an outcome nor a stop reason reads as interrupted.
 enum SummaryRows {

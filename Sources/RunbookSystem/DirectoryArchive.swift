@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// A directory presented as one file, without a copy on disk. `tree.sh` unpacks it.
 ///

@@ -1,6 +1,7 @@
 import Dispatch
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// Reads the files of this machine that `upload` copies, on a queue of its own.

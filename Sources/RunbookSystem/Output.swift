@@ -1,5 +1,5 @@
 import Glibc
-import Runbook
+import RunbookCore
 import Synchronization
 
 /// Standard output or standard error. A class because it represents a descriptor and remembers write errors.

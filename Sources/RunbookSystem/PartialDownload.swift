@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 extension LocalFileReading {
   /// Bytes per request. The host holds as many in its state directory.

@@ -2,6 +2,9 @@ import Glibc
 import Synchronization
 
 /// Runs a local program to completion, with a timeout, and captures its output. Blocks the calling thread.
+///
+/// Connecting to a host can start several short programs (`ssh -G`, `ssh-keygen`). swift-subprocess 1.0 forks, and in
+/// a debug build it took two to six times the processor time for each, more with a larger environment.
 package struct Program {
   package enum Failure: Error {
     case notInstalled

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// Prints the current activity on standard error after a second of silence.
 ///

@@ -1,5 +1,5 @@
 import CCrypto
-import Runbook
+import RunbookCore
 
 /// SHA-256 by libcrypto, which libssh2 loads anyway.
 package enum SHA256 {

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// A monotonic clock: the wall time at first use plus the time elapsed since, including suspend. Setting the
 /// wall clock therefore moves no deadline.

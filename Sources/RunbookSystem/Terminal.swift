@@ -1,10 +1,5 @@
 import Glibc
-import Runbook
-
-/// `--color`
-package enum ColorChoice: String, CaseIterable, Sendable {
-  case auto, always, never
-}
+import RunbookCore
 
 /// Properties of the terminal that a stream is connected to.
 package enum Terminal {
@@ -35,29 +30,12 @@ package enum Terminal {
     ["y", "yes"].contains(answer(to: question + " [y/n]", on: output))
   }
 
-  package static func style(_ output: Output, color: ColorChoice) -> Style {
-    let isColored: Bool
-    switch color {
-    case .always: isColored = true
-    case .never: isColored = false
-    case .auto: isColored = environment("NO_COLOR") == nil && isCapable(output)
-    }
-    return Style(isUnicode: isUnicode, isColored: isColored)
-  }
-
   /// Columns and rows of the screen; 80 by 24 where it does not say.
   package static func size(_ output: Output) -> (width: Int, height: Int) {
     var size = winsize()
     guard ioctl(output.descriptor, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0, size.ws_row > 0
     else { return (80, 24) }
     return (Int(size.ws_col), Int(size.ws_row))
-  }
-
-  /// Whether the locale's characters are UTF-8, by the first of its variables that is set.
-  private static var isUnicode: Bool {
-    let name = environment("LC_ALL") ?? environment("LC_CTYPE") ?? environment("LANG") ?? ""
-    let lowered = name.lowercased()
-    return lowered.contains("utf-8") || lowered.contains("utf8")
   }
 
   /// A variable that is set and not empty.

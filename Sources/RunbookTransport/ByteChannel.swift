@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// A byte stream to a `/bin/sh` on a host, nothing more.
 ///

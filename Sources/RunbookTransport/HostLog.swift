@@ -1,5 +1,6 @@
 import Logging
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Logs the traffic to and from one host, for `--verbose`.
 ///

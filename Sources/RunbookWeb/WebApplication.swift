@@ -1,6 +1,7 @@
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
 
 /// The pages and the API of `reprise serve`. It reads runs, leaves requests for their owners and starts
 /// processes that outlive it, so stopping it never harms a run.

@@ -1,50 +1,24 @@
 import Foundation
 import Testing
 
-/// What the folders of the module `Runbook` may use of each other and of the system. Between modules the
-/// compiler enforces that.
-@Suite("What a folder may use")
+/// What the modules may import. The compiler does not ensure it: SwiftPM lets a module import whatever happens to
+/// be built.
+@Suite("What a module may use")
 struct ImportTests {
-  struct Folder: Sendable {
-    var name: String
-    /// The folders whose types it may name.
-    var uses: Set<String> = []
-    /// Foundation's small part alone: the whole one would make the program three times as large.
-    var imports: Set<String> = []
+  /// Of Foundation only the small part: the whole would make the program three times as large.
+  @Test(arguments: [
+    ("Core", ["FoundationEssentials"]), ("Language", ["RunbookCore"]),
+    ("Engine", ["RunbookCore", "Synchronization"]), ("Report", ["RunbookCore"]),
+    ("Rehearsal", ["RunbookCore", "RunbookEngine", "RunbookReport", "Dispatch", "Synchronization"]),
+  ])
+  func importsNoMoreThanItMay(module: String, allowed: [String]) throws {
+    #expect(try Self.imports(of: module).isSubset(of: allowed))
   }
 
-  static let folders = [
-    Folder(name: "Core", imports: ["FoundationEssentials"]),
-    Folder(name: "Language", uses: ["Core"]),
-    Folder(name: "Engine", uses: ["Core"], imports: ["Synchronization"]),
-    Folder(name: "Report", uses: ["Core"]),
-    Folder(
-      name: "Rehearsal", uses: ["Core", "Engine", "Report"],
-      imports: ["Dispatch", "Synchronization"]),
-  ]
-
-  @Test(arguments: folders)
-  func importsNoMoreThanItMay(folder: Folder) throws {
-    let files = try Self.files(of: "Runbook/" + folder.name)
-    #expect(!files.isEmpty)
-    for (file, text) in files {
-      let imports = Set(
-        text.matches(of: /(?m)^(?:@?\w+ )*import (?:\w+ )?(\w+)/).map { String($0.1) })
-      #expect(imports.isSubset(of: folder.imports), "\(file)")
-    }
-  }
-
-  @Test(arguments: folders)
-  func namesNoTypeOfFoldersAboveIt(folder: Folder) throws {
-    let files = try Self.files(of: "Runbook/" + folder.name)
-    let own = Self.types(in: files, nested: true)
-    for other in Self.folders where other.name != folder.name && !folder.uses.contains(other.name) {
-      let foreign = Self.types(in: try Self.files(of: "Runbook/" + other.name)).subtracting(own)
-      #expect(foreign.count > 10)
-      for (file, text) in files {
-        #expect(Self.names(in: text).isDisjoint(with: foreign), "\(file) uses \(other.name)")
-      }
-    }
+  @Test(arguments: [("System", []), ("Store", []), ("Transport", ["RunbookReport"])])
+  func doesNotWaitForTheLanguage(module: String, more: [String]) throws {
+    let own = try Self.imports(of: module).filter { $0.hasPrefix("Runbook") }
+    #expect(own.isSubset(of: ["RunbookCore", "RunbookEngine", "RunbookSystem"] + more))
   }
 
   @Test func oneFileAboveTheStoreKnowsWhichStoreThereIs() throws {
@@ -57,12 +31,19 @@ struct ImportTests {
     #expect(knowing.map(\.0) == ["StateLocation.swift"])
   }
 
-  /// SwiftPM lets a module import whatever happens to be built, so its manifest does not ensure this.
   @Test func onlyTheCommandLineParsesArgumentsAndNothingLinksAllOfFoundation() throws {
     let all = try Self.files(of: ".")
     #expect(all.filter { $0.1.contains("import Foundation\n") }.map(\.0) == [])
     let parsing = all.filter { $0.1.contains("import ArgumentParser") }.map(\.0)
     #expect(Set(parsing).isSubset(of: try Self.files(of: "reprise").map(\.0)))
+  }
+
+  private static func imports(of module: String) throws -> Set<String> {
+    let files = try files(of: "Runbook" + module)
+    #expect(!files.isEmpty)
+    return Set(
+      files.flatMap { $0.1.matches(of: /(?m)^(?:@?\w+ )*import (?:\w+ )?(\w+)/) }
+        .map { String($0.1) })
   }
 
   /// Swift files by their names.

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 extension GeneratedRunbook.Step {
   /// Actions that leave no mark. One of them may precede a step.

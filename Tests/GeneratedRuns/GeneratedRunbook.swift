@@ -1,6 +1,8 @@
 import RunbookTestSupport
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
+@testable import RunbookRehearsal
 
 /// A small runbook over three hosts. Its code is understood by `SimulatedWorld` and says what comes
 /// of it: `make s1` puts the mark `s1` on its host, `drop s1` takes it away, `has s1` asks for it. A step that

@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Synchronization
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// What the hosts of a generated run hold, and what was done to them: the truth that the engine has
 /// to find out.

@@ -1,6 +1,9 @@
 import RunbookTestSupport
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 /// A generated runbook, run once without interruptions and once with them, and what the promise says
 /// of both.

@@ -1,7 +1,7 @@
 import Foundation
 import RunbookTestSupport
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookStore
 
 /// Another process for the tests of the journal: it takes a run over, says so, and appends until

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite("The decision table at reopen")
 struct RecoveryTests {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 @Suite struct StateTableTests {
   private struct Entry: Identifiable, Equatable, Sendable {

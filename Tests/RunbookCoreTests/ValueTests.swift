@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite("Values, expressions and pauses")
 struct ValueTests {

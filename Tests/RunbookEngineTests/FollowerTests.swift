@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 /// Every answer about an exchange comes in bounded time and size, whatever its host does.
 @Suite("Following an exchange")

@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 @Suite struct OpeningTests {
   /// `resume --limit a`, and then a machine that is lost: the standby is nobody who lifts the limit.

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 @Suite("What of an output is journaled")
 struct OutputShareTests {

@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 @Suite struct ScriptLinkerTests {
   @Test func keepsWhatTheCallAndTheTopLevelReach() {

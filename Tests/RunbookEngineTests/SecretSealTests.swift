@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 @Suite("Whether a secret has changed since an attempt started")
 struct SecretSealTests {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 @Suite struct TurnPacerTests {
   private let start = Timestamp(milliseconds: 1000)

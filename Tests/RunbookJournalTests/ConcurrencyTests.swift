@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookStore
 
 @Suite(.serialized) struct ConcurrencyTests {

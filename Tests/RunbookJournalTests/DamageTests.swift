@@ -1,7 +1,8 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookStore
 
 @Suite struct DamageTests {

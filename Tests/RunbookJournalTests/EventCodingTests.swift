@@ -1,7 +1,9 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
+@testable import RunbookReport
 @testable import RunbookStore
 
 @Suite struct EventCodingTests {

@@ -1,4 +1,4 @@
-@testable import Runbook
+@testable import RunbookCore
 
 /// At least one of every event, and of every case of their parts.
 enum EventSamples {

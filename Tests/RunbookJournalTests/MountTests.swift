@@ -1,7 +1,8 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookStore
 
 /// What needs a filesystem of its own: mounted by the test where it may, else the test is skipped

@@ -2,7 +2,7 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookStore
 
 /// Set-up mistakes against a real server: each gets its own remedy, and none shows the password.

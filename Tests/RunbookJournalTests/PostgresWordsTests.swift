@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookStore
 
 /// What is made of a server's words, and what is told of its address.

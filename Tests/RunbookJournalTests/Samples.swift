@@ -2,7 +2,8 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookStore
 
 /// A directory of its own for one test, removed with it, and a state: in the directory, or with
@@ -83,7 +84,7 @@ extension DatabaseStore {
 
   /// What an attempt of the run 7f3c printed, read page by page.
   func wholeOutput(
-    of key: AttemptKey, _ stream: Runbook.OutputStream,
+    of key: AttemptKey, _ stream: RunbookCore.OutputStream,
     from start: OutputPosition = OutputPosition()
   ) async throws -> [OutputPiece] {
     var pieces: [OutputPiece] = []

@@ -1,8 +1,10 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
 @testable import RunbookApp
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookReport
 @testable import RunbookStore
 
 @Suite @MainActor struct SnapshotTests {

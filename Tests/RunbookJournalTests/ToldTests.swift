@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookStore
 
 /// How far the receivers of messages are.

@@ -3,7 +3,7 @@ import Foundation
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookStore
 
 /// SQLite's WAL-reset race needs a commit during a checkpoint.

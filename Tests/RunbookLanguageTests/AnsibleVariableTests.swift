@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite struct AnsibleVariableTests {
   private func inventory(_ variables: String) -> String.UTF8View {

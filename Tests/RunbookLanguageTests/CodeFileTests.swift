@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// `file "PATH"` in place of code, and `shell from file`.
 @Suite struct CodeFileTests {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 @Suite struct CodeTests {
   private func compile(_ body: String) throws -> Step {

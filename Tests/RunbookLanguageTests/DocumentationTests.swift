@@ -1,7 +1,8 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// Every example of docs/language.md compiles, and is written as the formatter writes it.
 @Suite struct DocumentationTests {

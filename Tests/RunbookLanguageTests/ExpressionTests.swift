@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 @Suite struct ExpressionTests {
   /// Compiles the condition of a step and evaluates it over the defaults of the inputs.

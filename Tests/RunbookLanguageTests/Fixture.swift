@@ -1,6 +1,7 @@
 import Foundation
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// A runbook of `Fixtures` with what belongs to it: `NAME.site` beside it is its site file,
 /// `NAME.tsv` its inventory, `parts` are shared by all.

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 /// Each fixture against its golden rendering; `REPRISE_REWRITE_FIXTURES=1` writes them anew.
 @Suite struct FixtureTests {

@@ -1,7 +1,8 @@
 import LanguageFuzzing
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 @Suite struct FormatterTests {
   @Test(arguments: Fixture.all)

@@ -2,7 +2,8 @@ import Foundation
 import LanguageFuzzing
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// Compiling takes time in proportion to the text: eight times the steps, eight times the work.
 @Suite(.serialized) struct GrowthTests {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// What a filter selects from an inventory.
 struct HostSelection {

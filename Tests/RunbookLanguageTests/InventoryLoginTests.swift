@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite struct InventoryLoginTests {
   private func select(_ variables: [String: String]) throws -> HostSelection {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 @Suite struct InventoryTests {
   private let place = Origin(file: "r.runbook", line: 1, column: 1)

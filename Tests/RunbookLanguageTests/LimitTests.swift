@@ -1,7 +1,8 @@
 import LanguageFuzzing
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// What is too deep or too large is said, and never a crash.
 @Suite struct LimitTests {

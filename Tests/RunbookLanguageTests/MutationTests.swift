@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// One slip of the pen in a correct runbook gives one diagnostic: each token is left out, has its
 /// letters swapped, or loses its closing quote.

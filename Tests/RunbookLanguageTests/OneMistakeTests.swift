@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// One mistake gives one diagnostic, also where it takes something with it that others need.
 @Suite struct OneMistakeTests {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// What a part gives to those who use it, and what it takes from around it.
 @Suite struct PartOutputTests {

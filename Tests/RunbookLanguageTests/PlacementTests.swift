@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// Parts lie in `parts`, runbooks beside it.
 @Suite struct PlacementTests {

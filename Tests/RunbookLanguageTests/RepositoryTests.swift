@@ -1,7 +1,8 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// The runbooks that come with the program, and the examples, have no mistakes.
 @Suite struct RepositoryTests {

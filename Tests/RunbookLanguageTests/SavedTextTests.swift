@@ -1,7 +1,8 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 @Suite struct SavedTextTests {
   @Test(
@@ -21,6 +22,6 @@ import Testing
     let text = "runbook r {\n  step s { check `true` within 5s }\n}\n"
     let copied = SourceFile(name: "r.runbook", text: text.replacing(" ", with: "\u{A0}"))
     #expect(Compiler.compile(file: copied).diagnostics.isEmpty)
-    #expect(Runbook.Formatter.format(copied).text == text)
+    #expect(RunbookLanguage.Formatter.format(copied).text == text)
   }
 }

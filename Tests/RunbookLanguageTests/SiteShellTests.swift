@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// What the functions of a site read is there wherever they are called.
 @Suite struct SiteShellTests {

@@ -1,7 +1,8 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// `tests/NAME.test`: its mistakes read like those of runbooks.
 @Suite("Files of tests")

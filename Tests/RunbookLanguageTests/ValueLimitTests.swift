@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite struct ValueLimitTests {
   @Test(arguments: [0, 1])

@@ -2,7 +2,8 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 @Suite struct ChatMessageTests {
   private static let link = "https://runs.example.org/run/7f3c"

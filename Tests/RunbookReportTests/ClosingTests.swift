@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 /// The last lines where more than one thing is to be said.
 @Suite struct ClosingTests {

@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 /// Reports: what a stranger reads in the night.
 @Suite struct DocumentTests {

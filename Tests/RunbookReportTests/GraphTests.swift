@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 /// The tree has no arrows: what waits for what stands in words.
 @Suite struct GraphTests {

@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 /// What a message adds so that the reader need not look anything up.
 @Suite struct GuidanceTests {

@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 @Suite struct LiveViewTests {
   private func reinstallation() throws -> Story {

@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 @Suite struct NoticeTests {
   private func notices(_ story: Story) -> [Notice] {

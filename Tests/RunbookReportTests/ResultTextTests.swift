@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 @Suite struct ResultTextTests {
   @Test func theResultsOfARepeatedPartCanBeToldApart() async throws {

@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 @Suite("A run with a skipped rollback is only partly rolled back")
 struct SkippedRollbackTests {

@@ -1,6 +1,7 @@
 import RunbookTestSupport
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 /// Facts made by hand, one after the other, with a clock that is set by hand: the run `7f3c`.
 struct Story {

@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 @Suite struct SummaryTests {
   private func summary(of body: String, output: String = "stale lock") async throws -> String {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 @Suite struct TextTests {
   @Test func aHostWithSeveralTasksIsNamedOnce() {

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 /// Entries as a run leaves them in its journal, the same in every process of a test.
 package enum JournalSamples {

@@ -1,4 +1,6 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// Simulated hosts of which one lies: what it reports is changed on its way to the engine.
 ///

@@ -1,4 +1,4 @@
-@testable import Runbook
+@testable import RunbookCore
 
 /// A plan of plain steps, for tests that write the events themselves and need only steps to name.
 /// Everything else starts from a `TestRunbook`.

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookRehearsal
 
 /// Cases that are many, tried on real processes. `make soak` takes all of them; `make test` a few,
 /// other ones each time, since the simulation has been through all.

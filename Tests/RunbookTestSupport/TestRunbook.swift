@@ -1,4 +1,7 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookLanguage
+@testable import RunbookRehearsal
 
 /// A runbook of a few lines, compiled and bound to its hosts. Its site declares the group `db` of all
 /// hosts. A mistake in the text is thrown with its diagnostics, which fails the test.

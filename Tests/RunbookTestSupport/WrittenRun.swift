@@ -1,6 +1,7 @@
 import Foundation
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookStore
 
 /// A run of one step as its journal grows, written by a test in place of an engine: on more hosts than a

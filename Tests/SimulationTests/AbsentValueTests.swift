@@ -1,7 +1,10 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 @Suite("Values that don't exist")
 struct AbsentValueTests {

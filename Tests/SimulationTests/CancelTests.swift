@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 /// A cancel or a rollback starts no action that the person did not ask for.
 @Suite("Cancelled and undone runs")

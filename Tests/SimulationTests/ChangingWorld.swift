@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Synchronization
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// Simulated hosts that log every action, and whose answers a test changes between two engines.
 final class ChangingWorld: Sendable {

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 /// Generates runbooks for `ForecastTrial`, rich in guards, conditions and values found on hosts.
 struct ConditionalRunbook {

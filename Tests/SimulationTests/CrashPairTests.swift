@@ -3,7 +3,11 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookLanguage
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 /// The engine is killed after one event, and its successor after another. `make soak` tries every pair,
 /// `make test` a sample.

@@ -2,7 +2,9 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 @testable import RunbookStore
 
 @Suite("Outcomes that can't be known, and people who decide")

@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookReport
 
 @Suite("Finished work and given answers")
 struct FinishedWorkTests {

@@ -2,7 +2,11 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookLanguage
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 @Suite("Loops, batch sizes and group attributes")
 struct ForLoopTests {

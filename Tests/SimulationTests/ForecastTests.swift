@@ -1,7 +1,7 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite("A plan agrees with its run", .timeLimit(.minutes(10)))
 struct ForecastTests {

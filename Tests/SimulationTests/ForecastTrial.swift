@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Synchronization
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// Plans a runbook and then runs it, on simulated hosts that hold marks.
 ///

@@ -1,7 +1,7 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite("A found group in several loops")
 struct FoundGroupTests {

@@ -2,7 +2,7 @@ import GeneratedRuns
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite("Generated runbooks and interruptions")
 struct GeneratedRunTests {

@@ -2,7 +2,9 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// An attempt that a drift, a rollback or an open question holds back has not failed.
 @Suite("What keeps attempts from starting")

@@ -2,7 +2,8 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 /// `check … for D`: the check holds without a break, and only time that an engine watched counts.
 @Suite("Checks that have to hold for some time")

@@ -3,7 +3,10 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 @Suite("Points of no return")
 struct NoReturnTests {

@@ -2,7 +2,9 @@ import GeneratedRuns
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 /// The tests read what each command prints, not the state behind it.
 @Suite("The live view, show, history and report give one answer")

@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 @Suite("Adopting other hosts and moved steps")
 struct ReconciliationTests {

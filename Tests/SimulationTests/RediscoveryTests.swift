@@ -2,7 +2,10 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
 
 @Suite("Finding the leader again")
 struct RediscoveryTests {

@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
+@testable import RunbookRehearsal
 
 /// `reprise test`, over the runbooks of this repository: they pass, and faults planted into them are found.
 @Suite("Rehearsals")

@@ -1,7 +1,9 @@
 import Foundation
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
+@testable import RunbookRehearsal
 
 /// A runbook of this repository with its tests, as `reprise test` reads them.
 struct RehearsedRunbook: CustomTestStringConvertible {

@@ -2,7 +2,9 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 @Suite("Scopes: failures, rollbacks, alternatives, batches")
 struct ScopeTests {

@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// Which outputs later steps get from a task that was interrupted and then counted as done.
 @Suite("Outputs of tasks whose outcome can't be known")

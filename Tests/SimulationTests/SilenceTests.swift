@@ -2,7 +2,9 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// A fleet that tells what it is sent, and that takes no bytes of an upload.
 private struct WatchedTransport: Transport {

@@ -2,7 +2,8 @@ import GeneratedRuns
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 @Suite struct SnapshotTests {
   /// Every stored property, found by reflection, so that one which a snapshot leaves out is noticed.

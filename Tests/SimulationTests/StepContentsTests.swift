@@ -1,7 +1,7 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite struct StepContentsTests {
   /// Both are worded as `retry 3, 1000`.

@@ -1,7 +1,8 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookReport
 
 @Suite("Processes that a timeout could not end")
 struct SurvivingProcessTests {

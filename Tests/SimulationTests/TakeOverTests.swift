@@ -1,7 +1,9 @@
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 @testable import RunbookStore
 
 /// A run comes to the same end whoever drives it, and however often that changes.

@@ -2,7 +2,8 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 @Suite("Hosts whose supervisor loses answers or is killed")
 struct TroubleTests {

@@ -2,7 +2,9 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// No step starts with a value that is missing or masked.
 @Suite("Values that steps read")

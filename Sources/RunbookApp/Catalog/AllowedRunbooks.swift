@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookLanguage
 import RunbookSystem
 
 /// The runbooks that a person has reviewed and allowed assistants to plan. Planning needs consent because it

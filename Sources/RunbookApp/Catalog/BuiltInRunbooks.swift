@@ -1,5 +1,5 @@
 import Glibc
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 /// The runbooks that `make release` embeds in this program, so that only one file has to be

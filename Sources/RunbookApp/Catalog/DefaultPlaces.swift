@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// Where runbooks are and where runs are kept, unless an option or a variable says otherwise.

@@ -1,4 +1,7 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
 /// The current version of a run's runbook file, with the hosts and inputs that the run would get.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// Draws the graph of a runbook with the `dot` program.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookLanguage
 import RunbookSystem
 
 /// Reads an inventory from disk, through `ansible-inventory` if only Ansible understands it.

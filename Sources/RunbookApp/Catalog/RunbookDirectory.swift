@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
 /// A directory of runbooks: `NAME.runbook`, `site.runbook`, `parts/`.

@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookLanguage
+import RunbookReport
 
 /// A runbook as `list --json` and the API describe it.
 package enum RunbookListing {

@@ -1,5 +1,7 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
 
 /// Reads and writes text files: runbooks, parts, inventories. A `reprise:` path names an embedded file.
 package enum TextFile {

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// Checks that this machine has the tools and keys that the engine needs.

@@ -1,5 +1,7 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// Whether the state directory can be used and holds what was written to it.

@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
 
 /// An error that ends a command early. The messages are in `ErrorText`.
 package enum CommandError: Error {

@@ -1,4 +1,7 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookReport
 
 /// Every error that a person can meet, in words: what happened, where, what to do next.
 package struct ErrorText {

@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
 
 /// What `reprise` tells the shell: every exit of every command is one of these.
 package enum ExitStatus: Int32 {

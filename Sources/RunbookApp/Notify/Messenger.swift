@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// Sends the `notify` messages of runs, derived from their journals.

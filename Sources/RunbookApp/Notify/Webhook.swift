@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// A receiver's URL, to which messages are posted with curl. Blocks the calling thread.

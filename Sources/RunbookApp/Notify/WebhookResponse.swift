@@ -1,5 +1,5 @@
 import FoundationEssentials
-import Runbook
+import RunbookCore
 
 /// What a receiver's response means for the message.
 struct WebhookResponse: Sendable {

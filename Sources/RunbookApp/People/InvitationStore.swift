@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Keeps the invitations with the runs: in a file that only their user can read, or in the database.

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 /// The people and programs that may use `reprise serve`, with their rights. Each has a secret, which is

@@ -1,5 +1,7 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 import Synchronization
 

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// The paths that a runbook reads or writes on the engine's machine. A guest who is limited to some
 /// runbooks may complete such a path, but not lead it out of the directory that the runbook names.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// A person's yes or no to an open question, from the command line or the page.
 package struct Approval: Sendable {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 extension RunStore {
   /// The runs whose last event is at least `age` milliseconds old, oldest first.

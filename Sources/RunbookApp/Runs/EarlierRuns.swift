@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// Facts about a runbook's earlier runs, read when a run starts or resumes. Best effort: a run never fails
 /// because they can't be read.

@@ -1,5 +1,5 @@
 import Glibc
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 /// Records on this machine which runs have finally ended: a file `ended` in the run's local supervisor

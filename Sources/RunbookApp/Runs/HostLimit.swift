@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// Resolves the words of `--limit` to hosts.
 package enum HostLimit {

@@ -1,5 +1,6 @@
 import FoundationEssentials
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Identifies what a preview was about: the compiled runbook, its inputs, its hosts and the files that it uploads.

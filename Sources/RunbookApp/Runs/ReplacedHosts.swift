@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Tells a host that has a new address from a new machine under an old name, before an adoption is journaled.

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// Identifies the state that a person saw, so that a decision can't apply to a later one.
 ///

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Carries out a guest's decisions, for the page and the API. A run's owner gets the same requests as from

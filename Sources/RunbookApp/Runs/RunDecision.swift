@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// What a person can decide about a run, apart from answering its questions.
 package enum RunDecision: Hashable, Sendable {

@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 extension RunStore {
   /// Collects the output of failed and in-doubt actions for the closing lines of a command.

@@ -1,5 +1,8 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
 /// Previews, starts and takes over runs on behalf of guests. Each run gets a process of its own, so

@@ -1,5 +1,7 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// One process driving one run: the journal, the transports and the driver put together.

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookReport
 
 extension RunState {
   /// The override that the runbook's `overridden by` files give, if all of them exist.

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 extension RunState {
   /// The distinct texts of the questions, each with the tasks that ask it, in the order of `ids`.

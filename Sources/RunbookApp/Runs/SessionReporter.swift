@@ -1,5 +1,7 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// Renders the `report` declarations of a run from what its journal holds.
 package struct SessionReporter: Reporter {

@@ -1,5 +1,7 @@
 import Logging
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 import RunbookTransport
 

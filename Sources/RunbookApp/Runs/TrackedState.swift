@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Refuses a journal that came with a git repository: `resume` would run what the author of some

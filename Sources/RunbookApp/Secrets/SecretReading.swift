@@ -1,5 +1,8 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 import Synchronization
 

@@ -1,6 +1,8 @@
 import Dispatch
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 import Synchronization
 

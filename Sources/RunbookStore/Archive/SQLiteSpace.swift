@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 extension DatabaseStore {
   package func shrink() async throws(JournalError) -> Shrinkage {

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// The JSON of an event, as stored in the journal and printed by `history --events --json`.
 ///

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import Runbook
+import RunbookCore
 
 /// `{"path":…,"batch":[…]}`
 extension Instance: JSONPart {

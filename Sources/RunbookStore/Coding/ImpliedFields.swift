@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// The values of fields that an event omits. Older journals expressed these facts only through a name or a
 /// message, so the texts here are part of the stored format: do not reword them.

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import Runbook
+import RunbookCore
 
 /// A value that can be written to a field of an event and read back.
 protocol JSONPart: JSONWritable {

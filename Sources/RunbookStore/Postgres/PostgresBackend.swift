@@ -1,6 +1,7 @@
 import Dispatch
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// Stores runs in a PostgreSQL database shared by any number of machines.

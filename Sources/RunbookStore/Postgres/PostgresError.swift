@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// An error from the server or from the connection to it.
 enum PostgresError: Error {

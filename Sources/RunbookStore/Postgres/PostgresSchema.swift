@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The tables of `Schema` in PostgreSQL. They have their own schema, so the database can hold other data.
 enum PostgresSchema {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The table `setting`: texts that the machines of one PostgreSQL state share, such as invitations.
 extension DatabaseStore {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Recognizes mistakes in the set-up of a database, and knows the remedy for each.
 ///

@@ -1,6 +1,7 @@
 import CSQLite
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 extension JournalError {
   init(_ error: SQLiteError, path: String, busySeconds: Int) {

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// Detects that the files of an open database were removed, replaced or truncated.

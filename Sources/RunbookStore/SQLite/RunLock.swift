@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The ownership of a run: an exclusive lock on a file of its own, with the owner's pid in it.
 ///

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// Stores runs in the SQLite file of a state directory. A process owns a run by locking the run's lock file

@@ -1,6 +1,7 @@
 import CSQLite
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// One connection to the SQLite file. Calls block, so only the journal's own threads make them.

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The directory that holds the SQLite file and the lock files: `--state DIR`.
 ///

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Opens channels to shells on this machine: local steps use the same supervisor, without SSH.

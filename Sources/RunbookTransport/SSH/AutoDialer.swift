@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// Opens channels with libssh2, and with the system's `ssh` where libssh2 can't.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Combines the `Host` blocks for an inventory host's name with those for its address.

@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// The errors about a host key, and their remedies.
 struct HostKeyErrors {

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 import Synchronization
 

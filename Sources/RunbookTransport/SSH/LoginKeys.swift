@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// The keys to offer to one host, in order, and what became of them.

@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import Synchronization
 
 /// Asks the operator for passwords, passphrases and one-time codes, one prompt at a time.

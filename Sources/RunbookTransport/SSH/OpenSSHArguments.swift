@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// The command line of `ssh` for one channel.
 enum OpenSSHArguments {

@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// Gets a host's configuration from `ssh -G`, and caches it.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Turns what `ssh` said into an error with a remedy.
 struct OpenSSHFailure {

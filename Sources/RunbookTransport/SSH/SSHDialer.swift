@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Opens channels over SSH with libssh2, in this process.

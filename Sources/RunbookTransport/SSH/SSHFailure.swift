@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Why libssh2 could not open a channel, and whether the system's `ssh` might.
 struct SSHFailure: Error {

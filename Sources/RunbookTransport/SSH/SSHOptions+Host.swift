@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 extension SSHOptions {

@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Where and how to connect to one host: its inventory row, the options and the configuration
 /// put together.

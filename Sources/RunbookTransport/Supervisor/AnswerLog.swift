@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// The log in which a wrapper writes what probes answered:
 /// `=R STAGE INDEX ANSWER STATUS TIMEDOUT OUTPUT ERROR TRUNCATED MILLISECONDS`, a newline, so many

@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// The record that a wrapper writes and announces at the end of an exchange:
 /// `VERDICT INDEX STATUS TIMEDOUT CANCELLED OUTPUT ERROR LOG [REASON…]`. `OUTPUT` may end with `+` (a process

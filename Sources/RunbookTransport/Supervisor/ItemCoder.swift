@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Encodes the items of one exchange as the `&&` list that its wrapper evaluates.
 struct ItemCoder {

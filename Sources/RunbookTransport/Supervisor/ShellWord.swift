@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// Text as one word of a frame: a line that the supervisor's loop evaluates.
 enum ShellWord {

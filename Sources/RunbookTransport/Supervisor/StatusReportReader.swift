@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Assembles a status report as its parts arrive.
 ///

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 import Synchronization
 
 /// The sudo password of each login. It outlives links, so that a reconnect does not retry a wrong password.

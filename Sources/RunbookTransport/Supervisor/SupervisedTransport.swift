@@ -1,5 +1,6 @@
 import Glibc
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Links to supervisors over any kind of byte stream to a shell.

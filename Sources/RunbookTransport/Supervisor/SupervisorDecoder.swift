@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Decodes the standard output and standard error of a host's supervisor.
 ///

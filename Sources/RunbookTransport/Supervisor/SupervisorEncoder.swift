@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// Encodes frames as the lines that a supervisor's loop evaluates.
 ///

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
 
 /// The supervisor as it is sent to a host, and the command that receives it.
 package enum SupervisorProgram {

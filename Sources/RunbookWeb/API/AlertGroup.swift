@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// A notification from Alertmanager's webhook: one group of alerts, repeated for as long as it fires.
 struct AlertGroup {

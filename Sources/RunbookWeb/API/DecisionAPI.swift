@@ -1,6 +1,6 @@
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
 
 /// Deciding about a run. Each request names the revision that the caller saw, and gets the run as it is
 /// afterwards.

@@ -1,5 +1,5 @@
 import Hummingbird
-import Runbook
+import RunbookCore
 
 /// The JSON object that a request carries. A field of the wrong type or name is a bad request, so that a
 /// typo can't silently drop a limit or a condition.

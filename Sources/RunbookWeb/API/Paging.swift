@@ -1,5 +1,5 @@
 import Hummingbird
-import Runbook
+import RunbookCore
 
 /// The `limit` and `after` of a request for a list, and the page that answers it.
 struct Paging {

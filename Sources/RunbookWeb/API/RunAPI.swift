@@ -1,6 +1,7 @@
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookStore
 import RunbookSystem
 

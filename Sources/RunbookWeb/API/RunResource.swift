@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// A run as the API describes it: its line of `runs --json`, and all that a decision about it needs.
 @MainActor enum RunResource {

@@ -1,7 +1,8 @@
 import HTTPTypes
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// Listing runbooks, previewing them and starting them.
 @MainActor struct StartAPI {

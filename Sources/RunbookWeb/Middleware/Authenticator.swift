@@ -1,7 +1,8 @@
 import HTTPTypes
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// Identifies the caller by a bearer token, the trusted proxy's header or a cookie, and limits their rate.

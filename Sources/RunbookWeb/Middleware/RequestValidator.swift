@@ -1,6 +1,7 @@
 import HTTPTypes
 import Hummingbird
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Refuses requests that are ambiguous, too large or meant for another host, and decodes the rest.
 struct RequestValidator: RouterMiddleware {

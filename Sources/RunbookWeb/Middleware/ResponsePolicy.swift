@@ -1,7 +1,8 @@
 import HTTPTypes
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// Turns errors into responses, and adds the security headers that a route has not set itself.
 struct ResponsePolicy: RouterMiddleware {

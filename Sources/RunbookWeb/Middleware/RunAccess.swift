@@ -1,6 +1,8 @@
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// Admits a request only to a run that the guest may see. To the guest, other runs don't exist.
 struct RunAccess: RouterMiddleware {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Small pieces of HTML that several pages use.
 extension Markup {

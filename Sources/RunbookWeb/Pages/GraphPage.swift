@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The order of a run's steps, as a drawing and as text.
 enum GraphPage {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// What happened in a run, newest first.
 enum HistoryPage {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The browser page with a task's checks and one section of its output.
 struct OutputPage {

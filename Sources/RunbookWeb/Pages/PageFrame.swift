@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The HTML frame that all pages share.
 struct PageFrame {

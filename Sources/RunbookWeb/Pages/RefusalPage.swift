@@ -1,5 +1,6 @@
 import Hummingbird
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Says why a decision or a start came to nothing, in the words of the command that refused it.
 enum RefusalPage {

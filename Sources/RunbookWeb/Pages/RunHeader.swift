@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The title of a run and the tabs of its pages.
 enum RunHeader {

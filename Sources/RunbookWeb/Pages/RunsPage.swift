@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The list of runs in a browser: open runs first, then the others, newest first.
 struct RunsPage {

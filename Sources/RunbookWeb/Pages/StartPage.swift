@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// The form that begins a run.
 enum StartPage {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// A step on each of its hosts; tasks that need attention come first.
 enum StepPage {

@@ -1,6 +1,8 @@
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// The forms with which a guest decides about a run.
 @MainActor struct DecisionRoutes {

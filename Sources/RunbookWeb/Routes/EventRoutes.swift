@@ -2,7 +2,8 @@ import FoundationEssentials
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// Streams the changes of a run's page as server-sent events. A message's id is the number of the

@@ -1,5 +1,5 @@
 import Hummingbird
-import Runbook
+import RunbookCore
 
 /// Metrics in the Prometheus text format.
 struct MetricsRoutes {

@@ -1,5 +1,6 @@
 import Hummingbird
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// What a task printed: a page of it, or all of it as a download.
 @MainActor struct OutputRoutes {

@@ -1,5 +1,6 @@
 import Hummingbird
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The routes that need no invitation.
 struct PublicRoutes {

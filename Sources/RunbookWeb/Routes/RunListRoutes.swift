@@ -1,5 +1,5 @@
 import Hummingbird
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 /// The front page: the list of runs.

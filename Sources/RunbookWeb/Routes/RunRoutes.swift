@@ -1,6 +1,7 @@
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// The pages of one run.

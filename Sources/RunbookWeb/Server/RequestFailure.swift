@@ -1,7 +1,8 @@
 import HTTPTypes
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// An error as a client learns of it.
 struct RequestFailure {

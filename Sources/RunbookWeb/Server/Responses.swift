@@ -1,7 +1,7 @@
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import Runbook
+import RunbookCore
 
 extension Response {
   static func content(_ text: String, type: String, status: HTTPResponse.Status = .ok) -> Response {

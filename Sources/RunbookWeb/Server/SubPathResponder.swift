@@ -1,5 +1,6 @@
 import Hummingbird
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Serves the routes under the sub-path of the public URL, whether or not the proxy has removed it, and
 /// adds it to every link.

@@ -1,6 +1,7 @@
 import Hummingbird
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// The context of an authenticated request. A route that takes one cannot run without a guest.

@@ -1,8 +1,9 @@
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// What the middleware has established about a request.
 struct WebContext: RequestContext {

@@ -1,6 +1,8 @@
 import Hummingbird
 import NIOCore
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// Reads a window of an action's output from the journal for a browser. However large the output is, only the
 /// part that is shown or searched is read.

@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// What all connections know about runs, so that more browsers do not mean more journal reads.

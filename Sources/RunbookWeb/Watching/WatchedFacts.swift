@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// The view of a run for all browsers that watch it. Events are read once, and the page is rendered once for

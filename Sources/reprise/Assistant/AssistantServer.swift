@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// A Model Context Protocol server that gives an assistant access to runbooks and runs.

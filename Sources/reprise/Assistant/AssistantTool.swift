@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// A tool that an assistant can call: a read-only `reprise` command and its parameters.
 struct AssistantTool {

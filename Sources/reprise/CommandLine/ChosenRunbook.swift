@@ -1,6 +1,8 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
 /// The arguments that `run` and `plan` share: the runbook, its inputs, and how to reach its hosts.

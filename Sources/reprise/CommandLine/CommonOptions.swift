@@ -1,6 +1,7 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 extension ColorChoice: ExpressibleByArgument {}

@@ -1,5 +1,5 @@
 import Glibc
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 /// Paths of the documentation. `make install` and the package put it under the program's prefix.

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
 
 /// Options for driving a run. Some commands that drive no run accept them as hidden options, so that options
 /// can be copied from one command to another.

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 /// Writes one JSON object for each piece of output. Concatenating the pieces of a stream reproduces its

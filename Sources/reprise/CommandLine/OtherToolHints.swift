@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// Commands and options that users know from other tools, and their equivalents here.
 enum OtherToolHints {

@@ -1,6 +1,8 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// `reprise copy RUN --to STATE`

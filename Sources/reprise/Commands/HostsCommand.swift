@@ -1,6 +1,8 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
 /// `reprise hosts NAME`

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// `reprise logs RUN [STEP[@HOST]]`

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Glibc
-import Runbook
 import RunbookApp
+import RunbookCore
 
 /// `reprise mcp`
 struct McpCommand: Command {

@@ -1,7 +1,8 @@
 import ArgumentParser
 import Glibc
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// `reprise new NAME`

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Glibc
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// `reprise plan NAME`

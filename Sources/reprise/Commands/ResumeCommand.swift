@@ -1,6 +1,9 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
 /// `reprise resume [RUN]`

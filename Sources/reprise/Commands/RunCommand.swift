@@ -1,6 +1,9 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookRehearsal
+import RunbookReport
 import RunbookSystem
 
 extension StartKey: ExpressibleByArgument {}

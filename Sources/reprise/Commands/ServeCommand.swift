@@ -1,6 +1,6 @@
 import ArgumentParser
-import Runbook
 import RunbookApp
+import RunbookCore
 import RunbookSystem
 import RunbookWeb
 

@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookLanguage
 
 /// Commands that somebody typed, as `fc`, `history` or a file lists them.
 struct CommandList {

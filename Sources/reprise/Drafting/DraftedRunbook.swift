@@ -1,5 +1,8 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookReport
 
 /// A runbook made of commands that somebody typed.
 ///

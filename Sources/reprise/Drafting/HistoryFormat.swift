@@ -1,5 +1,5 @@
-import Runbook
 import RunbookApp
+import RunbookCore
 
 /// The ways in which shells store and list their history.
 enum HistoryFormat {

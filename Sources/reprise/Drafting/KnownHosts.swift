@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
 /// The hosts that a new runbook can name, from the site's inventory or an inventory file beside the runbooks.
@@ -29,7 +31,7 @@ struct KnownHosts {
 
   private static func hosts(
     _ directory: RunbookDirectory, _ declaration: String
-  ) -> [Runbook.Host] {
+  ) -> [RunbookCore.Host] {
     let text = """
       runbook all {
         \(declaration) hosts every_host where name != ""

@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// Text copied from a terminal: commands follow prompts, and other lines are output.
 enum Transcript {

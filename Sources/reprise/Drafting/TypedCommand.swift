@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// Classifies a command by its words. If in doubt, it assumes that the command changes something.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookLanguage
 
 /// Replaces values that look like passwords and tokens with variables, so that they are not written to a
 /// file. It recognizes the common forms, not all.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// What a shell remembers from one command to the next.

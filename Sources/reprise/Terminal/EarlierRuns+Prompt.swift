@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 extension EarlierRuns {

@@ -1,6 +1,8 @@
 import Glibc
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// Hosts that are visited one after the other, outside any run, to see what runs left there.

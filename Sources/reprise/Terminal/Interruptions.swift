@@ -1,7 +1,7 @@
 import Dispatch
 import Glibc
-import Runbook
 import RunbookApp
+import RunbookCore
 import RunbookSystem
 import Synchronization
 

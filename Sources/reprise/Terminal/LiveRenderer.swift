@@ -1,4 +1,6 @@
-import Runbook
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// The live view on a terminal: a frame that is drawn again in place.

@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 import RunbookSystem
 
 /// The output of `reprise` without arguments: waiting runs, available runbooks and first commands.

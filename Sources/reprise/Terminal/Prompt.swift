@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 import RunbookSystem
 
 /// A question as it is displayed.

@@ -1,5 +1,6 @@
 import Dispatch
-import Runbook
+import RunbookCore
+import RunbookEngine
 import RunbookSystem
 import Synchronization
 

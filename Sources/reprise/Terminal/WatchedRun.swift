@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 import RunbookSystem
 import Synchronization
 

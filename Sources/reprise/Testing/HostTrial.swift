@@ -1,6 +1,9 @@
 import Glibc
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookRehearsal
+import RunbookReport
 import RunbookSystem
 
 /// Tests a runbook on real test hosts. Ordinary `reprise` processes run it, are killed midway, resume it and
@@ -246,7 +249,7 @@ import RunbookSystem
   // MARK: - Files
 
   private func survey(
-    _ body: (Runbook.Host, FileSurvey) async throws(TransportError) -> Void
+    _ body: (RunbookCore.Host, FileSurvey) async throws(TransportError) -> Void
   ) async -> Bool {
     let visits = HostVisits(hosts: manner.hosts, common: manner.common, purpose: "test")
     let status = await visits.forEach(binding.hosts.map(Destination.remote)) { (place, inquiry) throws(TransportError) in

@@ -1,5 +1,8 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookLanguage
+import RunbookRehearsal
+import RunbookReport
 import RunbookSystem
 
 /// A runbook with the results of its tests.

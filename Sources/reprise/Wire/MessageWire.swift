@@ -1,6 +1,6 @@
 import FoundationEssentials
 import Glibc
-import Runbook
+import RunbookCore
 import RunbookSystem
 import Synchronization
 

@@ -1,4 +1,4 @@
-@testable import Runbook
+@testable import RunbookCore
 
 /// What must be true on the machines when the engine says that the run has ended.
 extension Auditor {

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 /// One run of a generated runbook under which the world changes. The seed draws the changes.
 package struct ChangeTrial: Sendable {

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 extension Choices {
   /// Neighbouring seeds would otherwise draw the same numbers, shifted by a few places.

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 /// One `reprise run`, `resume` or `rollback`, and what happens to it.
 package struct Command: Sendable, CustomStringConvertible {

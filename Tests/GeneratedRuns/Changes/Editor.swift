@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 /// Draws the edits of one run. It never gives a name, a number or a machine out twice.
 struct Editor {

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 /// Takes one run through drawn changes, and then to its end as a sensible person would. It tells the
 /// auditor what it asked for.

@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 /// A defect of the simulated engine or its transport. Each proves that an oracle can fail.
 package enum PlantedBug: Sendable, CaseIterable {

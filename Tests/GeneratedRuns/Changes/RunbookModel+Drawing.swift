@@ -1,4 +1,6 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
+@testable import RunbookRehearsal
 
 extension RunbookModel {
   package init(seed: UInt64) {

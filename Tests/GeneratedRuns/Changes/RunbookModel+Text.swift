@@ -1,4 +1,5 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookLanguage
 
 /// The parts of a generated site that depend on where it runs.
 package struct Setting: Sendable {

@@ -1,6 +1,7 @@
 import Synchronization
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookRehearsal
 
 /// Executes the scripts of a `RunbookModel` for a simulated fleet, and logs them. A class, because the
 /// fleet and the venue share it.

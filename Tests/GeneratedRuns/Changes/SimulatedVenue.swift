@@ -1,4 +1,6 @@
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
 
 /// The engine in a simulated fleet. A class, because its one run outlives each command.
 final class SimulatedVenue: Venue {

@@ -1,4 +1,4 @@
-@testable import Runbook
+@testable import RunbookCore
 
 /// An engine and the machines that it works on: simulated, or the built program and real sshd.
 package protocol Venue {

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Synchronization
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookTransport
 
 /// A real sshd on a free port of 127.0.0.1, with host keys, users' keys and configuration of its
@@ -88,8 +88,8 @@ package final class LoopbackSSHD: Sendable {
   }
 
   /// This server as a row of an inventory.
-  package func host(_ name: String) -> Runbook.Host {
-    Runbook.Host(name: name, address: "127.0.0.1", user: NSUserName(), port: port)
+  package func host(_ name: String) -> RunbookCore.Host {
+    RunbookCore.Host(name: name, address: "127.0.0.1", user: NSUserName(), port: port)
   }
 
   /// The line of a host key for a `known_hosts` file.

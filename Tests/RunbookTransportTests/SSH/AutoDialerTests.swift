@@ -3,7 +3,7 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookTransport
 
 /// What libssh2 lacks is left to the system's ssh, and said once.

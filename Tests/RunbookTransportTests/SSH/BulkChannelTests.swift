@@ -3,7 +3,7 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookTransport
 
 @Suite(.serialized) struct BulkChannelTests {

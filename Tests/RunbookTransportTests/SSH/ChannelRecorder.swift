@@ -1,7 +1,7 @@
 import RunbookTestSupport
 import Synchronization
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookTransport
 
 /// Gathers the events of a channel; tests wait for a condition on them, with a bound.

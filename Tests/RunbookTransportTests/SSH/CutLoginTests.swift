@@ -2,7 +2,8 @@ import FoundationEssentials
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookTransport
 
 /// A host that goes down while it is logged in to has refused nothing: trying again helps.

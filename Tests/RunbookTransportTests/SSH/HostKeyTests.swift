@@ -2,7 +2,8 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookTransport
 
 /// Host keys are held to OpenSSH's rules by both implementations.

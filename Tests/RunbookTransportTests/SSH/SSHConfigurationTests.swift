@@ -2,7 +2,7 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookTransport
 
 /// The user's OpenSSH configuration is honoured; the inventory wins.

@@ -3,7 +3,8 @@ import Glibc
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookTransport
 
 /// What both implementations of SSH must do, on a real sshd on loopback.

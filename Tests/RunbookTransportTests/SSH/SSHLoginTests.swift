@@ -2,7 +2,7 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookSystem
 @testable import RunbookTransport
 

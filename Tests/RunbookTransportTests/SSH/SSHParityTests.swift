@@ -3,7 +3,7 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 @testable import RunbookTransport
 
 /// Wherever plain `ssh` gets in, we do: with the same credentials, the same environment, and no more

@@ -3,7 +3,8 @@ import Glibc
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookSystem
 @testable import RunbookTransport
 
@@ -99,7 +100,7 @@ import Testing
     await dialer.shutDown()
   }
 
-  private func unreachable(_ kind: SSHImplementation, _ host: Runbook.Host) async throws
+  private func unreachable(_ kind: SSHImplementation, _ host: RunbookCore.Host) async throws
     -> String
   {
     let dialer = kind.dialer(options: Self.options) { _ in }

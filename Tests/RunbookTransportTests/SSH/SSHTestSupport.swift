@@ -1,7 +1,8 @@
 import Foundation
 import RunbookTestSupport
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookSystem
 @testable import RunbookTransport
 
@@ -50,13 +51,13 @@ enum Shell {
 
 extension Dialer {
   func dial(
-    _ host: Runbook.Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: RunbookCore.Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     try await dial(.remote(host), command: command, receive: receive)
   }
 
   func dialForBulk(
-    _ host: Runbook.Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: RunbookCore.Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     try await dialForBulk(.remote(host), command: command, receive: receive)
   }

@@ -3,7 +3,8 @@ import RunbookTestSupport
 import Synchronization
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookTransport
 
 /// Bytes of an upload, on a channel of their own, until an action reads them.

@@ -2,7 +2,9 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookReport
 
 /// Breaks each layer between the engine and the user's code, under each form that reads an exit status.
 @Suite("A failure of the machinery is never an answer", .enabled(if: EndingTests.hasSudo))

@@ -2,7 +2,7 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
 
 @Suite("One start for one key")
 struct ClaimTests {

@@ -2,7 +2,8 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 
 @Suite("A timeout or a cancel ends all descendants, and nothing else")
 struct DescendantTests {

@@ -2,7 +2,8 @@ import Foundation
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookStore
 
 @Suite("Hosts in trouble")

@@ -3,7 +3,8 @@ import HostFuzzing
 import RunbookTestSupport
 import Testing
 
-@testable import Runbook
+@testable import RunbookCore
+@testable import RunbookEngine
 @testable import RunbookTransport
 
 @Suite("The wire between engine and supervisor")

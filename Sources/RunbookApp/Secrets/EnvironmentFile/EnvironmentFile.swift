@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookLanguage
 
 /// A `.env` file. The format has no specification, so it is read both as `sh` and as python-dotenv
 /// read it. Nothing in it is executed, and no message contains any part of a value.

@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// The decisions about the run as a whole, and the equivalent commands.
 struct ActionList {

@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// Asks before a destructive decision, and shows what it would affect. The page has no live updates:
 /// if the run changes meanwhile, the decision is refused.

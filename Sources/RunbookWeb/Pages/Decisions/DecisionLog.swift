@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Who decided what, newest first.
 struct DecisionLog {

@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// A decision that the reader can make: a button beside its explanation.
 struct DecisionOption {

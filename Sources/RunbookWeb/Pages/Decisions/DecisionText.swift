@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// What a decision is called and what it does, given the state of the run.
 struct DecisionText {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// What a rollback will and will not undo. What stays comes first.
 struct RollbackList {

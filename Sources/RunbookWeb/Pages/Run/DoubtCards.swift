@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// Tasks whose outcome is unknown: what is known about each, and what a person can decide.
 struct DoubtCards {

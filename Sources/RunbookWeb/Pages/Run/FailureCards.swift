@@ -1,5 +1,7 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookReport
 
 /// What went wrong: failed steps and rollbacks, drift, and hosts that can't be reached.
 struct FailureCards {

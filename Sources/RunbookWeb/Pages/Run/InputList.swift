@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The run's inputs. A long list of defaults is collapsed, so that it does not bury the rest.
 struct InputList {

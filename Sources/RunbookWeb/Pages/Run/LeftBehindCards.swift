@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The hosts that a run continues without, and what it has left on each.
 struct LeftBehindCards {

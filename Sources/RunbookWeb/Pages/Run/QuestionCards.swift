@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// Open questions, with the context needed to answer them.
 struct QuestionCards {

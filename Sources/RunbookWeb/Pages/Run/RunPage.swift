@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The overview of a run: which parts it has, and where they stand.
 enum RunPage {

@@ -1,5 +1,6 @@
-import Runbook
 import RunbookApp
+import RunbookCore
+import RunbookReport
 
 /// One snapshot of a run as one reader sees it. All parts of a page are rendered from the same
 /// snapshot, so a form's revision is that of the state around it.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// What the run is doing in one sentence, in a colour that is visible from across the room.
 struct StatusBanner {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The runbook as a tree of rows, with a column for each host. With too many hosts for columns, a
 /// row counts them by state and names those that need attention.

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// The cells of the step grid.
 struct TaskCells {

@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Folds a run's events into periods: which process drove it when, and when each step was busy.
 struct RunTimeline: Sendable {

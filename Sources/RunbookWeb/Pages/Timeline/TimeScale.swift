@@ -1,4 +1,4 @@
-import Runbook
+import RunbookCore
 
 /// Maps the times of a run to fractions of a chart's width. Long pauses are shortened, so that a
 /// night's wait does not squeeze the work into one pixel.

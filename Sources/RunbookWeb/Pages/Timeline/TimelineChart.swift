@@ -1,4 +1,5 @@
-import Runbook
+import RunbookCore
+import RunbookReport
 
 /// Where the time went: a lane for each of the longest steps, and the gaps in which no process
 /// drove the run.

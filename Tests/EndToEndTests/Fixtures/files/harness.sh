@@ -4,10 +4,10 @@
 
 top=$PWD
 for part in files inode write stash report lock difference; do
-  cat "${0%/*}/../../../../Sources/Runbook/Engine/Actions/$part.sh"
+  cat "${0%/*}/../../../../Sources/RunbookCore/Actions/Scripts/$part.sh"
 done > library
 echo 'content() { echo new; }' >> library
-cp "${0%/*}/../../../../Sources/Runbook/Engine/Actions/upload.sh" upload
+cp "${0%/*}/../../../../Sources/RunbookCore/Actions/Scripts/upload.sh" upload
 chmod 755 . library
 mkdir -m 777 state
 mkdir -p service/data victim

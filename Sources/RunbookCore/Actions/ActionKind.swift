@@ -1,0 +1,107 @@
+/// Everything that the engine needs to know about one kind of action. `docs/extending.md` says how to add one.
+package protocol ActionKind: Sendable {
+  /// The keyword in a runbook.
+  var name: String { get }
+  /// The full source text. Two actions with different text count as different actions.
+  var source: String { get }
+  /// One line for a person: the first line of its code, or what it does.
+  var line: String { get }
+  /// A short label for diagrams.
+  var deed: String? { get }
+  /// The runbook's own code in the action.
+  var code: Code? { get }
+  var templates: [Template] { get }
+
+  /// Whether it writes, moves or copies files, which triggers `apply`.
+  var changesFiles: Bool { get }
+  /// The one file that it installs on the host.
+  var file: Template? { get }
+  /// The file that the engine transfers to the host before the script starts.
+  var transfer: FileTransfer? { get }
+
+  /// What the host runs; nil if the action involves no host.
+  var script: ActionProgram? { get }
+  /// What the engine does after the script.
+  var handover: Handover? { get }
+  /// The parameters of all its scripts, as environment variables.
+  func values(_ context: ActionContext) -> [String: String]
+
+  /// One line for `reprise plan`, with values filled in by `text`.
+  func forecast(_ text: (Template) -> String) -> String?
+  /// A read-only script that prints what would change, and exits with 0 if nothing would.
+  ///
+  /// - Parameter hasLocalText: `$reprise_content` holds the text of the file to transfer.
+  func preview(hasLocalText: Bool) -> ActionProgram?
+
+  /// Nil if the runbook has to say how the step is undone.
+  var rollback: BuiltInRollback? { get }
+  var recovery: RecoveryRule { get }
+}
+
+/// Script, rollback and recovery rule have no default: every action has to decide them.
+extension ActionKind {
+  var code: Code? { nil }
+  var changesFiles: Bool { file != nil }
+  var file: Template? { nil }
+  var transfer: FileTransfer? { nil }
+  var handover: Handover? { nil }
+  func values(_ context: ActionContext) -> [String: String] { [:] }
+  func preview(hasLocalText: Bool) -> ActionProgram? { nil }
+}
+
+/// A script, before the engine adds `shell` declarations and secrets.
+package enum ActionProgram: Sendable {
+  case runbook(Code)
+  /// Calls a function of the shell files in `library`. With `content`, that function can call `content`.
+  case builtIn(_ function: String, library: [[UInt8]], content: Action.Content? = nil)
+}
+
+package struct FileTransfer: Sendable {
+  package var localPath: Template
+  /// Exits with 0 if the host needs the file. Fails if the host already has it, or would refuse it.
+  package var isNeeded: ActionProgram
+  package var isDirectory: Bool = false
+}
+
+/// The facts about a task from which an action computes its parameters.
+package struct ActionContext {
+  /// Fills in the task's values.
+  var text: (Template) -> String
+  var mentionsSecret: (Code) -> Bool
+  /// The transferred file, once the engine has read it.
+  var transferred: FileDigest?
+
+  package init(
+    text: @escaping (Template) -> String, mentionsSecret: @escaping (Code) -> Bool,
+    transferred: FileDigest? = nil
+  ) {
+    self.text = text
+    self.mentionsSecret = mentionsSecret
+    self.transferred = transferred
+  }
+}
+
+/// How an action undoes itself. Its scripts also get `reprise_mark`, `reprise_done` and `reprise_idle`.
+package struct BuiltInRollback: Sendable {
+  /// When a later change to the action's files counts as the run's own, so that a rollback need not ask.
+  package enum OwnChanges: Sendable {
+    case duringLaterTasksOnHost, whileRunIsActive
+  }
+
+  package var undo: ActionProgram
+  /// Exits with 1 and names the files that are no longer as the action left them.
+  package var compare: ActionProgram
+  package var ownChanges: OwnChanges
+  /// Lists what the action keeps outside the host's common backup directory.
+  package var list: ActionProgram?
+  /// Permanently deletes what `list` lists.
+  package var purge: ActionProgram?
+}
+
+/// What the engine may do with an attempt whose outcome is in doubt.
+package enum RecoveryRule: Sendable {
+  /// A check or a person has to decide the outcome first.
+  case needsDecision
+  /// It can be rolled back at once: the rollback finds out on the host how far the action got.
+  case undoableAtAnyPoint
+}

@@ -1,0 +1,304 @@
+/// What an adoption means for the hosts and the places of work that has already started.
+package struct AdoptedEdit {
+  private let before: RunState
+  private let after: RunState
+  private let renaming: StepRenaming
+  /// New path to old path.
+  private let oldNames: [StepPath: StepPath]
+
+  /// - Parameter after: any state with the new plan and binding.
+  package init(from before: RunState, to after: RunState, renaming: StepRenaming) {
+    self.before = before
+    self.after = after
+    self.renaming = renaming
+    oldNames = Dictionary(renaming.names.map { ($1, $0) }) { $1 }
+  }
+
+  /// The hosts that some step or `rolling` no longer selects.
+  package var removedHosts: Set<String> {
+    var pairs: Set<[GroupID?]> = []
+    for node in before.index.nodes {
+      pairs.insert([
+        node.group, after.index.node(named: renaming(node.name)).flatMap { after.index[$0].group },
+      ])
+    }
+    return pairs.reduce(into: []) { hosts, pair in
+      hosts.formUnion(
+        Set(pair[0].map(before.pool) ?? []).subtracting(pair[1].map(after.pool) ?? []))
+    }
+  }
+
+  package var readdressedHosts: [String] {
+    before.binding.hosts.filter { old in
+      after.host(named: old.name).map { $0.account != old.account } ?? false
+    }.map(\.name)
+  }
+
+  package func isLocal(_ step: StepPath) -> Bool { after.index.step(step)?.group == nil }
+
+  func gainsHosts(_ group: GroupID) -> Bool {
+    !Set(after.pool(of: group)).isSubset(of: before.pool(of: group))
+  }
+
+  /// Whether the step, by its new path, is in other loops than before, or has changed between this machine and
+  /// hosts. Its old tasks can't stand for its new ones.
+  package func moves(_ path: StepPath) -> Bool {
+    guard let now = after.index.node(of: path) else { return false }
+    guard let then = before.index.node(of: oldNames[path] ?? path) else {
+      // An earlier adoption removed a step of this name.
+      return before.tasks.keys.contains {
+        $0.step == path
+          && (!$0.batch.isEmpty || after.index.batchDepth(of: now) > 0
+            || ($0.target == .local) != (after.index[now].group == nil))
+      }
+    }
+    return before.index.loopNames(around: then) != after.index.loopNames(around: now)
+      || (before.index[then].group == nil) != (after.index[now].group == nil)
+  }
+
+  /// The hosts that a started step selects only since the edit.
+  ///
+  /// - Parameter state: the state with the new batches.
+  func newcomers(to place: Instance, in state: RunState) -> [Target] {
+    let oldPlace = Instance(oldNames[place.path] ?? place.path, batch: place.batch)
+    guard let group = state.index.step(place.path)?.group,
+      state.selectors(of: group).isEmpty || changesFilter(of: place.path),
+      !state.isUndone(TaskID(place.path, batch: place.batch))
+    else { return [] }
+    let edited = editedConditions(around: place.path)
+    for (when, environment) in edited {
+      if case .success(false) = state.decide(when, environment: environment, at: place) {
+        return []
+      }
+    }
+    let old = before.index.step(oldPlace.path)?.group.map { before.members(of: $0, at: oldPlace) }
+    // The scheduler evaluates `where` for each of them.
+    let known = Set(editsFilter(of: place.path) || !edited.isEmpty ? [] : old ?? [])
+    return state.members(of: group, at: place).filter {
+      !known.contains($0) || changesColumns(readBy: place.path, of: [$0])
+    }.map(Target.host)
+  }
+
+  /// The `when` conditions of the step and of the phases around it that the edit has changed.
+  private func editedConditions(around path: StepPath) -> [(when: Expression, environment: Int)] {
+    guard let own = after.index.node(of: path) else { return [] }
+    return sequence(first: own) { after.index[$0].parent }.compactMap { id in
+      let name = after.index[id].name
+      guard before.conditions(of: oldNames[name] ?? name) != after.conditions(of: name) else {
+        return nil
+      }
+      switch after.index[id].kind {
+      case .step(let step): return step.when.map { ($0, step.environment) }
+      case .sequence(_, let when?, let environment?): return (when, environment)
+      case .sequence, .parallel, .loop, .firstOf: return nil
+      }
+    }
+  }
+
+  /// The answered questions to ask again: their yes would reach more hosts than it did, or their text has
+  /// changed while an action that they guard is still to come.
+  func outdatedConfirmations(in state: RunState) -> [TaskID] {
+    let changing = state.index.steps.filter(\.changesHost).map(\.path)
+    let widened = changing.filter(widens)
+    return state.tasks.values.filter { task in
+      let id = task.id
+      // An answer to a run without an owner is recorded before the task ends.
+      guard task.outcome == .done || task.outcome == nil && task.confirmedBy != nil,
+        !state.isUndone(id), !state.isGone(id),
+        let step = state.index.step(id.step), step.question != nil
+      else { return false }
+      func guarded(_ steps: [StepPath]) -> [Instance] {
+        steps.map { Instance($0, batch: state.sharedBatch(of: id.instance, with: $0)) }
+          .filter { $0.batch == id.batch && state.index.follows($0, id.instance) }
+      }
+      // An added host gets a batch, and so a question, of its own. A value is the same for all hosts.
+      if state.batchHosts(of: id) == nil, step.askedValue == nil, !guarded(widened).isEmpty {
+        return true
+      }
+      let old = TaskID(oldNames[id.step] ?? id.step, on: id.target, batch: id.batch)
+      return before.wholeQuestion(old) != state.wholeQuestion(id)
+        && guarded(changing).contains { step in
+          state.steps[step]?.hosts.contains {
+            state.tasks[TaskID(step.path, on: $0, batch: step.batch)]?.outcome?.isGood != true
+          } ?? true
+        }
+    }.map(\.id)
+  }
+
+  /// Whether an existing step, by its new path, may now run on hosts that it could not select before.
+  private func widens(_ path: StepPath) -> Bool {
+    guard let new = after.index.step(path)?.group,
+      let old = before.index.step(oldNames[path] ?? path)
+    else { return false }
+    return changesFilter(of: path)
+      || !Set(after.pool(of: new)).isSubset(of: old.group.map(before.pool) ?? [])
+  }
+
+  /// Whether the step had a `where` that may now select other hosts.
+  private func changesFilter(of path: StepPath) -> Bool {
+    editsFilter(of: path) || changesColumns(readBy: path, of: before.binding.hosts.map(\.name))
+  }
+
+  private func editsFilter(of path: StepPath) -> Bool {
+    let old = oldNames[path] ?? path
+    return before.index.step(old)?.condition != nil
+      && before.conditions(of: old) != after.conditions(of: path)
+  }
+
+  /// Whether the inventory says something else about one of the hosts, in a column that the step's `where` reads.
+  func changesColumns(readBy path: StepPath, of hosts: [String]) -> Bool {
+    guard let read = after.index.step(path)?.condition?.hostVariables, !read.isEmpty else {
+      return false
+    }
+    return hosts.contains { host in
+      let (old, new) = (before.hostVariables(of: host), after.hostVariables(of: host))
+      return !old.isEmpty && !new.isEmpty && read.contains { old[$0] != new[$0] }
+    }
+  }
+
+  /// The scopes that a failure on an added host would roll back on all hosts, although later steps build on them.
+  package var scopesBuiltUpon: [String] {
+    var scopes: Set<String> = []
+    let touched = Set(
+      before.tasks.values.filter { $0.isTouched && !$0.isUndoneWell }.map(\.id.instance))
+    // A step that only looks can fail too.
+    for path in Set(before.steps.keys.map(\.path)) where widens(renaming(path)) {
+      guard let own = before.index.node(of: path) else { continue }
+      // A `rolling` gives an added host its own batch.
+      for id in sequence(first: own, next: { before.index[$0].parent })
+      where before.index[id].rollsBack || before.index.isAlternative(id) {
+        let loops = before.index.loopNames(around: id).compactMap(before.index.node(named:))
+        guard loops.allSatisfy({ before.index[$0].loop?.group == nil }) else { continue }
+        let scope = Instance(before.index[id].name, batch: loops.map { _ in 1 })
+        if touched.contains(where: { before.index.follows($0, scope) }) {
+          scopes.insert(scope.path)
+        }
+      }
+    }
+    return scopes.sorted()
+  }
+
+  /// The hosts that return to a `rolling` which has passed their batch without them.
+  package var returningHosts: [String] {
+    guard before.hasLostHosts else { return [] }
+    var hosts: Set<String> = []
+    for (loop, iterations) in before.iterations {
+      guard let node = before.index.node(named: loop.path), let group = before.index[node].group
+      else { continue }
+      let batches = iterations.indices.map { position in
+        before.tasks(in: node, loop.iteration(at: position)).compactMap { before.tasks[$0] }
+      }
+      let reached = batches.lastIndex { !$0.isEmpty } ?? 0
+      for (position, tasks) in batches.enumerated()
+      where tasks.contains(where: { $0.outcome == .abandoned })
+        || tasks.isEmpty && position < reached
+      {
+        hosts.formUnion(
+          (iterations[position].hosts ?? []).filter {
+            before.abandonedHosts[$0] == nil && before.isGone($0, from: group)
+              && after.pool(of: group).contains($0)
+          })
+      }
+    }
+    return hosts.sorted()
+  }
+
+  /// Whether it can't be known yet which hosts the step or loop, by its new name, would select now.
+  package func isUncertain(_ name: String) -> Bool {
+    guard let group = after.index.node(named: name).flatMap({ after.index[$0].group }),
+      case let selectors = after.selectors(of: group), !selectors.isEmpty
+    else { return false }
+    let old = before.index.node(named: oldNames[name] ?? name).flatMap { before.index[$0].group }
+    let wasFoundBy = old.map(before.selectors) ?? []
+    return wasFoundBy.map(\.name) != selectors.map(\.name)
+      || selectors.contains(where: \.isByHost)
+        && !Set(after.pool(of: group)).isSubset(of: old.map(before.pool) ?? [])
+  }
+
+  /// The skipped steps and phases of finished iterations whose conditions the edit does not touch, by their new
+  /// names. They stay skipped, whatever the outputs say by now.
+  var settledSkips: Set<Instance> {
+    let skipped = before.steps.filter { $0.value.isLeftOut && $0.value.startedAt == nil }.keys
+    var finished = FinishedIterations(before)
+    return Set(
+      before.leftOutScopes.union(skipped).filter {
+        finished.contain($0) && keepsConditions(of: $0.path)
+      }
+      .map { Instance(renaming($0.path), batch: $0.batch) })
+  }
+
+  private func keepsConditions(of name: String) -> Bool {
+    guard let old = before.conditions(of: name), let new = after.conditions(of: renaming(name))
+    else {
+      return false
+    }
+    let step = after.index.step(renaming(name))
+    return old == new && !moves(renaming(name))
+      && (step?.condition == nil || step?.group.map(gainsHosts) != true)
+  }
+}
+
+extension RunState {
+  /// The batches for those hosts of a started `rolling` that none of its batches has.
+  func missingBatches(of place: Instance) -> [[String]] {
+    guard let node = index.node(named: place.path), let loop = index[node].loop,
+      case .batches(let group, let sizes) = loop.source, selectors(of: group).isEmpty
+    else { return [] }
+    let known = (iterations[place] ?? []).compactMap(\.hosts)
+    let batched = Set(known.joined())
+    let missing = members(of: group, at: place).filter { !batched.contains($0) }
+    return batches(of: missing, sizes: sizes.suffix(1), environment: loop.environment)
+  }
+
+  /// The `when` and `where` of a step or phase, and the values of the inputs that they read.
+  fileprivate func conditions(of name: String) -> [Expression?]? {
+    guard let node = index.node(named: name) else { return nil }
+    let (all, environment): ([Expression?], Int?) =
+      switch index[node].kind {
+      case .step(let step): ([step.when, step.condition], step.environment)
+      case .sequence(_, let when, let environment): ([when], environment)
+      case .parallel, .loop, .firstOf: ([], nil)
+      }
+    let meanings = environment.map { plan.environments[$0].meanings } ?? [:]
+    return all
+      + all.flatMap { $0?.names ?? [] }.map {
+        meanings[$0]?.value(given: binding.inputs).map(Expression.literal)
+      }
+  }
+}
+
+extension PlanIndex {
+  fileprivate func loopNames(around node: Int) -> [String] {
+    sequence(first: node) { self[$0].parent }.filter { self[$0].loop != nil }.map { self[$0].name }
+  }
+}
+
+extension PlanIndex.Node {
+  fileprivate var rollsBack: Bool {
+    switch kind {
+    case .step(let step): step.onFailure == .rollback
+    case .sequence(let policy, _, _): policy == .rollback
+    case .loop(let loop): loop.onFailure == .rollback
+    case .parallel, .firstOf: false
+    }
+  }
+
+  /// The group of a step or a `rolling`.
+  fileprivate var group: GroupID? {
+    if case .step(let step) = kind { step.group } else { loop?.group }
+  }
+}
+
+extension Expression {
+  /// The `$host_…` variables that it reads, directly or as columns.
+  fileprivate var hostVariables: [String] {
+    switch self {
+    case .literal: []
+    case .column(let column): ["host_" + column]
+    case .name(let name): name.hasPrefix("host_") ? [name] : []
+    case .not(let operand): operand.hostVariables
+    case .and(let left, let right), .or(let left, let right), .compare(_, let left, let right):
+      left.hostVariables + right.hostVariables
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/// Hides the credentials that a run holds outside its `secret` declarations: webhook URLs, the
+/// values that they are built from, and passwords in URLs.
+package struct CredentialMask {
+  package static let hidden: String = "***"
+
+  private var confidential: Set<String> = []
+
+  package init(_ plan: Plan, _ binding: Binding) {
+    for receiver in plan.receivers ?? [] {
+      if receiver.address.source.contains("/") { confidential.insert(receiver.address.source) }
+      for name in receiver.address.names where receiver.environment < plan.environments.count {
+        let value: Value? =
+          switch plan.environments[receiver.environment].meanings[name] {
+          case .input(let input)?: binding.inputs[input]
+          case .literal(let literal)?: literal
+          default: nil
+          }
+        guard case .string(let text)? = value, !text.isEmpty else { continue }
+        // In `notify "$hook/$environment"`, an approver still has to see the environment.
+        if text.contains("://") || !Self.isUsedBySteps(name, plan, binding) {
+          confidential.insert(text)
+        }
+      }
+    }
+  }
+
+  /// `value`, or the part of it that is safe to display.
+  package func callAsFunction(_ value: String) -> String {
+    let isConfidential = confidential.contains(value)
+    guard let separator = value.firstRange(of: "://") else {
+      return isConfidential ? Self.hidden : value
+    }
+    let authority = value[separator.upperBound...].prefix { !"/?# \n".contains($0) }
+    let at = authority.lastIndex(of: "@")
+    if isConfidential {
+      let host = at.map { authority[$0...].dropFirst() } ?? authority
+      return "\(value[..<separator.upperBound])\(host)/\(Self.hidden)"
+    }
+    guard let at, let colon = authority[..<at].firstIndex(of: ":") else { return value }
+    return "\(value[...colon])\(Self.hidden)\(value[at...])"
+  }
+
+  private static func isUsedBySteps(_ name: String, _ plan: Plan, _ binding: Binding) -> Bool {
+    let index = PlanIndex(plan)
+    let facets = StepFacets(plan: plan, binding: binding, index: index)
+    return index.steps.contains { facets.of($0).worded.contains { $0.name == "$" + name } }
+  }
+}
+
+extension PlanDifference.Part {
+  /// The part without anything that either version of the runbook treats as a credential.
+  func masked(by masks: [CredentialMask]) -> Self {
+    func hide(_ text: String) -> String { masks.map { $0(text) }.first { $0 != text } ?? text }
+    var part = Self(name: name, before: before.map(hide), after: after.map(hide))
+    if before != after, part.before == part.after { part.after? += " (changed)" }
+    return part
+  }
+}

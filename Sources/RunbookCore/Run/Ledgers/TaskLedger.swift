@@ -1,0 +1,161 @@
+/// Every task of the run, and the order in which they ended.
+struct TaskLedger: Codable, Sendable {
+  private(set) var tasks: StateTable<TaskState> = .init()
+  /// The `excludedTasks` tasks, collected each time the run was resumed after it had ended.
+  private(set) var previouslyExcluded: Set<TaskID> = []
+  /// The tasks in doubt, which saves scanning all tasks.
+  private var inDoubt: Set<TaskID> = []
+  private var ends: Int = 0
+  /// The tasks without an outcome.
+  private(set) var unfinished: Set<TaskID> = []
+  /// The tasks under each prefix of their batch, so that one iteration is found without scanning all.
+  private var byBatch: [[Int]: [TaskID]] = [:]
+
+  func tasks(inBatch batch: [Int]) -> [TaskID] {
+    batch.isEmpty ? tasks.keys : byBatch[batch] ?? []
+  }
+
+  /// Tasks whose outcome waits for a person.
+  var doubts: [(task: TaskID, doubt: Doubt)] {
+    inDoubt.compactMap { id in
+      tasks[id]?.doubt.map { (id, $0) }
+    }
+  }
+
+  mutating func add(_ step: Instance, hosts: [Target]) {
+    for host in hosts {
+      let id = TaskID(step.path, on: host, batch: step.batch)
+      if !tasks.contains(id) { add(id) }
+    }
+  }
+
+  private mutating func add(_ id: TaskID) {
+    tasks.insert(TaskState(id))
+    unfinished.insert(id)
+    fileByBatch(id)
+  }
+
+  private mutating func fileByBatch(_ id: TaskID) {
+    for depth in id.batch.indices { byBatch[Array(id.batch[...depth]), default: []].append(id) }
+  }
+
+  mutating func update(_ id: TaskID, _ change: (inout TaskState) -> Void) {
+    var before = (hasEnded: false, isInDoubt: false)
+    var after = before
+    let isKnown = tasks.update(id) { task in
+      before = (task.outcome != nil, task.doubt != nil)
+      change(&task)
+      after = (task.outcome != nil, task.doubt != nil)
+    }
+    guard isKnown else {
+      add(id)
+      return update(id, change)
+    }
+    if after.hasEnded != before.hasEnded {
+      if after.hasEnded { unfinished.remove(id) } else { unfinished.insert(id) }
+    }
+    if after.isInDoubt != before.isInDoubt {
+      if after.isInDoubt { inDoubt.insert(id) } else { inDoubt.remove(id) }
+    }
+  }
+
+  mutating func end(_ id: TaskID, _ outcome: TaskOutcome, isCancelled: Bool, at time: Timestamp) {
+    ends += 1
+    let order = ends
+    let wasCancelled = isCancelled && !outcome.isGood
+    update(id) {
+      $0.phase = .ended(outcome)
+      $0.endOrder = order
+      $0.endedAt = time
+      $0.wasCancelled = wasCancelled
+    }
+  }
+
+  mutating func endRollback(
+    _ id: TaskID, _ outcome: TaskOutcome, in index: PlanIndex, at time: Timestamp
+  ) {
+    update(id) {
+      $0.undo = .ended(outcome)
+      $0.undoneAt = time
+    }
+    // This file was restored after `apply` had run for the other restored files: run `apply` again.
+    for apply in index.applies(after: id) {
+      if case .ended? = tasks[apply]?.undo { update(apply) { $0.undo = .none } }
+    }
+  }
+
+  /// Resets a task so that it runs again, along with the `apply` tasks that it triggers.
+  mutating func reopen(_ id: TaskID, in index: PlanIndex) {
+    for apply in index.applies(after: id) where tasks[apply]?.outcome != nil {
+      reopen(apply, in: index)
+    }
+    update(id) { $0.reopen() }
+  }
+
+  mutating func remove(_ ids: Set<TaskID>) {
+    tasks = StateTable(tasks.values.filter { !ids.contains($0.id) })
+    inDoubt.subtract(ids)
+    unfinished.subtract(ids)
+    byBatch = byBatch.mapValues { $0.filter { !ids.contains($0) } }
+  }
+
+  /// For a resume after the run has ended: failed rollbacks start again, and excluded tasks may start.
+  mutating func reopenFailures(excluded: [TaskID]) {
+    previouslyExcluded.formUnion(excluded)
+    for (id, task) in tasks where task.isUndoneBadly { update(id) { $0.undo = .none } }
+  }
+
+  /// For a rollback of the whole run: retries task rollbacks that failed under earlier owners, not this one.
+  mutating func reopenRollbacks(before epoch: Int) {
+    for (id, task) in tasks {
+      guard task.isUndoneBadly,
+        !(task.attempts.last?.hasSuffix(".\(epoch)") ?? false)
+      else { continue }
+      update(id) { $0.undo = .none }
+    }
+  }
+
+  /// Prepares all tasks for a new owner. Returns the abandoned attempts that may still be running.
+  mutating func takeOver(in index: PlanIndex, at now: Timestamp) -> [AttemptKey] {
+    var running: [AttemptKey] = []
+    // Tasks that are simply over stay untouched, so that copies of the state keep sharing them.
+    for (id, task) in tasks where task.outcome == nil || task.undo != .none || task.isCompared {
+      if task.mayBeRunning, let key = task.attempts.last { running.append(key) }
+      update(id) { $0.takeOver(of: index.step(id.step), at: now) }
+    }
+    return running
+  }
+
+  mutating func rename(_ new: StepRenaming) {
+    var renamed = StateTable<TaskState>()
+    for var task in tasks.values {
+      task.id = new(task.id)
+      task.earlierOutputs = Dictionary(task.earlierOutputs.map { (new($0), $1) }) { $1 }
+      renamed.insert(task)
+    }
+    tasks = renamed
+    unfinished = Set(unfinished.map { new($0) })
+    byBatch = byBatch.mapValues { $0.map { new($0) } }
+    inDoubt = Set(inDoubt.map { new($0) })
+    previouslyExcluded = Set(previouslyExcluded.map { new($0) })
+  }
+}
+
+extension TaskLedger: Packable {
+  mutating func move(with packer: inout Packer) {
+    tasks.move(with: &packer)
+    unfinished.move(with: &packer)
+    byBatch = [:]
+    for task in tasks.values { fileByBatch(task.id) }
+  }
+}
+
+extension PlanIndex {
+  /// The `apply` tasks that a task's file changes trigger on its host.
+  package func applies(after id: TaskID) -> [TaskID] {
+    (applies[id.step] ?? []).map { path in
+      let depth = node(of: path).map(batchDepth) ?? 0
+      return TaskID(path, on: id.target, batch: Array(id.batch.prefix(depth)))
+    }
+  }
+}

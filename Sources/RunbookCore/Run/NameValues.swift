@@ -1,0 +1,267 @@
+/// Resolves names to values for a task's code, strings and expressions.
+extension RunState {
+  /// The host-independent value of a name in an expression or string, if it has one.
+  package func value(
+    of name: String, environment: Int, at place: Instance? = nil
+  ) -> Value? {
+    switch plan.environments[environment].meanings[name] {
+    case let meaning?: return value(of: meaning, at: place)
+    case nil:
+      if name == "reprise_run" { return description.map { .string($0.id) } }
+      if name == "reprise_step" { return place.map { .string($0.path) } }
+      if name.hasSuffix("_by_host"),
+        let reference = outputReference(
+          String(name.dropLast("_by_host".count)), environment: environment)
+      {
+        return .string(valuesByHost(of: reference, at: place))
+      }
+      guard name.hasSuffix("_addresses"),
+        case .group(let group)? =
+          plan.environments[environment].meanings[String(name.dropLast("_addresses".count))]
+      else { return nil }
+      return .string(text(of: group, at: place, \.address))
+    }
+  }
+
+  private func value(of meaning: NameTable.Meaning, at place: Instance?) -> Value? {
+    switch meaning {
+    case .literal, .input, .secret: meaning.value(given: binding.inputs)
+    case .group(let group): .string(text(of: group, at: place, \.name))
+    case .output(let reference): value(of: reference, host: nil, at: place)
+    case .item(let variable): place.flatMap { item(variable, at: $0) }.map(Value.string)
+    case .joined(let pieces): Value(joining: pieces.map { value(of: $0, at: place) })
+    }
+  }
+
+  /// - Parameter host: whose columns and own outputs the expression reads.
+  package func evaluate(
+    _ expression: Expression, environment: Int, at place: Instance, on host: String? = nil
+  ) -> Value? {
+    let variables = hostVariables(of: host)
+    return expression.evaluate { reference in
+      switch reference {
+      case .name(let name):
+        if let text = variables[name] { return .string(text) }
+        if host != nil, let output = outputReference(name, environment: environment) {
+          return value(of: output, host: host, at: place)
+        }
+        return value(of: name, environment: environment, at: place)
+      case .column(let column):
+        return host == nil ? nil : .string(variables["host_" + column] ?? "")
+      }
+    }
+  }
+
+  package func amount(_ amount: Amount?, environment: Int) -> Int? {
+    switch amount {
+    case nil: return nil
+    case .literal(let number)?: return number
+    case .name(let name)?:
+      switch value(of: name, environment: environment) {
+      case .int(let number)?, .duration(let number)?: return number
+      case .string?, .bool?, .list?, nil: return nil
+      }
+    }
+  }
+
+  /// Fills values into a template, including the variables of the task's host.
+  ///
+  /// - Parameter isAhead: the run has not started, so names without a value yet are shown as `$name`.
+  package func text(
+    _ template: Template, for id: TaskID, environment: Int, isAhead: Bool = false
+  ) -> String {
+    let host = hostVariables(of: id.host)
+    return template.pieces.map { piece in
+      switch piece {
+      case .text(let text): return text
+      case .name(let name):
+        if let value = host[name] { return value }
+        if name == "reprise_run" { return description?.id ?? "" }
+        if name == "reprise_step" { return id.step }
+        // An output's default, or a whole group inside a batch, is not what the run will see.
+        switch plan.environments[environment].meanings[name] {
+        case .output? where isAhead, .group? where isAhead && !id.batch.isEmpty: return "$" + name
+        case .joined(let pieces)? where isAhead && !pieces.allSatisfy(\.isKnownBeforeRun):
+          return "$" + name
+        default: break
+        }
+        if let reference = outputReference(name, environment: environment),
+          let value = value(of: reference, host: id.host, at: id.instance)
+        {
+          return value.environmentText
+        }
+        let text =
+          value(of: name, environment: environment, at: id.instance)?.environmentText ?? ""
+        guard isAhead, text.isEmpty else { return text }
+        switch plan.environments[environment].meanings[name] {
+        case .input?, .literal?: return text
+        case .group?, .output?, .secret?, .item?, .joined?, nil: return "$" + name
+        }
+      }
+    }.joined()
+  }
+
+  /// The members of a group. Inside a `rolling` over that group, the members of the innermost batch.
+  ///
+  /// - Parameter place: the step or block that uses the group; nil means outside all blocks.
+  package func members(of group: GroupID, at place: Instance?) -> [String] {
+    let batch = place?.batch ?? []
+    if !batch.isEmpty, let members = batchMembers(of: group, at: place) { return members }
+    for prefix in selectionBatches(of: group, at: place) {
+      guard let found = foundGroups[Instance(group, batch: prefix)] else { continue }
+      guard let place, !prefix.isEmpty, case .found(let within, let output)? = plan.group(group)?.selection
+      else { return found }
+      // The record may be that of the batch with this number in another `rolling`.
+      let own = Instance(place.path, batch: prefix)
+      let named = Set(words(of: output, at: own))
+      return members(of: within, at: own).filter(named.contains)
+    }
+    return binding.groups[group] ?? []
+  }
+
+  /// What `$db` and `$db_addresses` hold.
+  private func text(
+    of group: GroupID, at place: Instance?, _ word: KeyPath<Host, String>
+  ) -> String {
+    if let hosts = everyone(in: group, at: place) {
+      return hosts.map { $0[keyPath: word] }.joined(separator: " ")
+    }
+    var names = names(in: group, at: place)
+    if hasLostHosts, batchMembers(of: group, at: place) != nil {
+      // The `rollback at end` of a batch that has lost all its hosts still needs their names.
+      let present = names.filter { !isGone($0, from: group) }
+      if !present.isEmpty { names = present }
+    }
+    if names == binding.groups[group], let known = hostIndex.groupTexts[group] {
+      return word == \.name ? known.names : known.addresses
+    }
+    if word == \.name { return names.joined(separator: " ") }
+    return names.map { host(named: $0)?.address ?? "" }.joined(separator: " ")
+  }
+
+  /// Like `members`, but for a `from output` group that is not resolved yet, the hosts that the output names.
+  package func names(in group: GroupID, at place: Instance?) -> [String] {
+    let known = members(of: group, at: place)
+    guard known.isEmpty, case .found(let within, let output)? = plan.group(group)?.selection else {
+      return known
+    }
+    let found = words(of: output, at: place)
+    return names(in: within, at: nil).filter(found.contains)
+  }
+
+  /// The group including the hosts that `--limit` removed: a host list written to a file must be complete.
+  /// Nil if nothing was limited, and inside a `rolling` over the group.
+  private func everyone(in group: GroupID, at place: Instance?) -> [Host]? {
+    guard let everyone = binding.everyone, batchMembers(of: group, at: place) == nil else {
+      return nil
+    }
+    if let hosts = everyone[group] { return hosts }
+    guard case .found(let within, let output)? = plan.group(group)?.selection else { return nil }
+    let names = words(of: output, at: place)
+    return self.everyone(in: within, at: place)?.filter { names.contains($0.name) }
+  }
+
+  /// The words in an output's values, across all hosts.
+  package func words(of output: OutputReference, at place: Instance?) -> [String] {
+    let hosts: [String?] = output.isByHost ? binding.hosts.map { Optional($0.name) } : [nil]
+    return hosts.compactMap { value(of: output, host: $0, at: place)?.environmentText }
+      .flatMap { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
+  }
+
+  /// Finds the group's own `rolling` block first, because batch numbers are unique only within a block.
+  private func batchMembers(of group: GroupID, at place: Instance?) -> [String]? {
+    guard let place else { return nil }
+    return iteration(at: place) { $0.group == group }?.hosts
+  }
+
+  package func outputReference(_ name: String, environment: Int) -> OutputReference? {
+    if case .output(let reference)? = plan.environments[environment].meanings[name] {
+      return reference
+    }
+    return nil
+  }
+
+  package func value(
+    of reference: OutputReference, host: String?, at place: Instance?
+  ) -> Value? {
+    value(in: slots(of: reference, host: host, at: place), default: reference.defaultValue)
+  }
+
+  private func value(in slots: [OutputSlot], default fallback: Value?) -> Value? {
+    for slot in slots {
+      if let value = outputs[slot] { return value }
+      if unknownOutputs.contains(slot) { return nil }
+    }
+    return fallback
+  }
+
+  /// The slots to search for an output's value, last writer first: the last alternative with a value is the
+  /// one that succeeded. If reader and writer share a `rolling` block, the slot is that of their batch.
+  func slots(
+    of reference: OutputReference, host: String?, at place: Instance?
+  ) -> [OutputSlot] {
+    let blocks = place.map(loops) ?? []
+    return reference.writers.reversed().map { writer in
+      let node = index.node(of: writer)
+      let shared = blocks.count { block in node.map { index.contains(block.id, $0) } ?? false }
+      let batch = Array(place?.batch.prefix(shared) ?? [])
+      return OutputSlot(
+        step: writer, name: reference.name, host: reference.isByHost ? host : nil,
+        batch: reference.isByHost ? itemBatch(of: Instance(writer, batch: batch)) : batch)
+    }
+  }
+
+  /// The environment variables for a task's code, except secrets.
+  package func environmentValues(for id: TaskID, environment: Int, attempt: Int) -> [String: String]
+  {
+    var values = hostVariables(of: id.host)
+    let unread = unreadLists(of: id.step, environment: environment)
+    for (name, meaning) in plan.environments[environment].meanings where !unread.contains(name) {
+      switch meaning {
+      case .literal, .input, .item, .joined:
+        values[name] = value(of: meaning, at: id.instance)?.environmentText
+      case .secret: break
+      case .group(let group):
+        values[name] = text(of: group, at: id.instance, \.name)
+        values[name + "_addresses"] = text(of: group, at: id.instance, \.address)
+      case .output(let reference):
+        values[name] = value(of: reference, host: id.host, at: id.instance)?.environmentText
+        if reference.isByHost {
+          values[name + "_by_host"] = valuesByHost(of: reference, at: id.instance)
+        }
+      }
+    }
+    values["reprise_run"] = description?.id
+    values["reprise_step"] = id.step
+    values["reprise_item"] = itemNumber(at: id.instance)
+    values["reprise_attempt"] = String(attempt)
+    return values
+  }
+
+  /// One `HOST<tab>LINE` for each line of each host's value, in inventory order.
+  private func valuesByHost(of reference: OutputReference, at place: Instance?) -> String {
+    var lines: [String] = []
+    var slots = slots(of: reference, host: nil, at: place)
+    for host in binding.hosts {
+      for position in slots.indices where reference.isByHost { slots[position].host = host.name }
+      // A default would speak for a host that was never asked.
+      let fallback = abandonedHosts[host.name] == nil ? reference.defaultValue : nil
+      guard let value = value(in: slots, default: fallback) else { continue }
+      for line in value.environmentText.split(separator: "\n", omittingEmptySubsequences: false) {
+        lines.append(host.name + "\t" + line)
+      }
+    }
+    return lines.joined(separator: "\n")
+  }
+
+  func hostVariables(of name: String?) -> [String: String] {
+    guard let name, let host = self.host(named: name) else { return [:] }
+    var values: [String: String] = [:]
+    for (column, value) in host.columns { values["host_" + column] = value }
+    values["host"] = host.name
+    values["host_address"] = host.address
+    if let user = host.user { values["host_user"] = user }
+    if let port = host.port { values["host_port"] = String(port) }
+    return values
+  }
+}

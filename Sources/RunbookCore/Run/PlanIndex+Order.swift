@@ -1,0 +1,45 @@
+/// How two places in a run are related by the structure of the plan, whatever the timing.
+extension PlanIndex {
+  /// The place and the blocks around it, outermost first. A loop appears twice: as a whole, and as
+  /// the iteration.
+  func ancestry(of place: Instance) -> [Instance] {
+    guard let own = node(named: place.path) else { return [] }
+    var result: [Instance] = []
+    var batch: [Int] = []
+    for id in sequence(first: own, next: { self[$0].parent }).reversed() {
+      result.append(Instance(self[id].name, batch: batch))
+      if self[id].loop != nil, batch.count < place.batch.count {
+        batch.append(place.batch[batch.count])
+        result.append(Instance(self[id].name, batch: batch))
+      }
+    }
+    return result
+  }
+
+  func encloses(_ scope: Instance, _ place: Instance) -> Bool {
+    guard let outer = node(named: scope.path), let inner = node(named: place.path) else {
+      return false
+    }
+    return contains(outer, inner) && place.batch.starts(with: scope.batch)
+  }
+
+  /// Whether `later` waits for `earlier`. False for unordered parallel branches, and if one
+  /// encloses the other.
+  package func follows(_ later: Instance, _ earlier: Instance) -> Bool {
+    guard let (late, early) = zip(ancestry(of: later), ancestry(of: earlier)).first(where: !=),
+      let second = node(named: late.path), let first = node(named: early.path)
+    else { return false }
+    if first == second { return early.batch.lexicographicallyPrecedes(late.batch) }
+    guard let parent = self[first].parent, case .parallel(let after) = self[parent].kind else {
+      return first < second
+    }
+    let branches = self[parent].children
+    var pending = branches.firstIndex(of: second).map { after[$0] } ?? []
+    var seen: Set<Int> = []
+    while let position = pending.popLast() {
+      if branches[position] == first { return true }
+      if seen.insert(position).inserted { pending += after[position] }
+    }
+    return false
+  }
+}

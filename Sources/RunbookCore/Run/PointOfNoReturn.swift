@@ -1,0 +1,96 @@
+/// `point of no return "why" [overridden by "PATH"]`
+package struct PointOfNoReturn: Codable, Hashable, Sendable {
+  package var reason: String
+  /// A file on the engine's machine that has the effect of `--past-point-of-no-return`.
+  package var overrideFile: Template?
+
+  package init(reason: String, overrideFile: Template? = nil) {
+    self.reason = reason
+    self.overrideFile = overrideFile
+  }
+}
+
+/// An operator's decision to roll a run back past its points of no return.
+package enum NoReturnOverride: Hashable, Sendable {
+  case flag
+  case file(String)
+}
+
+extension Step {
+  package var pointOfNoReturn: PointOfNoReturn? {
+    if case .noReturn(let point) = rollback { point } else { nil }
+  }
+
+  /// The runbook's reason why the step can't be undone.
+  package var reasonForNoRollback: String? {
+    if case .refused(let reason) = rollback { reason } else { pointOfNoReturn?.reason }
+  }
+}
+
+extension RunState {
+  /// Whether the task is a point of no return whose action may have started or, if it has no
+  /// action, that has succeeded.
+  package func hasCrossed(_ task: TaskState) -> Bool {
+    guard let step = index.step(task.id.step), step.pointOfNoReturn != nil else { return false }
+    return step.changesHost ? task.isTouched || mayBeActing(task) : task.hasSucceeded
+  }
+
+  /// The crossed points of no return, inside the scope or after it, that limit its rollback. They are
+  /// in reading order; for a step in a loop, only the last iteration is listed.
+  package func barrier(for scope: Instance = Instance("")) -> [Instance] {
+    crossedPoints { index.encloses(scope, $0) || index.follows($0, scope) }
+  }
+
+  func crossedPoints(where isRelevant: (Instance) -> Bool) -> [Instance] {
+    guard !index.pointsOfNoReturn.isEmpty, !isNoReturnOverridden else { return [] }
+    let crossed = Set(tasks.values.filter(hasCrossed).map(\.id.instance)).filter(isRelevant)
+    return index.pointsOfNoReturn.compactMap { path in
+      crossed.filter { $0.path == path }.max { $0.batch.lexicographicallyPrecedes($1.batch) }
+    }
+  }
+
+  /// Whether a rollback may undo the place.
+  package func isBeyond(_ barrier: [Instance], _ place: Instance) -> Bool {
+    barrier.allSatisfy { index.follows(place, $0) }
+  }
+
+  /// Like `undoOrder`, but only as far back as points of no return allow.
+  package func permittedUndoOrder(_ node: Int, _ scope: Instance, isForecast: Bool = false)
+    -> [[TaskID]]
+  {
+    let barrier = barrier(for: scope)
+    return undoOrder(node, scope, isForecast: isForecast) { isBeyond(barrier, $0.instance) }
+  }
+
+  /// The rollback of the whole run has stopped at a point of no return.
+  package var isRollbackHalted: Bool { rollbacks[Instance("")] == .halted }
+
+  /// The files that must all exist to override the run's barrier. Empty if only the flag can.
+  package var overrideFiles: [String] {
+    var files: [String] = []
+    for place in barrier() {
+      guard let step = index.step(place.path), let file = step.pointOfNoReturn?.overrideFile else {
+        return []
+      }
+      let id = TaskID(place.path, batch: place.batch)
+      files.append(text(file, for: id, environment: step.environment))
+    }
+    return files
+  }
+
+  /// The next point of no return that the run may reach after the task.
+  package func pointOfNoReturn(after id: TaskID) -> Step? {
+    let ahead = index.pointsOfNoReturn.filter { path in
+      let place = Instance(path, batch: id.batch)
+      return steps[place] == nil && !index.follows(id.instance, place)
+        && leftOutScopes.isDisjoint(with: index.ancestry(of: place))
+    }
+    let repeated = index.pointsOfNoReturn.filter { path in
+      loops(around: id.instance).enumerated().contains { depth, loop in
+        let count = iterations[Instance(loop.name, batch: Array(id.batch.prefix(depth)))]?.count
+        return id.batch[depth] < count ?? 0 && index.encloses(Instance(loop.name), Instance(path))
+      }
+    }
+    return (repeated + ahead).first.flatMap(index.step)
+  }
+}

@@ -1,0 +1,140 @@
+/// Queries about the work that a run's tasks have left.
+extension RunState {
+  /// Like `tasks.values.filter`, which is much slower when another module calls it.
+  package func tasks(where isWanted: (TaskState) -> Bool) -> [TaskState] {
+    tasks.values.filter(isWanted)
+  }
+
+  /// Tasks whose `rollback at end` is still pending, because the block has not ended or the
+  /// host failed in it.
+  package var owedAtEnd: [TaskID] {
+    tasks.values.filter { task in
+      guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
+      return task.undo == .none && !isUndone(task.id) && !isAbandoned(task.id.target)
+        && (task.isTouched || step.action == nil && task.hasSucceeded)
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// Tasks whose `apply` (of a phase or a step) has not succeeded since a file action ran. Only the hosts
+  /// know whether the files really changed.
+  package var unapplied: [TaskID] {
+    var ids: Set<TaskID> = []
+    for task in tasks.values where task.isTouched && task.undo == .none && !isUndone(task.id) {
+      for id in index.applies(after: task.id) where !(tasks[id]?.outcome?.isGood ?? false) {
+        ids.insert(id)
+      }
+      guard index.step(task.id.step)?.apply != nil else { continue }
+      switch task.outcome {
+      case nil, .failed(.action)?, .failed(.cancelled)?: ids.insert(task.id)
+      // A failed check means that `apply` succeeded: it runs before the checks.
+      case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?, .abandoned?: break
+      }
+    }
+    return ids.sorted { $0.description < $1.description }
+  }
+
+  /// Tasks that succeeded, have not been undone, and have a lasting check.
+  func lastingTasks() -> Set<TaskID> {
+    let lasting = index.steps.filter { $0.checks.contains { $0.isLasting && $0.isAskedOnHost } }
+    if lasting.isEmpty { return [] }
+    let paths = Set(lasting.map(\.path))
+    return Set(
+      tasks.values.filter { task in
+        paths.contains(task.id.step) && task.hasSucceeded && task.undo == .none
+          && !isUndone(task.id) && !isGone(task.id)
+      }.map(\.id))
+  }
+
+  package func lastForwardAttempt(of task: TaskState) -> AttemptState? {
+    for key in task.attempts.reversed() {
+      if let attempt = attempts[key], attempt.attempt.purpose == .forward { return attempt }
+    }
+    return nil
+  }
+
+  /// The processes of the task's last attempt that a timeout or a cancel could not end.
+  package func survivors(of id: TaskID) -> [String] {
+    for key in (tasks[id]?.attempts ?? []).reversed() {
+      let end = attempts[key]?.end
+      // The host refuses further attempts while they live.
+      if case .notStarted? = end?.verdict { continue }
+      return end?.survivors ?? []
+    }
+    return []
+  }
+
+  /// Whether an action in the scope is still at work, although it has failed. No rollback starts by itself then.
+  func hasSurvivors(in node: Int, _ scope: Instance) -> Bool {
+    tasks(in: node, scope).contains { !survivors(of: $0).isEmpty }
+  }
+
+  /// The tasks that have left processes running, with those processes.
+  package var survivors: [(task: TaskID, processes: [String])] {
+    tasks { $0.hasFailed || $0.isUndoneBadly }.prefix(1000).map { ($0.id, survivors(of: $0.id)) }
+      .filter { !$0.1.isEmpty }
+  }
+
+  /// Whether the task's last attempt has no known end, and an owner has already given up waiting for it.
+  package func isOverdue(_ task: TaskState) -> Bool {
+    task.attempts.last.flatMap { attempts[$0] }.map { $0.isOverdue && $0.isInFlight } ?? false
+  }
+
+  /// Whether a rollback has started for a scope around the task. A scope around a `rolling`
+  /// covers all batches. A rollback that has halted at a point of no return does not count.
+  package func isUndone(_ id: TaskID) -> Bool {
+    guard !rollbacks.isEmpty else { return false }
+    var node = index.node(of: id.step)
+    while let scope = node {
+      for depth in 0...id.batch.count {
+        let instance = Instance(index[scope].name, batch: Array(id.batch.prefix(depth)))
+        if let rollback = rollbacks[instance], rollback != .halted { return true }
+      }
+      node = index[scope].parent
+    }
+    return false
+  }
+
+  /// The run failed and a resume has nothing to retry: the failed part was rolled back, and nothing after it
+  /// may start. The operator can still roll back the rest.
+  package var isDeadEnd: Bool {
+    outcome == .failed && reopenable.isEmpty && steps.values.allSatisfy { $0.failure == nil }
+      && !rollbacks.values.contains(.failed) && scopesToReopen.isEmpty
+      && !tasks.values.contains(where: \.isUndoneBadly)
+  }
+
+  /// The failed tasks that a resume retries. Never those that are being undone; inside `on failure rollback`
+  /// or `first of`, only those that were cancelled.
+  package var reopenable: [TaskID] {
+    tasks.values.filter { task in
+      guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
+        index.step(task.id.step) != nil
+      else { return false }
+      if task.wasCancelled { return true }
+      var node = index.node(of: task.id.step)
+      while let id = node {
+        if case .sequence(.rollback, _, _) = index[id].kind { return false }
+        if case .firstOf = index[id].kind { return false }
+        node = index[id].parent
+      }
+      return true
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// The tasks whose rollback an operator has skipped.
+  package var skippedRollbacks: [TaskID] {
+    tasks { $0.rollbackSkippedBy != nil }.map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// The `no rollback` steps whose action may have run in a scope where a rollback has started. In reading
+  /// order, each with the runbook's reason.
+  package var notUndone: [(step: StepPath, reason: String)] {
+    if rollbacks.isEmpty { return [] }
+    let touched = Set(tasks.values.filter { $0.isTouched && isUndone($0.id) }.map(\.id.step))
+    return index.steps.compactMap { step in
+      guard touched.contains(step.path), let reason = step.reasonForNoRollback else {
+        return nil
+      }
+      return (step.path, reason)
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/// A condition or a group that can't be evaluated.
+struct Undecided: Error { var failure: Failure }
+
+/// The rules of a step that the engine evaluates without its host.
+extension RunState {
+  /// Evaluates a `when`, `where` or `unless`. A name without a value is a failure, not false, so that nothing
+  /// is skipped on a guess.
+  func decide(
+    _ condition: Expression, environment: Int, at place: Instance, on host: String? = nil
+  ) -> Result<Bool, Undecided> {
+    func value(of expression: Expression) -> Value? {
+      evaluate(expression, environment: environment, at: place, on: host)
+    }
+    if case .bool(let holds)? = value(of: condition) { return .success(holds) }
+    let missing = condition.names.first { value(of: .name($0)) == nil }
+    let reader = TaskID(place.path, on: host.map(Target.host) ?? .local, batch: place.batch)
+    let reason = missing.flatMap { outputReference($0, environment: environment) }
+      .map { " (\(AbsentValues(state: self, id: reader).reason(for: $0)))" }
+    let place = host.map { " on \($0)" } ?? ""
+    return .failure(
+      Undecided(
+        failure: .output(
+          missing ?? "",
+          "it has no value\(place), so `\(condition.text)` can't be decided" + (reason ?? ""))))
+  }
+
+  package func isFalse(_ check: Check, _ id: TaskID, _ step: Step) -> Bool {
+    guard case .expression(let expression) = check.subject else { return false }
+    let value = evaluate(
+      expression, environment: step.environment, at: id.instance, on: id.host)
+    return value != .bool(!check.isNegated)
+  }
+
+  /// Whether `if interrupted rerun` settles the task's doubt. Never if the action may still be running. One
+  /// owner makes as many attempts as `retry` allows, at least two; after that a person must decide.
+  func isRerunByItself(_ id: TaskID) -> Bool {
+    guard let task = tasks[id], let step = index.step(id.step), step.rerunIfInterrupted,
+      !(task.doubt?.mayBeRunning ?? false), let since = owner.since
+    else { return false }
+    let own = task.attempts.compactMap { self.attempts[$0] }
+      .count { $0.attempt.purpose == .forward && $0.startedAt >= since }
+    return own < max(2, retryPolicy(step).attempts)
+  }
+
+  func retryPolicy(_ step: Step) -> RetryPolicy {
+    guard let retry = step.retry else { return .once }
+    return RetryPolicy(
+      attempts: amount(retry.attempts, environment: step.environment) ?? 1,
+      pause: amount(retry.every, environment: step.environment) ?? 0,
+      longestPause: amount(retry.upTo, environment: step.environment))
+  }
+}
+
+extension Step {
+  /// False for a step that the engine can decide by itself.
+  package var needsHost: Bool {
+    changesHost || (requires + unless + checks).contains(where: \.isAskedOnHost)
+      || outputs.contains { $0.source != nil }
+  }
+}

@@ -1,0 +1,120 @@
+/// Runs the iterations of one loop in order.
+struct LoopScheduler {
+  let node: PlanIndex.Node
+  let loop: Loop
+  let instance: Instance
+
+  /// - Parameter body: advances the scope of one iteration.
+  func run(
+    mayStart: Bool, _ pass: inout SchedulingPass,
+    body: (Instance, inout SchedulingPass) -> Advancement
+  ) -> Advancement {
+    if pass.state.steps[instance]?.failure != nil { return .failed }
+    if pass.state.iterations[instance] == nil {
+      if pass.state.isDeserted(instance) { return .ended }
+      guard mayStart, !pass.gate.isHeld else { return .idle }
+      do {
+        try recordIterations(&pass)
+      } catch {
+        pass.record(.stepFailed(instance, error.failure))
+        return .failed
+      }
+    }
+    let iterations = pass.state.iterations[instance] ?? []
+    let mayFail = pass.state.amount(node.mayFail, environment: loop.environment) ?? 0
+    // An adoption may reopen earlier batches. The one that is underway comes first: its hosts may be out of service.
+    if loop.group != nil, mayFail == 0, pass.state.cache.cursors[instance] == nil,
+      let scope = lastActiveBatch(pass.state), case let progress = body(scope, &pass),
+      progress != .ended
+    {
+      return progress
+    }
+    var hasFailed = pass.state.cache.failedLoops.contains(instance)
+    // The cursor keeps the cost of a turn independent of the iterations that have ended.
+    for position in iterations.indices.dropFirst(pass.state.cache.cursors[instance, default: 0]) {
+      let scope = instance.iteration(at: position)
+      if pass.state.isPassedOver(node.id, batch: scope.batch, of: iterations[position]) { continue }
+      let progress = body(scope, &pass)
+      if progress == .ended {
+        moveCursor(past: position, &pass)
+        continue
+      }
+      if progress == .failed, loop.items != nil, loop.onFailure == .continue {
+        hasFailed = true
+        // While starts are held back, a failed item may still have tasks to run.
+        if mayStart, !pass.gate.isHeld {
+          pass.state.cache.failedLoops.insert(instance)
+          moveCursor(past: position, &pass)
+        }
+        continue
+      }
+      // Later batches don't count here: one that has started must be able to finish.
+      guard progress == .failed, mayFail > 0,
+        pass.state.droppedOut(of: instance, batches: position + 1).count <= mayFail
+      else { return progress }
+      hasFailed = true
+    }
+    // Older versions adopted an added host without giving it a batch.
+    if mayStart, pass.waits, case let missing = pass.state.missingBatches(of: instance),
+      !missing.isEmpty
+    {
+      pass.record(.batchesFixed(instance, batches: iterations.compactMap(\.hosts) + missing))
+      return .active
+    }
+    return hasFailed ? .failed : .ended
+  }
+
+  /// The batch with the newest attempt.
+  private func lastActiveBatch(_ state: RunState) -> Instance? {
+    let batches = (state.iterations[instance] ?? []).indices.map(instance.iteration)
+    return batches.compactMap { scope -> (scope: Instance, attempt: Int)? in
+      state.tasks(in: node.id, scope).compactMap { state.tasks[$0]?.attempts.last?.ordinal }.max()
+        .map { (scope, $0) }
+    }.max { $0.attempt < $1.attempt }?.scope
+  }
+
+  private func moveCursor(past position: Int, _ pass: inout SchedulingPass) {
+    guard pass.state.cache.cursors[instance, default: 0] == position else { return }
+    pass.state.cache.cursors[instance] = position + 1
+  }
+
+  /// Evaluates the loop's source once, so that every later owner sees the same iterations.
+  private func recordIterations(_ pass: inout SchedulingPass) throws(Undecided) {
+    switch loop.source {
+    case .batches(let group, let sizes):
+      let members = try GroupResolver.resolve(group, at: instance, &pass).get()
+      let batches = pass.state.batches(of: members, sizes: sizes, environment: loop.environment)
+      pass.record(.batchesFixed(instance, batches: batches))
+    case .items(let source):
+      guard let items = pass.state.list(of: loop, at: instance) else {
+        let values = AbsentValues(state: pass.state, id: TaskID(node.name, batch: instance.batch))
+        let reason =
+          pass.state.outputReference(source.list.text, environment: loop.environment)
+          .map { " (\(values.reason(for: $0)))" } ?? ""
+        throw Undecided(
+          failure: .output(source.list.text, "it has no value, so the loop can't start" + reason))
+      }
+      pass.record(.itemsFixed(instance, items: items, body: pass.state.index.paths(in: node.id)))
+    }
+  }
+}
+
+extension RunState {
+  /// Splits the hosts of a `rolling` into its batches. The last size repeats.
+  package func batches(of members: [String], sizes: [BatchSize], environment: Int) -> [[String]] {
+    let counts = sizes.map { size -> Int in
+      switch size {
+      case .hosts(let count): amount(count, environment: environment) ?? 1
+      case .percent(let share): members.count * share / 100
+      }
+    }
+    var batches: [[String]] = []
+    var rest = members[...]
+    while !rest.isEmpty {
+      let count = max(1, counts.prefix(batches.count + 1).last ?? 1)
+      batches.append(Array(rest.prefix(count)))
+      rest = rest.dropFirst(count)
+    }
+    return batches
+  }
+}

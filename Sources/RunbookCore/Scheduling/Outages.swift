@@ -1,0 +1,375 @@
+/// The hosts that failures exclude from the rest of a scope under `on failure continue`.
+package struct Outage: Hashable, Sendable {
+  /// Hosts that failed in the scope. They are excluded from its remaining actions.
+  var hosts: Set<String> = []
+  /// A local step failed, or a failed step has no host left. No further action of the scope starts.
+  var isWhole = false
+
+  func contains(_ host: String?) -> Bool { isWhole || host.map(hosts.contains) ?? false }
+}
+
+extension PlanIndex.Node {
+  /// Whether an outage excludes the node as a whole. False if that is decided for each statement inside it.
+  var isOnePiece: Bool {
+    if case .parallel = kind { false } else { !continuesOnFailure }
+  }
+}
+
+extension RunState {
+  /// Whether an earlier failure under `on failure continue` keeps a statement from starting on `host` (nil:
+  /// on any host). Read-only steps continue everywhere. A phase with an action is excluded as a whole,
+  /// because its steps depend on each other.
+  package mutating func isExcluded(_ node: Int, batch: [Int], on host: String? = nil) -> Bool {
+    // Older plans continue on all hosts.
+    guard plan.leavesFailedHostsOut ?? false else { return false }
+    let known = cache.outages ?? findOutages()
+    cache.outages = known
+    if known.isEmpty { return false }
+    var acts = index[node].acts
+    var piece: Instance?
+    for (child, parent, scope) in surroundings(of: node, batch: batch) {
+      switch index[parent].kind {
+      case .parallel(let after): acts = acts || comesAfterAction(child, in: parent, after)
+      case _ where index[parent].continuesOnFailure:
+        guard acts, let outage = known[scope], outage.contains(host) else { continue }
+        // A host that has already acted in a block finishes that block, despite a failure outside it.
+        guard let piece else { return true }
+        if outage.isWhole, !hasActed(in: piece) { return true }
+        if let host, outage.hosts.contains(host), !hasActed(in: piece, on: host) { return true }
+      case .sequence, .loop, .firstOf, .step:
+        acts = index[parent].acts
+        piece = scope
+      }
+    }
+    return false
+  }
+
+  /// Whether an action of the block has started on `host` (nil: on any host) and has not been undone.
+  private func hasActed(in block: Instance, on host: String? = nil) -> Bool {
+    hasTask(in: block, on: host) { task in
+      !task.attempts.isEmpty && !task.isUndoneWell && index.step(task.id.step)?.action != nil
+    }
+  }
+
+  /// - Parameter block: for a `rolling`, one batch.
+  private func hasTask(
+    in block: Instance, on host: String?, where isMeant: (TaskState) -> Bool
+  ) -> Bool {
+    guard let node = index.node(named: block.path) else { return false }
+    return index[node].children.contains { child in
+      let instance = Instance(index[child].name, batch: block.batch)
+      switch index[child].kind {
+      case .step:
+        let hosts = host.map { [Target.host($0)] } ?? steps[instance]?.hosts ?? []
+        return hosts.contains { host in
+          tasks[TaskID(instance.path, on: host, batch: instance.batch)].map(isMeant) ?? false
+        }
+      case .loop:
+        return (iterations[instance] ?? []).enumerated().contains { position, iteration in
+          host.flatMap { iteration.hosts?.contains($0) } ?? true
+            && hasTask(
+              in: instance.iteration(at: position), on: host,
+              where: isMeant)
+        }
+      case .sequence, .parallel, .firstOf:
+        return hasTask(in: instance, on: host, where: isMeant)
+      }
+    }
+  }
+
+  /// Whether a scope that continued after a failure has work left for a resume on `host` (nil: on any host).
+  mutating func isUnfinished(_ scope: Instance, on host: String?) -> Bool {
+    let known = cache.outages ?? findOutages()
+    cache.outages = known
+    guard let outage = known[scope] else { return false }
+    return outage.isWhole || (host.map(outage.hosts.contains) ?? !outage.hosts.isEmpty)
+  }
+
+  /// Whether a batch is skipped because all its hosts are excluded.
+  mutating func isPassedOver(_ rolling: Int, batch: [Int], of iteration: Iteration) -> Bool {
+    guard let members = iteration.hosts, !members.isEmpty else { return false }
+    return members.allSatisfy { isExcluded(rolling, batch: batch.dropLast(), on: $0) }
+      // A batch that started and then failed does not count as skipped.
+      && !index[rolling].children.contains { hasBegun($0, batch: batch) }
+  }
+
+  /// The hosts of a `rolling` on which a task or its rollback failed (they may still be out of
+  /// a load balancer), and all hosts of a batch that can't continue at all. A retried host
+  /// counts only if it fails again.
+  package mutating func droppedOut(of rolling: Instance, batches: Int = .max) -> Set<String> {
+    let known = cache.outages ?? findOutages()
+    cache.outages = known
+    return droppedOut(of: rolling, known, batches: batches)
+  }
+
+  private func droppedOut(
+    of rolling: Instance, _ known: [Instance: Outage], batches: Int = .max
+  ) -> Set<String> {
+    var hosts: Set<String> = []
+    for (position, iteration) in (iterations[rolling] ?? []).prefix(batches).enumerated() {
+      let batch = rolling.iteration(at: position)
+      guard let outage = known[batch] else { continue }
+      hosts.formUnion(outage.hosts)
+      if outage.isWhole { hosts.formUnion(iteration.hosts ?? []) }
+    }
+    return hosts
+  }
+
+  /// The read-only tasks that ran after `failed` under `on failure continue`. They saw a host on which the
+  /// action had not succeeded, so they must be repeated when it is retried.
+  package func looks(after failed: TaskID) -> [TaskID] {
+    guard let node = index.node(of: failed.step), let end = tasks[failed]?.endOrder,
+      let step = index.step(failed.step), step.changesHost,
+      let scope = scopesGoingOn(after: node, batch: failed.batch).last?.scope
+        ?? (step.onFailure == .continue ? innermostBlock(around: node, failed.batch) : nil),
+      let block = index.node(named: scope.path)
+    else { return [] }
+    return tasks.values.filter { task in
+      guard let own = index.node(of: task.id.step), own > node, index.contains(block, own),
+        let step = index.step(task.id.step), step.action == nil, step.rollback == .notNeeded
+      else { return false }
+      return task.id.batch.starts(with: scope.batch) && task.endOrder ?? 0 > end
+        && task.hasSucceeded
+        && failed.batch.starts(with: sharedBatch(of: task.id.instance, with: failed.step))
+        && (task.id.target == failed.target || task.id.target == .local || failed.target == .local)
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// The steps and scopes that a condition skipped after the first of `tasks`. Retrying the tasks may change
+  /// these conditions, so they are evaluated again, except in a `first of` that has started an alternative
+  /// and in an iteration that has finished.
+  package func leftOut(after tasks: [TaskID]) -> [Instance] {
+    guard let first = tasks.compactMap({ index.node(of: $0.step) }).min() else { return [] }
+    let leftOutSteps = steps.keys.filter { instance in
+      guard let step = index.step(instance.path) else { return false }
+      return steps[instance]?.isLeftOut ?? false && (step.when != nil || step.condition != nil)
+    }
+    var finished = FinishedIterations(self)
+    return leftOutScopes.union(leftOutSteps).filter { instance in
+      guard let node = index.node(named: instance.path), node > first, !finished.contain(instance)
+      else { return false }
+      return !surroundings(of: node, batch: instance.batch).contains { _, parent, scope in
+        if case .firstOf = index[parent].kind {
+          hasBegun(parent, batch: scope.batch)
+        } else {
+          false
+        }
+      }
+    }.sorted {
+      $0.path == $1.path ? $0.batch.lexicographicallyPrecedes($1.batch) : $0.path < $1.path
+    }
+  }
+
+  /// The `when` conditions that held while the task's host was excluded, and must be evaluated again for that
+  /// host. Omits the `when` of an alternative, and of a block in which the host has already acted.
+  func conditionsMissed(
+    by id: TaskID
+  ) -> [(when: Expression, environment: Int, place: Instance)] {
+    guard !previouslyExcluded.isEmpty, let node = index.node(of: id.step),
+      let step = index.step(id.step)
+    else { return [] }
+    var result: [(when: Expression, environment: Int, place: Instance)] = []
+    if let when = step.when, previouslyExcluded.contains(id), tasks[id]?.attempts.isEmpty ?? true {
+      result.append((when, step.environment, id.instance))
+    }
+    for (_, parent, scope) in surroundings(of: node, batch: id.batch) {
+      guard case .sequence(_, let when?, let environment?) = index[parent].kind,
+        !index.isAlternative(parent),
+        hasTask(in: scope, on: id.host, where: { previouslyExcluded.contains($0.id) }),
+        !hasActed(in: scope, on: id.host)
+      else { continue }
+      result.append((when, environment, scope))
+    }
+    return result
+  }
+
+  /// The earlier `rollback at end` tasks in enclosing blocks that must be in effect while this task's action
+  /// runs. If such a step's group has the task's host, only that host's task counts. Otherwise all its tasks
+  /// count: the step may run on a load balancer, for example.
+  package func temporaryChanges(around id: TaskID) -> [TaskID] {
+    guard let node = index.node(of: id.step), index[node].acts else { return [] }
+    return surroundings(of: node, batch: id.batch).flatMap { _, parent, scope in
+      index[parent].undoneAtEnd.flatMap { path -> [TaskID] in
+        guard let own = index.node(of: path), own < node else { return [] }
+        let step = Instance(path, batch: scope.batch)
+        let hosts = steps[step]?.hosts ?? []
+        let isMember =
+          hosts.contains(id.target)
+          || index.step(path)?.group.map { members(of: $0, at: step).contains { $0 == id.host } }
+            ?? false
+        return (isMember ? [id.target] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
+      }
+    }.filter { !isUndone($0) && !isGone($0) }
+  }
+
+  /// The tasks that an outage kept from starting, in reading order. A step without tasks is
+  /// listed as a whole.
+  package var excludedTasks: [TaskID] {
+    guard plan.leavesFailedHostsOut ?? false else { return [] }
+    var state = self
+    let known = state.findOutages()
+    if known.isEmpty { return [] }
+    state.cache.outages = known
+    let instances = Dictionary(grouping: steps) { $0.key.path }
+    return index.steps.flatMap { step -> [TaskID] in
+      guard let node = index.node(of: step.path) else { return [] }
+      let met = instances[step.path] ?? []
+      let rollings = iterations.filter {
+        index.node(named: $0.key.path).map { index.contains($0, node) } ?? false
+      }
+      if met.isEmpty, rollings.isEmpty {
+        return state.isExcluded(node, batch: []) ? [TaskID(step.path)] : []
+      }
+      let tasksToCome = met.sorted { $0.key.batch.lexicographicallyPrecedes($1.key.batch) }
+        .flatMap { instance, known in
+          known.hosts.map { TaskID(step.path, on: $0, batch: instance.batch) }.filter {
+            tasks[$0]?.phase == .toCome && state.isExcluded(node, batch: $0.batch, on: $0.host)
+          }
+        }
+      let passedOver = rollings.flatMap { instance, iterations in
+        iterations.enumerated().compactMap { position, iteration -> TaskID? in
+          let batch = instance.batch + [position + 1]
+          guard steps[Instance(step.path, batch: batch)] == nil,
+            let rolling = index.node(named: instance.path),
+            state.isPassedOver(rolling, batch: batch, of: iteration)
+          else { return nil }
+          return TaskID(step.path, batch: batch)
+        }
+      }
+      return tasksToCome
+        + passedOver.sorted { $0.batch.lexicographicallyPrecedes($1.batch) }
+    }
+  }
+
+  /// Whether anything of a statement has started.
+  package func hasBegun(_ node: Int, batch: [Int]) -> Bool {
+    let instance = Instance(index[node].name, batch: batch)
+    switch index[node].kind {
+    case .step:
+      return steps[instance]?.hosts.contains { host in
+        tasks[TaskID(instance.path, on: host, batch: batch)].map { $0.phase != .toCome } ?? false
+      } ?? false
+    case .loop: return iterations[instance] != nil
+    case .sequence, .parallel, .firstOf:
+      return index[node].children.contains { hasBegun($0, batch: batch) }
+    }
+  }
+
+  private func findOutages() -> [Instance: Outage] {
+    // Keyed by scope, then by the `rolling` with `up to` inside that scope, if any.
+    var failures: [Instance: [Instance?: [TaskID]]] = [:]
+    func add(_ id: TaskID) {
+      guard let node = index.node(named: id.step) else { return }
+      for (scope, rolling) in scopesGoingOn(after: node, batch: id.batch) {
+        failures[scope, default: [:]][rolling, default: []].append(id)
+      }
+    }
+    // Ignore the failure of a step that itself says `on failure continue`, but never a failed rollback.
+    for (id, task) in tasks {
+      if task.isUndoneBadly || task.hasFailed && index.step(id.step)?.onFailure != .continue {
+        add(id)
+      }
+    }
+    for (instance, step) in steps
+    where step.failure != nil && index.step(instance.path)?.onFailure != .continue {
+      add(TaskID(instance.path, batch: instance.batch))
+    }
+    var found: [Instance: Outage] = [:]
+    // Innermost scopes first: hosts that dropped out of a `rolling` also count in the scopes around it.
+    func place(_ scope: Instance) -> Int { index.node(named: scope.path) ?? 0 }
+    for (scope, failures) in failures.sorted(by: { place($0.key) > place($1.key) }) {
+      var outage = Outage()
+      var failed: Set<Instance> = []
+      for (rolling, ids) in failures {
+        if let rolling, let hosts = lackingHosts(of: rolling, found) {
+          outage.hosts.formUnion(hosts)
+        } else {
+          outage.hosts.formUnion(ids.compactMap(\.host))
+          failed.formUnion(ids.map(\.instance))
+        }
+      }
+      outage.isWhole = failed.contains { step in
+        steps[step]?.hosts.allSatisfy { $0.name.map(outage.hosts.contains) ?? true } ?? false
+      }
+      found[scope] = outage
+    }
+    return found
+  }
+
+  /// The hosts that dropped out of a `rolling`; nil if they are more than its `up to` allows.
+  private func lackingHosts(of rolling: Instance, _ known: [Instance: Outage]) -> Set<String>? {
+    guard let node = index.node(named: rolling.path),
+      let environment = index[node].loop?.environment
+    else { return nil }
+    let hosts = droppedOut(of: rolling, known)
+    return hosts.count <= amount(index[node].mayFail, environment: environment) ?? 0 ? hosts : nil
+  }
+
+  /// The `on failure continue` scopes that a statement's failure affects, innermost first. Each comes with
+  /// the outermost `rolling` with `up to` between it and the statement. The search stops at a `first of` that
+  /// has another alternative left.
+  private func scopesGoingOn(
+    after node: Int, batch: [Int]
+  ) -> [(scope: Instance, rolling: Instance?)] {
+    var result: [(scope: Instance, rolling: Instance?)] = []
+    var rolling: Instance?
+    for (child, parent, scope) in surroundings(of: node, batch: batch) {
+      switch index[parent].kind {
+      case _ where index[parent].continuesOnFailure:
+        result.append((scope, rolling))
+      case .firstOf:
+        let later = index[parent].children.drop { $0 != child }.dropFirst()
+        let isReplaced =
+          ![.failed, .halted].contains(rollbacks[Instance(index[child].name, batch: scope.batch)])
+          && later.contains {
+            !leftOutScopes.contains(Instance(index[$0].name, batch: scope.batch))
+          }
+        if isReplaced { return result }
+      case .sequence, .loop, .parallel, .step: break
+      }
+      if index[parent].mayFail != nil {
+        rolling = Instance(scope.path, batch: scope.batch.dropLast())
+      }
+    }
+    return result
+  }
+
+  /// The phase, alternative, batch or runbook around a statement.
+  private func innermostBlock(around node: Int, _ batch: [Int]) -> Instance? {
+    surroundings(of: node, batch: batch).first {
+      switch index[$0.parent].kind {
+      case .sequence, .loop: true
+      case .parallel, .firstOf, .step: false
+      }
+    }?.scope
+  }
+
+  /// The blocks around a statement, innermost first, each with the child that leads to the statement. For a
+  /// `rolling`, `scope` is the batch.
+  private func surroundings(
+    of node: Int, batch: [Int]
+  ) -> [(child: Int, parent: Int, scope: Instance)] {
+    var result: [(child: Int, parent: Int, scope: Instance)] = []
+    var child = node
+    var batch = batch[...]
+    while let parent = index[child].parent {
+      result.append((child, parent, Instance(index[parent].name, batch: Array(batch))))
+      if case .loop = index[parent].kind { batch = batch.dropLast() }
+      child = parent
+    }
+    return result
+  }
+
+  /// Whether a branch waits for a branch with an action, through any chain of `after`.
+  private func comesAfterAction(_ child: Int, in parent: Int, _ after: [[Int]]) -> Bool {
+    let branches = index[parent].children
+    var waiting = branches.firstIndex(of: child).map { after[$0] } ?? []
+    var seen: Set<Int> = []
+    while let position = waiting.popLast() {
+      guard seen.insert(position).inserted else { continue }
+      if index[branches[position]].acts { return true }
+      waiting += after[position]
+    }
+    return false
+  }
+}

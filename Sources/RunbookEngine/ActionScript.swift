@@ -1,0 +1,221 @@
+import RunbookCore
+
+/// The action's part of an exchange: its script, its environment, and later probes of the files that it left.
+extension ExchangeBuilder {
+  func actionScript(
+    _ id: TaskID, _ step: Step, _ purpose: Attempt.Purpose
+  ) -> Exchange.Script? {
+    guard let action = step.action?.kind,
+      let program = purpose == .forward ? action.script : action.rollback?.undo
+    else { return nil }
+    var own = script(for: program, id, step)
+    own.readsInput = purpose == .forward && action.transfer != nil
+    if purpose == .forward, let code = step.validate {
+      let body = script(code, id, step)
+      own.text =
+        ActionScript.function("validating", body, code: "reprise_validate") + "\n" + own.text
+      own.secrets.merge(body.secrets) { $1 }
+      own.missing = own.missing ?? body.missing
+    }
+    return step.apply.map { own.applied(by: script($0, id, step)) } ?? own
+  }
+
+  func script(for program: ActionProgram, _ id: TaskID, _ step: Step) -> Exchange.Script {
+    switch program {
+    case .runbook(let code): return script(code, id, step)
+    case .builtIn(let function, let library, let content):
+      var own = Exchange.Script(text: ScriptLinker.link(library, for: function))
+      switch content {
+      case .code(let code)?:
+        let body = script(code, id, step)
+        let pipefail = code.isShell && Pipefail.suits(body.text)
+        own.text += ActionScript.function(
+          "content", body, code: "reprise_content", pipefail: pipefail)
+        (own.secrets, own.missing) = (body.secrets, body.missing)
+      case .text?: own.text += #"content() { printf '%s' "$reprise_content"; }"#
+      case nil: break
+      }
+      own.text += "\n" + function
+      return own
+    }
+  }
+
+  /// The environment for an `apply`, and for the file actions that mark it as pending.
+  func applyValues(_ id: TaskID, _ step: Step) -> [String: String] {
+    var values: [String: String] = [:]
+    var owed = state.applies(after: id).map(state.mark)
+    if step.apply != nil { owed.append(state.mark(of: id)) }
+    if !owed.isEmpty { values["reprise_owed"] = owed.joined(separator: "\n") }
+    if let code = step.apply ?? (step.isApply ?? false ? step.action?.code : nil) {
+      values["reprise_mark"] = state.mark(of: id)
+      if code.interpreter != nil { values["reprise_code"] = code.text }
+    }
+    return values
+  }
+
+  /// The script that reports whether and how the action would change its file.
+  func difference(_ id: TaskID, _ step: Step, isLocal: Bool) -> Exchange.Script? {
+    step.action?.kind.preview(hasLocalText: isLocal).map { script(for: $0, id, step) }
+  }
+
+  /// The parameters of a built-in action, passed as environment variables like all values.
+  func actionValues(_ id: TaskID, _ step: Step) -> [String: String] {
+    guard let action = step.action?.kind else { return [:] }
+    var values = action.values(
+      ActionContext(
+        text: { state.text($0, for: id, environment: step.environment) },
+        mentionsSecret: { !script($0, id, step).secrets.isEmpty },
+        transferred: localPath(of: id).flatMap { state.files[FileSlot(step: id.step, path: $0)] }))
+    values["reprise_validate"] = step.validate?.text
+    if action.handover != nil { values["reprise_handover"] = action.name }
+    if action.rollback != nil {
+      values["reprise_mark"] = state.mark(of: id)
+      values["reprise_done"] = hasLeftSomething(id) ? "yes" : ""
+      values["reprise_idle"] = ""
+    }
+    return values
+  }
+
+  /// Whether the step installs a file whose content code mentions a secret.
+  func writesSecret(_ id: TaskID, _ step: Step) -> Bool {
+    guard step.action?.file != nil, let code = step.action?.code else { return false }
+    return !script(code, id, step).secrets.isEmpty
+  }
+
+  /// Whether the host must still have the task's backup: the action succeeded, and no earlier rollback was
+  /// interrupted or failed only its check (either may have finished and removed the backup).
+  private func hasLeftSomething(_ id: TaskID) -> Bool {
+    guard state.description?.leavesNotes ?? false else { return false }
+    let attempts = state.tasks[id]?.attempts.compactMap { state.attempts[$0] } ?? []
+    let earlier = attempts.last?.attempt.purpose == .rollback ? attempts.dropLast() : attempts[...]
+    return earlier.last { $0.end?.status == 0 }?.attempt.purpose == .forward
+      && !earlier.contains { $0.attempt.purpose == .rollback && $0.end?.status == nil }
+  }
+
+  /// The exchange that lists or permanently deletes the files that a task's `stash` moved aside.
+  package func kept(of id: TaskID, key: String, isPurge: Bool, limit: Int) -> Exchange? {
+    keptExchange(of: id, key: key, limit: limit) { isPurge ? $0.purge : $0.list }
+  }
+
+  /// The exchange that checks whether a task's files are still as its action left them.
+  func comparison(of id: TaskID, key: String, now: Timestamp) -> Exchange? {
+    var exchange = keptExchange(of: id, key: key, limit: Self.checksumLimit) { $0.compare }
+    exchange?.environment["reprise_idle"] = periods(after: id, until: now).map { period in
+      [period.lowerBound, period.upperBound]
+        .map { String(now.milliseconds - $0.milliseconds) }.joined(separator: ":")
+    }.joined(separator: " ")
+    return exchange
+  }
+
+  private func keptExchange(
+    of id: TaskID, key: String, limit: Int, _ select: (BuiltInRollback) -> ActionProgram?
+  ) -> Exchange? {
+    guard let step = state.index.step(id.step),
+      let program = step.action?.kind.rollback.flatMap(select)
+    else { return nil }
+    let probe = Exchange.Probe(
+      stage: .require, index: 0, script: script(for: program, id, step), limit: limit)
+    return exchange(key, [.probe(probe)], id, step, attempt: 1)
+  }
+
+  /// The periods in which the run itself may have changed a task's files.
+  private func periods(after id: TaskID, until now: Timestamp) -> [ClosedRange<Timestamp>] {
+    func last(_ task: TaskState) -> ClosedRange<Timestamp>? {
+      let key = task.attempts.last { state.attempts[$0]?.attempt.purpose == .forward }
+      guard let attempt = key.flatMap({ state.attempts[$0] }), let end = attempt.endedAt else {
+        return nil
+      }
+      return attempt.startedAt...max(attempt.startedAt, end)
+    }
+    guard let own = state.tasks[id].flatMap(last) else { return [] }
+    if state.index.step(id.step)?.action?.rollback?.ownChanges == .whileRunIsActive {
+      let ends = state.tasks.values.filter { $0.id.step == id.step }.compactMap(\.endedAt)
+      var periods = state.workPeriods
+        .filter { $0.upperBound > ends.max() ?? own.upperBound }.suffix(100)
+      // If the rollback directly follows a period of work, extend that period: a service started in it may
+      // keep writing until its own step is undone.
+      if let last = periods.last, last == state.workPeriods.last, last.lowerBound < last.upperBound
+      {
+        periods.removeLast()
+        periods.append(last.lowerBound...max(last.upperBound, now + 3_600_000))
+      }
+      return Array(periods)
+    }
+    return state.tasks.values
+      .filter { $0.id != id && $0.isTouched && ($0.id.host == id.host || $0.id.host == nil) }
+      .compactMap(last).filter { $0.upperBound > own.upperBound }
+      .sorted { $0.upperBound > $1.upperBound }.prefix(100).map(\.self)
+  }
+}
+
+/// The engine's own scripts. They are real shell files, so that shellcheck and the tests read the same code that
+/// hosts run.
+enum ActionScript {
+  /// Wraps runbook code in a shell function. Code with its own interpreter is read from `variable`.
+  ///
+  /// - Parameter pipefail: sets that option if the host's shell has it.
+  fileprivate static func function(
+    _ name: String, _ script: Exchange.Script, code variable: String, pipefail: Bool = false
+  ) -> String {
+    guard let interpreter = script.interpreter else {
+      let option = pipefail ? " if (set -o pipefail) 2> /dev/null; then set -o pipefail; fi" : ""
+      return "\(name)() (\(option)\n\(script.text)\n)"
+    }
+    let option = pipefail ? "$(\(interpreter) -o pipefail -c 'echo -o pipefail' 2> /dev/null) " : ""
+    return """
+      \(name)() (
+        _code=$(mktemp)
+        trap 'rm -f -- "$_code"' EXIT
+        trap 'exit 143' HUP TERM
+        printf '%s\\n' "$\(variable)" > "$_code"
+        \(interpreter) \(option)"$_code" "$@"
+      )
+      """
+  }
+
+  /// The `apply` of a phase: runs its code where a file of the phase has changed.
+  static func apply(_ script: Exchange.Script) -> Exchange.Script {
+    calling(":").applied(by: script)
+  }
+
+  static func lock(isRelease: Bool) -> Exchange.Script {
+    calling(isRelease ? "reprise_unlock" : "reprise_lock", HostScripts.lock)
+  }
+
+  /// - Parameter call: a function of `left.sh`.
+  static func left(_ call: String) -> Exchange.Script {
+    calling(call, HostScripts.left)
+  }
+
+  static var report: Exchange.Script {
+    calling("reprise_report_write", HostScripts.inode, HostScripts.report)
+  }
+
+  /// The name of an action's backup on the host. Unique per run and task, because two hosts of an inventory
+  /// may share a filesystem.
+  static func mark(run: String, _ id: TaskID) -> String {
+    let batch = id.batch.map { ".\($0)" }.joined()
+    let name = id.step + batch + (id.host.map { "@" + $0 } ?? "")
+    return "reprise-\(run)-" + String(name.map { $0 == "/" ? "." : $0 })
+  }
+
+  /// - Parameter library: the files that `call` needs after `files.sh`.
+  private static func calling(_ call: String, _ library: [UInt8]...) -> Exchange.Script {
+    Exchange.Script(
+      text: ScriptLinker.link([HostScripts.files] + library, for: call) + call)
+  }
+}
+
+extension Exchange.Script {
+  /// This action script followed by the `apply` code, which runs if a file has changed. The script's last
+  /// line calls the action and may `exit`, so it is wrapped in a subshell.
+  func applied(by code: Exchange.Script) -> Exchange.Script {
+    var script = self
+    let end = text.lastIndex(of: "\n").map { text.index(after: $0) } ?? text.startIndex
+    let function = ActionScript.function("applying", code, code: "reprise_code")
+    script.text = text[..<end] + "(\(text[end...]))\n\(function)\nreprise_apply"
+    script.secrets.merge(code.secrets) { $1 }
+    script.missing = script.missing ?? code.missing
+    return script
+  }
+}

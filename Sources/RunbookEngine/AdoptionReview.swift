@@ -1,0 +1,326 @@
+import RunbookCore
+
+/// Checks whether a run can adopt an edited runbook: finds the differences, the decisions that the operator
+/// must make, and the changes that are impossible.
+package struct AdoptionReview: Sendable {
+  /// A changed or removed step that has already run, and still needs `--rerun` or `--accept`.
+  package struct Undecided: Hashable, Sendable {
+    /// The path in the run's current plan.
+    package var step: StepPath
+    package var tasks: [TaskID]
+    package var isGone: Bool
+  }
+  package private(set) var difference: PlanDifference
+  package private(set) var undecided: [Undecided] = []
+  package private(set) var problems: [AdoptionProblem] = []
+  /// The event, once everything is decided.
+  package private(set) var adoption: Adoption
+  /// The `--rerun` and `--accept` arguments that matched a changed or removed step.
+  package private(set) var used: Set<TaskName> = []
+  /// Changes that `rollback at end` has undone, and that are made again because added hosts need them.
+  package private(set) var repeated: [TaskID] = []
+
+  private let state: RunState
+  private let edit: AdoptedEdit
+  private let rerun: [TaskName]
+  private let accepted: [TaskName]
+
+  package var isSettled: Bool { undecided.isEmpty && problems.isEmpty }
+
+  package init(
+    _ state: RunState, plan: Plan, binding: Binding, sources: [String: String],
+    inventory: String? = nil, rerun: [TaskName], accepted: [TaskName], without: [String] = [],
+    by person: String
+  ) {
+    let state = state.assuming(
+      state.abandoning(without, by: person) + state.scopesToReopen.map(Event.scopeReopened))
+    self.state = state
+    self.rerun = rerun
+    self.accepted = accepted
+    let listed = binding
+    var binding = binding
+    // Keep hosts that already have tasks, even if the edited inventory lacks them.
+    let met = Set(state.tasks.keys.compactMap(\.host)).union(state.abandonedHosts.keys)
+    binding.hosts += state.binding.hosts.filter { host in
+      met.contains(host.name) && binding.host(host.name) == nil
+    }
+    difference = PlanDifference(from: state.plan, state.binding, to: plan, binding)
+    adoption = Adoption(
+      plan: plan, binding: binding, sources: sources, inventory: inventory, by: person)
+    adoption.renamed = Dictionary(difference.renamed.map { ($0.old, $0.new) }) { $1 }
+    edit = AdoptedEdit(
+      from: state, to: RunState(plan: plan, binding: binding),
+      renaming: StepRenaming(names: adoption.renamed))
+    let begun = Set(state.tasks.keys.map(\.step)).union(state.steps.keys.map(\.path))
+    let changed = difference.changed.map(\.step)
+    // A step may also move between loops that look alike, or return after an earlier adoption removed it.
+    let others =
+      state.index.steps.map(\.path).filter { begun.contains($0) && edit.moves(newName(of: $0)) }
+      + difference.added.filter(begun.contains)
+    for step in changed + others.filter({ !changed.contains($0) }) { judge(step, isGone: false) }
+    for step in difference.removed { judge(step, isGone: true) }
+    for names in difference.renamed where begun.contains(names.new) {
+      problems.append(.nameTaken(names.new))
+    }
+    checkHostNames(in: listed)
+    problems += edit.scopesBuiltUpon.map(AdoptionProblem.builtUpon)
+    problems += edit.returningHosts.map(AdoptionProblem.hostReturns)
+    checkLocks()
+    checkRollbacks()
+    checkBatches()
+    checkPointsOfNoReturn()
+    if problems.isEmpty { findRepeated() }
+  }
+
+  /// The hosts whose login the edit changes and that should still have state of the run, with the new login. The
+  /// caller has to look: without that state, such a host is another machine.
+  package var hostsToRecognize: [Host] {
+    edit.readdressedHosts.filter { name in
+      let known = state.hosts[.host(name)]
+      return known?.directoryID != nil && known?.isCleanedUp == false
+        && state.abandonedHosts[name] == nil
+    }.compactMap(adoption.binding.host)
+  }
+
+  private mutating func findRepeated() {
+    guard state.tasks.values.contains(where: \.isUndoneWell) else { return }
+    // Steps that start afresh have no tasks yet. If they are kept, the added hosts join them at once.
+    var kept = adoption
+    kept.opened = []
+    let edited = state.assuming([.adopted(kept)])
+    var waiting = edited.unfinishedTasks.map(\.id).filter { !edited.isGone($0) }
+    var found: Set<TaskID> = []
+    while let id = waiting.popLast() {
+      waiting += edited.temporaryChanges(around: id).filter {
+        edited.tasks[$0]?.isUndoneWell == true && found.insert($0).inserted
+      }
+    }
+    repeated = found.sorted { $0.description < $1.description }
+  }
+
+  private func newName(of step: StepPath) -> StepPath { adoption.renamed[step] ?? step }
+
+  /// Under a new name, a machine would get the steps again that it has had under its old one.
+  private mutating func checkHostNames(in listed: Binding) {
+    let worked = Set(
+      state.tasks.values.filter(\.isTouched).flatMap {
+        [$0.id.host].compactMap(\.self) + (state.batchHosts(of: $0.id) ?? [])
+      })
+    let names = Set(listed.hosts.map(\.name))
+    let added = listed.hosts.filter { state.host(named: $0.name) == nil }
+    for old in state.binding.hosts
+    where worked.contains(old.name) && !names.contains(old.name) && state.abandonedHosts[old.name] == nil {
+      if let twin = added.first(where: { $0.account == old.account }) {
+        problems.append(.hostRenamed(old.name, to: twin.name))
+      }
+    }
+  }
+
+  /// An edit must not expose to a rollback what a crossed point of no return protects.
+  private mutating func checkPointsOfNoReturn() {
+    let barrier = state.barrier()
+    if barrier.isEmpty { return }
+    let edited = state.assuming([.adopted(adoption)])
+    let (kept, names) = (edited.barrier(), adoption.renamed)
+    func renamed(_ place: Instance) -> Instance {
+      Instance(names[place.path] ?? place.path, batch: place.batch)
+    }
+    let changes = state.tasks.values.filter { $0.isTouched || $0.outcome != nil }.map(\.id.instance)
+    for point in barrier {
+      let isExposed = changes.contains {
+        !state.index.follows($0, point) && edited.index.follows(renamed($0), renamed(point))
+      }
+      if isExposed || !kept.contains(renamed(point)) {
+        problems.append(.pointOfNoReturn(point.path))
+      }
+    }
+  }
+
+  /// Decides what becomes of the tasks of a step that is changed or gone.
+  private mutating func judge(_ step: StepPath, isGone: Bool) {
+    var open: [TaskID] = []
+    var isKept = false
+    let removed = edit.removedHosts.subtracting(adoption.binding.groups.values.joined())
+    let tasks = state.tasks.values.filter { $0.id.step == step }
+      .sorted { $0.id.description < $1.id.description }
+    for task in tasks {
+      switch standing(task, isGone: isGone) {
+      // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
+      case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
+      case .underway: problems.append(.underway(task.id))
+      case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
+      case .ran:
+        guard isNamed(task.id, isGone: isGone) else {
+          open.append(task.id)
+          continue
+        }
+        if !isGone, startsAgain(task.id) {
+          if task.id.host.map(removed.contains) == true { continue }
+          adoption.rerun.append(StepRenaming(names: adoption.renamed)(task.id))
+        } else {
+          isKept = true
+          checkOutputs(task.id)
+        }
+      }
+    }
+    if !isGone, edit.moves(newName(of: step)), tasks.contains(where: preventsMove) {
+      problems.append(.moved(step))
+    } else if !isGone, isKept, edit.isUncertain(newName(of: step)) {
+      problems.append(.uncertainHosts(step))
+    }
+    if !open.isEmpty { undecided.append(Undecided(step: step, tasks: open, isGone: isGone)) }
+    let isUndone = tasks.contains { state.isUndone($0.id) }
+    if !isGone, !isKept, !isUndone { adoption.opened.append(newName(of: step)) }
+  }
+
+  /// Whether the task would run again after a move, or be undone without its item, batch or host.
+  private func preventsMove(_ task: TaskState) -> Bool {
+    if state.isUndone(task.id) && task.isUndoneWell { return false }
+    if task.hasSucceeded, !startsAgain(task.id) { return true }
+    let isLocal = edit.isLocal(newName(of: task.id.step))
+    return task.isTouched && !task.isUndoneWell
+      && (!task.id.batch.isEmpty || isLocal != (task.id.target == .local))
+  }
+
+  /// Whether `--rerun` applies to the task. An argument that names the host wins over one that does not.
+  private func startsAgain(_ id: TaskID) -> Bool {
+    let names = state.stepNames
+    let again = rerun.filter { $0.means(id, among: names) }
+    let kept = accepted.filter { $0.means(id, among: names) }
+    return again.contains { $0.host != nil } || !again.isEmpty && !kept.contains { $0.host != nil }
+  }
+
+  private enum Standing { case free, underway, inDoubt, ran }
+
+  private func standing(_ task: TaskState, isGone: Bool) -> Standing {
+    switch task.undo {
+    case .inFlight, .polling: return .underway
+    case .inDoubt, .settling: return .inDoubt
+    // `checkRollbacks` decides for the whole scope whether an undone step may change.
+    case .ended: return .free
+    // The task will be rolled back with the edited code, and not run again.
+    case .none: if state.isUndone(task.id) { return .free }
+    }
+    switch task.phase {
+    // The next attempt uses the edited step.
+    case .toCome, .pausing: return isGone && task.isTouched ? .ran : .free
+    case .inFlight, .polling(_, .afterAction), .polling(_, .interrupted), .polling(_, .accepted):
+      return .underway
+    case .inDoubt, .polling(_, .settling): return .inDoubt
+    case .ended(.failed), .ended(.abandoned): return isGone && task.isTouched ? .ran : .free
+    case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.satisfied): return .ran
+    }
+  }
+
+  private mutating func isNamed(_ id: TaskID, isGone: Bool) -> Bool {
+    let names = state.stepNames
+    let fitting = (isGone ? accepted : rerun + accepted).filter { $0.means(id, among: names) }
+    used.formUnion(fitting)
+    return !fitting.isEmpty
+  }
+
+  /// An accepted task must already have a value for each output of the edited step that has no default.
+  private mutating func checkOutputs(_ id: TaskID) {
+    let index = PlanIndex(adoption.plan)
+    guard let step = index.step(newName(of: id.step)) else { return }
+    for output in step.outputs where output.defaultValue == nil {
+      let slot = OutputSlot(
+        step: id.step, name: output.name, host: output.isByHost ? id.host : nil)
+      // A secret output is reloaded from its writer; any other value must be in the journal.
+      let isKnown =
+        index.secretFlow.contains(step.path, output.name)
+        ? state.secretWriters[slot] != nil : state.outputs[slot]?.type == output.type
+      if !isKnown {
+        problems.append(.noValue(id, output: output.name))
+      }
+    }
+  }
+
+  private mutating func checkLocks() {
+    let new = RunState(plan: adoption.plan, binding: adoption.binding)
+    let hosts = [state, new].map { $0.hostsWithLocks.filter { state.abandonedHosts[$0] == nil } }
+    let isSame = state.lockNamesOfPlan == new.lockNamesOfPlan && hosts[0] == hosts[1]
+    if !isSame { problems.append(.locks) }
+  }
+
+  /// A scope that was fully rolled back must not change. While its rollback is unfinished, the operator may
+  /// fix the code, but may not add or remove steps.
+  private mutating func checkRollbacks() {
+    let new = PlanIndex(adoption.plan)
+    let touched = Set(difference.changed.map(\.step))
+    for scope in Set(state.rollbacks.keys.map(\.path)).sorted() {
+      let before = Self.steps(in: scope, state.index)
+      let isOver = state.rollbacks.allSatisfy { $0.key.path != scope || $0.value == .succeeded }
+      if before != Self.steps(in: scope, new) || isOver && !touched.isDisjoint(with: before) {
+        problems.append(.rolledBack(scope))
+      }
+    }
+  }
+
+  private static func steps(in scope: String, _ index: PlanIndex) -> Set<StepPath> {
+    guard let node = index.node(named: scope) ?? index.node(of: scope) else { return [] }
+    return Set(
+      index.steps.map(\.path).filter { path in
+        index.node(of: path).map { index.contains(node, $0) } ?? false
+      })
+  }
+
+  /// The list of a `for` over an input or an argument.
+  private static func givenList(of node: PlanIndex.Node, _ plan: Plan, _ binding: Binding) -> Value?
+  {
+    guard let loop = node.loop, case .name(let name)? = loop.items?.list else { return nil }
+    return plan.environments[loop.environment].meanings[name]?.value(given: binding.inputs)
+  }
+
+  /// Batches and items are fixed when their block starts.
+  private mutating func checkBatches() {
+    let new = PlanIndex(adoption.plan)
+    for block in Set(state.iterations.keys.map(\.path)).sorted() {
+      guard let node = new.node(named: block),
+        let old = state.index.node(named: block),
+        new[node].loop?.source == state.index[old].loop?.source,
+        Self.givenList(of: new[node], adoption.plan, adoption.binding)
+          == Self.givenList(of: state.index[old], state.plan, state.binding)
+      else {
+        let items = state.index.node(named: block).flatMap { state.index[$0].loop?.items }
+        problems.append(items.map { .loop($0.name) } ?? .rolling(block))
+        continue
+      }
+      if edit.isUncertain(block) { problems.append(.uncertainHosts(block)) }
+    }
+  }
+}
+
+/// Why an edited runbook can't be adopted as it is.
+package enum AdoptionProblem: Hashable, Sendable {
+  /// A changed or removed step is running.
+  case underway(TaskID)
+  /// A step that is changed or gone is in doubt.
+  case inDoubt(TaskID)
+  /// The edited runbook has different locks.
+  case locks
+  /// A scope that was rolled back, or is being rolled back, is changed.
+  case rolledBack(StepPath)
+  /// A `rolling` block that has started was changed or moved.
+  case rolling(String)
+  /// A crossed point of no return was removed, or an earlier step was moved after it.
+  case pointOfNoReturn(StepPath)
+  /// The `for` loop with this variable has started, and was changed or moved.
+  case loop(String)
+  /// A step with results is in other loops, or has changed between this machine and hosts.
+  case moved(StepPath)
+  /// A step has been renamed to the name of one that an earlier adoption removed.
+  case nameTaken(StepPath)
+  /// A host on which the run has acted is listed under another name.
+  case hostRenamed(String, to: String)
+  /// The host's new login leads to a machine that has nothing of the run.
+  case hostReplaced(String)
+  /// A host is added again after a `rolling` has passed its batch without it.
+  case hostReturns(String)
+  /// Hosts are added to a finished scope that would be rolled back if they failed, although later steps have run.
+  case builtUpon(String)
+  /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
+  case uncertainHosts(String)
+  /// An accepted task has no value for an output of the edited step.
+  case noValue(TaskID, output: String)
+}

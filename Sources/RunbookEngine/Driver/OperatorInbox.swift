@@ -1,0 +1,142 @@
+import RunbookCore
+
+/// Operator commands, from the terminal or from other processes.
+final class OperatorInbox {
+  private(set) var nextPoll: Timestamp
+  /// Operator requests to refuse, because the run is not waiting for them.
+  private var refusedRequests: [Int] = []
+  private var presets: [PresetAnswer]
+  private let context: DriverContext
+  private let run: RunRecorder
+  private let attempts: AttemptTracker
+
+  init(_ context: DriverContext, _ run: RunRecorder, _ attempts: AttemptTracker) {
+    self.context = context
+    self.run = run
+    self.attempts = attempts
+    presets = context.options.answers
+    nextPoll = context.clock.now() + 1000
+  }
+
+  /// Whether `--yes` or `--answer` answers at least one open question.
+  func answersSome(of effects: Set<Effect>) -> Bool {
+    effects.contains { effect in
+      if case .ask(let id) = effect { return approver(of: id) != nil || preset(for: id) != nil }
+      return false
+    }
+  }
+
+  /// Answers the question if `--yes` or `--answer` covers it.
+  func answerFromOptions(_ id: TaskID) {
+    if let by = approver(of: id) { context.mailbox.put(.command(.confirm(id, by: by))) }
+    guard let position = preset(for: id) else { return }
+    let answer = presets[position]
+    if case .next = answer.target { presets.remove(at: position) }
+    context.mailbox.put(.command(.confirm(id, by: answer.person, comment: answer.text)))
+  }
+
+  private func preset(for id: TaskID) -> Int? {
+    guard let step = run.state.index.step(id.step) else { return nil }
+    return presets.firstIndex {
+      $0.fits(step)
+        && ($0.target == .every(id.step)
+          || run.state.mayAnswer(id.step, $0.person, isKnown: context.options.isKnown))
+    }
+  }
+
+  /// The person on whose behalf `--yes` confirms the task, if that person may answer it.
+  private func approver(of id: TaskID) -> String? {
+    guard run.state.index.step(id.step)?.askedValue == nil else { return nil }
+    return context.options.confirmsAll.flatMap {
+      run.state.mayAnswer(id.step, $0, isKnown: context.options.isKnown) ? $0 : nil
+    }
+  }
+
+  func handle(_ request: OperatorRequest) {
+    switch request.kind {
+    case .cancel: handle(.cancel(by: request.by), request: request.id)
+    case .cancelSeen(let watermark):
+      if run.state.isChanging(after: watermark) { return refusedRequests.append(request.id) }
+      handle(.cancel(by: request.by), request: request.id)
+    case .stop:
+      guard run.state.outcome == nil, run.end == nil else { return }
+      run.record(.stopRequested(by: request.by), request: request.id)
+      // Not queued, even under a standby: the next one would resume the run at once.
+      run.leave(.detached)
+    case .approve(let asked, let comment, let mark), .deny(let asked, let comment, let mark):
+      guard run.state.outcome == nil, run.end == nil else { return }
+      if run.state.hasChanged(asked, since: mark) { return refusedRequests.append(request.id) }
+      let waiting = run.state.questions(of: asked).filter {
+        run.state.mayAnswer($0.step, request.by, isKnown: true)
+      }
+      if waiting.isEmpty { refusedRequests.append(request.id) }
+      var isApproved = false
+      if case .approve = request.kind { isApproved = true }
+      for id in waiting {
+        handle(
+          isApproved
+            ? .confirm(id, by: request.by, comment: comment)
+            : .deny(id, by: request.by, comment: comment),
+          request: request.id)
+      }
+    }
+  }
+
+  func handle(_ command: OperatorCommand, request: Int?) {
+    guard run.state.outcome == nil, run.end == nil else { return }
+    switch command {
+    case .detach: run.leave(context.options.isStandby ? .queued : .detached)
+    case .confirm(let id, _, _, let wording?) where !isAsking(wording, id),
+      .deny(let id, _, _, let wording?) where !isAsking(wording, id):
+      context.observe(
+        .notice("Ignored your answer, because the question has changed or is closed."))
+    case .confirm(let id, let by, let comment, _):
+      if let reply = run.state.reply(to: id, with: comment, by: by) {
+        run.record(reply, request: request)
+      } else if let request {
+        refusedRequests.append(request)
+      }
+    case .deny(let id, let by, let comment, _):
+      run.record(.denied(id, by: by, comment: comment), request: request)
+    case .cancel(let by):
+      guard run.state.cancelledBy == nil else {
+        if let request { refusedRequests.append(request) }
+        return
+      }
+      run.record(.cancelRequested(by: by), request: request)
+      for key in run.state.inFlight { run.afterCommit { self.attempts.cancel(key) } }
+    }
+  }
+
+  private func isAsking(_ wording: String, _ id: TaskID) -> Bool {
+    run.state.tasks[id].map(run.state.isUnanswered) == true
+      && run.state.wholeQuestion(id) == wording
+  }
+
+  /// Polls the journal once a second for requests from other processes.
+  func pollRequests(_ group: inout DiscardingTaskGroup) {
+    let now = context.clock.now()
+    guard now >= nextPoll else { return }
+    nextPoll = now + 1000
+    group.addTask { [context] in
+      do throws(JournalError) {
+        let requests = try await context.journal.requests()
+        if !requests.isEmpty { context.mailbox.put(.requests(requests)) }
+      } catch {
+        context.mailbox.put(.journalFailed(error))
+      }
+    }
+  }
+
+  nonisolated(nonsending) func refuseRequests() async -> JournalError? {
+    guard !refusedRequests.isEmpty else { return nil }
+    let requests = refusedRequests
+    refusedRequests = []
+    do {
+      try await context.journal.refuse(requests)
+      return nil
+    } catch {
+      return error
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import RunbookCore
+import Synchronization
+
+/// A file transfer that precedes its attempt's exchange. Only the file's digest is journaled; a new owner
+/// asks the host how much has arrived.
+struct Upload {
+  enum Stage: Hashable {
+    /// The local file is to be read, or is being read, for its checksum.
+    case toHash, hashing
+    /// The host is asked whether it needs the bytes.
+    case asking
+    case toBring(at: Timestamp)
+    case moving
+  }
+  var stage: Stage = .toHash
+  /// Absolute.
+  var path: String
+  var task: TaskID
+  var permit: UploadPermit = .init()
+  var tries: Int = 0
+  /// When the present try began.
+  var triedAt: Timestamp
+  /// The most bytes that the host has reported having. `movedAt` is when that number last grew.
+  var arrived: Int = -1
+  var movedAt: Timestamp
+
+  /// When to start or retry the transfer.
+  var nextTry: Timestamp? {
+    if case .toBring(let time) = stage { time } else { nil }
+  }
+}
+
+/// Tells a transfer whether it is still wanted, and the driver how far it is.
+///
+/// A class because the driver and the transfer share one instance.
+final class UploadPermit: Sendable {
+  private let state: Mutex<(isValid: Bool, arrived: Int)> = .init((isValid: true, arrived: -1))
+
+  var isValid: Bool { state.withLock { $0.isValid } }
+  /// The number of bytes that the host had when the latest try began.
+  var arrived: Int { state.withLock { $0.arrived } }
+  func revoke() { state.withLock { $0.isValid = false } }
+  func begins(at count: Int) { state.withLock { $0.arrived = count } }
+}

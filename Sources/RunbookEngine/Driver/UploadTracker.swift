@@ -1,0 +1,190 @@
+import RunbookCore
+
+/// `upload`: the driver pins the file by its checksum, asks the host whether it needs the file, and transfers
+/// it on a separate channel. After that the attempt runs like any other.
+///
+/// These preparations only write to the run's state directory on the host, so they are safe to repeat. The
+/// action itself starts once, like that of any other step.
+final class UploadTracker {
+  enum Outcome {
+    /// The attempt's exchange can be sent.
+    case ready
+    case failed(String)
+  }
+
+  /// Called when the preparations for an attempt are over.
+  var onEnd: (AttemptKey, Outcome) -> Void = { _, _ in }
+  private var uploads: [AttemptKey: Upload] = [:]
+  private let context: DriverContext
+  private let run: RunRecorder
+  private let inquiries: InquiryTracker
+
+  init(_ context: DriverContext, _ run: RunRecorder, _ inquiries: InquiryTracker) {
+    self.context = context
+    self.run = run
+    self.inquiries = inquiries
+  }
+
+  func contains(_ key: AttemptKey) -> Bool { uploads[key] != nil }
+
+  var nextDeadline: Timestamp? { uploads.values.lazy.compactMap(\.nextTry).min() }
+
+  func begin(_ key: AttemptKey, of task: TaskID, path: String) {
+    let now = context.clock.now()
+    uploads[key] = Upload(path: path, task: task, triedAt: now, movedAt: now)
+  }
+
+  /// Stops tracking the upload, and aborts its transfer if that is still running.
+  func forget(_ key: AttemptKey) { uploads.removeValue(forKey: key)?.permit.revoke() }
+
+  func forget(on host: Target) {
+    for (key, upload) in uploads where upload.task.target == host { forget(key) }
+  }
+
+  /// Starts the hashing and the transfers that are due.
+  func startDueWork(_ group: inout DiscardingTaskGroup) {
+    let now = context.clock.now()
+    for (key, upload) in uploads {
+      switch upload.stage {
+      case .toHash: hash(key, upload.path, &group)
+      case .toBring(let time) where time <= now: bring(key, upload, &group)
+      case .hashing, .asking, .toBring, .moving: break
+      }
+    }
+  }
+
+  private func hash(_ key: AttemptKey, _ path: String, _ group: inout DiscardingTaskGroup) {
+    // Hash a file only once when several hosts get it at the same time.
+    let isUnderWay = uploads.values.contains { $0.stage == .hashing && $0.path == path }
+    uploads[key]?.stage = .hashing
+    guard !isUnderWay else { return }
+    group.addTask { [context] in
+      do throws(LocalFileProblem) {
+        guard let files = context.files else {
+          throw LocalFileProblem(path: path, reason: "no files can be read here")
+        }
+        context.mailbox.put(.hashed(path: path, .success(try await files.digest(of: path))))
+      } catch {
+        context.mailbox.put(.hashed(path: path, .failure(error)))
+      }
+    }
+  }
+
+  func hashed(_ path: String, _ result: Result<FileDigest, LocalFileProblem>) {
+    for (key, upload) in uploads
+    where upload.stage == .hashing && upload.path == path {
+      switch result {
+      case .failure(let problem):
+        guard !context.options.isStandby else { return run.leave(.lacking(problem.text)) }
+        giveUp(key, problem.text)
+      case .success(let digest):
+        let slot = FileSlot(step: upload.task.step, path: path)
+        if let fixed = run.state.files[slot], !fixed.hasContent(of: digest) {
+          guard !context.options.isStandby else {
+            return run.leave(.lacking("\(path) as it was when the upload started"))
+          }
+          giveUp(
+            key,
+            "\(path) has changed since this run started uploading it (\(fixed.size) bytes, "
+              + "sha256 \(fixed.sha256.prefix(12))…): restore the original and resume, or roll back"
+          )
+          continue
+        }
+        if run.state.files[slot] == nil { run.record(.fileFixed(slot.step, path: path, digest)) }
+        uploads[key]?.stage = .asking
+        let id = upload.task
+        run.afterCommit { self.inquiries.ask(.upload(key, id)) }
+      }
+    }
+  }
+
+  /// - Parameter verdict: `complete` if the host needs the file. Otherwise the attempt is sent without it and
+  ///   finds the same result: the content is already there, or a guard stops the action.
+  func asked(_ key: AttemptKey, _ verdict: ExchangeEnd.Verdict) {
+    guard let upload = uploads[key], upload.stage == .asking else {
+      return
+    }
+    if verdict == .complete {
+      uploads[key]?.stage = .toBring(at: context.clock.now())
+    } else {
+      onEnd(key, .ready)
+    }
+  }
+
+  private func bring(
+    _ key: AttemptKey, _ upload: Upload, _ group: inout DiscardingTaskGroup
+  ) {
+    let id = upload.task
+    guard let digest = run.state.files[FileSlot(step: id.step, path: upload.path)],
+      let files = context.files
+    else {
+      return
+    }
+    var upload = upload
+    upload.stage = .moving
+    upload.triedAt = context.clock.now()
+    if upload.tries == 0 { upload.movedAt = upload.triedAt }
+    upload.tries += 1
+    uploads[key] = upload
+    let (permit, path, context) = (upload.permit, upload.path, context)
+    let uploadData = UploadData(
+      run: run.state.description?.id ?? "", hostName: Handshake.directory(of: id.target), key: key,
+      size: digest.size,
+      read: { (offset, count) async throws(LocalFileProblem) in
+        try await files.read(path, at: offset, count: count)
+      },
+      progress: { count in
+        context.observe(.bringing(id, count, of: digest.size))
+        return permit.isValid
+      }, begins: { permit.begins(at: $0) })
+    let destination: Destination
+    do {
+      destination = try run.state.destination(of: id.target)
+    } catch {
+      return context.mailbox.put(.brought(key: key, .refused(error.reason)))
+    }
+    group.addTask { [context] in
+      do throws(UploadProblem) {
+        try await context.transport.bring(uploadData, to: destination)
+        context.mailbox.put(.brought(key: key, nil))
+      } catch {
+        context.mailbox.put(.brought(key: key, error))
+      }
+    }
+  }
+
+  func brought(_ key: AttemptKey, _ problem: UploadProblem?) {
+    guard var upload = uploads[key], upload.stage == .moving else {
+      return
+    }
+    let now = context.clock.now()
+    switch problem {
+    case nil: onEnd(key, .ready)
+    case .local(let problem)?: giveUp(key, problem.text)
+    case .refused(let reason)?: giveUp(key, "the host can't store the file: \(reason)")
+    case .interrupted(let reason)?:
+      // Sent bytes may be stuck in a buffer, so only growth that the host reports counts as progress. The
+      // host reports this try's progress at the start of the next try.
+      if upload.permit.arrived > upload.arrived {
+        upload.arrived = upload.permit.arrived
+        upload.movedAt = now
+        upload.tries = 1
+      }
+      guard upload.triedAt < upload.movedAt + context.options.reconnectFor else {
+        return giveUp(key, "the file could not be copied to the host: \(reason)")
+      }
+      if upload.tries == 1 {
+        context.observe(.notice("\(upload.task): copying was interrupted (\(reason)); resuming"))
+      }
+      upload.stage = .toBring(at: now + min(10_000, 250 << min(upload.tries, 6)))
+      uploads[key] = upload
+    }
+  }
+
+  /// Ends the attempt as not started.
+  private func giveUp(_ key: AttemptKey, _ reason: String) { onEnd(key, .failed(reason)) }
+}
+
+extension LocalFileProblem {
+  package var text: String { "\(path) can't be copied: \(reason)" }
+}

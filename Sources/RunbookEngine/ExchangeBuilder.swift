@@ -1,0 +1,353 @@
+import RunbookCore
+
+/// Makes the frames of a task from its step: what the host is asked, in which order.
+package struct ExchangeBuilder {
+  package var state: RunState
+  package var vault: SecretVault
+  /// Milliseconds after which a check without `within`, or an `output from`, is ended.
+  static let defaultLimit = 60_000
+  /// As long as the checksum of a very large file may take.
+  static let checksumLimit = 1_800_000
+
+  package init(_ state: RunState, _ vault: SecretVault) {
+    self.state = state
+    self.vault = vault
+  }
+
+  /// The whole attempt: guards, action, checks, outputs; or the rollback.
+  package func exchange(for id: TaskID, _ attempt: Attempt) -> Exchange? {
+    guard let step = state.index.step(id.step) else { return nil }
+    var items: [Exchange.Item] = []
+    switch attempt.purpose {
+    case .forward:
+      items += probes(.require, step.requires, id, step)
+      items += probes(.unless, step.unless, id, step)
+      if let action = action(id, step, .forward) { items.append(action) }
+      items += probes(.check, step.checks, id, step)
+      items += outputs(id, step)
+    case .rollback:
+      guard let action = action(id, step, .rollback) else { return nil }
+      items.append(action)
+      items += probes(.check, step.rollbackChecks, id, step)
+    }
+    return exchange(
+      attempt.key, items, id, step, attempt: attempt.number,
+      isUndoing: attempt.purpose == .rollback)
+  }
+
+  /// The sum of the time limits of an attempt's probes, in milliseconds.
+  func limitOfQuestions(of id: TaskID, _ purpose: Attempt.Purpose) -> Int {
+    guard let step = state.index.step(id.step) else { return 0 }
+    let items =
+      switch purpose {
+      case .forward:
+        probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
+          + probes(.check, step.checks, id, step) + outputs(id, step)
+      case .rollback: probes(.check, step.rollbackChecks, id, step)
+      }
+    return items.reduce(0) { sum, item in
+      if case .probe(let probe) = item { sum + probe.limit } else { sum }
+    }
+  }
+
+  /// Only the task's checks and outputs, without the action.
+  package func poll(for id: TaskID, key: String, onlyLasting: Bool) -> Exchange? {
+    guard let step = state.index.step(id.step), let task = state.tasks[id] else { return nil }
+    let items: [Exchange.Item]
+    if task.isAskingUndo {
+      items = probes(.check, step.rollbackChecks, id, step)
+    } else if case .polling(_, .accepted) = task.phase {
+      items = outputs(id, step)
+    } else if onlyLasting {
+      items =
+        probes(.check, step.checks, id, step) { $0.isLasting }
+        + outputs(id, step) { $0.isLasting == true }
+    } else {
+      items = probes(.check, step.checks, id, step) + outputs(id, step)
+    }
+    return exchange(
+      key, items, id, step, attempt: task.attempts.count, isUndoing: task.isAskingUndo)
+  }
+
+  /// The probes for a forecast: the task's guards or, for a read-only step, all its probes. A `write` or
+  /// `upload` gets one more `unless` at the end, which tests whether the file would change.
+  ///
+  /// - Parameter localText: the content of the file to upload, if it is to be compared line by line.
+  package func questions(for id: TaskID, key: String, localText: String?) -> Exchange? {
+    guard let step = state.index.step(id.step) else { return nil }
+    var items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
+    if !step.changesHost { items += probes(.check, step.checks, id, step) + outputs(id, step) }
+    guard let difference = difference(id, step, isLocal: localText != nil) else {
+      return exchange(key, items, id, step, attempt: 1)
+    }
+    items.append(
+      .probe(
+        Exchange.Probe(
+          stage: .unless, index: step.unless.count, script: difference,
+          limit: step.action?.transfer != nil ? Self.checksumLimit : Self.defaultLimit)))
+    var exchange = exchange(key, items, id, step, attempt: 1)
+    exchange.environment["reprise_context"] = String(FileDifference.context(vault.redactor))
+    if let localText { exchange.environment["reprise_content"] = localText }
+    return exchange
+  }
+
+  /// The local file that a task uploads, as an absolute path; nil for any other task. Only the path of a
+  /// directory ends with a slash.
+  package func localPath(of id: TaskID) -> String? {
+    guard let step = state.index.step(id.step), let transfer = step.action?.transfer else {
+      return nil
+    }
+    return transfer.name(at: absolutePath(transfer.localPath, id, step))
+  }
+
+  func absolutePath(_ local: Template, _ id: TaskID, _ step: Step) -> String {
+    let path = state.text(local, for: id, environment: step.environment)
+    return path.hasPrefix("/") ? path : (state.description?.directory ?? ".") + "/" + path
+  }
+
+  /// The probes that precede an upload's transfer. The verdict is `complete` if the host needs the file.
+  package func uploadQuestions(for id: TaskID, key: String) -> Exchange? {
+    guard let step = state.index.step(id.step), let transfer = step.action?.transfer else {
+      return nil
+    }
+    let items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
+    let isWanted = Exchange.Probe(
+      stage: .require, index: step.requires.count, script: script(for: transfer.isNeeded, id, step),
+      limit: Self.checksumLimit)
+    return exchange(
+      key, items + [.probe(isWanted)], id, step, attempt: 1)
+  }
+
+  /// The outputs of a task that needs no action.
+  package func outputQuestions(for id: TaskID, key: String) -> Exchange? {
+    guard let step = state.index.step(id.step) else { return nil }
+    return exchange(key, outputs(id, step), id, step, attempt: 1)
+  }
+
+  /// Only the task's secret outputs.
+  package func secretOutputQuestions(for id: TaskID, key: String) -> Exchange? {
+    guard let step = state.index.step(id.step) else { return nil }
+    let items = outputs(id, step) { state.index.secretFlow.contains(step.path, $0.name) }
+    return exchange(key, items, id, step, attempt: state.tasks[id]?.attempts.count ?? 1)
+  }
+
+  /// Takes or releases the run's locks on a host.
+  package func lock(on host: String, key: String, isRelease: Bool) -> Exchange {
+    let description = state.description
+    let started = state.startedAt?.milliseconds ?? 0
+    return Exchange(
+      key: key,
+      items: [
+        .probe(
+          Exchange.Probe(
+            stage: .require, index: 0, script: ActionScript.lock(isRelease: isRelease),
+            limit: Self.defaultLimit))
+      ],
+      environment: [
+        "reprise_locks": state.lockNames(on: host).joined(separator: "\n"),
+        "reprise_holder": "\(description?.id ?? "") \(started)",
+        "reprise_who": "run \(description?.id ?? "") of \(description?.runbook ?? ""), "
+          + "started by \(description?.operator ?? "")",
+      ])
+  }
+
+  func exchange(
+    _ key: String, _ items: [Exchange.Item], _ id: TaskID, _ step: Step, attempt: Int,
+    isUndoing: Bool = false
+  ) -> Exchange {
+    if let past = state.asSeen(by: id) {
+      return Self(past, vault).exchange(
+        key, items, id, step, attempt: attempt, isUndoing: isUndoing)
+    }
+    var environment = state.environmentValues(
+      for: id, environment: step.environment, attempt: attempt)
+    for (name, value) in targets(id, step, isUndoing: isUndoing) { environment[name] = value }
+    environment.merge(actionValues(id, step)) { $1 }
+    environment.merge(applyValues(id, step)) { $1 }
+    var exchange = Exchange(
+      key: key, items: items, environment: environment, user: state.user(of: id),
+      directory: id.target == .local ? state.description?.localDirectory : nil)
+    exchange.dropUnreadValues()
+    return exchange
+  }
+
+  private func action(
+    _ id: TaskID, _ step: Step, _ purpose: Attempt.Purpose
+  ) -> Exchange.Item? {
+    let own: Exchange.Script?
+    switch (purpose, step.rollback) {
+    case (_, .code(let code, _)) where step.isApply ?? false:
+      own = ActionScript.apply(script(code, id, step))
+    case (.rollback, .code(let code, _)): own = script(code, id, step)
+    case (.rollback, .notNeeded), (.rollback, .refused), (.rollback, .noReturn): own = nil
+    case (.forward, _), (.rollback, .byAction): own = actionScript(id, step, purpose)
+    }
+    return own.map {
+      .action($0, timeout: state.amount(step.timeout, environment: step.environment))
+    }
+  }
+
+  func text(of code: Code, _ step: Step) -> String {
+    let shell = state.plan.environments[step.environment].shell
+    return code.isShell && !shell.isEmpty ? shell + "\n" + code.text : code.text
+  }
+
+  private func outputs(
+    _ id: TaskID, _ step: Step, where isWanted: (OutputDeclaration) -> Bool = { _ in true }
+  ) -> [Exchange.Item] {
+    step.outputs.enumerated().compactMap { position, output in
+      guard isWanted(output) else { return nil }
+      return output.source.map {
+        .probe(
+          Exchange.Probe(
+            stage: .output, index: position, script: script($0, id, step), limit: Self.defaultLimit)
+        )
+      }
+    }
+  }
+
+  private func probes(
+    _ stage: ProbeStage, _ checks: [Check], _ id: TaskID, _ step: Step,
+    where isWanted: (Check) -> Bool = { _ in true }
+  ) -> [Exchange.Item] {
+    checks.enumerated().compactMap { position, check in
+      guard isWanted(check), check.isAskedOnHost else { return nil }
+      var limit = state.amount(check.within, environment: step.environment) ?? Self.defaultLimit
+      // With `for`, keep each probe short: one that takes minutes does not show that the check
+      // held throughout.
+      if check.length != nil { limit = min(limit, Self.defaultLimit) }
+      var probe = Exchange.Probe(
+        stage: stage, index: position, script: Exchange.Script(text: ""),
+        isNegated: check.isNegated, limit: limit)
+      switch check.subject {
+      case .code(let code, let says):
+        probe.script = script(code, id, step)
+        probe.says = says.map {
+          (state.asSeen(by: id) ?? state).text($0, for: id, environment: step.environment)
+        }
+      case .tcp:
+        probe.script.text = ReachScript.tcp(variable: target(stage, position))
+      case .http(_, let status, let says):
+        probe.script.text = ReachScript.http(variable: target(stage, position), status: status)
+        probe.says = says.map {
+          (state.asSeen(by: id) ?? state).text($0, for: id, environment: step.environment)
+        }
+      case .expression:
+        return nil
+      }
+      return .probe(probe)
+    }
+  }
+
+  /// Addresses of `tcp` and `http` reach their scripts as values, like everything else.
+  private func targets(
+    _ id: TaskID, _ step: Step, isUndoing: Bool
+  ) -> [(String, String)] {
+    var result: [(String, String)] = []
+    for (stage, checks) in [
+      (ProbeStage.require, step.requires), (.unless, step.unless),
+      (.check, isUndoing ? step.rollbackChecks : step.checks),
+    ] {
+      for (position, check) in checks.enumerated() {
+        switch check.subject {
+        case .tcp(let template), .http(let template, _, _):
+          result.append(
+            (
+              target(stage, position),
+              state.text(template, for: id, environment: step.environment)
+            ))
+        case .code, .expression: break
+        }
+      }
+    }
+    return result
+  }
+
+  private func target(_ stage: ProbeStage, _ position: Int) -> String {
+    "reprise_\(stage.rawValue)_\(position)"
+  }
+}
+
+/// Which secrets a piece of code gets: those that it mentions, and nothing else.
+extension ExchangeBuilder {
+  /// The secrets that the code of a task mentions: they are read anew before it starts.
+  package func secrets(for id: TaskID) -> Set<SecretID> {
+    guard let step = state.index.step(id.step) else { return [] }
+    let table = state.plan.environments[step.environment]
+    let last = state.tasks[id]?.attempts.last.flatMap { state.attempts[$0] }
+    let codes = last?.attempt.purpose == .rollback ? step.rollbackCodes : step.codes
+    return Set(
+      codes.flatMap { Mentions(in: $0, table).secrets.values }
+        + state.secretSlots(readBy: id).map(\.secretID))
+  }
+
+  func script(_ code: Code, _ id: TaskID, _ step: Step) -> Exchange.Script {
+    let mentions = Mentions(in: code, state.plan.environments[step.environment])
+    let mentioned = mentions.secrets
+    var secrets = mentioned.compactMapValues { vault.value(of: $0) }
+    let missing = mentioned.keys.filter { secrets[$0] == nil }.min()
+    let readings = state.index.secretFlow.readings(of: step.path).filter {
+      mentions.contains($0.name)
+        && (!$0.reference.writers.contains(step.path) || step.rollbackCodes.contains(code))
+    }
+    secrets.merge(secretOutputs(readings, id)) { $1 }
+    return Exchange.Script(
+      text: text(of: code, step), interpreter: code.interpreter, secrets: secrets,
+      missing: missing ?? missingOutput(readings, id))
+  }
+
+  /// The name of a secret output that the code reads, and whose value was set but is no longer known.
+  private func missingOutput(_ readings: [SecretFlow.Reading], _ id: TaskID) -> String? {
+    readings.first { reading in
+      state.slots(of: reading, for: id).contains { vault.value(of: $0.slot.secretID) == nil }
+    }?.name
+  }
+
+  /// The values of the secret outputs that the code mentions, keyed by the name that it uses.
+  private func secretOutputs(_ readings: [SecretFlow.Reading], _ id: TaskID) -> [String: [UInt8]] {
+    var values: [String: [UInt8]] = [:]
+    for reading in readings {
+      let known = state.slots(of: reading, for: id).compactMap { host, slot in
+        vault.value(of: slot.secretID).map { (host, $0) }
+      }
+      guard reading.isList else {
+        values[reading.name] = known.first?.1
+        continue
+      }
+      let lines = known.flatMap { host, value in
+        value.split(separator: 10, omittingEmptySubsequences: false)
+          .map { Array("\(host ?? "")\t".utf8) + $0 }
+      }
+      values[reading.name] = Array(lines.joined(separator: [10]))
+    }
+    return values
+  }
+}
+
+extension Exchange {
+  /// A process's environment takes 128 KiB for one string (Linux), and about a megabyte in all.
+  private static let longestValue = 96 << 10
+  private static let mostValues = 1 << 20
+
+  /// Drops variables that no code mentions, longest first, until the environment fits. Otherwise one large
+  /// unused output would keep all later steps from starting.
+  fileprivate mutating func dropUnreadValues() {
+    var total = environment.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count + 2 }
+    guard
+      total > Self.mostValues
+        || environment.values.contains(where: { $0.utf8.count > Self.longestValue })
+    else { return }
+    // Code with its own interpreter is itself passed in a variable.
+    let codes =
+      scripts.map(\.text)
+      + ["reprise_content", "reprise_code", "reprise_validate"].compactMap { environment[$0] }
+    let words = codes.reduce(into: Set<String>()) { $0.formUnion(SecretFlow.words(of: $1)) }
+    for (name, value) in environment.sorted(by: { $0.value.utf8.count > $1.value.utf8.count }) {
+      let length = value.utf8.count
+      guard length > Self.longestValue || total > Self.mostValues else { return }
+      if words.contains(name) { continue }
+      environment[name] = nil
+      total -= name.utf8.count + length + 2
+    }
+  }
+}

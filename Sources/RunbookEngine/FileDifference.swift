@@ -1,0 +1,117 @@
+import RunbookCore
+
+/// Parses the output of `difference.sh`, which comes from an untrusted host and may contain secrets.
+struct FileDifference {
+  private static let context = 3
+  /// The context to request when there are secrets to mask: the whole file. An encoded secret may span
+  /// several lines, and can't be recognised from some of them alone.
+  private static let wholeFile = 1_000_000
+
+  let redactor: Redactor
+  /// The new text may contain a secret. The old lines are then hidden: they may contain the secret's previous
+  /// value, which the engine does not know and can't mask.
+  let hasSecret: Bool
+
+  /// The number of context lines that the host prints around each change.
+  static func context(_ redactor: Redactor) -> Int { redactor.isEmpty ? context : wholeFile }
+
+  /// Nil where the answer makes no sense.
+  func change(_ answer: ProbeAnswer) -> FileChange? {
+    var lines = answer.text.split(separator: 10, omittingEmptySubsequences: false)[...]
+    // The last line is empty or truncated.
+    lines.removeLast()
+    guard lines.count >= 2, let old = Self.rights(lines.removeFirst()),
+      let new = Self.rights(lines.removeFirst()), !new.mode.isEmpty
+    else { return nil }
+    if lines.first?.starts(with: "--- ".utf8) ?? false { lines = lines.dropFirst(2) }
+    var shown = shown(Array(lines), isWhole: !answer.isTruncated)
+    if answer.isTruncated { shown.append("\\ The rest of the diff exceeds the size limit.") }
+    return FileChange(
+      oldMode: old.mode, oldOwner: old.owner, mode: new.mode, owner: new.owner, lines: shown)
+  }
+
+  /// `640 app:app`; both are empty for an empty line.
+  private static func rights(_ line: ArraySlice<UInt8>) -> (mode: String, owner: String)? {
+    let words = String(decoding: line.prefix(200), as: UTF8.self)
+      .split(separator: " ", maxSplits: 1)
+    guard let mode = words.first else { return ("", "") }
+    guard mode.count <= 4, Int(mode, radix: 8) != nil else { return nil }
+    return (
+      String(repeating: "0", count: 4 - mode.count) + mode, words.count > 1 ? String(words[1]) : ""
+    )
+  }
+
+  private func shown(_ lines: [ArraySlice<UInt8>], isWhole: Bool) -> [String] {
+    if lines.contains(where: { String(decoding: $0, as: UTF8.self).contains("PRIVATE KEY-----") }) {
+      return ["\\ Contains a private key: diff not shown."]
+    }
+    if Self.areCertificates(lines) { return ["\\ Certificates differ: diff not shown."] }
+    let isOld = { (line: ArraySlice<UInt8>) in line.first == UInt8(ascii: "-") }
+    let isNew = { (line: ArraySlice<UInt8>) in [UInt8(ascii: "+"), 32].contains(line.first) }
+    var (old, _) = masked(lines.filter(isOld), isWhole)
+    var (new, isMasked) = masked(lines.filter(isNew), isWhole)
+    isMasked = isMasked || hasSecret
+    let shown = lines.map { line in
+      let sign = String(decoding: line.prefix(1), as: UTF8.self)
+      if isOld(line) {
+        let text = old.removeFirst()
+        return sign + (isMasked ? "***" : text)
+      }
+      if isNew(line) { return sign + new.removeFirst() }
+      return ["@", "\\"].contains(sign)
+        ? String(decoding: line, as: UTF8.self) : "\\ Binary file: diff not shown."
+    }
+    return redactor.isEmpty ? shown : Self.shortened(shown)
+  }
+
+  /// Whether the lines contain only PEM certificates. A chain has hundreds of such lines.
+  private static func areCertificates(_ lines: [ArraySlice<UInt8>]) -> Bool {
+    let marks = ["-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"].map { Array($0.utf8) }
+    let encoded = Base64.alphabet + [UInt8(ascii: "=")]
+    let texts = lines.filter { $0.first.map("@\\".utf8.contains) == false }.map {
+      Array($0.dropFirst())
+    }
+    return texts.contains(marks[0])
+      && texts.allSatisfy { text in
+        marks.contains(text) || text.count <= 64 && text.allSatisfy(encoded.contains)
+      }
+  }
+
+  /// Strips the diff signs and masks the lines as one text. Also returns whether anything was masked.
+  private func masked(
+    _ lines: [ArraySlice<UInt8>], _ isWhole: Bool
+  ) -> (lines: ArraySlice<String>, isMasked: Bool) {
+    let text = Array(lines.map { $0.dropFirst() }.joined(separator: [10]))
+    var masked = redactor.redact(text, isFinal: isWhole)
+    let isMasked = !text.starts(with: masked)
+    // Truncated text may end with the start of a secret.
+    masked += Array(repeating: Redactor.mask, count: text.count - masked.count)
+    var rest = masked[...]
+    let shown = lines.map { line in
+      defer { rest = rest.dropFirst(line.count) }
+      return String(decoding: rest.prefix(line.count - 1), as: UTF8.self)
+    }
+    return (shown[...], isMasked)
+  }
+
+  /// Reduces a whole-file diff to the lines near a change.
+  private static func shortened(_ lines: [String]) -> [String] {
+    var isNear = [Bool](repeating: false, count: lines.count)
+    for (index, line) in lines.enumerated() where line.hasPrefix("+") || line.hasPrefix("-") {
+      for near in max(0, index - context)...min(lines.count - 1, index + context) {
+        isNear[near] = true
+      }
+    }
+    var (old, new, isApart) = (1, 1, true)
+    var result: [String] = []
+    for (index, line) in lines.enumerated() where !line.hasPrefix("@") {
+      let isRemark = line.hasPrefix("\\")
+      if isNear[index], isApart, !isRemark { result.append("@@ -\(old) +\(new) @@") }
+      if isNear[index] || isRemark && index == 0 { result.append(line) }
+      isApart = !isNear[index]
+      if !isRemark, !line.hasPrefix("+") { old += 1 }
+      if !isRemark, !line.hasPrefix("-") { new += 1 }
+    }
+    return result
+  }
+}

@@ -1,0 +1,71 @@
+import RunbookCore
+
+/// Predicts a run by running the real scheduler over hosts that are only probed.
+///
+/// The forecast describes the run in which every action succeeds, as does everything that cannot be
+/// known yet. Parallel branches finish in any order, so there is one `DryRun` with each branch as
+/// the slowest, and only what they agree on is certain.
+package struct Forecaster: Sendable {
+  private let start: RunState
+  private let hosts: ForecastHosts
+  private let prober: TaskProber
+
+  /// - Parameters:
+  ///   - name: for the state directories on the hosts; must not be a run's id.
+  ///   - directory: the directory of the runbook's file.
+  ///   - startsThere: local steps start in `directory`, as they would in the run.
+  package init(
+    _ plan: Plan, _ binding: Binding, name: String, directory: String, startsThere: Bool,
+    transport: any Transport, clock: any RunClock, secrets: (any SecretReader)?,
+    files: (any LocalFiles)? = nil
+  ) {
+    // Taking a lock would change its hosts.
+    var plan = plan
+    plan.locks = []
+    var state = RunState(plan: plan, binding: binding)
+    let description = RunDescription(
+      id: name, runbook: plan.name, title: plan.title, operator: "", machine: "",
+      directory: directory, startsInDirectory: startsThere)
+    state.apply(Fact(time: clock.now(), event: .runStarted(description)))
+    start = state
+    hosts = ForecastHosts(transport: transport, clock: clock, name: name, state: state)
+    prober = TaskProber(
+      hosts: hosts, vault: SecretVault(plan.secrets, reader: secrets), files: files)
+  }
+
+  /// - Throws: the first secret that a guard needs and that can't be read.
+  package func forecast() async throws(SecretProblem) -> Forecast {
+    let groups = Set(start.index.steps.compactMap(\.group))
+    await hosts.connect(Set(groups.flatMap { start.members(of: $0, at: nil) }.map(Target.host)))
+    var state = start
+    for host in [.local] + start.binding.hosts.map({ Target.host($0.name) }) {
+      let space = await hosts.freeBytes(on: host) ?? .max
+      state.suppose(.hostGreeted(host: host, bootID: "", directoryID: "", freeBytes: space))
+    }
+    var consensus = ForecastConsensus(start)
+    do {
+      for rotation in 0..<widestParallel {
+        var run = DryRun(state, prober: prober, rotation: rotation)
+        try await run.finish()
+        let rows = ForecastListing(of: run, unreachable: await hosts.unreachable).rows
+        consensus.add(rows)
+        // Without a change or a failure, no branch can affect another.
+        if run.assumptions.firstChange == nil, !rows.contains(where: \.verdict.isFailure) { break }
+      }
+    } catch {
+      await hosts.close()
+      throw error
+    }
+    await hosts.close()
+    var forecast = Forecast()
+    forecast.items = consensus.rows
+    forecast.unreachable = await hosts.unreachable
+    return forecast
+  }
+
+  private var widestParallel: Int {
+    start.index.nodes.reduce(1) { width, node in
+      if case .parallel = node.kind { max(width, node.children.count) } else { width }
+    }
+  }
+}

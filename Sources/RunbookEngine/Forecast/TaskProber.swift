@@ -1,0 +1,186 @@
+import RunbookCore
+
+/// Finds out what an attempt would do, without sending its action. All dry runs of a forecast share
+/// one prober, so each probe runs once.
+actor TaskProber {
+  enum Finding: Sendable {
+    /// The attempt needs no action, so these are the events that a run would record.
+    case observed([Event])
+    /// The attempt would act, or cannot be predicted.
+    case assumed(ForecastRow)
+    case unreachable(String)
+  }
+
+  private struct Question: Hashable {
+    let task: TaskID
+    let isForOutputs: Bool
+    let environment: [String: String]
+  }
+
+  private let hosts: ForecastHosts
+  private let files: (any LocalFiles)?
+  private var vault: SecretVault
+  private var digests: [String: FileDigest] = [:]
+  private var replies: [Question: HostInquiry.Reply] = [:]
+  private var exchangeCount: Int = 0
+
+  init(hosts: ForecastHosts, vault: SecretVault, files: (any LocalFiles)?) {
+    self.hosts = hosts
+    self.vault = vault
+    self.files = files
+  }
+
+  /// Examines the tasks of one step, on all their hosts at once.
+  func results(
+    of ids: [TaskID], _ step: Step, in state: RunState, given assumptions: Assumptions
+  ) async throws(SecretProblem) -> [TaskID: Finding] {
+    await hosts.connect(ids.map(\.target).filter { $0 != .local })
+    let unreachable = await hosts.unreachable
+    let unknown = try await prepare(ids, step, state, assumptions)
+    var findings: [TaskID: Finding] = [:]
+    var pinned = state
+    for id in ids {
+      if let error = unreachable[id.target] {
+        findings[id] = .unreachable(error.reason)
+      } else if let unknown {
+        findings[id] = assumed(id, .unknown(unknown))
+      } else if step.isApply ?? false {
+        findings[id] = assumed(id, assumptions.prediction(ofApply: id))
+      } else if !step.observesHost, !step.hasFile {
+        findings[id] = assumed(id, .wouldRun)
+      } else if let problem = await pinUpload(of: id, in: &pinned) {
+        findings[id] =
+          assumptions.changeToFile(of: id, in: state).map { assumed(id, .unknown(.after($0))) }
+          ?? .observed([.taskEnded(id, .failed(.notStarted(problem.text)))])
+      }
+    }
+    await withTaskGroup(of: (TaskID, Finding).self) { [pinned] group in
+      for id in ids where findings[id] == nil {
+        group.addTask {
+          do throws(TransportError) {
+            return (id, try await self.probe(id, step, pinned, assumptions))
+          } catch {
+            return (id, .unreachable(error.reason))
+          }
+        }
+      }
+      for await (id, finding) in group { findings[id] = finding }
+    }
+    return findings
+  }
+
+  /// Reads the secrets for the step's probes, or returns why probing would tell nothing.
+  private func prepare(
+    _ ids: [TaskID], _ step: Step, _ state: RunState, _ assumptions: Assumptions
+  ) async throws(SecretProblem) -> ForecastRow.Reason? {
+    if step.observesHost, let change = assumptions.firstChange { return .after(change) }
+    let builder = ExchangeBuilder(state, vault)
+    guard let id = ids.first,
+      step.observesHost
+        || step.hasFile && builder.questions(for: id, key: "", localText: nil)?.problem != nil
+    else { return nil }
+    do {
+      let unread = Set(ids.flatMap(builder.secrets)).filter { vault.value(of: $0) == nil }
+      vault.keep(try await builder.vault.read(unread))
+      return nil
+    } catch {
+      guard step.hasFile, !step.hasGuardsOnHost else { throw error }
+      return .secret(error.name)
+    }
+  }
+
+  private func probe(
+    _ id: TaskID, _ step: Step, _ state: RunState, _ assumptions: Assumptions
+  ) async throws(TransportError) -> Finding {
+    let builder = ExchangeBuilder(state, vault)
+    let text = await uploadedText(builder.localPath(of: id))
+    var reply = try await ask(builder.questions(for: id, key: "", localText: text), for: id)
+    if step.changesHost, reply.end.verdict == .complete {
+      var row = ForecastRow(task: id, verdict: .wouldRun)
+      if step.hasFile, let answer = reply.answers.last {
+        let hasSecret = builder.writesSecret(id, step)
+        row.change = FileDifference(redactor: vault.redactor, hasSecret: hasSecret).change(answer)
+      }
+      return .assumed(row)
+    }
+    // A file that is up to date or unwritable now may not be so after an earlier step.
+    if let change = assumptions.changeToFile(of: id, in: state) {
+      return assumed(id, .unknown(.after(change)))
+    }
+    let sources = step.outputs.compactMap(\.source)
+    if step.changesHost, reply.end.verdict == .satisfied, !sources.isEmpty {
+      let exchange = builder.outputQuestions(for: id, key: "")
+      let names = state.plan.environments[step.environment].names(in: sources)
+      guard assumptions.firstChange == nil, exchange?.problem == nil,
+        assumptions.values.reason(names, step.environment, on: id.host) == nil
+      else { return assumed(id, .satisfied(reply.answers.last?.index ?? 0)) }
+      let outputs = try await ask(exchange, for: id, isForOutputs: true)
+      reply.answers += outputs.answers
+      if outputs.end.verdict != .complete { reply.end = outputs.end }
+    }
+    return .observed(events(of: reply, id, step, state))
+  }
+
+  private func ask(
+    _ exchange: Exchange?, for id: TaskID, isForOutputs: Bool = false
+  ) async throws(TransportError) -> HostInquiry.Reply {
+    guard var exchange else { preconditionFailure("\(id) is not a task of the plan") }
+    let question = Question(task: id, isForOutputs: isForOutputs, environment: exchange.environment)
+    if let known = replies[question] { return known }
+    exchangeCount += 1
+    exchange.key = "p\(exchangeCount)"
+    var reply = try await hosts.ask(id.target, exchange).get()
+    if [.actionFailed, .alreadyClaimed, .interrupted].contains(reply.end.verdict) {
+      reply.end.verdict = .notStarted("unexpected response from the host")
+    }
+    // No action was sent, whatever else the host reports.
+    reply.end = ExchangeEnd(verdict: reply.end.verdict)
+    replies[question] = reply
+    return reply
+  }
+
+  /// The reply as the end of the task's attempt, with secrets masked.
+  private func events(
+    of reply: HostInquiry.Reply, _ id: TaskID, _ step: Step, _ state: RunState
+  ) -> [Event] {
+    let key = state.tasks[id]?.attempts.last ?? ""
+    var events: [Event] = []
+    for answer in reply.answers {
+      var shown = vault.redactor.redact(step.kept(of: answer))
+      if answer.stage == .output, step.outputs.indices.contains(answer.index) {
+        let name = step.outputs[answer.index].name
+        if state.index.secretFlow.contains(step.path, name) {
+          shown.text = []
+        } else if shown.text != answer.text {
+          events.append(.outputUnreadable(id, name: name, problem: SecretKeeper.masked))
+        }
+      }
+      events.append(.probeAnswered(key: key, shown, logOffset: 0))
+    }
+    return events + [.exchangeEnded(key: key, reply.end, mayLackOutput: false)]
+  }
+
+  private func assumed(_ id: TaskID, _ verdict: ForecastRow.Prediction) -> Finding {
+    .assumed(ForecastRow(task: id, verdict: verdict))
+  }
+
+  /// Pins the local file of an `upload`, as its first task would.
+  private func pinUpload(of id: TaskID, in state: inout RunState) async -> LocalFileProblem? {
+    guard let files, let path = ExchangeBuilder(state, vault).localPath(of: id) else { return nil }
+    do {
+      if digests[path] == nil { digests[path] = try await files.digest(of: path) }
+    } catch {
+      return error
+    }
+    if let digest = digests[path] { state.suppose(.fileFixed(id.step, path: path, digest)) }
+    return nil
+  }
+
+  /// The content of a pinned file; nil if it is not text, or too long for a variable.
+  private func uploadedText(_ path: String?) async -> String? {
+    guard let path, let size = digests[path]?.size, size <= 64 << 10,
+      let bytes = try? await files?.read(path, at: 0, count: size), !bytes.contains(0)
+    else { return nil }
+    return String(validating: bytes, as: UTF8.self)
+  }
+}

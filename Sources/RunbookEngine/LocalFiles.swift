@@ -1,0 +1,53 @@
+import RunbookCore
+
+/// Files of the machine that runs the engine, which `upload` copies. A path that ends with a slash names the
+/// archive of a directory.
+///
+/// No call blocks the cooperative pool. A file is opened anew for each piece, so that nothing is
+/// held open between the pieces of a transfer that may take hours.
+package protocol LocalFiles: Sendable {
+  /// Size and checksum; reads the whole file in bounded pieces.
+  func digest(of path: String) async throws(LocalFileProblem) -> FileDigest
+  /// At most `count` bytes from `offset` on; fewer only at the end of the file.
+  func read(
+    _ path: String, at offset: Int, count: Int
+  ) async throws(LocalFileProblem) -> [UInt8]
+  /// Copies a host's file to `path` and verifies it, continuing where an earlier call stopped.
+  func download(_ source: RemoteFile, to path: String) async throws(DownloadProblem) -> FileDigest
+}
+
+/// Why a local file can't be copied, in words: `no such file`, `it is a directory`.
+package struct LocalFileProblem: Error, Hashable, Sendable {
+  package var path: String
+  package var reason: String
+
+  package init(path: String, reason: String) {
+    self.path = path
+    self.reason = reason
+  }
+}
+
+/// Bytes for the attempt of an `upload`, on their way into the run's state directory on a host.
+package struct UploadData: Sendable {
+  package var run: String
+  package var hostName: String
+  /// The attempt that finds the bytes on its standard input.
+  package var key: AttemptKey
+  package var size: Int
+  /// Reads `count` bytes at `offset`; fewer only at the end of the file.
+  package var read:
+    @Sendable (_ offset: Int, _ count: Int) async throws(LocalFileProblem) -> [UInt8]
+  /// Called with the number of bytes that the host has or was sent. Returns false to abort the transfer.
+  package var progress: @Sendable (_ count: Int) -> Bool
+  /// Called before sending, with the number of bytes that the host already has.
+  package var begins: @Sendable (_ count: Int) -> Void = { _ in }
+}
+
+/// Why a file transfer failed.
+package enum UploadProblem: Error, Hashable, Sendable {
+  /// The channel can't be opened, or broke. A retry may help, and continues where the transfer stopped.
+  case interrupted(String)
+  /// The host can't store the file, for example because its disk is full.
+  case refused(String)
+  case local(LocalFileProblem)
+}

@@ -1,0 +1,158 @@
+import RunbookCore
+
+/// Lists and removes the files that runs left on a host. Clean-up commands use it outside any run.
+package enum RemoteState {
+  /// A directory on a host, and how much is in it.
+  package struct Entry: Hashable, Sendable {
+    package var path: String
+    package var bytes: Int
+
+    package init(path: String, bytes: Int) {
+      self.path = path
+      self.bytes = bytes
+    }
+  }
+
+  private static let limit = 300_000
+
+  /// The state directories of the account, by their names.
+  package static func directories(
+    _ host: HostInquiry
+  ) async throws(TransportError) -> [Entry] {
+    entries(try await ask(host, "list", ActionScript.left("reprise_list_left"), [:]))
+  }
+
+  /// - Parameter names: as `directories` gave them.
+  package static func remove(
+    _ names: [String], _ host: HostInquiry
+  ) async throws(TransportError) {
+    _ = try await ask(
+      host, "remove", ActionScript.left("reprise_remove_left"),
+      ["reprise_names": names.joined(separator: "\n")])
+  }
+
+  /// The backup of a replaced file, in the state directory of the user who replaced it.
+  package struct KeptFile: Hashable, Sendable {
+    /// The step's backup directory, relative to `kept-files`: `RUN/KEY`.
+    package var directory: String
+    /// Names the run and the task: `ActionScript.mark`.
+    package var mark: String
+    package var path: String
+    package var bytes: Int
+    /// The backup is at least `olderThan` days old.
+    package var isOld: Bool
+    package var run: String { directory.split(separator: "/").first.map(String.init) ?? "" }
+  }
+
+  /// - Parameters:
+  ///   - user: nil is the account of the connection.
+  ///   - days: the age from which a backup counts as old.
+  package static func keptFiles(
+    of user: String?, olderThan days: Int = 0, _ host: HostInquiry
+  ) async throws(TransportError) -> [KeptFile] {
+    let text = try await ask(
+      host, "kept", ActionScript.left("reprise_list_kept"), ["reprise_days": String(days)], as: user
+    )
+    return String(decoding: text, as: UTF8.self).split(separator: "\n").compactMap { line in
+      let fields = line.split(separator: "\t", maxSplits: 4, omittingEmptySubsequences: false)
+      guard fields.count == 5, let size = Int(fields[2]) else { return nil }
+      return KeptFile(
+        directory: String(fields[0]), mark: String(fields[1]), path: String(fields[4]),
+        bytes: size << 10, isOld: !fields[3].isEmpty)
+    }
+  }
+
+  /// Deletes the backups permanently.
+  ///
+  /// - Parameter isOver: their runs will never be rolled back. If false, a marker stays, so that a rollback
+  ///   can report that the backup is gone.
+  package static func remove(
+    _ files: [KeptFile], of user: String?, isOver: Bool, _ host: HostInquiry
+  ) async throws(TransportError) {
+    let call = isOver ? "reprise_drop_kept" : "reprise_purge_kept"
+    _ = try await ask(
+      host, isOver ? "drop" : "purge", ActionScript.left("reprise_each_kept \(call)"),
+      ["reprise_names": Set(files.map(\.directory)).sorted().joined(separator: "\n")], as: user)
+  }
+
+  /// The files that a task's `stash` moved aside and that still exist.
+  package static func stash(
+    of id: TaskID, _ state: RunState, _ host: HostInquiry, purges: Bool = false
+  ) async throws(TransportError) -> [Entry] {
+    let builder = ExchangeBuilder(state, SecretVault([], reader: nil))
+    let key = (state.description?.id ?? "") + "." + (state.tasks[id]?.attempts.first ?? "0")
+    guard
+      let exchange = builder.kept(
+        of: id, key: (purges ? "purge." : "list.") + key, isPurge: purges, limit: limit)
+    else { return [] }
+    return entries(try await said(host, exchange))
+  }
+
+  private static func ask(
+    _ host: HostInquiry, _ key: String, _ script: Exchange.Script, _ values: [String: String],
+    as user: String? = nil
+  ) async throws(TransportError) -> [UInt8] {
+    // Each user needs a distinct key. Hex encoding makes any user name valid in a key.
+    let name = (user ?? "").utf8.map { String($0, radix: 16) }.joined()
+    return try await said(
+      host,
+      Exchange(
+        key: key + name,
+        items: [.probe(Exchange.Probe(stage: .require, index: 0, script: script, limit: limit))],
+        environment: values, user: user))
+  }
+
+  private static func said(
+    _ host: HostInquiry, _ exchange: Exchange
+  ) async throws(TransportError) -> [UInt8] {
+    let reply = try await host.ask(exchange)
+    guard reply.end.verdict == .complete, let answer = reply.answers.last else {
+      let said = reply.answers.last.map { String(decoding: $0.errorText, as: UTF8.self) } ?? ""
+      let why = said.split(separator: "\n").joined(separator: "; ")
+      throw .unsuitable(
+        "it can't be listed" + (why.isEmpty ? "" : ": " + why),
+        remedy: "inspect that account's state directories manually")
+    }
+    return answer.text
+  }
+
+  private static func entries(_ text: [UInt8]) -> [Entry] {
+    String(decoding: text, as: UTF8.self).split(separator: "\n").compactMap { line in
+      guard let mark = line.lastIndex(of: "\t"), let size = Int(line[line.index(after: mark)...])
+      else { return nil }
+      return Entry(path: String(line[..<mark]), bytes: size << 10)
+    }
+  }
+}
+
+extension RunState {
+  /// Tasks that moved files aside or replaced them. Includes undone tasks, because a rollback keeps the files
+  /// that were in its way.
+  package var keeping: [TaskID] {
+    tasks.values.filter { task in
+      task.isTouched && index.step(task.id.step)?.action?.rollback != nil
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// The user as whom the task's step runs on its host; nil is the account of the connection.
+  package func user(of id: TaskID) -> String? {
+    index.step(id.step).flatMap { step in
+      step.user.map { text($0, for: id, environment: step.userEnvironment ?? step.environment) }
+    }
+  }
+
+  /// Every user who may hold backups of the run, on any host.
+  package var keepingUsers: Set<String?> {
+    let hosts: [Target] = [.local] + binding.hosts.map { .host($0.name) }
+    return Set(
+      index.steps.filter { $0.action?.rollback != nil }
+        .flatMap { step in hosts.map { user(of: TaskID(step.path, on: $0)) } })
+  }
+
+  /// The name of the task's backup on its host.
+  package func mark(of id: TaskID) -> String {
+    var origin = id
+    origin.step = originalName(of: id.step)
+    return ActionScript.mark(run: description?.id ?? "", origin)
+  }
+}

@@ -1,0 +1,405 @@
+import RunbookCore
+
+/// The first events of a process that takes a run over: of a new run, or of a resumed one.
+package struct RunOpening: Sendable {
+  /// The state with the events applied.
+  package var state: RunState
+  /// To be committed before anything else; the driver does it in its first turn.
+  package var facts: [Fact]
+  /// Failed tasks that are tried again: the operator is told their names.
+  package var reopened: [TaskID] = []
+  /// Steps that the operator approved but that the run has not reached yet.
+  package var notAsked: [StepPath] = []
+
+  /// Who takes the run over, and when.
+  package struct Opener: Sendable {
+    package var process: Int
+    /// The owner's epoch, from the journal.
+    package var epoch: Int
+    package var `operator`: String
+    /// The name recorded with answers to `confirm`.
+    package var person: String
+    package var now: Timestamp
+    /// The process was started by `reprise standby`, not by a person.
+    package var isStandby: Bool
+
+    package init(
+      process: Int, epoch: Int, operator: String, person: String? = nil, now: Timestamp,
+      isStandby: Bool = false
+    ) {
+      self.isStandby = isStandby
+      self.person = person ?? `operator`
+      self.process = process
+      self.epoch = epoch
+      self.operator = `operator`
+      self.now = now
+    }
+  }
+
+  /// Starts a new run, or queues it for a standby.
+  package init(
+    beginning description: RunDescription, plan: Plan, binding: Binding, isQueued: Bool = false,
+    by opener: Opener
+  ) {
+    self.init(
+      beginning: description, in: RunState(plan: plan, binding: binding), isQueued: isQueued,
+      by: opener)
+  }
+
+  /// - Parameter state: a state to which no event has been applied.
+  package init(
+    beginning description: RunDescription, in state: RunState, isQueued: Bool = false,
+    by opener: Opener
+  ) {
+    self.state = state
+    facts = []
+    record(.runStarted(description), opener)
+    takeOver(opener)
+    if isQueued { record(.ownerLeft(.queued), opener) } else { takeLocks(opener) }
+  }
+
+  /// Resumes a run. `state` is the fold over its journal.
+  ///
+  /// - Throws: if the run can't be resumed with these options. Nothing is changed then.
+  package init(
+    resuming state: RunState, _ resumeOptions: ResumeOptions, by opener: Opener
+  ) throws(ResumeProblem) {
+    self.state = state
+    facts = []
+    switch state.outcome {
+    case .succeeded?: throw .isDone
+    case .rolledBack?: throw .isRolledBack
+    case .closed?: throw .isClosed
+    case .failed? where state.isDeadEnd && resumeOptions.review == nil: throw .isDeadEnd
+    case .failed?, .cancelled?, .rollbackFailed?, nil: break
+    }
+    if let review = resumeOptions.review, !review.isSettled { throw .cannotAdopt }
+    if let (name, steps) = resumeOptions.unclear { throw .noOneQuestion(name, steps: steps) }
+    if let seen = resumeOptions.seen, let step = resumeOptions.approved.first,
+      state.mark(of: Instance(step)) != seen
+    {
+      throw .questionChanged(step)
+    }
+    let settled = try decisions(resumeOptions)
+    let skipped = try skippedRollbacks(resumeOptions.skippedRollbacks)
+    // A run that was interrupted while failing first finishes failing; nothing is retried yet.
+    var triesAgain = state.outcome != nil || state.isTriedAgain
+    // A standby keeps the previous owner's `--limit`.
+    takeOver(
+      opener, only: resumeOptions.only ?? (opener.isStandby ? state.owner.only?.sorted() : nil))
+    for event in state.abandoning(resumeOptions.without, by: opener.operator) { record(event, opener) }
+    for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
+    for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
+    if let review = resumeOptions.review, !review.difference.isEmpty {
+      record(.adopted(review.adoption), opener)
+      // An operator who edits the runbook of a failing run wants the failed tasks retried.
+      if state.inFlight.isEmpty { triesAgain = true }
+    }
+    // An interrupted cancel is completed first, without retrying anything.
+    let isCancelling = self.state.cancelledBy != nil
+    let failed = self.state.reopenable.filter {
+      !isCancelling
+        && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false || self.state.isGone($0))
+    }
+    takeLocks(opener)
+    for (name, decision) in settled where !skipped.contains(name) {
+      var id = name
+      id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
+      // Its host was left behind, or the adopted runbook has dropped it.
+      if self.state.isAbandoned(id.target) || self.state.tasks[id]?.outcome == .abandoned { continue }
+      // The host did not answer, so the action may still be running. Request its status before any rerun.
+      if decision == .rerun, let task = self.state.tasks[id],
+        task.undo == .inFlight || task.undo == .none && task.phase == .inFlight
+      {
+        continue
+      }
+      record(.doubtSettled(id, decision, by: .person(opener.operator)), opener)
+    }
+    var looks: Set<TaskID> = []
+    for id in failed where self.state.tasks[id]?.hasFailed ?? false {
+      looks.formUnion(self.state.looks(after: id))
+      record(
+        self.state.isBeyondRetry(id) ? .taskEnded(id, .abandoned) : .taskReopened(id, by: opener.operator),
+        opener)
+      reopened.append(id)
+    }
+    for id in looks.sorted(by: { $0.description < $1.description }) {
+      record(.taskReopened(id, by: opener.operator), opener)
+    }
+    for instance in self.state.leftOut(after: reopened) {
+      record(.conditionReopened(instance), opener)
+    }
+    // Approval may come in advance, while the checks before the `confirm` are still pending.
+    for task in self.state.tasks.values
+    where resumeOptions.approved.contains(task.id.step) && self.state.isUnanswered(task)
+      && self.state.index.step(task.id.step)?.askedValue == nil
+    {
+      // The adoption has changed the question that the operator approved.
+      if state.tasks[task.id] != nil, !self.state.asksTheSame(task.id, as: task.id, in: state) { continue }
+      record(.confirmed(task.id, by: opener.person), opener)
+    }
+    let answered = Set(self.state.tasks.values.filter { $0.confirmedBy != nil }.map(\.id.step))
+    notAsked = resumeOptions.approved.filter { !answered.contains($0) }
+    if resumeOptions.ignoresDrift { record(.driftIgnored(by: opener.operator), opener) }
+  }
+
+  private mutating func takeOver(_ opener: Opener, only: [String]? = nil) {
+    record(
+      .ownerTook(
+        epoch: opener.epoch, process: opener.process, operator: opener.operator, only: only,
+        isStandby: opener.isStandby), opener
+    )
+  }
+
+  private mutating func takeLocks(_ opener: Opener) {
+    let names = state.lockNamesOfPlan
+    if !names.isEmpty { record(.locksTaken(names), opener) }
+  }
+
+  mutating func record(_ event: Event, _ opener: Opener) {
+    let fact = Fact(time: opener.now, event: event)
+    state.apply(fact)
+    facts.append(fact)
+  }
+
+  /// Matches `--skip-rollback` to the rollbacks that are stuck. Each name must select a single step.
+  private func skippedRollbacks(_ names: [TaskName]) throws(ResumeProblem) -> [TaskID] {
+    if names.isEmpty { return [] }
+    let skippable = state.skippableRollbacks
+    var chosen: Set<TaskID> = []
+    for name in names {
+      let named = name.fitting(skippable)
+      guard Set(named.map(\.step)).count == 1 else { throw .cannotSkip(name, skippable: skippable) }
+      chosen.formUnion(named)
+    }
+    return skippable.filter(chosen.contains)
+  }
+
+  /// Matches `--accept` and `--rerun` to the tasks in doubt.
+  private func decisions(
+    _ resumeOptions: ResumeOptions
+  ) throws(ResumeProblem) -> [(TaskID, DoubtDecision)] {
+    let doubts = state.unsettled
+    var wishes: [TaskID: [(name: TaskName, decision: DoubtDecision)]] = [:]
+    for (names, decision) in [
+      (resumeOptions.accepted, DoubtDecision.accept), (resumeOptions.rerun, .rerun),
+    ] {
+      for name in names {
+        let named = name.fitting(doubts)
+        let steps = Set(named.map(\.step))
+        if steps.count > 1 { throw .ambiguous(name, steps: steps.sorted()) }
+        // Every resume repeats a lasting discovery anyway.
+        let isRepeated = decision == .rerun && !name.fitting(state.lastingDiscoveries()).isEmpty
+        if named.isEmpty, !isRepeated, !(resumeOptions.review?.used.contains(name) ?? false) {
+          throw .noSuchDoubt(name, doubts: doubts)
+        }
+        for id in named { wishes[id, default: []].append((name, decision)) }
+      }
+    }
+    var result: [(TaskID, DoubtDecision)] = []
+    for id in doubts {
+      // `--accept STEP --rerun STEP@HOST`: the argument that names the host wins.
+      let all = wishes[id] ?? []
+      let precise = all.filter { $0.name.host != nil }
+      let decisions = Set((precise.isEmpty ? all : precise).map(\.decision))
+      if decisions.count > 1 { throw .contradiction(id) }
+      if let decision = decisions.first { result.append((id, decision)) }
+    }
+    return result
+  }
+}
+
+/// The options of `reprise resume`.
+package struct ResumeOptions: Sendable {
+  package var rerun: [TaskName] = []
+  package var accepted: [TaskName] = []
+  package var skippedRollbacks: [TaskName] = []
+  package var approved: [StepPath] = []
+  /// A name to approve that matches no `confirm` step, or several.
+  package var unclear: (name: String, steps: [StepPath])?
+  package var ignoresDrift = false
+  /// `--limit`: nothing starts on other hosts.
+  package var only: [String]?
+  /// The hosts to leave behind.
+  package var without: [String] = []
+  /// The mark of the approved question as the operator saw it.
+  package var seen: String?
+  /// The edited runbook to adopt.
+  package var review: AdoptionReview?
+
+  package init() {}
+}
+
+/// `STEP[@HOST][#BATCH]` as an operator writes it: the step's name or its path.
+package struct TaskName: Hashable, Sendable, CustomStringConvertible {
+  package var step: String
+  package var host: String?
+  package var batch: [Int]?
+
+  package init(_ text: String) {
+    var rest = Substring(text)
+    if let mark = rest.lastIndex(of: "#") {
+      let numbers = rest[rest.index(after: mark)...].split(separator: ".").map { Int($0) }
+      if !numbers.isEmpty, !numbers.contains(nil) {
+        batch = numbers.compactMap { $0 }
+        rest = rest[..<mark]
+      }
+    }
+    if let mark = rest.firstIndex(of: "@") {
+      host = String(rest[rest.index(after: mark)...])
+      rest = rest[..<mark]
+    }
+    step = String(rest)
+  }
+
+  package func fits(_ id: TaskID) -> Bool {
+    guard id.step == step || id.step.hasSuffix("/" + step) else { return false }
+    if let host, id.host != host { return false }
+    if let batch, id.batch != batch { return false }
+    return true
+  }
+
+  /// Whether this name refers to the task. A step whose full path matches wins over steps in other scopes.
+  package func means(_ id: TaskID, among steps: [StepPath]) -> Bool {
+    fits(id) && (id.step == step || !steps.contains(step))
+  }
+
+  /// The tasks that this name refers to. A step whose full path matches wins over steps in other scopes.
+  package func fitting(_ ids: some Sequence<TaskID>) -> [TaskID] {
+    let all = ids.filter(fits)
+    let exact = all.filter { $0.step == step }
+    return exact.isEmpty ? all : exact
+  }
+
+  package var description: String {
+    step + (host.map { "@" + $0 } ?? "")
+      + (batch.map { "#" + $0.map(String.init).joined(separator: ".") } ?? "")
+  }
+}
+
+/// Why a run cannot be resumed as asked.
+package enum ResumeProblem: Error, Hashable, Sendable {
+  case isDone
+  case isRolledBack
+  case isClosed
+  case noSuchDoubt(TaskName, doubts: [TaskID])
+  /// Several steps have that name. The engine refuses rather than decide for the wrong one.
+  case ambiguous(TaskName, steps: [StepPath])
+  /// `--skip-rollback` names no step whose rollback is stuck, or several.
+  case cannotSkip(TaskName, skippable: [TaskID])
+  /// Both `--rerun` and `--accept` name the task.
+  case contradiction(TaskID)
+  /// The failed part was rolled back, and nothing after it may start.
+  case isDeadEnd
+  /// The name matches no `confirm` step, or several.
+  case noOneQuestion(String, steps: [StepPath])
+  /// This person is not allowed to answer the step.
+  case mayNotAnswer(StepPath)
+  /// The step's question is not the one that the operator saw.
+  case questionChanged(StepPath)
+  /// The review of the edited runbook says why.
+  case cannotAdopt
+}
+
+extension RunState {
+  /// Tasks in doubt, including those whose checks or host are being asked again to settle the doubt.
+  package var unsettled: [TaskID] {
+    tasks.values.filter { task in
+      switch task.undo {
+      case .inDoubt, .settling: return true
+      case .inFlight: return isOverdue(task)
+      case .none, .polling, .ended: break
+      }
+      switch task.phase {
+      case .inDoubt, .polling(_, .settling): return true
+      case .inFlight: return isOverdue(task)
+      case .toCome, .polling, .pausing, .ended: return false
+      }
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+}
+
+/// Taking a run over to end it or to record an answer, rather than to continue it.
+extension RunOpening {
+  /// Records the answer to a `confirm` of a run without an owner. The next owner acts on it.
+  ///
+  /// - Throws: if the step is not waiting for an answer, or its question no longer has the `mark`. Nothing is
+  ///   changed then.
+  package init(
+    answering question: Instance, mark: String? = nil, isApproved: Bool, comment: String? = nil,
+    in state: RunState, by opener: Opener
+  ) throws(NotAskedProblem) {
+    let asked = state.questions(of: question)
+    if state.outcome != nil || asked.isEmpty { throw NotAskedProblem() }
+    if state.hasChanged(question, since: mark) { throw NotAskedProblem() }
+    self.state = state
+    facts = []
+    takeOver(opener, only: state.owner.only?.sorted())
+    for id in asked {
+      let event =
+        isApproved
+        ? state.reply(to: id, with: comment, by: opener.person)
+        : .denied(id, by: opener.person, comment: comment)
+      guard let event else { throw NotAskedProblem() }
+      record(event, opener)
+    }
+    let isAsking = !self.state.questions.isEmpty
+    let next = state.isWithStandbys ? StopReason.queued : .detached
+    record(.ownerLeft(isApproved ? isAsking ? .waitingForPerson : next : .denied), opener)
+  }
+
+  /// Cancels a run: attempts in flight are terminated, and nothing new starts.
+  ///
+  /// - Throws: if the run has ended. Nothing is changed then.
+  package init(cancelling state: RunState, by opener: Opener) throws(EndedProblem) {
+    if let outcome = state.outcome { throw EndedProblem(outcome: outcome) }
+    self.state = state
+    facts = []
+    takeOver(opener)
+    record(.cancelRequested(by: opener.operator), opener)
+  }
+
+  /// Closes a run permanently: attempts in flight are terminated, and its locks on hosts are released.
+  ///
+  /// - Throws: if the run already has a final outcome. Nothing is changed then.
+  package init(closing state: RunState, by opener: Opener) throws(EndedProblem) {
+    if let outcome = state.outcome, outcome.isFinal { throw EndedProblem(outcome: outcome) }
+    self.state = state
+    facts = []
+    takeOver(opener)
+    record(.closeRequested(by: opener.operator), opener)
+  }
+
+  /// Rolls back a whole run, whatever its outcome, even a successful one.
+  ///
+  /// The rollback first waits for attempts in flight. A rollback that had already started continues.
+  ///
+  /// - Throws: if the run is already rolled back. Nothing is changed then.
+  package init(
+    rollingBack state: RunState, override: NoReturnOverride? = nil, without: [String] = [],
+    by opener: Opener
+  ) throws(EndedProblem) {
+    if state.rollbacks[Instance("")] == .succeeded || state.outcome == .rolledBack {
+      throw EndedProblem(outcome: .rolledBack)
+    }
+    self.state = state
+    facts = []
+    takeOver(opener)
+    takeLocks(opener)
+    if self.state.rollbacks[Instance("")] != .underway {
+      record(.rollbackStarted(Instance("")), opener)
+    }
+    for event in state.abandoning(without, by: opener.operator) { record(event, opener) }
+    guard let override, !self.state.barrier().isEmpty else { return }
+    let file: String? = if case .file(let path) = override { path } else { nil }
+    record(.noReturnOverridden(by: opener.operator, file: file), opener)
+  }
+}
+
+/// The step does not wait for a person.
+package struct NotAskedProblem: Error, Hashable, Sendable {}
+
+/// The run has already ended, with an outcome that makes the request pointless.
+package struct EndedProblem: Error, Hashable, Sendable {
+  package var outcome: RunOutcome
+}

@@ -1,0 +1,107 @@
+import RunbookCore
+
+/// Warns about uses of `from output` groups that depend on which hosts the run happens to find.
+struct FoundGroupRules {
+  private let plan: Plan
+  private let loader: FileLoader
+  /// For each `from output` group: the group that it selects from, and the output's name.
+  private var found: [GroupID: (pool: GroupID, output: String)] = [:]
+
+  init(_ plan: Plan, _ loader: FileLoader) {
+    self.plan = plan
+    self.loader = loader
+    for group in plan.groups {
+      if case .found(let pool, let output) = group.selection {
+        found[group.id] = (pool, output.name)
+      }
+    }
+  }
+
+  func check() {
+    guard !found.isEmpty, !loader.diagnostics.hasErrors else { return }
+    _ = visit(plan.body, resolved: [], rolled: [])
+    for case .ownOutput(let output, let readers, let writers, let origin) in plan.questions {
+      guard let writer = writers.first(where: { found[$0] != nil }),
+        !lineage(of: readers).contains(where: writers.contains)
+      else { continue }
+      warn(
+        .outputByHost,
+        "only the hosts of `\(name(writer))` have `\(output)`, but `\(name(readers))` reads it here",
+        at: origin, length: output.utf8.count + 1,
+        help: "read `\(output)_by_host`, or give it a default: `output \(output) = …`")
+    }
+  }
+
+  /// A group is resolved on first use. In a batch, that finds only the hosts of the batch.
+  ///
+  /// - Parameter rolled: the groups of the enclosing `rolling` blocks.
+  /// - Returns: the groups that are certain to be resolved after these statements.
+  private func visit(_ statements: [Statement], resolved: Set<GroupID>, rolled: Set<GroupID>)
+    -> Set<GroupID>
+  {
+    var resolved = resolved
+    for statement in statements {
+      switch statement {
+      case .step(let step):
+        guard let group = step.group else { continue }
+        checkUse(of: group, at: step.origin, word: step.name, resolved, rolled)
+        if step.when == nil { resolved.formUnion(lineage(of: group)) }
+      case .rolling(let block):
+        checkUse(of: block.group, at: block.origin, word: "rolling", resolved, rolled)
+        resolved.formUnion(lineage(of: block.group))
+        _ = visit(block.body, resolved: resolved, rolled: rolled.union([block.group]))
+      case .forEach(let loop): _ = visit(loop.body, resolved: resolved, rolled: rolled)
+      case .scope(let scope):
+        let after = visit(scope.body, resolved: resolved, rolled: rolled)
+        if scope.when == nil { resolved = after }
+      case .parallel(let block):
+        let before = resolved
+        for branch in block.branches {
+          resolved.formUnion(visit([branch.statement], resolved: before, rolled: rolled))
+        }
+      case .firstOf(let block):
+        let results = block.alternatives.map { visit($0.body, resolved: resolved, rolled: rolled) }
+        resolved = results.reduce(results.first ?? resolved) { $0.intersection($1) }
+      case .group: break
+      }
+    }
+    return resolved
+  }
+
+  private func checkUse(
+    of group: GroupID, at origin: Origin, word: String, _ resolved: Set<GroupID>,
+    _ rolled: Set<GroupID>
+  ) {
+    guard let output = found[group]?.output,
+      let pool = lineage(of: group).first(where: resolved.contains), pool != group,
+      rolled.contains(pool)
+    else { return }
+    let (selected, all) = (name(group), name(pool))
+    warn(
+      .batchSelection,
+      "`\(word)` is skipped in every batch of `\(all)` that has no host of `\(selected)`",
+      at: origin, length: word.utf8.count,
+      help:
+        "to run it for every batch, declare `all_\(all)` with the same hosts as `\(all)` and write "
+        + "`hosts \(selected) in all_\(all) from output \(output)`; if skipping is intended, "
+        + "write `on \(all) where host in \(selected)`")
+  }
+
+  /// The group, the group that it selects from, and so on.
+  private func lineage(of group: GroupID) -> [GroupID] {
+    Array(sequence(first: group) { found[$0]?.pool }.prefix(found.count + 1))
+  }
+
+  private func name(_ group: GroupID) -> String { plan.group(group)?.name ?? group }
+
+  private func warn(
+    _ code: DiagnosticCode, _ summary: String, at origin: Origin, length: Int, help: String
+  ) {
+    let place = loader.sources.first { $0.name == origin.file }.flatMap { file in
+      file.offset(of: origin).map {
+        Place(file, SourceRange($0, min($0 + length, file.bytes.count)))
+      }
+    }
+    loader.report(Diagnostic(code, summary, at: place, help: help, severity: .warning))
+  }
+}

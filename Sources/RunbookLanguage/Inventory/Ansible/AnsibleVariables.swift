@@ -1,0 +1,112 @@
+import RunbookCore
+
+/// Turns the variables of one Ansible host into columns.
+struct AnsibleVariables {
+  /// Why a variable can't be compared or read. The raw value completes "it is …".
+  enum Obstacle: String, Error {
+    case template = "a template that only Ansible can resolve"
+    case structure = "neither text nor a list of words"
+    case encrypted = "encrypted with Ansible Vault"
+    case password = "a password, which is never stored"
+
+    var help: String {
+      switch self {
+      case .template, .structure: "give the variable a plain value, or use another one"
+      case .encrypted, .password: "declare it as a `secret` instead"
+      }
+    }
+  }
+
+  private(set) var columns: [String: String] = [:]
+  private(set) var obstacles: [String: Obstacle] = [:]
+  private(set) var lists: Set<String> = []
+  /// Columns for which several variables have different values.
+  private(set) var collisions: Set<String> = []
+
+  private let host: String
+  private let variables: [String: JSON]
+  private var passwords: Set<String> = []
+  /// References that one variable may still follow. Ends cycles and exponential growth.
+  private var budget: Int = 0
+  private static let referenceLimit: Int = 32
+
+  init(_ variables: [String: JSON], of host: String) {
+    self.host = host
+    self.variables = variables
+    findPasswords()
+    // If both `Role` and `role` exist, `role` sorts last and wins.
+    for (key, value) in variables.sorted(by: { $0.key < $1.key }) where value != .null {
+      let column = Inventory.cleaned(key)
+      budget = Self.referenceLimit
+      do throws(Obstacle) {
+        if passwords.contains(key) { throw .password }
+        let text = try text(of: value)
+        if let other = columns.updateValue(text, forKey: column), other != text {
+          collisions.insert(column)
+        }
+        if value.elements != nil { lists.insert(column) }
+      } catch {
+        obstacles[column] = error
+        if error == .template { columns[column] = value.text }
+      }
+    }
+  }
+
+  /// Whether a variable's name suggests that its value is a credential.
+  static func looksSecret(_ name: String) -> Bool {
+    let name = name.lowercased()
+    guard let last = name.split(separator: "_").last else { return false }
+    let endings = [
+      "password", "passwords", "passwd", "passphrase", "secret", "token", "apikey", "api_key",
+      "secret_key", "access_key", "private_key",
+    ]
+    return ["pass", "pw", "pwd"].contains(last) || endings.contains(where: name.hasSuffix)
+  }
+
+  /// Ansible's own password variables, and the variables that they are plain aliases of.
+  private mutating func findPasswords() {
+    var waiting = variables.keys.filter { $0.hasPrefix("ansible_") && Self.looksSecret($0) }
+    while let name = waiting.popLast() {
+      guard passwords.insert(name).inserted, let text = variables[name]?.text else { continue }
+      for rest in text.split(separator: "{{", omittingEmptySubsequences: false).dropFirst() {
+        let word = rest.drop(while: \.isWhitespace).prefix { !" |}[.(".contains($0) }
+        waiting.append(String(word))
+      }
+    }
+  }
+
+  private mutating func text(of value: JSON) throws(Obstacle) -> String {
+    if let literal = value["__ansible_unsafe"]?.text { return literal }
+    if value["__ansible_vault"] != nil { throw .encrypted }
+    if let text = value.text { return try resolved(text) }
+    guard let elements = value.elements else { throw .structure }
+    var words: [String] = []
+    for element in elements { words.append(try text(of: element)) }
+    if words.joined().contains(where: \.isWhitespace) { throw .structure }
+    return words.joined(separator: " ")
+  }
+
+  /// Substitutes `{{ variable }}`. Any other Jinja is an obstacle.
+  private mutating func resolved(_ text: String) throws(Obstacle) -> String {
+    guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
+    if text.contains("{%") || text.contains("{#") { throw .template }
+    var result = ""
+    var rest = text[...]
+    while let open = rest.firstRange(of: "{{") {
+      guard let close = rest[open.upperBound...].firstRange(of: "}}") else { throw .template }
+      result += rest[..<open.lowerBound]
+      result += try reference(SavedText.trimmed(String(rest[open.upperBound..<close.lowerBound])))
+      if result.utf8.count > ValueLimits.longestValue { throw .template }
+      rest = rest[close.upperBound...]
+    }
+    return result + rest
+  }
+
+  private mutating func reference(_ name: String) throws(Obstacle) -> String {
+    if name == "inventory_hostname" { return host }
+    budget -= 1
+    guard budget >= 0, let value = variables[name], value.elements == nil else { throw .template }
+    if passwords.contains(name) || Self.looksSecret(name) { throw .password }
+    return try text(of: value)
+  }
+}

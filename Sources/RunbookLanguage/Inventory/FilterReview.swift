@@ -1,0 +1,132 @@
+import RunbookCore
+
+/// Finds comparisons in a host filter that nearly match, and so probably select the wrong hosts.
+struct FilterReview {
+  struct NearMiss {
+    /// The text that the filter compares with.
+    let text: String
+    let summary: String
+    let help: String
+  }
+
+  /// `column == "text"`, `"text" in column`, or one word of `column in "some words"`.
+  private struct Comparison {
+    let column: String
+    let text: String
+    var isMembership: Bool = false
+  }
+
+  let inventory: Inventory
+  /// The value of a name that is not a column.
+  let value: (String) -> Value?
+
+  /// - Parameter findsTypos: false if the group is empty, whose error already suggests a spelling.
+  func nearMisses(in condition: Expression, findsTypos: Bool) -> [NearMiss] {
+    comparisons(in: condition).filter { !$0.text.isEmpty }.compactMap { comparison in
+      unknownGroup(comparison) ?? nearRow(comparison) ?? (findsTypos ? typo(comparison) : nil)
+    }
+  }
+
+  /// The Ansible groups whose order applies, as in the patterns `a:b` and `a:&b`.
+  func orderingGroups(in condition: Expression) -> [String] {
+    switch condition {
+    case .or(let left, let right): return orderingGroups(in: left) + orderingGroups(in: right)
+    case .and(let left, let right):
+      let first = orderingGroups(in: left)
+      return first.isEmpty ? orderingGroups(in: right) : first
+    case .compare(.isWordOf, let word, let list) where column(list) == "groups":
+      return text(word).map { [$0] } ?? []
+    default: return []
+    }
+  }
+
+  private func unknownGroup(_ comparison: Comparison) -> NearMiss? {
+    let text = comparison.text
+    guard comparison.column == "groups", comparison.isMembership,
+      let names = inventory.ansibleGroups?.names, !names.contains(text)
+    else { return nil }
+    return NearMiss(
+      text: text, summary: "`\(inventory.file.name)` has no group `\(text)`",
+      help: Suggestion.help(for: text, among: names) ?? "check the name of the group")
+  }
+
+  private func nearRow(_ comparison: Comparison) -> NearMiss? {
+    let (column, text) = (comparison.column, comparison.text)
+    let folded = text.lowercased()
+    var seen: Set<String> = []
+    for row in inventory.rows {
+      guard let cell = row.host.columns[column], seen.insert(cell).inserted else { continue }
+      let values = values(in: cell, comparison)
+      if values.contains(text) { continue }
+      let isList = comparison.isMembership || row.lists.contains(column)
+      let items = cell.lowercased().split { ",;|[]'\"".contains($0) || isList && $0.isWhitespace }
+      let help: String
+      if values.contains(where: { $0.lowercased() == folded }) {
+        help = "they differ only in letter case; use one spelling"
+      } else if items.contains(where: { SavedText.trimmed(String($0)) == folded }) {
+        help = "`\"\(text)\" in \(column)` searches a list separated by spaces, not by commas"
+      } else {
+        continue
+      }
+      let summary = "\"\(text)\" does not match `\(row.host.name)`, whose `\(column)` is "
+      return NearMiss(text: text, summary: summary + "\"\(cell.prefix(80))\"", help: help)
+    }
+    return nil
+  }
+
+  /// A text that no host has, beside a similar one. `db-3` beside `db-2` is not a typo.
+  private func typo(_ comparison: Comparison) -> NearMiss? {
+    let (column, text) = (comparison.column, comparison.text)
+    guard text.count > 3, inventory.isQuotable else { return nil }
+    if column == "groups", inventory.ansibleGroups != nil { return nil }
+    let known = Set(
+      inventory.rows.flatMap { values(in: $0.host.columns[column] ?? "", comparison) })
+    if known.contains(text) { return nil }
+    let letters = text.filter { !$0.isNumber }
+    let others = known.filter { $0.count > 2 && $0.filter { !$0.isNumber } != letters }.sorted()
+    let near =
+      Suggestion.nearest(to: text, among: others)
+      ?? others.first { $0.hasPrefix(text) || text.hasPrefix($0) }
+    return near.map {
+      NearMiss(
+        text: text, summary: "no host has \"\(text)\" in `\(column)`",
+        help: "did you mean \"\($0.prefix(80))\"?")
+    }
+  }
+
+  private func values(in cell: String, _ comparison: Comparison) -> [String] {
+    comparison.isMembership ? cell.split(whereSeparator: \.isWhitespace).map(String.init) : [cell]
+  }
+
+  private func comparisons(in condition: Expression) -> [Comparison] {
+    switch condition {
+    case .not(let operand): return comparisons(in: operand)
+    case .and(let left, let right), .or(let left, let right):
+      return comparisons(in: left) + comparisons(in: right)
+    case .compare(let kind, let left, let right):
+      if let column = column(right), let text = text(left) {
+        return [Comparison(column: column, text: text, isMembership: kind == .isWordOf)]
+      }
+      guard let column = column(left), let text = text(right) else { return [] }
+      let words = kind == .isWordOf ? text.split(whereSeparator: \.isWhitespace) : [text[...]]
+      // Each word costs a pass over the inventory.
+      return words.prefix(20).map { Comparison(column: column, text: String($0)) }
+    default: return []
+    }
+  }
+
+  private func column(_ operand: Expression) -> String? {
+    switch operand {
+    case .column(let name), .name(let name): inventory.columns.contains(name) ? name : nil
+    default: nil
+    }
+  }
+
+  private func text(_ operand: Expression) -> String? {
+    switch operand {
+    case .literal(.string(let text)): text
+    case .name(let name) where column(operand) == nil: value(name)?.environmentText
+    default: nil
+    }
+  }
+}

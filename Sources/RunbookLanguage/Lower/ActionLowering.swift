@@ -1,0 +1,150 @@
+import RunbookCore
+
+/// Lowers the action of a step.
+struct ActionLowering: FilePass {
+  let scope: FileScope
+
+  func lower(_ action: ActionSyntax, _ context: ReadingContext) -> Action {
+    switch action {
+    case .run(let code, _):
+      return .run(codeLowering.lower(code, .init(role: .action, group: context.group)))
+    case .write(let write): return lower(write, context)
+    case .stash(let globs, let directory, _):
+      for glob in globs { pathRules.checkPath(glob, isMoved: true) }
+      if let directory { pathRules.checkPath(directory, isMoved: false) }
+      return .stash(
+        globs: globs.map { valueLowering.template($0, context) },
+        to: directory.map { valueLowering.template($0, context) })
+    case .upload(let local, let write):
+      literalRules.checkText(local, "the file to copy")
+      pathRules.checkPath(write.path, isMoved: false)
+      if local.endsWithSlash, write.path.endsWithSlash {
+        return lowerDirectory(local, write, context)
+      }
+      pathRules.checkFile(write.path)
+      return .upload(
+        local: valueLowering.template(local, context),
+        path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
+        owner: literalRules.owner(of: write))
+    case .download(let path, let local, _):
+      pathRules.checkPath(path, isMoved: false)
+      literalRules.checkText(local, "the local path")
+      for file in [path, local] { pathRules.checkFile(file) }
+      return .download(
+        path: valueLowering.template(path, context), local: valueLowering.template(local, context))
+    case .reboot(let within, _): return .reboot(within: within.map { valueLowering.time($0) })
+    case .reconnect: return .reconnect
+    case .confirm(let text, let by, _), .ask(let text, let by, _):
+      literalRules.checkText(text, "the question")
+      for name in by?.names ?? [] { literalRules.checkText(name, "the name of a person") }
+      let question = valueLowering.template(text, context)
+      let answerers = by.map { by in
+        Answerers(
+          names: by.names.compactMap { valueLowering.plainText($0) }, isAnother: by.isAnother)
+      }
+      if case .ask = action { return .ask(question, by: answerers) }
+      return .confirm(question, by: answerers)
+    }
+  }
+
+  private func lowerDirectory(
+    _ local: StringSyntax, _ write: WriteSyntax, _ context: ReadingContext
+  ) -> Action {
+    if let code = write.validate {
+      report(
+        .needsAction, "`validate` checks one file, but this uploads a directory", code.range,
+        help: "use the step's `check`, or upload that file in its own step")
+    }
+    return .uploadDirectory(
+      local: valueLowering.template(local, context),
+      path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
+      owner: literalRules.owner(of: write))
+  }
+
+  func lower(_ write: WriteSyntax, _ context: ReadingContext) -> Action {
+    pathRules.checkPath(write.path, isMoved: false)
+    pathRules.checkFile(write.path)
+    var content = Action.Content.text(Template(text: ""))
+    switch write.content {
+    case .code(let code)?:
+      let lowered = codeLowering.lower(code, .init(role: .action, group: context.group))
+      if !code.isDamaged { ContentRules(scope: scope).checkPipelines(in: lowered, at: code.range) }
+      content = .code(lowered)
+    case .text(let text)?: content = .text(valueLowering.template(text, context))
+    case .file(let path, let names)?: content = .text(text(of: path, names, context))
+    case .line(let text, let pattern)?:
+      literalRules.checkText(text, "the line")
+      if let pattern { literalRules.checkText(pattern, "the pattern") }
+      return .setLine(
+        path: valueLowering.template(write.path, context),
+        text: valueLowering.template(text, context),
+        matching: pattern.map { valueLowering.template($0, context) },
+        mode: literalRules.mode(of: write), owner: literalRules.owner(of: write))
+    case nil:
+      if !write.isDamaged {
+        report(
+          .emptyBlock, "this `write` has no content", write.keyword,
+          help: "add `content` with a string, or with code that prints it")
+      }
+    }
+    return .write(
+      path: valueLowering.template(write.path, context), content: content,
+      mode: literalRules.mode(of: write),
+      owner: literalRules.owner(of: write))
+  }
+
+  /// Reads a file beside the runbook into a template. `$NAME` and `${NAME}` are replaced only for `names`,
+  /// because configuration files are full of other dollar signs.
+  private func text(
+    of path: StringSyntax, _ names: [Name], _ context: ReadingContext
+  ) -> Template {
+    guard let name = valueLowering.plainText(path), name != "?" else { return Template(text: "") }
+    guard let file = loader.text(name) else {
+      report(
+        .missingFile, "`\(name)` can't be read", path.range,
+        help: "a relative path starts from the runbook's directory")
+      return Template(text: "")
+    }
+    guard String(validating: file.bytes, as: UTF8.self) != nil else {
+      report(
+        .notUTF8, "`\(name)` is not UTF-8", path.range,
+        help: "save it as UTF-8, or copy it unchanged: `upload \"\(name)\" to \"…\"`")
+      return Template(text: "")
+    }
+    // The content reaches the host in a variable, which limits its size and can't hold NUL.
+    if file.bytes.count > 96 << 10 || file.bytes.contains(0) {
+      report(
+        .tooLarge,
+        file.bytes.contains(0) ? "`\(name)` is not a text file" : "`\(name)` is larger than 96 KiB",
+        path.range,
+        help: "copy it unchanged: `upload \"\(name)\" to \"…\"`")
+      return Template(text: "")
+    }
+    var missing = Dictionary(names.map { ($0.text, $0.range) }) { first, _ in first }
+    let known = missing
+    var pieces: [StringSyntax.Piece] = []
+    var rest = 0
+    for (start, reference) in VariableReference.all(in: file.bytes[...]) {
+      let word = file.text(reference.name)
+      guard let end = reference.end, let range = known[word] else { continue }
+      missing[word] = nil
+      pieces.append(.init(content: .text(file.text(SourceRange(rest, start))), range: path.range))
+      pieces.append(.init(content: .name(word), range: range))
+      rest = end
+    }
+    pieces.append(
+      .init(content: .text(file.text(SourceRange(rest, file.bytes.count))), range: path.range))
+    for (word, range) in missing.sorted(by: { $0.value.start < $1.value.start }) {
+      report(
+        .unused, "`$\(word)` does not appear in `\(name)`", range,
+        help: "write `$\(word)` or `${\(word)}` there, or remove the name here")
+    }
+    return valueLowering.template(StringSyntax(pieces: pieces, range: path.range), context)
+  }
+}
+
+extension StringSyntax {
+  fileprivate var endsWithSlash: Bool {
+    if case .text(let end)? = pieces.last?.content { end.hasSuffix("/") } else { false }
+  }
+}

@@ -1,0 +1,90 @@
+import RunbookCore
+
+/// Lowers a piece of code, and marks the names that it uses.
+struct CodeLowering: FilePass {
+  let scope: FileScope
+
+  func lower(_ syntax: CodeSyntax, _ context: CodeContext) -> Code {
+    guard let path = syntax.path else { return lowerText(syntax, context) }
+    let origin = origin(syntax.range)
+    var code =
+      codeFiles.withCode(at: path) { lowerText($0, context) } ?? Code(text: "", origin: origin)
+    code.origin = origin
+    code.file = path.literal
+    return code
+  }
+
+  private func lowerText(_ syntax: CodeSyntax, _ context: CodeContext) -> Code {
+    let (interpreter, isShell) = ShellCode.interpreter(of: syntax.text)
+    let code = Code(
+      text: syntax.text, interpreter: interpreter, isShell: isShell,
+      origin: origin(syntax.range))
+    guard !syntax.isDamaged else { return code }
+    if let late = ShellCode.lateInterpreter(of: syntax.text) {
+      let start = guardRules.mark(late, in: syntax).start
+      report(
+        .fenceLine, "this `#!` is not on the first line, so `sh` would run the code",
+        SourceRange(start, start + 2), help: "remove the whitespace before it")
+    }
+    if context.role == .secret {
+      variableRules.checkAlone(code, syntax)
+      return code
+    }
+    if context.role != .shell { checkDialect(of: syntax) }
+    useWords(of: syntax.text, isShell: isShell, context.role)
+    let wantsCommands = !library.reach.isEmpty && context.role != .shell
+    guard isShell, wantsCommands || ShellCode.needsScan(syntax.text) else { return code }
+    let shell = ShellCode(syntax.text, wantsCommands: wantsCommands)
+    variableRules.checkReads(shell, syntax, context)
+    guardRules.checkGuard(shell, syntax, context.role)
+    if wantsCommands { guardRules.checkCalls(shell, syntax, context) }
+    return code
+  }
+
+  /// A library runs in the shell of the code that it is prepended to, whatever its own `#!` line says.
+  private func checkDialect(of code: CodeSyntax) {
+    for (shell, place) in library.takeDialects(otherThan: ShellCode.shell(of: code.text)) {
+      loader.report(
+        Diagnostic(
+          .fenceLine, "this file is written for \(shell), but another shell will run it", at: place,
+          help: "write it for `#!/bin/sh`, or start all shell code with `#!/usr/bin/env \(shell)`",
+          notes: [.init(text: "it is prepended here", place: Place(scope.file, code.range))],
+          severity: .warning))
+    }
+  }
+
+  /// Marks every declared name that appears in the code as a word as used.
+  private func useWords(of text: String, isShell: Bool, _ role: CodeContext.Role) {
+    var takesSecret = isShell && library.takesSecret
+    var unused: [String] = []
+    symbols.words.forEach(in: text) { word, number in
+      if number == 1 { takesSecret = true }
+      if !symbols.used.contains(word) { unused.append(word) }
+    }
+    for word in unused { _ = symbols.use(word) }
+    guard takesSecret else { return }
+    switch role {
+    case .action: compilation.secretOutputs.noteSecret()
+    case .shell: library.noteSecret()
+    case .check, .openGuard, .secret: break
+    }
+  }
+}
+
+/// The purpose of a piece of code. It decides which names the code sees and what its exit status means.
+struct CodeContext {
+  enum Role {
+    /// The exit status means success or failure.
+    case action
+    /// A check that fails safe: a wrong "does not hold" starts nothing.
+    case check
+    /// `unless`, or under `not`: a wrong "does not hold" would let the action run.
+    case openGuard
+    /// A `shell` declaration, which is prepended to all shell code in its scope.
+    case shell
+    /// The command of a secret: it runs before anything of the runbook has a value.
+    case secret
+  }
+  var role: Role
+  var group: GroupID? = nil
+}

@@ -1,0 +1,111 @@
+import RunbookCore
+
+/// Lowers a step with its rollback and outputs.
+struct StepLowering: FilePass {
+  let scope: FileScope
+
+  func lower(_ syntax: StepSyntax) -> Step {
+    let path = position.prefix + syntax.name.text
+    let origin = origin(syntax.name.range)
+    let title = syntax.title.flatMap { valueLowering.plainText($0) }
+    let when = syntax.when.flatMap { typeChecker.condition($0, .init(place: .statement)) }
+    // Keep the name of an unknown group, so that `$host` does not cause a second error.
+    let group = syntax.group.map { nameResolver.group($0)?.id ?? $0.text }
+    position.enter(syntax.keyword, .step(continues: false))
+    let context = ReadingContext(place: .step, group: group)
+    let selection = syntax.condition.flatMap {
+      typeChecker.condition($0, .init(place: .hosts, group: group))
+    }
+    let requires = checkLowering.lower(syntax.requires, role: .check, context)
+    let unless = checkLowering.lower(syntax.unless, role: .openGuard, context)
+    let action = syntax.action.map { actionLowering.lower($0, context) }
+    let validate = syntax.action?.validate.map {
+      codeLowering.lower($0, .init(role: .action, group: group))
+    }
+    let checks = checkLowering.lower(syntax.checks, role: .check, context)
+    let rollback = lower(syntax.rollback, of: action, context)
+    var rollbackChecks: [Check]?
+    if case .byAction(let checks, _)? = syntax.rollback, !checks.isEmpty {
+      rollbackChecks = checkLowering.lower(checks, role: .check, context)
+    }
+    let outputs = syntax.outputs.map { lower($0, of: syntax, path: path, context) }
+    let retry = syntax.retry.map { retry in
+      Retry(
+        attempts: valueLowering.count(retry.attempts),
+        every: retry.every.map { valueLowering.time($0) },
+        upTo: retry.upTo.map { valueLowering.time($0) })
+    }
+    let timeout = syntax.timeout.map { valueLowering.time($0.amount) }
+    let user =
+      syntax.user.map { valueLowering.template($0, context) }
+      ?? (group == nil ? nil : position.user)
+    literalRules.checkUser(syntax.user)
+    if user != nil, case .secret? = symbols.values[SecretDeclaration.sudoPassword]?.kind {
+      _ = symbols.use(SecretDeclaration.sudoPassword)
+    }
+    if !syntax.isDamaged { stepRules.checkForms(of: syntax, action) }
+    position.leave()
+    var step = Step(
+      path: path, name: syntax.name.text, title: title, documentation: syntax.documentation,
+      group: group, when: when, requires: requires, unless: unless, action: action,
+      checks: checks, rollback: rollback, outputs: outputs, retry: retry, timeout: timeout,
+      user: user, rerunIfInterrupted: syntax.rerunIfInterrupted != nil,
+      onFailure: syntax.onFailure ?? .stop, environment: scope.environment, origin: origin)
+    if syntax.keepsNothing != nil { step.keepsNothing = true }
+    step.condition = selection
+    (step.validate, step.builtInRollbackChecks) = (validate, rollbackChecks)
+    if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
+    step.apply = syntax.apply.map {
+      codeLowering.lower($0.code, .init(role: .action, group: group))
+    }
+    return step
+  }
+
+  func lower(
+    _ rollback: RollbackSyntax?, of action: Action?, _ context: ReadingContext
+  ) -> Rollback {
+    switch rollback {
+    case .code(let code, let checks, _)?:
+      let lowered = codeLowering.lower(code, CodeContext(role: .action, group: context.group))
+      return .code(lowered, checks: checkLowering.lower(checks, role: .check, context))
+    case .refused(let reason, _)?:
+      literalRules.checkText(reason, "the reason")
+      return .refused(valueLowering.plainText(reason) ?? "")
+    case .noReturn(let reason, let file, _)?:
+      literalRules.checkText(reason, "the reason")
+      return .noReturn(
+        PointOfNoReturn(
+          reason: valueLowering.plainText(reason) ?? "",
+          overrideFile: file.map {
+            valueLowering.template($0, ReadingContext(place: .step, group: nil))
+          }))
+    case .damaged?: return .notNeeded
+    case .byAction?, nil: return action?.rollback == nil ? .notNeeded : .byAction
+    }
+  }
+
+  func lower(
+    _ output: OutputSyntax, of step: StepSyntax, path: StepPath, _ context: ReadingContext
+  ) -> OutputDeclaration {
+    let name = output.name.text
+    let type = output.type ?? output.defaultValue?.value.type ?? .string
+    if !output.isUntyped { declarer.checkDefault(output.defaultValue, type) }
+    let source = output.source.map {
+      codeLowering.lower($0, CodeContext(role: .action, group: context.group))
+    }
+    if output.source == nil, !step.isDamaged { stepRules.checkSource(of: output, step) }
+    compilation.secretOutputs.add(
+      writing:
+        .init(
+          step: path, name: name, hasSource: source != nil, type: type,
+          place: Place(scope.file, output.name.range), isLasting: output.lasting != nil))
+    var isByHost = false
+    if let group = step.group, case .group(let symbol)? = symbols.values[group.text]?.kind {
+      isByHost = !symbol.isOneByName
+    }
+    return OutputDeclaration(
+      name: name, type: type, defaultValue: output.defaultValue?.value, source: source,
+      isByHost: isByHost, origin: origin(output.name.range),
+      isLasting: output.lasting == nil ? nil : true)
+  }
+}

@@ -1,0 +1,114 @@
+import RunbookCore
+
+/// The `shell` declarations in scope, and what is known about their functions and variables.
+final class ShellLibrary {
+  /// All the code, the site's first.
+  private(set) var text: String = ""
+  private(set) var assigned: Set<String> = []
+  /// The variables that hold the text of a file.
+  private(set) var textNames: [String] = []
+  private(set) var functions: [String: ShellFunction] = [:]
+  /// The functions that can't be called everywhere, including findings from the functions they call.
+  private(set) var reach: [String: ShellFunction] = [:]
+  /// For each word, the functions that mention it; "" for a mention outside all functions.
+  private(set) var mentions: [String: [String]] = [:]
+  /// Whether the code may set any variable, through `eval`, `source` or `.`.
+  private(set) var setsAnything: Bool = false
+  private(set) var takesSecret: Bool = false
+  /// The files whose `#!` line names a richer shell than `sh`, until `takeDialects` returns them.
+  private var dialects: [(shell: String, place: Place)] = []
+  /// The functions that `takeColumns` has already visited.
+  private var visited: Set<String> = []
+
+  init(inheriting site: ShellLibrary?) {
+    guard let site else { return }
+    text = site.text
+    dialects = site.dialects
+    textNames = site.textNames
+    assigned = site.assigned
+    functions = site.functions
+    reach = site.reach
+    mentions = site.mentions
+    setsAnything = site.setsAnything
+    takesSecret = site.takesSecret
+  }
+
+  func add(_ code: String, _ shell: ShellCode) {
+    text += (text.isEmpty ? "" : "\n") + code
+    assigned.formUnion(shell.assigned)
+    if shell.setsAnything { setsAnything = true }
+    addWords(of: shell, code)
+  }
+
+  /// Adds a variable with literal text. Its words are data: they mention no name.
+  func add(variable name: String, bytes: [UInt8]) {
+    let quoted = bytes.split(separator: UInt8(ascii: "'"), omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }.joined(separator: #"'\''"#)
+    text += (text.isEmpty ? "" : "\n") + "\(name)='\(quoted)'"
+    assigned.insert(name)
+    textNames.append(name)
+  }
+
+  /// Records that a declaration could not be read, so that it might set any variable.
+  func noteMissingCode() { setsAnything = true }
+
+  /// As in the shell, a later function replaces an earlier one of the same name.
+  func define(_ name: String, _ function: ShellFunction) { functions[name] = function }
+
+  func noteSecret() { takesSecret = true }
+
+  func noteDialect(_ shell: String, at place: Place) { dialects.append((shell, place)) }
+
+  /// The files that are written for another shell than this one. Returns each only once.
+  func takeDialects(otherThan shell: @autoclosure () -> String?) -> [(shell: String, place: Place)]
+  {
+    guard !dialects.isEmpty, let shell = shell() else { return [] }
+    defer { dialects.removeAll { $0.shell != shell } }
+    return dialects.filter { $0.shell != shell }
+  }
+
+  /// Computes `reach`, once all functions are defined.
+  func resolveCalls() { reach = ShellFunction.reach(of: functions) }
+
+  /// The inventory columns that a function and its callees read. Each function yields them once.
+  func takeColumns(of command: String) -> [(name: String, place: Place)] {
+    var columns: [(name: String, place: Place)] = []
+    var waiting = [command]
+    while let name = waiting.popLast() {
+      guard let function = functions[name], visited.insert(name).inserted else { continue }
+      columns += function.columns
+      waiting += function.calls
+    }
+    return columns
+  }
+
+  /// The `shell` functions that mention a word, directly or through calls. `[""]` means that all code does.
+  func callers(of word: String) -> [String] {
+    var found: Set<String> = []
+    var waiting = mentions[word] ?? []
+    while let name = waiting.popLast() {
+      guard found.insert(name).inserted, !name.isEmpty else { continue }
+      waiting += mentions[name] ?? []
+    }
+    return found.contains("") ? [""] : found.sorted()
+  }
+
+  /// Records which functions mention each word, so that a secret or output reaches only their callers.
+  private func addWords(of shell: ShellCode, _ text: String) {
+    var outside = Array(text.utf8)
+    for function in shell.functions {
+      let body = String(
+        decoding: text.utf8.dropFirst(function.range.lowerBound).prefix(function.range.count),
+        as: UTF8.self)
+      // Calls are found by word. If the function's name is not a single word, all code counts as a caller.
+      let isWord = SecretFlow.words(of: function.name) == [function.name]
+      for word in SecretFlow.words(of: body) where word != function.name {
+        mentions[word, default: []].append(isWord ? function.name : "")
+      }
+      for index in function.range where index < outside.count { outside[index] = 32 }
+    }
+    for word in SecretFlow.words(of: String(decoding: outside, as: UTF8.self)) {
+      mentions[word, default: []].append("")
+    }
+  }
+}

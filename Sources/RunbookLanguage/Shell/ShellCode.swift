@@ -1,0 +1,114 @@
+import RunbookCore
+
+/// The variables that shell code reads and sets, and the constructs that can hide a failing exit status.
+///
+/// The scan is approximate: it follows quotes, expansions, here-documents and command substitution, but not
+/// the meaning of commands. Offsets are in bytes of the code's text.
+package struct ShellCode: Sendable {
+  struct Read: Sendable {
+    var name: String
+    var offset: Int
+  }
+  /// `$name` and `${name}` outside of single quotes; not `${name:-…}` and its like.
+  var reads: [Read] = []
+  /// Variables that the code itself assigns.
+  var assigned: [String] = []
+  /// `!` before a command, except in the condition of an `if` or a loop.
+  var negations: [Int] = []
+  /// `|` between commands.
+  var pipelines: [Int] = []
+  /// Whether `eval`, `source` or `.` may set any name.
+  var setsAnything = false
+  /// The functions that it declares, inner ones before those around them.
+  var functions: [Function] = []
+  /// The first word of each command. Collected only with `wantsCommands`.
+  var commands: [Command] = []
+
+  struct Command: Sendable {
+    var name: String
+    var offset: Int
+    /// Whether it is outside all functions and substitutions, so that it runs and prints with the
+    /// code itself.
+    var isOutside: Bool
+  }
+
+  struct Function: Sendable {
+    var name: String
+    /// From its name to the end of its body.
+    var range: Range<Int>
+  }
+
+  init(_ text: String, wantsCommands: Bool = false) {
+    var scanner = ShellScanner(Array(text.utf8))
+    scanner.wantsCommands = wantsCommands
+    scanner.run()
+    self = scanner.found
+  }
+
+  /// Whether the code needs a scan. Without `$`, `!` or `|` it reads no variable and hides no exit status.
+  static func needsScan(_ text: String) -> Bool {
+    text.hasByte {
+      $0 == UInt8(ascii: "$") || $0 == UInt8(ascii: "!") || $0 == UInt8(ascii: "|")
+    }
+  }
+
+  init() {}
+
+  private static let everywhere: Set<String> = [
+    "HOME", "HOSTNAME", "IFS", "LANG", "LOGNAME", "OLDPWD", "PATH", "PPID", "PWD", "RANDOM",
+    "SECONDS",
+    "SHELL", "TERM", "TMPDIR", "UID", "USER",
+  ]
+
+  /// Non-standard upper-case variables that the code reads but does not set. They come from the
+  /// author's shell.
+  package static func foreignVariables(_ text: String) -> [String] {
+    let code = ShellCode(text)
+    if code.setsAnything { return [] }
+    var found: [String] = []
+    for name in code.reads.map(\.name)
+    where name == name.uppercased() && name.contains(where: \.isLetter)
+      && !everywhere.contains(name)
+      && !code.assigned.contains(name) && !found.contains(name)
+    {
+      found.append(name)
+    }
+    return found
+  }
+
+  static let shells: Set<String> = ["sh", "bash", "dash", "ash", "ksh", "mksh", "zsh"]
+
+  /// The command of a `#!` line, and whether it is a shell.
+  static func interpreter(of text: String) -> (command: String?, isShell: Bool) {
+    guard text.utf8.first == UInt8(ascii: "#"), text.hasPrefix("#!") else { return (nil, true) }
+    let line = text.dropFirst(2).prefix { $0 != "\n" }
+    let words = line.split(separator: " ").map(String.init)
+    guard let first = words.first else { return (nil, true) }
+    var program = base(first)
+    if program == "env" || program == "busybox" {
+      program = words.dropFirst().first { !$0.hasPrefix("-") }.map(base) ?? program
+    }
+    return (words.joined(separator: " "), shells.contains(program))
+  }
+
+  /// The offset of a `#!` that has only whitespace before it, which makes it ineffective.
+  static func lateInterpreter(of text: String) -> Int? {
+    guard let first = text.utf8.first, first <= 0x20 else { return nil }
+    let blanks = text.utf8.prefix { $0 <= 0x20 }.count
+    let rest = text.utf8.dropFirst(blanks)
+    // An ignored `#!/bin/sh` is harmless: `sh` is the default.
+    return rest.starts(with: "#!".utf8) && !rest.starts(with: "#!/bin/sh".utf8) ? blanks : nil
+  }
+
+  private static func base(_ path: String) -> String {
+    path.split(separator: "/").last.map(String.init) ?? path
+  }
+}
+
+extension String {
+  /// Whether any byte satisfies the condition. Searches the string's storage directly if it can, for speed.
+  func hasByte(_ condition: (UInt8) -> Bool) -> Bool {
+    utf8.withContiguousStorageIfAvailable { $0.contains(where: condition) }
+      ?? utf8.contains(where: condition)
+  }
+}

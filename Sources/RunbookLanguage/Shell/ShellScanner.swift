@@ -1,0 +1,665 @@
+import RunbookCore
+
+/// Scans shell code once, from left to right. Commands are handled here, words in an extension below.
+struct ShellScanner {
+  enum End {
+    case text, parenthesis, backtick, caseItem
+  }
+  struct HereDocument {
+    var delimiter: [UInt8]
+    var isQuoted: Bool
+    var stripsTabs: Bool
+  }
+
+  let bytes: [UInt8]
+  /// Where scanning stops: the end of the text, or of the here-document being scanned.
+  var limit: Int
+  var index = 0
+  var depth = 0
+  var found = ShellCode()
+  var hereDocuments: [HereDocument] = []
+  var wantsCommands = false
+  /// Functions whose body is being read, outermost first, each with the brace depth of its body.
+  var openFunctions: [(name: String, start: Int, braces: Int)] = []
+  /// A function whose body comes next.
+  var announced: (name: String, start: Int)?
+  var braces = 0
+  /// How many substitutions and `( … )` function bodies enclose the current command. Such a command prints
+  /// elsewhere, or runs only when called.
+  var enclosures = 0
+  /// Inside backticks, the next backtick ends the substitution instead of starting one.
+  var isInBackticks = false
+  /// Inside the condition of an `if` or a loop, where `!` only selects a branch.
+  private var isInCondition = false
+
+  /// Hand-written code is never nested deeper. At this depth the scanner skips the rest.
+  static let depthLimit = 40
+
+  init(_ bytes: [UInt8]) {
+    self.bytes = bytes
+    limit = bytes.count
+  }
+
+  mutating func run() {
+    while index < limit {
+      commands(until: .text)
+      if index < limit { index += 1 }
+    }
+  }
+
+  /// The scanner's state within the current command.
+  private struct Position {
+    var isCommand = true
+    var builtin: ShellBuiltin?
+    var isInBrackets = false
+  }
+
+  mutating func commands(until end: End) {
+    guard depth < Self.depthLimit else {
+      index = limit
+      return
+    }
+    depth += 1
+    let outer = isInCondition
+    isInCondition = false
+    defer {
+      depth -= 1
+      isInCondition = outer
+    }
+    var position = Position()
+    while let byte = peek() {
+      switch byte {
+      case 0x20, 0x09, 0x0D: index += 1
+      case 0x0A:
+        index += 1
+        readHereDocuments()
+        if !position.isInBrackets { position = Position() }
+      case UInt8(ascii: "\\") where peek(1) == 0x0A: index += 2
+      case UInt8(ascii: "#"): skip { $0 != 0x0A }
+      case UInt8(ascii: "`") where end == .backtick:
+        index += 1
+        return
+      case UInt8(ascii: ")") where !position.isInBrackets:
+        if end == .parenthesis {
+          index += 1
+          return
+        }
+        if end == .caseItem { return }
+        index += 1
+        position = Position()
+      case UInt8(ascii: "("), UInt8(ascii: ")"):
+        if position.isInBrackets {
+          index += 1
+        } else {
+          open(&position)
+        }
+      case UInt8(ascii: ";"), UInt8(ascii: "&"):
+        if end == .caseItem, byte == UInt8(ascii: ";"),
+          peek(1) == UInt8(ascii: ";") || peek(1) == UInt8(ascii: "&")
+        {
+          return
+        }
+        index += 1
+        if !position.isInBrackets { position = Position() }
+      case UInt8(ascii: "|"): bar(&position)
+      case UInt8(ascii: "<"), UInt8(ascii: ">"): redirect(isInBrackets: position.isInBrackets)
+      default:
+        if word(&position, until: end) { return }
+      }
+    }
+  }
+
+  private mutating func bar(_ position: inout Position) {
+    if position.isInBrackets {
+      index += 1
+    } else if peek(1) == UInt8(ascii: "|") {
+      index += 2
+      position = Position()
+    } else {
+      found.pipelines.append(index)
+      index += 1
+      if peek() == UInt8(ascii: "&") { index += 1 }
+      position = Position()
+    }
+  }
+
+  /// `(` of a subshell, of a function or of arithmetic.
+  private mutating func open(_ position: inout Position) {
+    let function = announced
+    announced = nil
+    if peek(1) == UInt8(ascii: "("), position.isCommand {
+      index += 2
+      arithmetic(isValue: false)
+    } else {
+      index += 1
+      // Outside command position, `(` starts an array.
+      if function == nil, position.isCommand {
+        commands(until: .parenthesis)
+      } else {
+        enclosedCommands(until: .parenthesis)
+      }
+    }
+    if let function {
+      found.functions.append(.init(name: function.name, range: function.start..<index))
+    }
+    position = Position()
+  }
+
+  /// Scans one word and updates `position` for the next. Returns true if the word ends the command list.
+  private mutating func word(_ position: inout Position, until end: End) -> Bool {
+    let start = index
+    if position.isCommand, let name = assignmentName() {
+      found.assigned.append(name)
+      assignedValue()
+      return false
+    }
+    let text = scanWord()
+    if index == start { index += 1 }
+    if let name = descriptor(text) { found.assigned.append(name) }
+    if position.isInBrackets {
+      if text == "]]" { position = Position(isCommand: false) }
+      return false
+    }
+    guard position.isCommand else {
+      argument(text, from: start, &position)
+      return false
+    }
+    switch text {
+    case "!":
+      if !isInCondition { found.negations.append(start) }
+    case "if", "elif", "while", "until":
+      isInCondition = true
+      position = Position()
+    case "then", "do", "else":
+      isInCondition = false
+      position = Position()
+    case "time", "command", "builtin": position = Position()
+    case "{":
+      openBrace()
+      position = Position()
+    case "}":
+      closeBrace()
+      position = Position(isCommand: false)
+    case "for", "select":
+      skipBlanks()
+      if peek() == UInt8(ascii: "(") { return false }
+      if let name = plainName(scanWord()) { found.assigned.append(name) }
+      position = Position(isCommand: false)
+    case "case": caseCommand()
+    case "esac":
+      if end == .caseItem {
+        index = start
+        return true
+      }
+      position = Position(isCommand: false)
+    case "function":
+      skipBlanks()
+      if let name = scanWord() { announce(name, from: start) }
+      position = Position()
+    case "[[": position = Position(isCommand: false, isInBrackets: true)
+    default: command(text, from: start, &position)
+    }
+    return false
+  }
+
+  private mutating func command(_ text: String?, from start: Int, _ position: inout Position) {
+    guard let text else {
+      position = Position(isCommand: false)
+      return
+    }
+    if isFollowedByParentheses {
+      announce(text, from: start)
+      position = Position()
+      return
+    }
+    if text == "eval" || text == "source" || text == "." { found.setsAnything = true }
+    if wantsCommands {
+      let isOutside = enclosures == 0 && openFunctions.isEmpty && announced == nil
+      found.commands.append(.init(name: text, offset: start, isOutside: isOutside))
+    }
+    position = Position(isCommand: false, builtin: ShellBuiltin(text))
+  }
+
+  /// An argument may name a variable that its command sets.
+  private mutating func argument(_ text: String?, from start: Int, _ position: inout Position) {
+    guard position.builtin != nil else { return }
+    let written = text ?? String(decoding: bytes[start..<index], as: UTF8.self)
+    if let name = position.builtin?.assigned(by: written).flatMap(plainName) {
+      found.assigned.append(name)
+    }
+  }
+
+  // MARK: - Bytes
+
+  func peek(_ distance: Int = 0) -> UInt8? {
+    index + distance < limit ? bytes[index + distance] : nil
+  }
+
+  mutating func skip(_ condition: (UInt8) -> Bool) {
+    while let byte = peek(), condition(byte) { index += 1 }
+  }
+
+  mutating func skipBlanks() {
+    while let byte = peek() {
+      if byte == 0x0A {
+        index += 1
+        readHereDocuments()
+      } else if byte == 0x20 || byte == 0x09 || byte == 0x0D {
+        index += 1
+      } else if byte == UInt8(ascii: "\\"), peek(1) == 0x0A {
+        index += 2
+      } else {
+        return
+      }
+    }
+  }
+}
+
+/// A letter or underscore: what begins the name of a shell variable.
+func isNameStart(_ byte: UInt8) -> Bool { byte < 0x80 && isWordStart(byte) }
+
+/// Functions, `case`, and other constructs that are recognized by the character after a word.
+extension ShellScanner {
+  /// Scans the commands of a substitution or function body; see `enclosures`.
+  private mutating func enclosedCommands(until end: End) {
+    enclosures += 1
+    commands(until: end)
+    enclosures -= 1
+  }
+
+  /// Whether `()` follows, perhaps after blanks.
+  var isFollowedByParentheses: Bool {
+    var offset = 0
+    while let byte = peek(offset), byte == 0x20 || byte == 0x09 { offset += 1 }
+    guard peek(offset) == UInt8(ascii: "(") else { return false }
+    offset += 1
+    while let byte = peek(offset), byte == 0x20 || byte == 0x09 { offset += 1 }
+    return peek(offset) == UInt8(ascii: ")")
+  }
+
+  /// Records a function's name and skips its `()`. The body comes next.
+  private mutating func announce(_ name: String, from start: Int) {
+    if isFollowedByParentheses {
+      skip { $0 != UInt8(ascii: ")") }
+      index += 1
+    }
+    announced = (name, start)
+  }
+
+  mutating func openBrace() {
+    braces += 1
+    guard let function = announced else { return }
+    announced = nil
+    openFunctions.append((function.name, function.start, braces))
+  }
+
+  mutating func closeBrace() {
+    if let function = openFunctions.last, function.braces == braces {
+      openFunctions.removeLast()
+      found.functions.append(.init(name: function.name, range: function.start..<index))
+    }
+    braces -= 1
+  }
+
+  /// The name in `{name}>file`, which the shell sets to the number of a descriptor.
+  func descriptor(_ text: String?) -> String? {
+    guard let text, text.utf8.first == UInt8(ascii: "{"), text.utf8.count > 2,
+      let sign = peek(), sign == UInt8(ascii: "<") || sign == UInt8(ascii: ">")
+    else { return nil }
+    return plainName(String(text.dropFirst().dropLast()))
+  }
+
+  /// `case WORD in a|b) … ;; esac`: a `|` in a pattern is not a pipeline.
+  private mutating func caseCommand() {
+    skipBlanks()
+    _ = scanWord()
+    skipBlanks()
+    _ = scanWord()
+    while index < limit {
+      skipBlanks()
+      if index == limit { return }
+      if peek() == UInt8(ascii: "#") {
+        skip { $0 != 0x0A }
+        continue
+      }
+      let start = index
+      if peek() == UInt8(ascii: "(") { index += 1 }
+      if scanWord() == "esac" { return }
+      while let byte = peek(), byte != UInt8(ascii: ")") {
+        let before = index
+        if byte == 0x0A { index += 1 } else { _ = scanWord() }
+        if index == before { index += 1 }
+      }
+      if index < limit { index += 1 }
+      commands(until: .caseItem)
+      while let byte = peek(), byte == UInt8(ascii: ";") || byte == UInt8(ascii: "&") {
+        index += 1
+      }
+      if index == start { index += 1 }
+    }
+  }
+
+  /// Returns the text if it is a valid variable name.
+  private func plainName(_ text: String?) -> String? {
+    guard let text, let first = text.utf8.first, isNameStart(first),
+      text.utf8.allSatisfy({ isNameStart($0) || isDigit($0) })
+    else { return nil }
+    return text
+  }
+}
+
+/// Redirections and here-documents.
+extension ShellScanner {
+  private mutating func redirect(isInBrackets: Bool) {
+    let sign = peek()
+    index += 1
+    if isInBrackets { return }
+    if peek() == UInt8(ascii: "(") {
+      index += 1
+      return enclosedCommands(until: .parenthesis)
+    }
+    if sign == UInt8(ascii: "<"), peek() == UInt8(ascii: "<") {
+      index += 1
+      if peek() == UInt8(ascii: "<") {
+        index += 1
+      } else {
+        return hereDocument()
+      }
+    }
+    while let byte = peek(),
+      [UInt8(ascii: ">"), UInt8(ascii: "&"), UInt8(ascii: "|")].contains(byte)
+    {
+      index += 1
+    }
+    skip { $0 == 0x20 || $0 == 0x09 }
+    _ = scanWord()
+  }
+
+  /// The delimiter of a here-document; its text follows at the next line.
+  private mutating func hereDocument() {
+    var document = HereDocument(delimiter: [], isQuoted: false, stripsTabs: false)
+    if peek() == UInt8(ascii: "-") {
+      document.stripsTabs = true
+      index += 1
+    }
+    skip { $0 == 0x20 || $0 == 0x09 }
+    while let byte = peek(), !endsWord(byte) {
+      index += 1
+      if byte == UInt8(ascii: "'") || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") {
+        document.isQuoted = true
+      } else {
+        document.delimiter.append(byte)
+      }
+    }
+    if !document.delimiter.isEmpty { hereDocuments.append(document) }
+  }
+
+  /// The here-documents announced on the line that has just ended.
+  private mutating func readHereDocuments() {
+    let waiting = hereDocuments
+    hereDocuments = []
+    for document in waiting {
+      let start = index
+      var end = limit
+      while index < limit {
+        let lineStart = index
+        skip { $0 != 0x0A }
+        var line = bytes[lineStart..<index]
+        if document.stripsTabs { line = line.drop { $0 == 0x09 } }
+        index = min(index + 1, limit)
+        if line.elementsEqual(document.delimiter) {
+          end = lineStart
+          break
+        }
+      }
+      if document.isQuoted { continue }
+      let (after, outerLimit) = (index, limit)
+      (index, limit) = (start, end)
+      while let byte = peek() { expandable(byte) }
+      (index, limit) = (after, outerLimit)
+    }
+  }
+}
+
+/// Words, quotes and expansions.
+extension ShellScanner {
+  private func endsWord(_ byte: UInt8) -> Bool {
+    switch byte {
+    case 0x20, 0x09, 0x0D, 0x0A, UInt8(ascii: ";"), UInt8(ascii: "&"), UInt8(ascii: "|"),
+      UInt8(ascii: "("), UInt8(ascii: ")"), UInt8(ascii: "<"), UInt8(ascii: ">"):
+      true
+    default: false
+    }
+  }
+
+  /// Scans one word. Returns its text if it is short and nothing in it is quoted or expanded.
+  private mutating func scanWord() -> String? {
+    let start = index
+    var isPlain = true
+    while let byte = peek(), !endsWord(byte) {
+      switch byte {
+      case UInt8(ascii: "'"):
+        isPlain = false
+        singleQuotes()
+      case UInt8(ascii: "\""):
+        isPlain = false
+        doubleQuotes()
+      case UInt8(ascii: "$"):
+        isPlain = false
+        dollar(isQuoted: false)
+      case UInt8(ascii: "`"):
+        if isInBackticks { return nil }
+        isPlain = false
+        backticks()
+      case UInt8(ascii: "\\"):
+        isPlain = false
+        index = min(index + 2, limit)
+      default: index += 1
+      }
+    }
+    guard isPlain, index - start <= 64 else { return nil }
+    return String(decoding: bytes[start..<index], as: UTF8.self)
+  }
+
+  private mutating func singleQuotes() {
+    index += 1
+    skip { $0 != UInt8(ascii: "'") }
+    index = min(index + 1, limit)
+  }
+
+  private mutating func doubleQuotes() {
+    index += 1
+    while let byte = peek() {
+      switch byte {
+      case UInt8(ascii: "\""):
+        index += 1
+        return
+      default: expandable(byte)
+      }
+    }
+  }
+
+  /// Advances in text where `$` and backticks expand but quotes have no meaning.
+  private mutating func expandable(_ byte: UInt8) {
+    switch byte {
+    case UInt8(ascii: "\\"): index = min(index + 2, limit)
+    case UInt8(ascii: "$"): dollar(isQuoted: true)
+    case UInt8(ascii: "`"): backticks()
+    default: index += 1
+    }
+  }
+
+  private mutating func backticks() {
+    index += 1
+    let outer = isInBackticks
+    isInBackticks = true
+    enclosedCommands(until: .backtick)
+    isInBackticks = outer
+  }
+
+  // MARK: - Expansions
+
+  /// What follows a `$`.
+  private mutating func dollar(isQuoted: Bool) {
+    let start = index
+    index += 1
+    guard let byte = peek() else { return }
+    let reference = VariableReference(bytes[start..<limit])
+    switch byte {
+    case UInt8(ascii: "("):
+      index += 1
+      if peek() == UInt8(ascii: "(") {
+        index += 1
+        arithmetic(isValue: true)
+      } else {
+        enclosedCommands(until: .parenthesis)
+      }
+    case _ where reference.isBraced: braces(reference, from: start, isQuoted: isQuoted)
+    case UInt8(ascii: "'") where !isQuoted:
+      index += 1
+      while let next = peek(), next != UInt8(ascii: "'") {
+        index = min(index + (next == UInt8(ascii: "\\") ? 2 : 1), limit)
+      }
+      index = min(index + 1, limit)
+    case _ where !reference.name.isEmpty:
+      found.reads.append(.init(name: takeName(of: reference), offset: start))
+    case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "@"), UInt8(ascii: "*"),
+      UInt8(ascii: "#"), UInt8(ascii: "?"), UInt8(ascii: "-"), UInt8(ascii: "$"),
+      UInt8(ascii: "!"):
+      index += 1
+    default: break
+    }
+  }
+
+  private mutating func name() -> String {
+    let start = index
+    skip { isWordByte($0) }
+    return String(decoding: bytes[start..<index], as: UTF8.self)
+  }
+
+  private mutating func takeName(of reference: VariableReference) -> String {
+    index = reference.name.end
+    return String(decoding: bytes[reference.name.start..<index], as: UTF8.self)
+  }
+
+  /// Scans `${…}`. With `-`, `=`, `?` or `+` the code handles an unset variable, so
+  /// it does not count as a read.
+  private mutating func braces(_ reference: VariableReference, from start: Int, isQuoted: Bool) {
+    guard depth < Self.depthLimit else {
+      index = limit
+      return
+    }
+    depth += 1
+    defer { depth -= 1 }
+    let name = takeName(of: reference)
+    let before = found.reads.count
+    var set: String?
+    if !name.isEmpty {
+      var operation = peek()
+      if operation == UInt8(ascii: ":") { operation = peek(1) }
+      switch operation {
+      case UInt8(ascii: "="): found.assigned.append(name)
+      case UInt8(ascii: "+"): set = name
+      case UInt8(ascii: "-"), UInt8(ascii: "?"): break
+      default: found.reads.append(.init(name: name, offset: start))
+      }
+    }
+    while let byte = peek(), byte != UInt8(ascii: "}") {
+      switch byte {
+      case UInt8(ascii: "'") where !isQuoted: singleQuotes()
+      case UInt8(ascii: "\""): doubleQuotes()
+      default: expandable(byte)
+      }
+    }
+    index = min(index + 1, limit)
+    // `${port:+-p $port}` reads `port` only if it is set.
+    if let set {
+      let others = found.reads[before...].filter { $0.name != set }
+      found.reads.replaceSubrange(before..., with: others)
+    }
+  }
+
+  /// Scans `$((…))` or `((…))`, starting after the opening parentheses.
+  ///
+  /// - Parameter isValue: whether a `$` precedes them. A bare `((` may also start two subshells.
+  mutating func arithmetic(isValue: Bool) {
+    guard depth < Self.depthLimit else {
+      index = limit
+      return
+    }
+    depth += 1
+    defer { depth -= 1 }
+    var parentheses = 2
+    var reads: [ShellCode.Read] = []
+    while let byte = peek(), parentheses > 0 {
+      switch byte {
+      case UInt8(ascii: "("):
+        parentheses += 1
+        index += 1
+      case UInt8(ascii: ")"):
+        parentheses -= 1
+        index += 1
+      case _ where isNameStart(byte):
+        let start = index
+        let isStepped = ["++", "--"].contains { bytes[..<start].suffix(2).elementsEqual($0.utf8) }
+        let name = name()
+        skip { $0 == 0x20 }
+        if isStepped || setsArithmetically() {
+          found.assigned.append(name)
+        } else {
+          reads.append(.init(name: name, offset: start))
+        }
+      // `16#ff` is a number.
+      case UInt8(ascii: "0")...UInt8(ascii: "9"): skip { isWordPart($0) || $0 == UInt8(ascii: "#") }
+      default: expandable(byte)
+      }
+    }
+    // Without a closing `))` this was a subshell in `$(…)`, and the names were commands.
+    if isValue, bytes[..<index].suffix(2).elementsEqual("))".utf8) { found.reads += reads }
+  }
+
+  /// `=`, `+=`, `++` and their like, but not `==`.
+  private func setsArithmetically() -> Bool {
+    guard let first = peek() else { return false }
+    let second = peek(1)
+    if first == UInt8(ascii: "=") { return second != UInt8(ascii: "=") }
+    let signs = Set("+-*/%&|^".utf8)
+    let repeats = Set("+-".utf8)
+    return signs.contains(first)
+      && (second == UInt8(ascii: "=") || second == first && repeats.contains(first))
+  }
+
+  // MARK: - Assignments
+
+  /// If an assignment starts here (`x=`, `x+=`, `x[i]=`), moves past the `=` and returns the variable's name.
+  private mutating func assignmentName() -> String? {
+    guard let first = peek(), isNameStart(first) else { return nil }
+    var end = index
+    while end < limit, isNameStart(bytes[end]) || isDigit(bytes[end]) { end += 1 }
+    let nameEnd = end
+    if end < limit, bytes[end] == UInt8(ascii: "[") {
+      while end < limit, bytes[end] != UInt8(ascii: "]"), bytes[end] != 0x0A { end += 1 }
+      end += 1
+    }
+    if end < limit, bytes[end] == UInt8(ascii: "+") { end += 1 }
+    guard end < limit, bytes[end] == UInt8(ascii: "=") else { return nil }
+    let name = String(decoding: bytes[index..<nameEnd], as: UTF8.self)
+    index = end + 1
+    return name
+  }
+
+  /// The value of an assignment; `(` begins an array.
+  private mutating func assignedValue() {
+    guard peek() == UInt8(ascii: "(") else {
+      _ = scanWord()
+      return
+    }
+    index += 1
+    while let byte = peek(), byte != UInt8(ascii: ")") {
+      let start = index
+      if byte == UInt8(ascii: "#") { skip { $0 != 0x0A } } else { _ = scanWord() }
+      if index == start { index += 1 }
+    }
+    index = min(index + 1, limit)
+  }
+}

@@ -1,0 +1,88 @@
+import RunbookCore
+
+/// Decodes text as editors, spreadsheets and Windows tools save it.
+package enum SavedText {
+  /// The text as UTF-8, without a byte order mark and with LF line endings.
+  ///
+  /// Bytes in no single known encoding are kept, so that the caller can report where they are.
+  package static func normalized(_ bytes: [UInt8]) -> [UInt8] {
+    withLineFeeds(fromUnicode(bytes) ?? fromWindows1252(bytes) ?? bytes)
+  }
+
+  /// UTF-8 for text that has a byte order mark or is evidently UTF-16; nil for anything else.
+  package static func fromUnicode(_ bytes: [UInt8]) -> [UInt8]? {
+    if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes.dropFirst(3)) }
+    if bytes.starts(with: [0xFF, 0xFE]) { return fromUTF16(bytes.dropFirst(2), highByte: 1) }
+    if bytes.starts(with: [0xFE, 0xFF]) { return fromUTF16(bytes.dropFirst(2), highByte: 0) }
+    guard bytes.count >= 4, let high = (0...1).first(where: { bytes[$0] | bytes[$0 + 2] == 0 })
+    else { return nil }
+    return fromUTF16(bytes[...], highByte: high)
+  }
+
+  /// The text without invisible characters around it, and with plain spaces for no-break spaces.
+  package static func trimmed(_ text: String) -> String {
+    if text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x80 }) { return text }
+    var scalars = text.unicodeScalars.drop(while: isInvisible)
+    while let last = scalars.last, isInvisible(last) { scalars = scalars.dropLast() }
+    return String(String.UnicodeScalarView(scalars.map { isNoBreakSpace($0) ? " " : $0 }))
+  }
+
+  package static func isNoBreakSpace(_ scalar: Unicode.Scalar) -> Bool {
+    scalar == "\u{A0}" || scalar == "\u{2007}" || scalar == "\u{202F}"
+  }
+
+  /// Whitespace, zero-width characters, direction marks, and the end-of-file mark of DOS.
+  package static func isInvisible(_ scalar: Unicode.Scalar) -> Bool {
+    scalar.properties.isWhitespace || scalar.properties.generalCategory == .format
+      || scalar == "\u{1A}"
+  }
+
+  private static func fromUTF16(_ bytes: ArraySlice<UInt8>, highByte: Int) -> [UInt8]? {
+    guard bytes.count.isMultiple(of: 2) else { return nil }
+    let units = stride(from: bytes.startIndex, to: bytes.endIndex, by: 2).map { index -> UInt16 in
+      let high = UInt16(bytes[index + highByte])
+      return high << 8 | UInt16(bytes[index + 1 - highByte])
+    }
+    if units.contains(0) { return nil }
+    return String(validating: units, as: UTF16.self).map { Array($0.utf8) }
+  }
+
+  /// The characters 0x80 to 0x9F, where Windows-1252 differs from Latin-1.
+  private static let windows1252: [Unicode.Scalar] = Array(
+    "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".unicodeScalars)
+
+  /// Nil for binary data, and for text that is UTF-8 even in part: decoding would garble that part.
+  private static func fromWindows1252(_ bytes: [UInt8]) -> [UInt8]? {
+    guard String(validating: bytes, as: UTF8.self) == nil, !bytes.contains(0) else { return nil }
+    let hasUTF8 = bytes.split { $0 < 0x80 }.contains {
+      String(validating: $0, as: UTF8.self) != nil
+    }
+    if hasUTF8 { return nil }
+    let scalars = bytes.lazy.map { byte -> Unicode.Scalar in
+      byte & 0xE0 == 0x80 ? windows1252[Int(byte & 0x1F)] : Unicode.Scalar(byte)
+    }
+    return Array(String(String.UnicodeScalarView(scalars)).utf8)
+  }
+
+  /// A lone CR is a line ending only in a file where most lines end that way.
+  private static func withLineFeeds(_ bytes: [UInt8]) -> [UInt8] {
+    guard bytes.contains(0x0D) else { return bytes }
+    var result: [UInt8] = []
+    result.reserveCapacity(bytes.count)
+    for byte in bytes {
+      while byte == 0x0A, result.last == 0x0D { result.removeLast() }
+      result.append(byte)
+    }
+    let returns = result.count { $0 == 0x0D }
+    let feeds = result.count { $0 == 0x0A }
+    return returns > feeds ? result.map { $0 == 0x0D ? 0x0A : $0 } : result
+  }
+}
+
+extension SourceFile {
+  /// The file as `SavedText` decodes it.
+  package var normalized: SourceFile {
+    let text = SavedText.normalized(bytes)
+    return text == bytes ? self : SourceFile(name: name, bytes: text)
+  }
+}

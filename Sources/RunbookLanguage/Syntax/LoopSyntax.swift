@@ -1,0 +1,22 @@
+import RunbookCore
+
+struct RollingSyntax {
+  enum Size {
+    case hosts(AmountSyntax)
+    case percent(Int)
+  }
+  var keyword: SourceRange
+  var group: Name
+  var sizes: [Size]
+  var body: BlockSyntax
+}
+
+struct ForEachSyntax {
+  static let listHelp: String = "write `[\"a\", \"b\"]`, or name an input or output of type `list`"
+
+  var keyword: SourceRange
+  var variable: Name
+  /// A literal or a name.
+  var list: ExpressionSyntax
+  var body: BlockSyntax
+}

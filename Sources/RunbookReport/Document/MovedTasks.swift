@@ -1,0 +1,33 @@
+import RunbookCore
+
+/// The tasks whose action ran on a host that a repeated discovery then took out of the step. The run's
+/// state only says that they are no longer needed, so their results come from the events.
+struct MovedTasks {
+  typealias LastResult = (state: RunDocument.RowState, time: Timestamp)
+
+  private var byStep: [Instance: [(task: TaskState, result: LastResult)]] = [:]
+
+  init(_ state: RunState, facts: [Fact]) {
+    guard !state.changedDiscoveries.isEmpty else { return }
+    var results: [TaskID: LastResult] = [:]
+    for fact in facts {
+      switch fact.event {
+      case .taskEnded(let id, .failed(let failure)), .retryScheduled(let id, _, let failure):
+        results[id] = (.failed(failure, isUnknown: false), fact.time)
+      case .taskEnded(let id, .done): results[id] = (.done, fact.time)
+      case .taskEnded(let id, .doneByCheck): results[id] = (.byCheck, fact.time)
+      case .doubtRaised(let id, let doubt) where fact.time <= state.tasks[id]?.endedAt ?? fact.time:
+        results[id] = (.doubt(doubt), fact.time)
+      default: break
+      }
+    }
+    for (id, result) in results where state.hasMovedAway(from: id) {
+      guard let task = state.tasks[id], task.isTouched else { continue }
+      byStep[id.instance, default: []].append((task, result))
+    }
+  }
+
+  func tasks(of step: Instance) -> [(task: TaskState, result: LastResult)] {
+    (byStep[step] ?? []).sorted { ($0.task.id.host ?? "") < ($1.task.id.host ?? "") }
+  }
+}

@@ -1,0 +1,394 @@
+import RunbookCore
+
+/// The data of a run's report, independent of language and markup: a fold over the run's events.
+package struct RunDocument: Sendable {
+  package struct TaskRow: Sendable {
+    package var task: TaskID
+    package var title: String?
+    package var state: RowState
+    package var started: Timestamp?
+    package var ended: Timestamp?
+    /// Milliseconds; see `RunState.length`.
+    package var length: Int?
+    package var attempts: Int
+    /// Of the last action; nil where none ran.
+    package var exitStatus: Int?
+    package var undo: RowState?
+    package var noRollback: String?
+    /// Bytes that its actions printed and that are not in the journal.
+    package var outputNotKept = 0
+    /// The step has a `check`.
+    package var isChecked = false
+    /// The items of the enclosing `for` loops.
+    package var items: [String] = []
+    /// The step moved to another host after this attempt, so the row is not the step's result.
+    var hasMovedAway: Bool = false
+  }
+
+  package enum RowState: Hashable, Sendable {
+    case toCome, running, waiting
+    /// The run ended before it reached the task.
+    case notReached
+    case doubt(Doubt)
+    case done, satisfied, byCheck
+    case accepted(by: String)
+    /// - Parameter isUnknown: the check answered "can't tell" rather than "does not hold".
+    case failed(Failure, isUnknown: Bool)
+    case leftOut
+    /// - Parameter hasStarted: the action ran, or may have.
+    case abandoned(hasStarted: Bool)
+  }
+
+  package struct CheckRow: Sendable {
+    package var task: TaskID
+    /// The step's title, or its path.
+    package var name: String
+    package var stage: ProbeStage
+    package var text: String
+    package var answer: Answer
+    package var status: Int
+    /// The beginning of the check's output.
+    package var found: String
+  }
+
+  package struct OutputRow: Sendable {
+    package var step: StepPath
+    package var title: String?
+    package var name: String
+    package var host: String?
+    package var value: String
+  }
+
+  package struct Decision: Sendable {
+    package enum Kind: Sendable {
+      case confirmed, denied, accepted, rerun, reopened, cancelled, closed, adopted, driftIgnored
+      /// The operator requested a rollback of the run.
+      case rolledBack
+      case rollbackSkipped, answered, noReturnOverridden, stopped
+      /// The comment is the host.
+      case hostAbandoned
+    }
+    package var time: Timestamp
+    package var kind: Kind
+    package var task: TaskID?
+    package var by: String
+    package var comment: String?
+  }
+
+  /// Collects the operators' decisions from the facts of a run.
+  package struct Decisions: Sendable {
+    package private(set) var all: [Decision] = []
+    package private(set) var owners = 0
+    /// The operator who has just taken over the run.
+    private var cameFor: String?
+
+    package init() {}
+
+    package mutating func take(_ fact: Fact) {
+      func decide(
+        _ kind: Decision.Kind, _ task: TaskID?, _ by: String, _ comment: String? = nil
+      ) {
+        all.append(Decision(time: fact.time, kind: kind, task: task, by: by, comment: comment))
+      }
+      // A rollback right after a takeover was requested by that operator; any other follows a failure.
+      let by = cameFor
+      if case .locksTaken = fact.event {} else { cameFor = nil }
+      switch fact.event {
+      case .ownerTook(_, _, let name, _, _):
+        owners += 1
+        cameFor = name
+      case .rollbackStarted(let scope):
+        if scope == Instance(""), let by { decide(.rolledBack, nil, by) }
+      case .answered(let id, let name, let value, let by):
+        decide(.answered, id, by, "\(name) = \(value.inputText)")
+      case .noReturnOverridden(let by, let file): decide(.noReturnOverridden, nil, by, file)
+      case .hostAbandoned(let host, let by): decide(.hostAbandoned, nil, by, host)
+      case .driftIgnored(let by): decide(.driftIgnored, nil, by)
+      case .confirmed(let id, let by, let comment): decide(.confirmed, id, by, comment)
+      case .denied(let id, let by, let comment): decide(.denied, id, by, comment)
+      case .doubtSettled(let id, .accept, let by): decide(.accepted, id, by.rawValue)
+      case .doubtSettled(let id, .rerun, let by): decide(.rerun, id, by.rawValue)
+      case .rollbackSkipped(let id, let by): decide(.rollbackSkipped, id, by)
+      case .taskReopened(let id, let by): decide(.reopened, id, by)
+      case .stopRequested(let by): decide(.stopped, nil, by)
+      case .cancelRequested(let by): decide(.cancelled, nil, by)
+      case .closeRequested(let by): decide(.closed, nil, by)
+      case .adopted(let adoption): decide(.adopted, nil, adoption.by)
+      default: break
+      }
+    }
+  }
+
+  package var description: RunDescription
+  package var documentation: String
+  /// The language of the runbook's own report, if it has one.
+  package var declaredLanguage: String?
+  package var hosts: [String]
+  package var inputs: [RunInput]
+  package var started: Timestamp?
+  package var ended: Timestamp?
+  package var outcome: RunOutcome?
+  package var stopped: StopReason?
+  /// Processes that drove the run: more than one means that it was resumed.
+  package var owners: Int { decided.owners }
+  package var rows: [TaskRow] = []
+  package var checks: [CheckRow] = []
+  package var outputs: [OutputRow] = []
+  package var decisions: [Decision] { decided.all }
+  private var decided = Decisions()
+  package var failures: [FailureRow] = []
+  package var leftBehind: [HostLeftBehind] = []
+  /// The state that `leftBehind` is described from.
+  let state: RunState
+  /// The run has no owner, and the last one recorded no reason for stopping.
+  package var isInterrupted = false
+  /// Hash of the last event, where the caller knows it.
+  package var chainHead: String?
+  package var events: Int
+
+  /// Who began it, and where.
+  var by: String { "\(description.operator)@\(description.machine)" }
+
+  package init(_ state: RunState, facts: [Fact], chainHead: String? = nil) {
+    description =
+      state.description
+      ?? RunDescription(id: "", runbook: state.plan.name, title: nil, operator: "", machine: "")
+    self.state = state
+    leftBehind = state.hostsLeftBehind
+    documentation = state.plan.documentation
+    declaredLanguage = state.plan.reports.first?.language
+    hosts = state.binding.hosts.map(\.name)
+    inputs = RunInput.all(of: state)
+    started = state.startedAt
+    ended = state.endedAt ?? (state.owner.stopReason == nil ? nil : state.lastEventAt)
+    outcome = state.outcome
+    stopped = state.owner.stopReason
+    self.chainHead = chainHead
+    events = facts.count
+    for fact in facts { decided.take(fact) }
+    let picture = RunPicture(state)
+    let moved = MovedTasks(state, facts: facts)
+    let reached = Dictionary(grouping: state.steps.keys, by: \.path)
+    // A step that an adopted runbook has removed is reported only if the run had reached it.
+    for step in state.index.steps + state.removedSteps.filter({ reached[$0.path] != nil }) {
+      add(step, reached[step.path] ?? [], picture, moved)
+    }
+    failures = Self.failures(state)
+  }
+
+  private mutating func add(
+    _ step: Step, _ reached: [Instance], _ picture: RunPicture, _ moved: MovedTasks
+  ) {
+    let state = picture.state
+    let instances = reached.sorted { $0.batch.lexicographicallyPrecedes($1.batch) }
+    if instances.isEmpty {
+      rows.append(row(TaskID(step.path), step, nil, Self.unmet(step, picture), state))
+    }
+    for instance in instances {
+      guard let known = state.steps[instance] else { continue }
+      let place = TaskID(step.path, batch: instance.batch)
+      if known.isLeftOut {
+        rows.append(row(place, step, nil, .leftOut, state))
+      } else if let failure = known.failure {
+        rows.append(row(place, step, nil, .failed(failure, isUnknown: false), state))
+      }
+      for (task, result) in moved.tasks(of: instance) {
+        var earlier = row(task.id, step, task, result.state, state)
+        earlier.hasMovedAway = true
+        earlier.ended = result.time
+        earlier.length = state.lastForwardAttempt(of: task).map {
+          max(0, result.time.milliseconds - $0.startedAt.milliseconds)
+        }
+        rows.append(earlier)
+      }
+      for host in known.hosts {
+        let id = TaskID(step.path, on: host, batch: instance.batch)
+        guard let task = state.tasks[id] else { continue }
+        rows.append(
+          row(id, step, task, outcome == nil && state.asks(task) ? .waiting : rowState(task), state)
+        )
+        checks += Self.checks(of: task, step)
+      }
+    }
+    for output in step.outputs {
+      let slots = [nil] + state.binding.hosts.map { Optional($0.name) }
+      for host in slots {
+        let slot = OutputSlot(step: step.path, name: output.name, host: host)
+        guard let value = state.outputs[slot] else { continue }
+        outputs.append(
+          OutputRow(
+            step: step.path, title: step.title, name: output.name, host: host,
+            value: value.environmentText))
+      }
+    }
+  }
+
+  private func row(
+    _ id: TaskID, _ step: Step, _ task: TaskState?, _ rowState: RowState, _ state: RunState
+  ) -> TaskRow {
+    let last = task.flatMap { state.lastForwardAttempt(of: $0) }
+    let now = ended ?? state.lastEventAt ?? Timestamp(milliseconds: 0)
+    var undo: RowState?
+    switch task?.undo {
+    case nil, .some(.none): undo = nil
+    case .inFlight?, .polling?, .settling?: undo = .running
+    case .inDoubt(let doubt)?: undo = .doubt(doubt)
+    case .ended? where task?.rollbackSkippedBy != nil: undo = .leftOut
+    case .ended(let outcome)?: undo = self.rowState(outcome, task?.undoAnswers ?? [])
+    }
+    return TaskRow(
+      task: id, title: step.title, state: rowState, started: task?.startedAt,
+      ended: task?.endedAt, length: task.flatMap { state.length(of: $0, now: now) },
+      attempts: task.map(state.attemptCount) ?? 0,
+      exitStatus: last?.end?.status,
+      undo: undo, noRollback: step.reasonForNoRollback,
+      outputNotKept: (task?.attempts ?? []).compactMap { state.attempts[$0] }
+        .reduce(0) { $0 + $1.output.skipped + $1.error.skipped },
+      isChecked: !step.checks.isEmpty, items: state.items(at: id.instance))
+  }
+
+  private func rowState(_ task: TaskState) -> RowState {
+    switch task.phase {
+    case .toCome: outcome == nil ? .toCome : .notReached
+    case .inFlight, .polling, .pausing: .running
+    case .inDoubt(let doubt): .doubt(doubt)
+    case .ended(.abandoned): .abandoned(hasStarted: task.isTouched)
+    case .ended(let outcome): rowState(outcome, task.lastAnswers)
+    }
+  }
+
+  private func rowState(_ outcome: TaskOutcome, _ answers: [ProbeAnswer]) -> RowState {
+    switch outcome {
+    case .done: .done
+    case .doneByCheck: .byCheck
+    case .accepted(let by): .accepted(by: by)
+    case .satisfied: .satisfied
+    case .abandoned: .abandoned(hasStarted: false)
+    case .failed(let failure):
+      .failed(failure, isUnknown: failure.answer(among: answers)?.answer == .cannotTell)
+    }
+  }
+
+  /// The latest results of a task's `require`, `unless` and `check`.
+  package static func checks(of task: TaskState, _ step: Step) -> [CheckRow] {
+    task.lastAnswers.compactMap { answer in
+      guard let check = step.check(answer.stage, answer.index) else { return nil }
+      let bytes = answer.text.isEmpty ? answer.errorText : answer.text
+      // Cut at the end of a line: half a log line misleads.
+      let rest = bytes.dropFirst(600).prefix(4000).prefix { $0 != UInt8(ascii: "\n") }
+      return CheckRow(
+        task: task.id, name: step.title ?? step.path, stage: answer.stage,
+        text: check.text, answer: answer.answer, status: answer.status,
+        found: String(decoding: bytes.prefix(600 + rest.count), as: UTF8.self))
+    }
+  }
+}
+
+extension RunDocument {
+  /// Tasks of one step that failed for the same reason.
+  package struct FailureRow: Sendable {
+    package var step: StepPath
+    package var title: String?
+    package var hosts: [String]
+    package var failure: Failure
+    /// The check answered "can't tell" rather than "does not hold".
+    package var isUnknown: Bool
+    /// Its rollback failed, not the step itself.
+    package var isRollback: Bool
+    /// The failed check, as written in the runbook; empty if the failure was not a check's.
+    package var asked: String
+    /// The first line that the check printed; empty if there is none.
+    package var found: String
+    /// The check's exit status, if one ran.
+    package var status: Int?
+    /// What the runbook says to do; it may name the host.
+    package var remedies: [String] = []
+  }
+
+  /// The failures in step order, including tasks that were rolled back later. Cancelled tasks don't count.
+  package static func failures(_ state: RunState) -> [FailureRow] {
+    var rows: [FailureRow] = []
+    let failed = Dictionary(
+      grouping: state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }, by: \.id.step)
+    let failedSteps = state.steps.filter { $0.value.failure != nil }
+    for step in state.index.steps + state.removedSteps {
+      let tasks = (failed[step.path] ?? []).sorted { $0.id.description < $1.id.description }
+      for task in tasks {
+        if case .ended(.failed(let failure)) = task.phase, !task.wasCancelled {
+          add(row(failure, of: task, step, state, isRollback: false), to: &rows)
+        }
+        if case .ended(.failed(let failure)) = task.undo, failure != .cancelled {
+          add(row(failure, of: task, step, state, isRollback: true), to: &rows)
+        }
+      }
+      for (instance, known) in failedSteps where instance.path == step.path {
+        guard let failure = known.failure else { continue }
+        rows.append(
+          FailureRow(
+            step: step.path, title: step.title, hosts: [], failure: failure, isUnknown: false,
+            isRollback: false, asked: "", found: ""))
+      }
+    }
+    return rows
+  }
+
+  private static func row(
+    _ failure: Failure, of task: TaskState, _ step: Step, _ state: RunState, isRollback: Bool
+  ) -> FailureRow {
+    let check = failure.check(of: step, isRollback: isRollback)
+    let answer = failure.answer(among: isRollback ? task.undoAnswers : task.lastAnswers)
+    let found =
+      [answer?.text ?? [], answer?.errorText ?? []]
+      .map { Printable.firstLine($0).text }.first { !$0.isEmpty } ?? ""
+    var remedy = check?.remedy.map { state.text($0, for: task.id, environment: step.environment) }
+    if case .action = failure {
+      remedy = Commands().logs(state.runID, state.commandName(of: task.id))
+    }
+    return FailureRow(
+      step: step.path, title: step.title, hosts: [task.id.host].compactMap { $0 },
+      failure: failure, isUnknown: answer?.answer == .cannotTell, isRollback: isRollback,
+      asked: check?.text ?? "", found: found, status: answer?.status,
+      remedies: remedy.map { [$0] } ?? [])
+  }
+
+  /// Merges hosts that failed in the same way into one row.
+  private static func add(_ row: FailureRow, to rows: inout [FailureRow]) {
+    let like = rows.firstIndex {
+      $0.step == row.step && $0.failure == row.failure && $0.isRollback == row.isRollback
+        && $0.found == row.found && $0.status == row.status
+    }
+    guard let like else { return rows.append(row) }
+    rows[like].hosts = (rows[like].hosts + row.hosts).withoutRepeats
+    rows[like].remedies += row.remedies.filter { !rows[like].remedies.contains($0) }
+  }
+}
+
+extension RunDocument {
+  /// The steps that were left out. A scope that was left out entirely is named instead of its steps.
+  package var leftOut: [String] {
+    func prefixes(of step: StepPath) -> [String] {
+      let parts = step.split(separator: "/")
+      return parts.indices.map { parts[...$0].joined(separator: "/") }
+    }
+    let skipped = rows.filter { $0.state == .leftOut }.map(\.task.step).withoutRepeats
+    if skipped.isEmpty { return [] }
+    let others = Set(rows.lazy.filter { $0.state != .leftOut }.map(\.task.step))
+    let needed = Set(others.flatMap(prefixes))
+    return skipped.map { step in prefixes(of: step).first { !needed.contains($0) } ?? step }
+      .withoutRepeats
+  }
+
+  /// The state of a step that the run has not reached.
+  private static func unmet(_ step: Step, _ picture: RunPicture) -> RowState {
+    let state = picture.state
+    if let node = state.index.node(of: step.path), picture.nodes[node].state == .leftOut {
+      return .leftOut
+    }
+    switch state.outcome {
+    case nil: return .toCome
+    // In a successful run, the only steps not reached are alternatives that were not needed.
+    case .succeeded?: return .leftOut
+    case .failed?, .cancelled?, .rolledBack?, .rollbackFailed?, .closed?: return .notReached
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import RunbookCore
+
+/// The lines that describe a check: what was asked, what was found, what to do.
+struct CheckText {
+  let state: RunState
+  /// The column at which source locations and remarks begin.
+  static let remarkColumn = 60
+
+  func lines(_ check: Check, _ answer: ProbeAnswer?, of task: TaskState) -> [Line] {
+    guard let step = state.index.step(task.id.step) else { return [] }
+    var lines = [
+      Self.line("asked", (check.isNegated ? "not " : "") + asked(check), remark: check.origin.place)
+    ]
+    if let answer {
+      lines.append(
+        Self.line("found", found(answer, step), remark: "(" + remarks(check, answer, task) + ")"))
+    }
+    if let answer, let line = Self.translation(check, answer) {
+      lines.append(Self.line("write", line, remark: "where \(answer.status) means no"))
+    }
+    if let answer, answer.answer == .cannotTell, step.user != nil {
+      // The runbook's own remedy is for a check that ran.
+      let advice = SudoAdvice.lines(for: String(decoding: answer.errorText, as: UTF8.self))
+      if !advice.isEmpty { return lines + advice }
+    }
+    if let remedy = check.remedy {
+      let text = state.text(remedy, for: task.id, environment: step.environment)
+      for (position, row) in text.split(separator: "\n").enumerated() {
+        lines.append(Self.line(position == 0 ? "do" : "", String(row)))
+      }
+    }
+    return lines
+  }
+
+  /// Suggests a rewritten check that maps its exit status to 1. Only 1 means "no" here, since any other
+  /// status may be a failure of the tool. But many tools have their own: systemctl gives 3 for a stopped
+  /// unit, pg_isready 2. Nil if the check gave an answer, or is not a one-line command.
+  private static func translation(_ check: Check, _ answer: ProbeAnswer) -> String? {
+    guard answer.answer == .cannotTell, !answer.timedOut, (2...125).contains(answer.status),
+      case .code(let code, _) = check.subject, code.isShell, code.interpreter == nil,
+      !code.text.contains("\n"), !code.text.contains("exit ")
+    else { return nil }
+    let keyword: String
+    switch answer.stage {
+    case .require: keyword = "require"
+    case .unless: keyword = "unless"
+    case .check: keyword = "check"
+    case .output: return nil
+    }
+    // If a false "no" would let an action run, map only this one status to 1.
+    let isOpen = answer.stage == .unless || check.isNegated
+    let exit = isOpen ? "exit $(($? == \(answer.status) ? 1 : $?))" : "exit 1"
+    return keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`"
+  }
+
+  /// `    asked   findmnt …        runbooks/parts/precheck.runbook:14`
+  static func line(_ label: String, _ text: String, remark: String = "") -> Line {
+    var line = Line("    ")
+    line.append(label, .quiet)
+    line.pad(to: 12, gap: 2)
+    line.append(exact: text)
+    if !remark.isEmpty {
+      line.pad(to: remarkColumn, gap: 3)
+      line.append(remark, .quiet)
+    }
+    return line
+  }
+
+  /// The check's text without backticks and without a leading `not`, which the caller adds.
+  private func asked(_ check: Check) -> String {
+    var text = check.text.filter { $0 != "`" }
+    if check.isNegated, text.hasPrefix("not ") { text.removeFirst(4) }
+    return text
+  }
+
+  private func found(_ answer: ProbeAnswer, _ step: Step) -> String {
+    if step.keepsNothing ?? false { return "not kept (`keep nothing`)" }
+    for bytes in [answer.text, answer.errorText] {
+      let (line, hasMore) = Printable.firstLine(bytes)
+      if !line.isEmpty { return Printable.head(of: line, width: 300) + (hasMore ? " …" : "") }
+    }
+    return "nothing was printed"
+  }
+
+  /// `exit status 0, 0.1s, asked 3 times in 10s`
+  private func remarks(_ check: Check, _ answer: ProbeAnswer, _ task: TaskState) -> String {
+    var parts = [
+      answer.timedOut ? "timed out" : FailureWords.statusText(answer.status)
+    ]
+    // The HTTP status was as expected, so the body decided.
+    if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
+    if let duration = answer.duration { parts.append(DurationText.of(duration)) }
+    if task.pollCount > 0, let last = task.lastPollAt, answer.stage == .check,
+      let began = state.lastForwardAttempt(of: task)?.endedAt
+    {
+      let span = last.milliseconds - began.milliseconds
+      parts.append("tried \(task.pollCount + 1) times in \(DurationText.elapsed(span + 500))")
+    }
+    return parts.joined(separator: ", ")
+  }
+}

@@ -1,0 +1,157 @@
+import RunbookCore
+
+/// Tasks whose outcome can't be known: what is known, what its check says, what to decide.
+package struct DoubtText {
+  let state: RunState
+  let clock: ClockText
+  let commands: Commands
+  /// Lines of output in the journal of each task in doubt, where they were counted.
+  var lineCounts: [TaskID: Int] = [:]
+
+  package var lines: [Line] {
+    let doubts = state.doubts.sorted { $0.task.description < $1.task.description }
+    return doubts.filter { $0.doubt != .changed }.flatMap { block($0.task, $0.doubt) }
+      + changed(doubts.filter { $0.doubt == .changed }.map(\.task))
+  }
+
+  /// Tasks whose results were changed by someone else after the run; one decision covers them all.
+  private func changed(_ ids: [TaskID]) -> [Line] {
+    guard !ids.isEmpty else { return [] }
+    var lines: [Line] = []
+    for id in ids {
+      let found = state.tasks[id]?.undoAnswers.flatMap { $0.text.split(separator: 10) } ?? []
+      for text in found.prefix(Self.mostFiles) {
+        var line = Line()
+        line.append(ShownState.inDoubt.glyph)
+        line.append(" " + id.step + Words.place([id.host]), .strong)
+        line.append(": " + Printable.text(bytes: text))
+        lines.append(line)
+      }
+      if found.count > Self.mostFiles {
+        lines.append(Line("    and \(found.count - Self.mostFiles) more"))
+      }
+    }
+    let names = Set(ids.map { state.commandName(of: TaskID($0.step)) }).sorted()
+    let choices = [
+      (" --rerun ", "restore the original and keep a copy of the current version"),
+      (" --accept ", "leave it as it is now, and undo the rest"),
+    ].map { flag, meaning in
+      (commands.resume(state, names.map { flag + $0 }.joined()), meaning)
+    }
+    return lines + decisions(choices)
+  }
+
+  private static let mostFiles = 8
+
+  private func block(_ id: TaskID, _ doubt: Doubt) -> [Line] {
+    guard let task = state.tasks[id], let step = state.index.step(id.step) else { return [] }
+    var head = Line()
+    head.append(ShownState.inDoubt.glyph)
+    var isRollback = false
+    if case .inDoubt = task.undo { isRollback = true }
+    head.append(
+      " " + (isRollback ? "the rollback of " : "") + id.step + state.place([id]), .strong)
+    if doubt == .valueLost {
+      head.append(": not started, because it needs a value that is lost")
+      return [head] + lostValues(id)
+    }
+    head.append(": unknown whether it completed")
+    var lines = [head, CheckText.line("known", known(task, doubt))]
+    if !isRollback, let asked = asked(task, step) { lines.append(CheckText.line("asked", asked)) }
+    return lines
+      + decisions(
+        choices(id, doubt, isRollback: isRollback)
+          .map { (commands.resume(state, $0.flags), $0.meaning) })
+  }
+
+  private func lostValues(_ id: TaskID) -> [Line] {
+    let lost = state.lostOutputs(ofRollback: id)
+    let known = lost.prefix(Self.mostFiles).map { output in
+      let name = "\(output.name) of \(output.writer)"
+      return switch output.cause {
+      case .unread: "the output \(name) could not be read after the action"
+      case .changed: "the secret output \(name) has changed, and its old value was not stored"
+      }
+    }
+    let substitute = lost.contains { $0.cause == .unread } ? "default" : "current"
+    let choices = [
+      (" --accept ", "you have undone it yourself"),
+      (" --skip-rollback ", "leave its change in place"),
+      (" --rerun ", "run it with the \(substitute) value"),
+    ]
+    return known.map { CheckText.line("known", $0) }
+      + decisions(choices.map { (commands.resume(state, $0.0 + state.commandName(of: id)), $0.1) })
+  }
+
+  private func decisions(_ choices: [(command: String, meaning: String)]) -> [Line] {
+    var lines: [Line] = []
+    let longest = 12 + (choices.map { Printable.width($0.command) }.max() ?? 0)
+    for (position, (command, meaning)) in choices.enumerated() {
+      var line = CheckText.line(position == 0 ? "decide" : "", command)
+      line.pad(to: max(CheckText.remarkColumn, longest + 3))
+      line.append(meaning, .quiet)
+      lines.append(line)
+    }
+    return lines
+  }
+
+  /// The operator's choices: the flags of each, and its effect on the task.
+  private func choices(
+    _ id: TaskID, _ doubt: Doubt, isRollback: Bool
+  ) -> [(flags: String, meaning: String)] {
+    let name = Commands.quoted(state.commandName(of: id))
+    var rerun = "start it again"
+    var accept = "accept it as done"
+    if isRollback {
+      (rerun, accept) = ("undo it again", "accept it as undone")
+    } else if state.isRollingBack(id) {
+      // During a rollback the action is not restarted: either choice undoes it.
+      (rerun, accept) = ("undo it, whether or not it completed", "accept it as done, and undo it")
+    }
+    // If the action may still be running, suggest asking the host again instead of a rerun.
+    let again =
+      doubt.mayBeRunning
+      ? ("", "check again once it is reachable (recommended)") : (" --rerun \(name)", rerun)
+    return [again, (" --accept \(name)", accept)]
+  }
+
+  private func known(_ task: TaskState, _ doubt: Doubt) -> String {
+    var parts: [String] = []
+    if let key = task.attempts.last, let attempt = state.attempts[key] {
+      parts.append("started " + clock.time(attempt.startedAt))
+      parts.append(FailureWords.of(doubt, host: task.id.host))
+      let command = commands.logs(state.runID, state.commandName(of: task.id))
+      if let count = lineCounts[task.id], count > 0 {
+        parts.append("\(Words.count(count, "line")) of output kept (\(command))")
+      } else if attempt.output.kept + attempt.error.kept > 0 {
+        let size = Words.size(attempt.output.kept + attempt.error.kept)
+        parts.append("\(size) of output kept (\(command))")
+      } else {
+        parts.append("no output")
+      }
+    } else {
+      parts.append(FailureWords.of(doubt, host: task.id.host))
+    }
+    return parts.joined(separator: ", ")
+  }
+
+  private func asked(_ task: TaskState, _ step: Step) -> String? {
+    guard let answer = task.lastAnswers.last(where: { $0.stage == .check && $0.answer != .holds }),
+      answer.index < step.checks.count
+    else {
+      return step.checks.isEmpty ? "it has no check to verify it" : unknownOutput(task, step)
+    }
+    let text = step.checks[answer.index].text.filter { $0 != "`" }
+    return "its check (\(text)): "
+      + (answer.answer == .cannotTell ? "inconclusive" : "fails")
+  }
+
+  /// Explains a doubt that remains although the checks hold: an output printed by the action is unknown.
+  private func unknownOutput(_ task: TaskState, _ step: Step) -> String? {
+    let unknown = step.outputs.first {
+      !task.outputsSet.contains($0.name)
+    }
+    guard let unknown, task.lastAnswers.contains(where: { $0.stage == .check }) else { return nil }
+    return "its check passes, but its output \(unknown.name) may be incomplete"
+  }
+}

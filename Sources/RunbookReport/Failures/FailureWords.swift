@@ -1,0 +1,114 @@
+import RunbookCore
+
+/// Why something failed or is in doubt, in half a sentence: for headlines, logs and tables.
+package enum FailureWords {
+  /// - Parameter answers: the answers to the task's probes, including the one that failed.
+  package static func of(_ failure: Failure, _ answers: [ProbeAnswer] = []) -> String {
+    let cannotTell = failure.answer(among: answers)?.answer == .cannotTell
+    switch failure {
+    case .require:
+      return cannotTell ? "its requirement is inconclusive" : "its requirement is not met"
+    case .unlessCannotTell: return "`unless` can't tell whether it is already done"
+    case .action(let status, let timedOut):
+      return timedOut
+        ? "the action timed out"
+        : "the action failed with \(statusText(status))"
+    case .check: return cannotTell ? "the check is inconclusive" : "the check failed"
+    case .output(let name, let problem): return "the output \(name): \(problem)"
+    case .notStarted(let reason) where reason.hasPrefix(Download.failurePrefix): return reason
+    case .notStarted(let reason): return "the action was not started: \(reason)"
+    case .group(let group, let reason): return "the hosts of \(group) can't be found: \(reason)"
+    case .unreachable(let reason): return "it can't be reached: \(reason)"
+    case .cancelled: return "it was cancelled"
+    }
+  }
+
+  /// `exit status 3`, `signal 9 (killed)`
+  package static func statusText(_ status: Int) -> String {
+    guard status > 128, status < 128 + 65 else { return "exit status \(status)" }
+    let signal = status - 128
+    let names = [
+      1: "hangup", 2: "interrupt", 6: "abort", 9: "killed", 11: "segmentation fault",
+      13: "broken pipe", 14: "alarm", 15: "terminated",
+    ]
+    return "signal \(signal)" + (names[signal].map { " (\($0))" } ?? "")
+  }
+
+  package static func of(_ doubt: Doubt, host: String?) -> String {
+    let place = Words.host(host)
+    switch doubt {
+    case .rebooted: return "\(place) rebooted while it ran"
+    case .rebootedBeforeClaim: return "\(place) rebooted before it was known to have started"
+    case .directoryReplaced:
+      return host == nil
+        ? "it started on another machine, or the state directory of this one was replaced"
+        : "the state directory of \(place) is not the one it started with"
+    case .wrapperDied: return "its supervisor was killed before it recorded the result"
+    case .claimTorn: return "its supervisor's record on \(place) is incomplete"
+    case .overdue: return "it is long overdue, and \(place) has not reported a result"
+    case .outputLost:
+      return "\(place) lost part of the text that an output is read from"
+    case .unreachable: return "\(place) can't be reached, and the action may still be running there"
+    case .valueLost: return "its rollback needs a value that is lost"
+    case .changed: return "its files have been modified since"
+    }
+  }
+
+  /// The message for a lost connection, without repeating the transport's own prefix.
+  package static func lost(_ reason: String) -> String {
+    let lead = "the connection is lost: "
+    return "connection lost: "
+      + (reason.hasPrefix(lead) ? String(reason.dropFirst(lead.count)) : reason)
+  }
+
+  package static func of(_ outcome: RunOutcome) -> String {
+    switch outcome {
+    case .succeeded: "done"
+    case .failed: "failed"
+    case .cancelled: "cancelled"
+    case .rolledBack: "rolled back"
+    case .rollbackFailed: "rollback failed"
+    case .closed: "closed"
+    }
+  }
+
+  package static func of(_ reason: StopReason) -> String {
+    switch reason {
+    case .detached: "detached"
+    case .inDoubt: "in doubt"
+    case .waitingForPerson: "waits for a person"
+    case .denied: "denied"
+    case .drifted: "drifted"
+    case .hostUnreachable: "host unreachable"
+    case .stateUnusable: "state unusable"
+    case .lockHeld: "lock held"
+    case .superseded: "taken over"
+    case .queued: "waits for a standby"
+    case .lacking(let what): "its standby lacks " + what
+    case .copied(let place): "continues in \(place)"
+    }
+  }
+}
+
+extension Failure {
+  /// The answer of the failed probe; nil if the failure was not a probe's, or `answers` lacks it.
+  package func answer(among answers: [ProbeAnswer]) -> ProbeAnswer? {
+    if case .output = self { return answers.last { $0.stage == .output && $0.status != 0 } }
+    guard let (stage, position) = probe else { return nil }
+    return answers.last { $0.stage == stage && $0.index == position }
+  }
+
+  /// The check that failed; nil if the failure has another cause.
+  func check(of step: Step, isRollback: Bool) -> Check? {
+    probe.flatMap { step.check($0.stage, $0.position, isRollback: isRollback) }
+  }
+
+  private var probe: (stage: ProbeStage, position: Int)? {
+    switch self {
+    case .require(let index): (.require, index)
+    case .unlessCannotTell(let index): (.unless, index)
+    case .check(let index): (.check, index)
+    case .action, .output, .notStarted, .group, .unreachable, .cancelled: nil
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import RunbookCore
+
+/// What a run leaves on its hosts without knowing how it ends.
+///
+///     ⊘ db-2 was left behind, by ada@desk
+///         unknown  install: may have run in part, or still be running
+///         changed  stop
+///         not run  start and verify
+struct LeftBehindText {
+  let state: RunState
+
+  var lines: [Line] { survivors + running + hosts + dropped }
+
+  var hosts: [Line] {
+    state.hostsLeftBehind.flatMap { host in
+      [head(.abandoned, host.name, " was left behind, by " + host.by)]
+        + host.facts(in: state, ReportWords(.en)).map { label, text in
+          var line = Line("    ")
+          line.append(label, .quiet)
+          line.pad(to: 13)
+          line.append(text)
+          return line
+        }
+    }
+  }
+
+  /// Actions that nobody follows any more.
+  private var running: [Line] {
+    let attempts = state.inFlight.compactMap { state.attempts[$0] }.filter {
+      $0.attempt.purpose == .rollback || state.index.step($0.task.step)?.changesHost ?? true
+    }
+    let names = state.inWords(attempts.map(\.task).sorted { $0.description < $1.description })
+    return names.isEmpty
+      ? [] : [head(.unwatched, Words.list(names, most: 8), " may still be running")]
+  }
+
+  var survivors: [Line] {
+    state.survivors.flatMap { id, processes in
+      [
+        head(
+          .inDoubt, id.step + state.place([id]),
+          " could not be ended: " + Words.survivors(processes)),
+        CheckText.line(
+          "do", "end them on \(Words.host(id.target)) before anything else runs there"),
+      ]
+    }
+  }
+
+  /// Actions that failed halfway and that an adoption has taken out of the run.
+  private var dropped: [Line] {
+    let named = state.namesLeftBehind.map(Target.host)
+    let ids = state.tasks {
+      $0.outcome == .abandoned && $0.isTouched && !$0.isUndoneWell
+        && !named.contains($0.id.target)
+        && state.isGone($0.id)
+    }.map(\.id)
+    if ids.isEmpty { return [] }
+    let names = Words.list(state.inWords(ids), most: 8)
+    return [
+      head(.abandoned, names, " started and was not completed: the run no longer has its host")
+    ]
+  }
+
+  private func head(_ shown: ShownState, _ subject: String, _ rest: String) -> Line {
+    var line = Line()
+    line.append(shown.glyph)
+    line.append(" " + subject, .strong)
+    line.append(rest)
+    return line
+  }
+}
+
+extension HostLeftBehind {
+  /// What there is to say about the host, the worst first.
+  package func facts(in state: RunState, _ words: ReportWords) -> [(label: String, text: String)] {
+    func steps(_ ids: [TaskID], and rest: [String] = []) -> String {
+      let names = ids.map { id in
+        id.step + state.itemSuffix([id]) + (id.host == name ? "" : " (\(Words.host(id.target)))")
+      }
+      return words.list(names.withoutRepeats + rest, most: 12)
+    }
+    var facts: [(label: String, text: String)] = []
+    if !unknown.isEmpty {
+      let why = words(
+        "may have run in part, or still be running",
+        "peut-être exécuté en partie, ou encore en cours")
+      facts.append((words("unknown", "inconnu"), steps(unknown) + words.colon + " " + why))
+    }
+    if !failed.isEmpty { facts.append((words("failed", "échec"), steps(failed))) }
+    if !changed.isEmpty || unknown.isEmpty && failed.isEmpty {
+      facts.append(
+        (words("changed", "modifié"), changed.isEmpty ? words("nothing", "rien") : steps(changed)))
+    }
+    // Only the steps that the run has reached have tasks.
+    let rest = state.outcome == .succeeded ? [] : [words("any later step", "toute étape suivante")]
+    if !notRun.isEmpty {
+      facts.append((words("not run", "non exécuté"), steps(notRun, and: rest)))
+    }
+    return facts
+  }
+}

@@ -1,0 +1,137 @@
+import RunbookCore
+
+/// What a rollback of the whole run would undo, and what it would leave. Made from the journal alone.
+package struct RollbackPreview: Hashable, Sendable {
+  package enum Verdict: String, Hashable, Sendable {
+    case wouldUndo
+    /// The step says `no rollback`.
+    case cannotUndo
+    /// The rollback stops at this step.
+    case pointOfNoReturn
+    /// The step has a rollback, but does not follow the point of no return.
+    case protected
+    /// An operator has skipped its rollback, or left its host behind.
+    case skipped
+    /// The rollback would stop for an operator's decision, unless a check settles the doubt.
+    case inDoubt
+  }
+
+  /// Tasks of one step that have the same verdict.
+  package struct Entry: Hashable, Sendable {
+    package var verdict: Verdict
+    package var tasks: [TaskID]
+    /// `install on db-1 and db-2`
+    package var name: String
+    /// How the tasks would be undone, or why not.
+    package var detail: String
+  }
+
+  /// Entries that would be undone are in the order of the rollback.
+  package private(set) var entries: [Entry] = []
+
+  package init(_ state: RunState) {
+    let tasks = Dictionary(grouping: state.tasks.values, by: \.id.step)
+    for step in state.index.steps {
+      let own = (tasks[step.path] ?? []).sorted { $0.id.description < $1.id.description }
+      if let point = step.pointOfNoReturn, !state.isNoReturnOverridden {
+        add(.pointOfNoReturn, own.filter(state.hasCrossed).map(\.id), point.reason, state)
+      } else if let reason = step.reasonForNoRollback {
+        add(
+          .cannotUndo, own.filter { $0.isTouched || state.mayBeActing($0) }.map(\.id), reason, state
+        )
+      }
+      for task in own {
+        if let by = task.rollbackSkippedBy { add(.skipped, [task.id], "skipped by \(by)", state) }
+        if let doubt = task.doubt,
+          task.undo != .none || !step.canBeUndoneAsItIs || doubt.mayBeRunning
+        {
+          add(.inDoubt, [task.id], FailureWords.of(doubt, host: task.id.host), state)
+        }
+      }
+    }
+    for step in state.removedSteps {
+      let changed = (tasks[step.path] ?? []).filter { $0.isTouched && !$0.isUndoneWell }
+      add(.cannotUndo, changed.map(\.id), "the adopted runbook no longer has this step", state)
+    }
+    let barrier = state.barrier()
+    let protected = state.undoOrder(state.index.root, Instance(""), isForecast: true) {
+      !state.isBeyond(barrier, $0.instance)
+    }
+    for group in protected where state.index.step(group[0].step)?.isApply != true {
+      let pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
+      add(.protected, pending, "protected by the point of no return", state)
+    }
+    for group in state.permittedUndoOrder(state.index.root, Instance(""), isForecast: true) {
+      var pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
+      add(
+        .skipped, pending.filter { state.isAbandoned($0.target) }, "its host is left behind", state)
+      pending.removeAll { state.isAbandoned($0.target) }
+      guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
+      var how = "revert " + (step.action?.line ?? step.name)
+      if case .code(let code, _) = step.rollback { how = "`\(code.firstLine)`" }
+      add(.wouldUndo, pending, how, state)
+    }
+  }
+
+  /// The entries that are not only about hosts that the run has left behind.
+  func onRemainingHosts(of state: RunState) -> RollbackPreview {
+    var preview = self
+    preview.entries.removeAll { $0.tasks.allSatisfy { state.isAbandoned($0.target) } }
+    return preview
+  }
+
+  /// Whether the rollback would leave none of the run's changes in place.
+  package var isComplete: Bool {
+    entries.allSatisfy { $0.verdict == .wouldUndo || $0.verdict == .inDoubt }
+  }
+
+  /// The changes that would stay; empty if the rollback is complete.
+  package var warning: [Line] {
+    section("This rollback stops at the point of no return:", .pointOfNoReturn)
+      + section("This rollback cannot undo:", .cannotUndo, .skipped, .protected)
+  }
+
+  package var lines: [Line] {
+    let undone = section("It would undo, in this order:", .wouldUndo)
+    return warning + section("In doubt, to be decided first:", .inDoubt)
+      + (undone.isEmpty ? [Line("There is nothing to undo.")] : undone)
+  }
+
+  /// The entries with these verdicts under a heading; empty if there are none.
+  func section(_ heading: String, _ verdicts: Verdict...) -> [Line] {
+    let chosen = entries.filter { verdicts.contains($0.verdict) }
+    guard let width = chosen.map({ Printable.width($0.name) }).max() else { return [] }
+    return [Line(heading)]
+      + chosen.map { entry in
+        var line = Line("    ")
+        line.append(entry.name, .strong)
+        line.pad(to: 4 + width)
+        line.append("  " + entry.detail)
+        return line
+      }
+  }
+
+  /// One JSON object per task, each on its own line.
+  package func json(run: String) -> String {
+    entries.flatMap { entry in
+      entry.tasks.map { task in
+        var json = JSONWriter()
+        json.object {
+          $0.fields(("run", run))
+          $0.name(task)
+          $0.fields(("verdict", entry.verdict.rawValue), ("detail", entry.detail))
+        }
+        return String(decoding: json.bytes, as: UTF8.self) + "\n"
+      }
+    }.joined()
+  }
+
+  private mutating func add(
+    _ verdict: Verdict, _ ids: [TaskID], _ detail: String, _ state: RunState
+  ) {
+    guard let step = ids.first?.step else { return }
+    let ids = ids.count > 1 ? state.inInventoryOrder(ids, by: \.host) : ids
+    entries.append(
+      Entry(verdict: verdict, tasks: ids, name: step + state.place(ids), detail: detail))
+  }
+}

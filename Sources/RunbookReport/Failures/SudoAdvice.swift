@@ -1,0 +1,21 @@
+import RunbookCore
+
+/// Remedies for sudo's refusals: sudo says what it lacks, but not what to do about it.
+enum SudoAdvice {
+  private static let remedies: [(message: String, remedy: String)] = [
+    ("a password is required", "add --ask-sudo-password, or declare `secret sudo_password`"),
+    ("incorrect password", "resume with the right password; it was not retried on this host"),
+    ("must have a tty", "add `Defaults:LOGIN !requiretty` with `sudo visudo` on the host"),
+    ("not allowed to run", "allow it with `sudo visudo` on the host: `LOGIN ALL=(USER) ALL`"),
+    ("unknown user", "create the user on the host, or correct the step's `as`"),
+    ("sudo: not found", "install sudo on the host, or log in as that user and remove `as`"),
+  ]
+
+  /// The remedy line for a message from a host; none if it is not one of sudo's known refusals.
+  static func lines(for message: String) -> [Line] {
+    guard message.contains("sudo: "),
+      let known = remedies.first(where: { message.contains($0.message) })
+    else { return [] }
+    return [CheckText.line("do", known.remedy)]
+  }
+}

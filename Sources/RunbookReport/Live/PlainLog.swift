@@ -1,0 +1,318 @@
+import RunbookCore
+
+/// The display of a run without a terminal: an append-only log of timestamped lines.
+package struct PlainLog: Sendable {
+  package var state: RunState
+  private let clock: ClockText
+  private let commands: Commands
+  /// How many lines of each task's output have been logged.
+  private var told: [TaskID: Int] = [:]
+  private var lastAsking: [TaskID: Timestamp] = [:]
+  private var lastBringing: [TaskID: Timestamp] = [:]
+  private var lastReason: [Target: String] = [:]
+  /// Doubts already logged. A check that can't resolve a doubt raises it again.
+  private var toldDoubts: [TaskID: Doubt] = [:]
+  /// The last message logged about each attempt's skipped output.
+  private var toldSkips: [AttemptKey: (length: Int, reason: SkipReason, text: String)] = [:]
+
+  /// The most lines of output to log per task; `reprise logs` has the rest.
+  private static let mostLines = 20
+  /// Milliseconds between two lines about a check that is polled.
+  private static let askingPause = 10_000
+
+  package init(state: RunState, clock: ClockText, commands: Commands) {
+    self.state = state
+    self.clock = clock
+    self.commands = commands
+  }
+
+  /// Tasks of a step that ended the same way in one commit; they share one line.
+  private struct Ends {
+    var instance: Instance
+    var shown: ShownState
+    /// Their hosts are unreachable; the reason was logged when the engine gave up on them.
+    var isAway: Bool
+    var tasks: [TaskID]
+    var time: Timestamp
+  }
+
+  /// Applies the facts of one commit and returns the lines to log.
+  package mutating func take(_ facts: [Fact]) -> [Line] {
+    var lines: [Line] = []
+    var ended: [Ends] = []
+    // Don't log a takeover as a resume if its purpose is to cancel or close the run.
+    let isEnding = facts.contains {
+      switch $0.event {
+      case .cancelRequested, .closeRequested: true
+      default: false
+      }
+    }
+    for fact in facts {
+      state.apply(fact)
+      if isEnding, case .ownerTook = fact.event { continue }
+      if case .taskEnded(let id, let outcome) = fact.event {
+        var shown: ShownState =
+          outcome == .satisfied ? .satisfied : outcome.isGood ? .done : .failed
+        if outcome == .abandoned { shown = .abandoned }
+        if shown == .satisfied, state.hasMovedAway(from: id) { shown = .leftOut }
+        var isAway = false
+        if case .failed(.unreachable) = outcome { isAway = true }
+        let known = ended.firstIndex {
+          $0.instance == id.instance && $0.shown == shown && $0.isAway == isAway
+        }
+        if let known, shown != .failed || isAway {
+          ended[known].tasks.append(id)
+          ended[known].time = fact.time
+        } else {
+          ended.append(
+            Ends(
+              instance: id.instance, shown: shown, isAway: isAway, tasks: [id], time: fact.time))
+        }
+      } else if let line = line(of: fact) {
+        lines += ended.map(told)
+        ended = []
+        lines.append(line)
+      }
+    }
+    return lines + ended.map(told)
+  }
+
+  /// Bytes of an action's output, line by line up to a limit.
+  package mutating func printed(_ id: TaskID, _ bytes: [UInt8], at now: Timestamp) -> [Line] {
+    let known = told[id] ?? 0
+    guard known <= Self.mostLines else { return [] }
+    var lines: [Line] = []
+    for text in bytes.split(separator: 0x0A).prefix(Self.mostLines + 1 - known) {
+      told[id, default: 0] += 1
+      let name = state.index.step(id.step)?.name ?? id.step
+      let place = id.host.map { "@" + $0 } ?? state.place([id])
+      let prefix = "    " + name + place + " | "
+      if told[id] == Self.mostLines + 1 {
+        let command = commands.logs(state.runID, state.commandName(of: id))
+        lines.append(stamped(Line(prefix + "… more in " + command, .quiet), now))
+        break
+      }
+      var line = Line(prefix, .quiet)
+      line.append(exact: Printable.head(of: Printable.line(text.prefix(2000)), width: 400))
+      lines.append(stamped(line, now))
+    }
+    return lines
+  }
+
+  package mutating func asking(_ id: TaskID, at now: Timestamp) -> [Line] {
+    guard let task = state.tasks[id], let step = state.index.step(id.step) else { return [] }
+    let last = lastAsking[id] ?? task.startedAt ?? now
+    guard now.milliseconds - last.milliseconds >= Self.askingPause else { return [] }
+    lastAsking[id] = now
+    guard
+      let words = TaskText(state: state, liveProgress: LiveProgress(), now: now).detail(
+        of: task, step)
+    else {
+      return []
+    }
+    return [stamped(Line("  \(id.step)\(self.state.place([id])) \(words)", .quiet), now)]
+  }
+
+  /// Logs an upload's progress at intervals; a short upload logs nothing.
+  package mutating func brought(
+    _ id: TaskID, _ count: Int, of size: Int, at now: Timestamp
+  ) -> [Line] {
+    let last = lastBringing[id] ?? state.tasks[id]?.startedAt ?? now
+    guard count < size, now.milliseconds - last.milliseconds >= Self.askingPause else { return [] }
+    lastBringing[id] = now
+    let text = Words.copying(count, of: size)
+    return [stamped(Line("  \(id.step)\(self.state.place([id])) \(text)", .quiet), now)]
+  }
+
+  package mutating func failedToConnect(
+    to host: Target, reason: String, at now: Timestamp
+  ) -> [Line] {
+    guard lastReason.updateValue(reason, forKey: host) != reason else { return [] }
+    return [stamped(Line("no connection to \(Words.host(host)): \(reason); retrying"), now)]
+  }
+
+  /// The prompt for a question, when the operator can type the answer here.
+  package func question(_ id: TaskID, at now: Timestamp) -> [Line] {
+    guard let text = state.prompt(id) else { return [] }
+    var line = Line()
+    line.append(ShownState.waiting.glyph)
+    line.append(" \(id.step): ")
+    line.append(text, .strong)
+    if let who = state.answerersText(id.step) { line.append(" (\(who))") }
+    let value = state.index.step(id.step)?.askedValue.map { "a value (\($0.type.rawValue))" }
+    line.append("  type \(value ?? "y or n"), then Enter", .strong)
+    return RunInput.lines(of: state) + [stamped(line, now)]
+  }
+
+  /// The questions of an unattended run, with the commands that answer them from elsewhere.
+  package func asked(_ ids: [TaskID], at now: Timestamp) -> [Line] {
+    if ids.isEmpty { return [] }
+    return RunInput.lines(of: state)
+      + ClosingText(state, clock: clock, commands: commands, now: now, evidence: .init()).asked(ids)
+  }
+
+  package func notice(_ text: String, at now: Timestamp) -> Line { stamped(Line(text), now) }
+
+  private func told(_ group: Ends) -> Line {
+    var line = Line()
+    line.append(group.shown.glyph)
+    line.append(" " + group.instance.path + state.place(group.tasks))
+    let tasks = group.tasks.compactMap { state.tasks[$0] }
+    if let longest = tasks.compactMap({ state.length(of: $0, now: group.time) }).max() {
+      line.append(" " + DurationText.of(longest), .quiet)
+    }
+    if group.isAway {
+      line.append(": " + (tasks.count == 1 ? "it" : "they") + " can't be reached")
+    } else if case .failed(let failure)? = tasks.first?.outcome {
+      line.append(": " + FailureWords.of(failure, tasks.first?.lastAnswers ?? []))
+    } else if group.shown == .satisfied {
+      line.append(", already satisfied", .quiet)
+    } else if group.shown == .abandoned {
+      line.append(", abandoned", .quiet)
+    } else if group.shown == .leftOut {
+      line.append(", no longer in the group", .quiet)
+    }
+    return stamped(line, group.time)
+  }
+
+  private mutating func line(of fact: Fact) -> Line? {
+    var line = Line()
+    func state(_ shown: ShownState, _ text: String) {
+      line.append(shown.glyph)
+      line.append(" " + text)
+    }
+    switch fact.event {
+    case .runStarted(let run):
+      line.append("run \(run.id) of \(run.runbook) started" + LimitText.only(run.limit))
+      line.append(", by \(run.operator)@\(run.machine)")
+    case .ownerTook(let epoch, _, let name, let only, _):
+      guard epoch > 1 else { return nil }
+      line.append("run \(self.state.runID) resumed" + LimitText.only(only ?? []) + ", by \(name)")
+    case .stopRequested(let by): line.append("stopped by \(by)")
+    case .cancelRequested(let by): line.append("cancelled by \(by)")
+    case .closeRequested(let by): line.append("closed by \(by)")
+    case .hostLost(let host, let reason):
+      line.append("\(Words.host(host)): \(FailureWords.lost(reason)); its actions keep running")
+    case .hostGivenUp(let host, let reason, _, let cause):
+      state(
+        .failed, Words.host(host) + (cause == .distrusted ? ": " : " can't be reached: ") + reason)
+    case .hostAbandoned(let host, let by): state(.abandoned, "\(host) is left behind, by \(by)")
+    case .hostGreeted(let host, _, _, _):
+      guard lastReason.removeValue(forKey: host) != nil else { return nil }
+      line.append("connected to \(Words.host(host))")
+    case .scopeLeftOut(let instance), .stepLeftOut(let instance):
+      let place = self.state.place([TaskID(instance.path, batch: instance.batch)])
+      state(.leftOut, "\(instance.path)\(place) skipped: its condition is false")
+    case .stepStarted(let instance, let hosts) where hosts.isEmpty:
+      state(.leftOut, "\(instance.path) skipped: \(self.state.reasonForNoHosts(instance))")
+    case .stepStarted(let instance, let hosts):
+      let ids = hosts.map { TaskID(instance.path, on: $0, batch: instance.batch) }
+        .filter { !self.state.isDeferred($0) && !self.state.isGone($0) }
+      if ids.isEmpty { return nil }
+      state(.running, instance.path + self.state.place(ids))
+    case .stepFailed(let instance, let failure):
+      state(.failed, "\(instance.path): \(FailureWords.of(failure))")
+    case .rollbackStarted(let scope): state(.running, "rollback of \(name(scope)) started")
+    case .rollbackEnded(let scope, let succeeded):
+      state(
+        succeeded ? .rolledBack : .failed,
+        "rollback of \(name(scope)) " + (succeeded ? "done" : "failed"))
+    case .retryScheduled(let id, let at, let failure):
+      let wait = DurationText.of(at.milliseconds - fact.time.milliseconds)
+      line.append(
+        "  \(id.step)\(self.state.place([id])): "
+          + FailureWords.of(failure, self.state.tasks[id]?.lastAnswers ?? [])
+          + "; retrying in \(wait)"
+      )
+    case .rollbackTaskEnded(let id, let outcome):
+      let place = id.step + self.state.place([id])
+      if case .failed(let failure) = outcome {
+        let answers = self.state.tasks[id]?.undoAnswers ?? []
+        state(.failed, "the rollback of \(place) failed: \(FailureWords.of(failure, answers))")
+      } else if self.state.isCleanup(id) {
+        state(.done, "cleanup: \(place) reverted")
+      } else {
+        state(.rolledBack, "\(place) undone")
+      }
+    case .doubtRaised(let id, let doubt):
+      guard toldDoubts.updateValue(doubt, forKey: id) != doubt else { return nil }
+      state(
+        .inDoubt,
+        "\(id.step)\(self.state.place([id])) is in doubt: \(FailureWords.of(doubt, host: id.host))")
+    case .rechecked(let id, let end, _):
+      guard end.verdict != .complete else { return nil }
+      state(
+        .failed, "\(id.step)\(self.state.place([id])) completed, but its check no longer passes")
+    case .compared(let id, _, _):
+      guard self.state.tasks[id]?.undo == .inDoubt(.changed) else { return nil }
+      state(
+        .inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(.changed, host: id.host))"
+      )
+    case .confirmed(let id, let by, let comment):
+      line.append("  \(id.step): confirmed by \(by)" + (comment.map { ": " + $0 } ?? ""))
+    case .denied(let id, let by, let comment):
+      line.append("  \(id.step): denied by \(by)" + (comment.map { ": " + $0 } ?? ""))
+    case .doubtSettled(let id, let decision, let by):
+      let words = decision == .accept ? "accepted as done" : "marked for rerun"
+      line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by.rawValue)")
+    case .rollbackSkipped(let id, let by):
+      line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
+    case .taskReopened(let id, _) where self.state.tasks[id]?.approvedValues != nil:
+      line.append("  \(id.step)\(self.state.place([id])): the earlier answer no longer applies")
+    case .taskReopened(let id, let by):
+      line.append("  \(id.step)\(self.state.place([id])): retried by \(by)")
+    case .answered(let id, let name, let value, let by):
+      line.append("  \(id.step): answered by \(by): \(name) = \(value.inputText)")
+    case .rediscovered(let id, let name, let value):
+      line.append(
+        "  \(id.step)\(self.state.place([id])): \(name) is now \"\(value.inputText.prefix(200))\"")
+    case .rollbackHalted(let scope, let point):
+      state(.failed, "rollback of \(name(scope)) stops at \(point), a point of no return")
+    case .scopeReopened(let scope): line.append("\(name(scope)) runs forward again")
+    case .noReturnOverridden(let by, let file):
+      line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
+    case .driftIgnored(let by): line.append("drift ignored by \(by)")
+    case .adopted(let adoption): line.append("edited runbook adopted by \(adoption.by)")
+    case .outputSkipped(let key, _, _, _, _, let reason):
+      // Log runaway output only each time its size has doubled.
+      return skipped(key, reason, atLeast: 2 * (toldSkips[key]?.length ?? 0), fact.time)
+    case .attemptStarted(let id, _):
+      toldDoubts[id] = nil
+      return nil
+    case .exchangeEnded(let key, _, _):
+      guard let told = toldSkips[key] else { return nil }
+      return skipped(key, told.reason, atLeast: told.length, fact.time)
+    case .ownerLeft, .runEnded, .runCopied, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
+      .hostLockRefused,
+      .scopeEntered,
+      .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,
+      .probeAnswered, .polled, .outputSet, .outputHeld, .outputLost, .outputUnreadable,
+      .conditionReopened:
+      return nil
+    }
+    return stamped(line, fact.time)
+  }
+
+  /// The line about an attempt's skipped output, once that has reached `least` bytes.
+  private mutating func skipped(
+    _ key: AttemptKey, _ reason: SkipReason, atLeast least: Int, _ time: Timestamp
+  ) -> Line? {
+    guard let attempt = state.attempts[key] else { return nil }
+    let length = attempt.output.skipped + attempt.error.skipped
+    let text = Words.skipped(length, reason)
+    guard length >= least, text != toldSkips[key]?.text else { return nil }
+    toldSkips[key] = (length, reason, text)
+    let place = attempt.task.step + self.state.place([attempt.task])
+    return stamped(Line("  \(place): \(text)"), time)
+  }
+
+  private func name(_ scope: Instance) -> String {
+    scope.path.isEmpty ? "the runbook" : scope.path
+  }
+
+  private func stamped(_ line: Line, _ time: Timestamp) -> Line {
+    var result = Line(clock.time(time) + "  ", .quiet)
+    result.append(line)
+    return result
+  }
+}

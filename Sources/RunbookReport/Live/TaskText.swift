@@ -1,0 +1,131 @@
+import RunbookCore
+
+/// A task's progress, in a few words.
+package struct TaskText {
+  let state: RunState
+  let liveProgress: LiveProgress
+  let now: Timestamp
+  let words: ReportWords
+
+  package init(
+    state: RunState, liveProgress: LiveProgress, now: Timestamp, words: ReportWords = .init(.en)
+  ) {
+    self.state = state
+    self.liveProgress = liveProgress
+    self.now = now
+    self.words = words
+  }
+
+  /// Beside the name of a step that has one task: `12s of ~40s`, `by root@install-01`.
+  func progress(of task: TaskState, _ step: Step) -> String {
+    if let by = task.rollbackSkippedBy { return "not undone: skipped by " + by }
+    switch state.shown(task) {
+    case .running:
+      let elapsed = DurationText.elapsed(state.length(of: task, now: now) ?? 0)
+      guard let expected = liveProgress.expected[step.path], expected >= 2000 else {
+        return elapsed
+      }
+      return elapsed + " of ~" + DurationText.elapsed(expected)
+    case .done:
+      if let by = task.confirmedBy { return "by " + by }
+      return state.length(of: task, now: now).map(DurationText.of) ?? ""
+    case .failed: return state.length(of: task, now: now).map(DurationText.of) ?? ""
+    case .satisfied: return "already satisfied"
+    case .inDoubt where task.doubt == .valueLost: return words.doubt(.valueLost)
+    case .inDoubt: return "unknown whether it completed"
+    case .unwatched: return "started; no process is monitoring it"
+    case .abandoned: return "abandoned"
+    case .waiting, .rolledBack, .leftOut, .toCome: return ""
+    }
+  }
+
+  /// On a line of its own under the step, while it runs.
+  package func detail(of task: TaskState, _ step: Step) -> String? {
+    guard state.shown(task) == .running else { return nil }
+    switch task.phase {
+    case .polling(_, .accepted): return words("reading outputs", "demande ses résultats")
+    case .polling(let since, let polling): return asking(task, step, since: since, polling)
+    case .pausing(let until, _):
+      let wait = DurationText.elapsed(until.milliseconds - now.milliseconds + 999)
+      return words(
+        "attempt \(task.attemptsInSeries) failed; retrying in \(wait)",
+        "tentative \(task.attemptsInSeries) échouée ; la suivante dans \(wait)")
+    case .toCome, .inFlight, .inDoubt, .ended:
+      if let line = liveProgress.lastLines[task.id] { return line }
+      let number = task.attemptsInSeries
+      return number > 1 ? words("attempt \(number)", "tentative \(number)") : nil
+    }
+  }
+
+  /// `asks findmnt … says "xfs", 3 times, for 9s more: ext4`
+  private func asking(
+    _ task: TaskState, _ step: Step, since: Timestamp, _ polling: TaskState.Polling
+  ) -> String {
+    if let (check, until) = state.holding(task).max(by: { $0.until < $1.until }) {
+      let left = DurationText.elapsed(until.milliseconds - now.milliseconds + 999)
+      return words(
+        "passing: \(check.text), must keep passing for \(left) more",
+        "tient : \(check.text), et doit tenir encore \(left)")
+    }
+    var position = 0
+    if case .afterAction(let check) = polling { position = check }
+    if case .checkFailed(let check)? = task.lastPoll?.verdict { position = check }
+    guard position < step.checks.count else {
+      return words("running checks", "fait ses vérifications")
+    }
+    let check = step.checks[position]
+    let within = state.amount(check.within, environment: step.environment) ?? 0
+    let left = since.milliseconds + within - now.milliseconds
+    var text = words("asks ", "vérifie ") + check.text
+    if task.pollCount > 0 {
+      text += words(", \(task.pollCount + 1) times", ", \(task.pollCount + 1) fois")
+    }
+    if left > 0 {
+      let left = DurationText.elapsed(left + 999)
+      text += words(", for \(left) more", ", encore \(left)")
+    }
+    let answer = task.lastAnswers.last { $0.stage == .check && $0.index == position }
+    if let said = answer.map({ Printable.firstLine($0.text).text }), !said.isEmpty {
+      text += ": " + said
+    }
+    return text
+  }
+}
+
+/// The hosts that are not connected, grouped by reason.
+struct ConnectionLines {
+  private(set) var lines: [Line] = []
+
+  init(_ state: RunState, _ liveProgress: LiveProgress, now: Timestamp) {
+    var fresh: [String] = []
+    var failing: [String: [(host: String, known: LiveProgress.Connecting)]] = [:]
+    for (host, connecting) in liveProgress.connecting {
+      let name = Words.host(host)
+      if let reason = connecting.reason {
+        failing[state.withoutPlace(reason, of: host), default: []].append((name, connecting))
+      } else if now.milliseconds - connecting.since.milliseconds >= 300 {
+        fresh.append(name)
+      }
+    }
+    if !fresh.isEmpty {
+      lines.append(Line("connecting to " + Words.list(fresh.sorted()), .quiet))
+    }
+    for (reason, hosts) in failing.sorted(by: { $0.key < $1.key }) {
+      let names = Words.list(hosts.map(\.host).sorted(), most: 4)
+      func left(_ time: Timestamp?) -> String? {
+        guard let time, time > now else { return nil }
+        return DurationText.elapsed(time.milliseconds - now.milliseconds + 999)
+      }
+      // The countdowns come first, so that a narrow screen cuts only the reason.
+      var line = Line("no connection to \(names): ", .attention)
+      line.append(
+        left(hosts.compactMap(\.known.nextTry).min()).map { "retrying in " + $0 } ?? "trying",
+        .quiet)
+      if let left = left(hosts.compactMap(\.known.until).min()) {
+        line.append(", giving up in " + left, .quiet)
+      }
+      line.append("; " + reason)
+      lines.append(line)
+    }
+  }
+}

@@ -1,0 +1,155 @@
+import RunbookCore
+
+/// One notification about a run, for people who are not watching it.
+package struct Notice: Hashable, Sendable {
+  package enum Kind: String, Hashable, Sendable {
+    case begins, asks, fails, stops, ends
+  }
+  /// The number of the event reported, so that a receiver can detect duplicates.
+  package var event: Int
+  package var kind: Kind
+  package var time: Timestamp
+  /// One line, as a chat shows it.
+  package var text: String
+}
+
+/// Folds the events of a run into the notifications for its receivers (`notify`).
+package struct Notices: Sendable {
+  package private(set) var all: [Notice] = []
+  package private(set) var state: RunState
+  /// The number of events taken so far.
+  package private(set) var event = 0
+  private var asked: Set<TaskID> = []
+  /// The event with which the last process took the run over.
+  private var took = 0
+  /// A process has just taken over the run, so a rollback that starts now is the operator's request.
+  private var hasJustOpened = false
+  /// Only answers have followed the takeover: the process took the run just to record them.
+  private var onlyAnswers = false
+
+  package init(plan: Plan, binding: Binding) { state = RunState(plan: plan, binding: binding) }
+
+  /// The run has stopped or ended.
+  package var isLeft: Bool { state.outcome != nil || state.owner.stopReason != nil }
+
+  /// The notice for an owner that died without recording a reason. No event reports that, so the notice uses
+  /// the number and time of the last event.
+  package var death: Notice {
+    notice(
+      .stops, ReportWords(.en).status(nil, isInterrupted: true),
+      at: state.lastEventAt ?? Timestamp(milliseconds: 0))
+  }
+
+  package mutating func take(_ fact: Fact) {
+    let denied = state.owner.denied?.task
+    state.apply(fact)
+    event += 1
+    let isWish = hasJustOpened
+    hasJustOpened = false
+    let onlyAnswered = onlyAnswers
+    onlyAnswers = false
+    switch fact.event {
+    case .ownerTook:
+      hasJustOpened = true
+      onlyAnswers = true
+      took = event
+      // A denied question is asked again on resume.
+      if let denied {
+        asked = asked.filter { $0.instance != denied.instance }
+        ask(denied.step, fact)
+      }
+    case .confirmed, .answered, .denied:
+      onlyAnswers = onlyAnswered
+      withdrawQuestion(fact)
+    case .cancelRequested, .closeRequested: withdrawQuestion(fact)
+    case .locksTaken: hasJustOpened = isWish
+    case .runStarted(let run):
+      let place = state.hostCount > 0 ? " on " + Words.count(state.hostCount, "host") : ""
+      tell(.begins, "▶ started\(place), by \(run.operator)@\(run.machine)", fact)
+    case .rollbackStarted(Instance("")):
+      if isWish {
+        withdrawQuestion(fact)
+      } else {
+        tell(.fails, "❌ failed, rolling back" + failure, fact)
+      }
+    case .ownerLeft(let reason):
+      switch reason {
+      // No notice: the question was already sent, or the run continues in another process.
+      case .waitingForPerson, .queued, .superseded: break
+      case .detached where onlyAnswered: break
+      case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
+        .lacking, .copied:
+        tell(.stops, ReportWords(.en).status(nil, reason), fact)
+      }
+    case .runEnded(let outcome, let hosts):
+      let hasFailed = outcome == .failed || outcome == .rollbackFailed
+      let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
+      let status = ReportWords(.en).status(outcome, isPartial: !state.skippedRollbacks.isEmpty)
+      tell(
+        hasFailed ? .fails : .ends,
+        status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure : "")
+          + (outcome == .rolledBack ? notUndone : ""), fact)
+    case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil:
+      asked.remove(id)
+      ask(id.step, fact)
+    case .scopeReopened: asked.formIntersection(state.questions)
+    case .rediscovered:
+      // Open questions may read differently now.
+      asked = []
+      for id in state.questions { ask(id.step, fact) }
+    case .stepStarted(let step, _): ask(step.path, fact)
+    case .exchangeEnded(let key, _, _):
+      if let id = state.attempts[key]?.task { ask(id.step, fact) }
+    case .polled(let id, _, _): ask(id.step, fact)
+    default: break
+    }
+  }
+
+  /// Announces a question that opens with this event, that is, once all checks before it hold.
+  private mutating func ask(_ path: StepPath, _ fact: Fact) {
+    guard let step = state.index.step(path), step.question != nil else { return }
+    let new = state.questions.filter { $0.step == path && !asked.contains($0) }
+    guard let first = new.first else { return }
+    asked.formUnion(new)
+    let who = state.answerersText(path).map { " (\($0))" } ?? ""
+    tell(.asks, "❓ " + (state.prompt(first) ?? "") + who + inputs, fact)
+  }
+
+  /// ` · Inputs: target=staging`, shortened to suit a chat.
+  private var inputs: String {
+    let all = RunInput.all(of: state).filter { $0.source != .secret }.map(\.assignment)
+    if all.isEmpty { return "" }
+    let shown = all.prefix(10).map { $0.count > 100 ? "\($0.prefix(99))…" : $0 }
+    let rest = all.count > shown.count ? " and \(all.count - shown.count) more" : ""
+    return " · Inputs: " + shown.joined(separator: ", ") + rest
+  }
+
+  /// ` · Not undone: install on db-1`, for the changes that a rollback has left in place.
+  private var notUndone: String {
+    let names: [String] = state.inWords(state.skippedRollbacks) + state.notUndone.map(\.step)
+    return names.isEmpty ? "" : " · Not undone: " + Words.list(names)
+  }
+
+  /// Drops the question repeated at a takeover if the new owner answers, cancels, closes or rolls back.
+  private mutating func withdrawQuestion(_ fact: Fact) {
+    all.removeAll { $0.event == took && $0.kind == .asks && $0.time == fact.time }
+  }
+
+  /// `: Docker runs (db-1): check 1 does not hold`
+  private var failure: String {
+    guard let row = RunDocument.failures(state).first else { return "" }
+    let (what, why) = ReportWords(.en).headline(row)
+    return ": \(what): \(why)"
+  }
+
+  private mutating func tell(_ kind: Notice.Kind, _ words: String, _ fact: Fact) {
+    all.append(notice(kind, words, at: fact.time))
+  }
+
+  private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp) -> Notice {
+    let text = [state.plan.title ?? state.plan.name, "run \(state.runID)", words]
+      .joined(separator: " · ")
+    // The text may include a host's output.
+    return Notice(event: event, kind: kind, time: time, text: ChatText.inert(Printable.text(text)))
+  }
+}

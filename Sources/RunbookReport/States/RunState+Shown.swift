@@ -1,0 +1,247 @@
+import RunbookCore
+
+/// What the state of a run looks like to a person.
+extension RunState {
+  package func shown(_ task: TaskState) -> ShownState {
+    switch task.undo {
+    case .none: break
+    case .inFlight, .polling, .settling: return atWork
+    case .inDoubt: return .inDoubt
+    case .ended(let outcome):
+      guard outcome.isGood else { return .failed }
+      // A step that is undone at the end of its block by design shows as done, not as rolled back.
+      if !isCleanup(task.id), task.rollbackSkippedBy == nil { return .rolledBack }
+    }
+    if asks(task) { return .waiting }
+    switch task.phase {
+    case .toCome: return .toCome
+    case .inFlight, .pausing, .polling: return atWork
+    case .inDoubt: return .inDoubt
+    case .ended(.done), .ended(.doneByCheck), .ended(.accepted): return .done
+    case .ended(.satisfied): return .satisfied
+    case .ended(.failed): return .failed
+    case .ended(.abandoned): return .abandoned
+    }
+  }
+
+  /// Whether the task is undone because its block ends (`rollback at end`), not by a rollback.
+  func isCleanup(_ id: TaskID) -> Bool {
+    index.step(id.step)?.isUndoneAtEnd ?? false && !isUndone(id)
+  }
+
+  /// A process is driving the run.
+  var isDriven: Bool { outcome == nil && owner.stopReason == nil }
+
+  /// The state of work in progress: running, or unwatched once the owner has left.
+  var atWork: ShownState { isDriven ? .running : .unwatched }
+
+  /// The first task that is waiting for an answer; nil once the run has ended.
+  package var question: TaskID? { outcome == nil ? questions.first : nil }
+
+  /// The text of a `confirm`, with its values filled in. A long list of hosts is shortened, so that it does
+  /// not bury the question.
+  package func questionText(_ id: TaskID) -> String? {
+    guard let step = index.step(id.step), let text = step.question else { return nil }
+    return text.pieces.map { piece in
+      let value = self.text(Template([piece]), for: id, environment: step.environment)
+      guard case .name(let name) = piece,
+        case .group? = plan.environments[step.environment].meanings[name]
+      else { return value }
+      let hosts = value.split(separator: " ")
+      // No words here, since the question may be in any language.
+      return hosts.count > 20
+        ? hosts.prefix(3).joined(separator: " ") + " … (\(hosts.count))" : value
+    }.joined()
+  }
+
+  /// A sentence that says who may answer the step's question; nil if anyone may.
+  package func answerersText(_ step: StepPath, _ words: ReportWords = ReportWords(.en)) -> String? {
+    guard let answerers = index.step(step)?.answerers else { return nil }
+    let starter = description?.operator ?? ""
+    let names = answerers.names.filter { !answerers.isAnother || $0 != starter }
+    if names.isEmpty {
+      return words(
+        "someone other than \(starter) must answer",
+        "une autre personne que \(starter) doit répondre")
+    }
+    return words(
+      "only \(names.joined(separator: " or ")) may answer",
+      "seul \(names.joined(separator: " ou ")) peut répondre")
+  }
+
+  /// How long a task took, in milliseconds: its last attempt from start to end, or to `now`. While it
+  /// is being undone: how long that takes.
+  ///
+  /// Every screen, table and document shows this number.
+  package func length(of task: TaskState, now: Timestamp) -> Int? {
+    if atWork(undoing: task), let undoing = task.attempts.last.flatMap({ attempts[$0] }) {
+      return max(0, now.milliseconds - undoing.startedAt.milliseconds)
+    }
+    // The time at which an operator accepted the task says nothing about the action's duration.
+    if task.outcome?.isAccepted ?? false || task.outcome == .abandoned { return nil }
+    // The only attempt started with the task, which saves looking it up.
+    let only: Timestamp? = task.attempts.count == 1 ? task.startedAt : nil
+    guard let start = only ?? lastForwardAttempt(of: task)?.startedAt else { return nil }
+    let end = task.outcome == nil ? now : task.endedAt ?? now
+    return max(0, end.milliseconds - start.milliseconds)
+  }
+
+  /// How long the rollback of a task took, excluding the task itself.
+  func undoLength(of task: TaskState) -> Int? {
+    guard let undo = task.attempts.last.flatMap({ attempts[$0] }),
+      undo.attempt.purpose == .rollback, let end = task.undoneAt
+    else { return nil }
+    return max(0, end.milliseconds - undo.startedAt.milliseconds)
+  }
+
+  /// How many hosts of the enclosing `rolling` have not reached this step yet.
+  func hostsToCome(_ step: Step, in iterations: [Instance: [Iteration]]) -> Int {
+    guard outcome == nil, var id = index.node(of: step.path) else { return 0 }
+    while let parent = index[id].parent {
+      id = parent
+      if index[id].loop?.items != nil { return 0 }
+      guard let group = index[id].loop?.group else { continue }
+      // If the step runs on a different group, its future hosts are unknown.
+      guard group == step.group else { return 0 }
+      return iterations.filter { $0.key.path == index[id].name }.reduce(0) { count, block in
+        count
+          + block.value.enumerated().reduce(0) { count, batch in
+            let instance = Instance(step.path, batch: block.key.batch + [batch.offset + 1])
+            return count + (steps[instance] == nil ? batch.element.hosts?.count ?? 0 : 0)
+          }
+      }
+    }
+    return 0
+  }
+
+  /// How often the task's action was tried, not counting rollback attempts.
+  package func attemptCount(of task: TaskState) -> Int {
+    task.attempts.count { attempts[$0]?.attempt.purpose == .forward }
+  }
+
+  private func atWork(undoing task: TaskState) -> Bool {
+    switch task.undo {
+    case .inFlight, .polling, .settling: true
+    case .none, .inDoubt, .ended: false
+    }
+  }
+
+  /// The run made a change that is still in effect and can be undone.
+  package var hasSomethingToUndo: Bool {
+    if !barrier().isEmpty {
+      return permittedUndoOrder(index.root, Instance("")).joined().contains {
+        tasks[$0]?.isUndoneWell != true && !isAbandoned($0.target)
+      }
+    }
+    return tasks.values.contains { task in
+      guard task.isTouched, !isUndone(task.id), !isAbandoned(task.id.target),
+        let step = index.step(task.id.step)
+      else { return false }
+      switch step.rollback {
+      case .notNeeded, .refused, .noReturn: return false
+      case .code, .byAction: return true
+      }
+    }
+  }
+
+  /// Whether an action of the run started, so that a host may have been changed.
+  package var hasTouchedHosts: Bool {
+    tasks.values.contains { task in
+      task.isTouched && index.step(task.id.step)?.changesHost ?? true
+    }
+  }
+
+  /// A rollback is in progress.
+  package var isRollingBack: Bool { outcome == nil && rollbacks.values.contains(.underway) }
+
+  /// Whether a rollback in progress covers this task.
+  package func isRollingBack(_ id: TaskID) -> Bool {
+    guard isRollingBack, let step = index.node(of: id.step) else { return false }
+    return rollbacks.contains { scope, rollback in
+      guard rollback == .underway, let node = index.node(named: scope.path) else { return false }
+      return index.contains(node, step) && id.batch.starts(with: scope.batch)
+    }
+  }
+
+  /// The task's name in a command: `STEP`, or `STEP@HOST` if the step has several tasks. `STEP` is the full
+  /// path only if the step's name is ambiguous.
+  package func commandName(of id: TaskID) -> String {
+    let name = index.step(id.step)?.name ?? id.step
+    let isUnique = index.steps.filter { $0.name == name }.count < 2
+    let step = isUnique ? name : id.step
+    if itemNumber(at: id.instance) != nil {
+      return TaskID(step, on: id.target, batch: id.batch).description
+    }
+    guard let host = id.host else { return step }
+    let hasSiblings =
+      steps[id.instance]?.hosts.count ?? 0 > 1 || tasks.keys.count { $0.step == id.step } > 1
+    return hasSiblings ? step + "@" + host : step
+  }
+
+  /// The id that `resume` and the others are called with.
+  package var runID: String { description?.id ?? "" }
+
+  package var hostCount: Int { binding.hosts.count }
+}
+
+extension PlanIndex {
+  /// A node's name without its path; for an unnamed block, its kind.
+  package func shortName(of id: Int) -> String {
+    let node = self[id]
+    let last = node.name.split(separator: "/").last.map(String.init) ?? node.name
+    switch node.kind {
+    case .step(let step): return step.name
+    case .sequence: return last
+    case .parallel: return "parallel"
+    case .loop(let loop):
+      switch loop.source {
+      case .batches(let group, _): return "rolling " + group
+      case .items(let source): return "for " + source.name
+      }
+    case .firstOf: return "first of"
+    }
+  }
+}
+
+extension TaskOutcome {
+  /// A person took it as done.
+  fileprivate var isAccepted: Bool {
+    if case .accepted = self { return true }
+    return false
+  }
+}
+
+extension RunState {
+  /// Where tasks of one step ran: ` on db-1`. A local step runs once per enclosing batch, and then the
+  /// batch's hosts are named: ` for db-1`.
+  func place(_ ids: [TaskID]) -> String {
+    let text = Words.place(ids.map(\.host))
+    guard text.isEmpty, let names = batchNames(ids) else { return itemSuffix(ids) + text }
+    return itemSuffix(ids) + " for " + names
+  }
+
+  /// Describes tasks, grouping consecutive ones of the same step: `install on db-1 and db-2`.
+  package func inWords(_ ids: [TaskID]) -> [String] {
+    var steps: [[TaskID]] = []
+    for id in ids {
+      if steps.last?.first?.step == id.step {
+        steps[steps.count - 1].append(id)
+      } else {
+        steps.append([id])
+      }
+    }
+    return steps.map { $0[0].step + place($0) }
+  }
+
+  /// The name of a task's host in a list of them.
+  package func hostName(_ id: TaskID) -> String {
+    let name = id.host ?? batchNames([id]).map { "for " + $0 } ?? Words.host(nil)
+    return name + itemSuffix([id])
+  }
+
+  /// The hosts of the innermost batches; nil outside of any.
+  private func batchNames(_ ids: [TaskID]) -> String? {
+    let names = ids.flatMap { batchHosts(of: $0) ?? [] }.withoutRepeats
+    return names.isEmpty ? nil : Words.list(names, most: 4)
+  }
+}

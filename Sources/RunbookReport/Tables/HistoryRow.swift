@@ -1,0 +1,365 @@
+import RunbookCore
+
+/// One line of a run's history: an attempt, or something that happened to the run.
+package struct HistoryRow: Hashable, Sendable {
+  package enum Kind: String, Hashable, Sendable {
+    /// A task's attempt, or the end of one that needed none.
+    case attempt
+    case rollback
+    /// What a person did or decided.
+    case decision
+    /// Something about the run, a scope, a step or a host.
+    case event
+  }
+  package var time: Timestamp
+  package var kind: Kind
+  package var step: StepPath?
+  package var host: String?
+  package var batch: [Int] = []
+  /// The items of the enclosing `for` loops, outermost first.
+  package var items: [String] = []
+  package var state: ShownState?
+  /// Milliseconds.
+  package var duration: Int?
+  package var attempt: Int?
+  package var status: Int?
+  /// In words: why, or what was decided.
+  package var note = ""
+  package var by: String?
+  /// The operator's comment on a decision.
+  package var comment: String?
+
+  init(_ time: Timestamp, _ kind: Kind, note: String = "", by: String? = nil) {
+    self.time = time
+    self.kind = kind
+    self.note = note
+    self.by = by
+  }
+}
+
+/// Folds the facts of a run into rows, in the order in which things happened.
+package struct HistoryRows {
+  private struct Flight {
+    var id: TaskID
+    var attempt: Attempt
+    var started: Timestamp
+    var end: ExchangeEnd?
+    var isInDoubt = false
+    var answers: [ProbeAnswer] = []
+    /// Bytes that it printed and that are not in the journal.
+    var skipped: [SkipReason: Int] = [:]
+  }
+  package private(set) var rows: [HistoryRow] = []
+  private var flights: [TaskID: Flight] = [:]
+  private var keys: [AttemptKey: TaskID] = [:]
+  private var answered: Set<TaskID> = []
+  private var loops: JournaledItems = .init()
+  /// The hosts of the steps that started or moved after a lasting output changed; nil until one has.
+  private var currentHosts: [Instance: Set<Target>]?
+
+  private let words: ReportWords
+
+  package init(_ language: ReportWords.Language = .en) { words = ReportWords(language) }
+
+  package init(_ facts: some Sequence<Fact>) {
+    self.init()
+    for fact in facts { take(fact) }
+  }
+
+  /// All rows, with those of attempts that are still in flight at the end.
+  package var all: [HistoryRow] {
+    let open = flights.values.filter { !$0.isInDoubt }.sorted { $0.started < $1.started }
+    if open.isEmpty { return rows }
+    return rows
+      + open.map { flight in
+        row(flight.id, flight, .running, at: flight.started, note: words("since then", "depuis"))
+      }
+  }
+
+  package mutating func take(_ fact: Fact) {
+    let time = fact.time
+    loops.take(fact.event)
+    switch fact.event {
+    case .runStarted(let run):
+      add(
+        time, .event, words("run started", "début de l'exécution") + only(run.limit),
+        by: "\(run.operator)@\(run.machine)")
+    case .ownerTook(let epoch, let process, let name, let only, _):
+      guard epoch > 1 else { break }
+      add(
+        time, .decision,
+        words("resumed (process \(process))", "reprise (processus \(process))")
+          + self.only(only ?? []),
+        by: name)
+    case .ownerLeft(let reason): add(time, .event, words.stopped(reason))
+    case .runEnded(let outcome, let hosts):
+      add(time, .event, words.ended(outcome) + words.without(hosts))
+    case .runCopied(let place): add(time, .event, words("copied to \(place)", "copié vers \(place)"))
+    case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)
+    case .stopRequested(let by):
+      add(time, .decision, words("stop requested", "arrêt demandé"), by: by)
+    case .cancelRequested(let by): add(time, .decision, words("cancelled", "annulé"), by: by)
+    case .closeRequested(let by):
+      add(time, .decision, words("closed", "clos définitivement"), by: by)
+    case .hostLost(let host, let reason):
+      add(time, host, words(FailureWords.lost(reason), "connexion perdue : \(reason)"))
+    case .hostGivenUp(let host, let reason, _, let cause):
+      add(
+        time, host,
+        cause == .distrusted
+          ? reason : words("can't be reached: \(reason)", "injoignable : \(reason)"))
+    case .scopeLeftOut(let scope): add(time, scope, .leftOut, isFalse)
+    case .stepLeftOut(let step): add(time, step, .leftOut, isFalse)
+    case .stepFailed(let step, let failure): add(time, step, .failed, words.why(failure, []))
+    case .rollbackStarted(let scope):
+      add(time, scope, nil, words("rollback started", "début du retour arrière"))
+    case .rollbackEnded(let scope, let succeeded):
+      add(
+        time, scope, succeeded ? .rolledBack : .failed,
+        succeeded
+          ? words("rollback done", "retour arrière terminé")
+          : words("rollback failed", "échec du retour arrière"))
+    case .attemptStarted(let id, let attempt):
+      flights[id] = Flight(id: id, attempt: attempt, started: time)
+      keys[attempt.key] = id
+    case .exchangeEnded(let key, let end, _):
+      if let id = keys[key] { flights[id]?.end = end }
+    case .probeAnswered(let key, let answer, _):
+      if let id = keys[key] { flights[id]?.answers.append(answer) }
+    case .polled(let id, _, let answers): flights[id]?.answers += answers
+    case .outputSkipped(let key, _, _, _, let length, let reason):
+      if let id = keys[key] { flights[id]?.skipped[reason, default: 0] += length }
+    case .retryScheduled(let id, _, let failure):
+      close(id, .failed, at: time, why(failure, id) + words("; retried", " ; nouvel essai"))
+    case .taskEnded(let id, let outcome): close(id, outcome, at: time)
+    case .rollbackTaskEnded(let id, let outcome):
+      close(
+        id, outcome.isGood ? .rolledBack : .failed, at: time, note(outcome, id), kind: .rollback)
+    case .doubtRaised(let id, let doubt): raise(id, doubt, at: time)
+    case .rechecked(let id, let end, let answers):
+      if case .checkFailed(let check) = end.verdict {
+        let why = words.why(.check(check), answers).replacing("the check", with: "its check")
+        decide(id, time, .event, words("drifted: ", "ne tient plus : ") + why)
+      } else if end.verdict != .complete {
+        decide(
+          id, time, .event,
+          words(
+            "drifted: its check could not be run",
+            "ne tient plus : sa vérification n'a pas pu être faite"))
+      }
+    case .compared(let id, _, let answers):
+      for answer in answers where answer.answer == .doesNotHold {
+        decide(
+          id, time, .event,
+          words("changed since: ", "modifié depuis : ") + Printable.firstLine(answer.text).text)
+      }
+    case .confirmed(let id, let by, let comment):
+      answered.insert(id)
+      decide(id, time, .decision, words("confirmed", "confirmé"), by: by, comment)
+    case .denied(let id, let by, let comment):
+      decide(id, time, .decision, words("denied", "refusé"), by: by, comment)
+    case .doubtSettled(let id, let decision, let by):
+      let what =
+        decision == .accept
+        ? words("accepted as done", "considéré comme fait")
+        : words("marked for rerun", "à relancer")
+      decide(id, time, .decision, what, by: by.rawValue)
+    case .rollbackSkipped(let id, let by):
+      flights[id] = nil
+      decide(id, time, .decision, words("rollback skipped", "retour arrière ignoré"), by: by)
+    case .taskReopened(let id, let by):
+      // A lasting discovery that finished while no engine was running is read again.
+      if let flight = flights[id], flight.end?.verdict == .complete, !flight.isInDoubt {
+        close(id, .done, at: time, words("may be out of date", "peut-être périmé"))
+      }
+      if answered.remove(id) != nil {
+        decide(id, time, .decision, words("to be asked again", "à redemander"), by: by)
+      } else {
+        decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
+      }
+    case .answered(let id, let name, let value, let by):
+      answered.insert(id)
+      decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
+    case .stepStarted(let step, let hosts): currentHosts?[step] = Set(hosts)
+    case .rediscovered(let id, let name, let value):
+      currentHosts = currentHosts ?? [:]
+      decide(
+        id, time, .event,
+        name + words(" is now ", " vaut maintenant ") + "\"\(value.inputText.prefix(200))\"")
+    case .rollbackHalted(let scope, let point):
+      add(
+        time, scope, .failed,
+        words(
+          "rollback stops at \(point), a point of no return",
+          "retour arrière arrêté à \(point), point de non-retour"))
+    case .scopeReopened(let scope):
+      add(time, scope, nil, words("runs forward again", "repart en avant"))
+    case .noReturnOverridden(let by, let file):
+      add(
+        time, .decision,
+        words("point of no return overridden", "point de non-retour ignoré")
+          + (file.map { " (\($0))" } ?? ""), by: by)
+    case .driftIgnored(let by):
+      add(time, .decision, words("drift ignored", "ce qui ne tient plus est ignoré"), by: by)
+    case .adopted(let adoption):
+      for (old, new) in adoption.renamed.sorted(by: { $0.key < $1.key }) {
+        add(time, Instance(old), nil, words("continues as \(new)", "devient \(new)"))
+      }
+      add(
+        time, .decision,
+        words("edited runbook adopted", "la procédure modifiée est adoptée"),
+        by: adoption.by)
+    case .hostUnlocked(let host, let problem):
+      guard let problem else { break }
+      add(
+        time, .host(host),
+        words(
+          "its locks could not be released: \(problem)",
+          "ses verrous n'ont pas pu être rendus : \(problem)"))
+    case .locksTaken, .hostLocked, .hostLockRefused, .hostGreeted, .scopeEntered,
+      .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .outputReceived, .outputSet,
+      .outputHeld,
+      .outputLost, .outputUnreadable, .secretsSealed, .conditionReopened:
+      break
+    }
+  }
+
+  private mutating func add(
+    _ time: Timestamp, _ kind: HistoryRow.Kind, _ note: String, by: String? = nil
+  ) {
+    rows.append(HistoryRow(time, kind, note: note, by: by))
+  }
+
+  private mutating func add(_ time: Timestamp, _ host: Target, _ note: String) {
+    var row = HistoryRow(time, .event, note: note)
+    row.host = host.name
+    rows.append(row)
+  }
+
+  private mutating func add(
+    _ time: Timestamp, _ instance: Instance, _ state: ShownState?, _ note: String
+  ) {
+    var row = HistoryRow(time, .event, note: note)
+    row.step = instance.path.isEmpty ? nil : instance.path
+    row.batch = instance.batch
+    row.items = loops.items(of: instance.path, batch: instance.batch)
+    row.state = state
+    rows.append(row)
+  }
+
+  private mutating func decide(
+    _ id: TaskID, _ time: Timestamp, _ kind: HistoryRow.Kind, _ note: String, by: String? = nil,
+    _ comment: String? = nil
+  ) {
+    var row = HistoryRow(time, kind, note: note, by: by)
+    row.comment = comment
+    (row.step, row.host, row.batch) = (id.step, id.host, id.batch)
+    row.items = loops.items(of: id.step, batch: id.batch)
+    rows.append(row)
+  }
+
+  private mutating func close(_ id: TaskID, _ outcome: TaskOutcome, at time: Timestamp) {
+    switch outcome {
+    case .done: close(id, .done, at: time, "")
+    case .satisfied where currentHosts?[id.instance]?.contains(id.target) == false:
+      close(id, .leftOut, at: time, words("no longer in the group", "n'est plus dans le groupe"))
+    case .satisfied: close(id, .satisfied, at: time, note(outcome, id))
+    case .failed: close(id, .failed, at: time, note(outcome, id))
+    case .abandoned: close(id, .abandoned, at: time, note(outcome, id))
+    case .doneByCheck: close(id, .done, at: time, note(outcome, id))
+    case .accepted:
+      close(id, .done, at: time, note(outcome, id))
+      // The time at which an operator accepted the task says nothing about the action's duration.
+      rows[rows.count - 1].duration = nil
+    }
+  }
+
+  private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
+    var row = HistoryRow(time, .decision, note: words("left behind", "abandonné"), by: person)
+    row.host = host
+    rows.append(row)
+    for id in flights.keys.filter({ $0.host == host }).sorted(by: { $0.description < $1.description }) {
+      let note =
+        flights[id]?.end == nil
+        ? words("its outcome is unknown", "son résultat est inconnu")
+        : words("its checks were not completed", "ses vérifications sont inachevées")
+      close(id, .abandoned, at: time, note)
+      rows[rows.count - 1].duration = nil
+    }
+  }
+
+  private func why(_ failure: Failure, _ id: TaskID) -> String {
+    let survivors = flights[id]?.end?.survivors ?? []
+    return words.why(failure, flights[id]?.answers ?? [])
+      + (survivors.isEmpty ? "" : "; " + Words.survivors(survivors))
+  }
+
+  private var isFalse: String { words("its condition is false", "sa condition est fausse") }
+
+  private func only(_ hosts: [String]) -> String {
+    hosts.isEmpty ? "" : words(LimitText.only(hosts), " seulement sur " + words.list(hosts))
+  }
+
+  private func note(_ outcome: TaskOutcome, _ id: TaskID) -> String {
+    switch outcome {
+    case .done: ""
+    case .abandoned: words("the run continues without its host", "l'exécution continue sans son hôte")
+    case .doneByCheck:
+      words("was in doubt; its check passes", "était en doute ; sa vérification est remplie")
+    case .accepted(let by):
+      words(
+        "was in doubt; accepted as done by \(by)", "était en doute ; considéré comme fait par \(by)"
+      )
+    case .satisfied: words("already satisfied", "déjà le cas")
+    case .failed(let failure): why(failure, id)
+    }
+  }
+
+  private mutating func close(
+    _ id: TaskID, _ state: ShownState, at time: Timestamp, _ note: String,
+    kind: HistoryRow.Kind = .attempt
+  ) {
+    var row = row(id, flights.removeValue(forKey: id), state, at: time, note: note)
+    if kind == .rollback { row.kind = kind }
+    rows.append(row)
+  }
+
+  private mutating func raise(_ id: TaskID, _ doubt: Doubt, at time: Timestamp) {
+    let flight = flights[id]
+    // A check that can't settle a doubt raises it again.
+    let isListed =
+      flight?.isInDoubt
+      ?? (rows.last { ($0.step, $0.host, $0.batch) == (id.step, id.host, id.batch) }?.state
+        == .inDoubt)
+    if isListed, doubt != .valueLost { return }
+    flights[id]?.isInDoubt = true
+    rows.append(
+      row(
+        id, flight, .inDoubt, at: time,
+        note: words(FailureWords.of(doubt, host: id.host), words.doubt(doubt))))
+  }
+
+  private func row(
+    _ id: TaskID, _ flight: Flight?, _ state: ShownState, at time: Timestamp, note: String
+  ) -> HistoryRow {
+    var row = HistoryRow(time, flight?.attempt.purpose == .rollback ? .rollback : .attempt)
+    (row.step, row.host, row.batch, row.state) = (id.step, id.host, id.batch, state)
+    row.items = loops.items(of: id.step, batch: id.batch)
+    row.note = note
+    if let flight {
+      for (reason, length) in flight.skipped.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
+        let size = Words.size(length)
+        row.note +=
+          (row.note.isEmpty ? "" : "; ")
+          + words(Words.skipped(length, reason), "sortie non conservée : \(size)")
+      }
+      row.attempt = flight.attempt.number
+      row.status = flight.end?.status
+      if state != .running {
+        // Never negative, even if the clock was set back.
+        row.duration = max(0, time.milliseconds - flight.started.milliseconds)
+      }
+    }
+    return row
+  }
+}

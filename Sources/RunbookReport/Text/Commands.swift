@@ -1,0 +1,131 @@
+import RunbookCore
+
+/// The commands that screens suggest. They repeat the options of the current command, so that they can be
+/// copied as they are.
+package struct Commands: Hashable, Sendable {
+  /// ` --state /var/lib/reprise`, or nothing.
+  private let stateFlags: String
+  /// Options for commands that connect to hosts: ` --identity key`.
+  private let hostFlags: String
+  /// Options for a new run, which lacks the connection settings that an existing run has stored.
+  private let runFlags: String
+  /// The whole path of the directory in which `reprise run NAME` looks; nil where that is not known.
+  private let runbooks: String?
+
+  /// The flags are command-line words, not yet quoted.
+  package init(
+    stateFlags: [String] = [], hostFlags: [String] = [], runFlags: [String]? = nil,
+    runbooks: String? = nil
+  ) {
+    self.runbooks = runbooks
+    self.stateFlags = stateFlags.map { " " + Self.quoted($0) }.joined()
+    self.hostFlags = hostFlags.map { " " + Self.quoted($0) }.joined()
+    self.runFlags = (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
+  }
+
+  /// The command for a new run of the same runbook, with the same inputs and options.
+  ///
+  /// - Parameter hosts: replaces the old run's `--limit`.
+  package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
+    var words = [file(of: state)]
+    for input in state.plan.inputs {
+      guard let value = state.binding.inputs[input.name], state.binding.isGiven(input) else {
+        continue
+      }
+      words += ["--input", input.name + "=" + value.inputText]
+    }
+    if let inventory = state.description?.inventory { words += ["--inventory", inventory] }
+    let limit = hosts.map { [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
+    words += limit.flatMap { ["--limit", $0] }
+    // If this process got no connection options, use those stored with the run.
+    if runFlags.isEmpty { words += state.description?.connection ?? [] }
+    return "reprise run" + words.map { " " + Self.quoted($0) }.joined() + stateFlags + runFlags
+  }
+
+  /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.
+  private func file(of state: RunState) -> String {
+    let file = state.plan.origin.file
+    guard let directory = state.description?.directory,
+      file != "runbooks/\(state.plan.name).runbook" || ![nil, directory].contains(runbooks),
+      let name = file.split(separator: "/").last
+    else { return state.plan.name }
+    return directory + "/" + name
+  }
+
+  /// - Parameter wish: ` --rerun install`, or nothing.
+  package func resume(_ run: String, _ wish: String = "") -> String {
+    "reprise resume \(run)" + wish + stateFlags + hostFlags
+  }
+
+  /// The `resume` command with the last owner's `--limit`, so that copying it does not start work on hosts
+  /// that were postponed.
+  package func resume(_ state: RunState, _ wish: String = "") -> String {
+    resume(state.runID, wish + Self.limit(state.limitWords))
+  }
+
+  /// ` --limit db-1,db-2`, or nothing.
+  package static func limit(_ words: [String]) -> String {
+    words.isEmpty ? "" : " --limit " + quoted(words.joined(separator: ","))
+  }
+
+  /// ` --without db-1,db-2`, or nothing.
+  package static func without(_ hosts: [String]) -> String {
+    hosts.isEmpty ? "" : " --without " + quoted(hosts.joined(separator: ","))
+  }
+
+  /// ` --seen 1f0c22ab` for a question whose text may change, so that a copied command can't answer another.
+  static func seen(_ step: StepPath, in state: RunState) -> String {
+    state.mayChange(question: step) ? " --seen " + state.mark(of: Instance(step)) : ""
+  }
+
+  package func rollback(_ run: String) -> String {
+    "reprise rollback \(run)" + stateFlags + hostFlags
+  }
+
+  func close(_ run: String) -> String { "reprise close \(run)" + stateFlags + hostFlags }
+
+  package func gc() -> String { "reprise gc" + stateFlags + hostFlags }
+
+  package func cancel(_ run: String) -> String { "reprise cancel \(run)" + stateFlags }
+
+  package func approve(_ run: String, _ step: String) -> String {
+    "reprise approve \(run) \(Self.quoted(step))" + stateFlags
+  }
+
+  /// `approve`, with a placeholder for the value if the step has an `ask`.
+  package func reply(to step: StepPath, in state: RunState) -> String {
+    let value = state.index.step(step)?.askedValue.map {
+      " --value " + $0.type.rawValue.uppercased()
+    }
+    return approve(state.runID, state.commandName(of: TaskID(step))) + (value ?? "")
+      + Self.seen(step, in: state)
+  }
+
+  package func deny(_ run: String, _ step: String) -> String {
+    "reprise approve \(run) \(Self.quoted(step)) --deny" + stateFlags
+  }
+
+  package func purge(_ run: String) -> String {
+    "reprise stash \(run) --purge --yes" + stateFlags
+  }
+
+  package func logs(_ run: String, _ task: String) -> String {
+    "reprise logs \(run) \(Self.quoted(task))" + stateFlags
+  }
+
+  package func show(_ run: String) -> String { "reprise show \(run)" + stateFlags }
+  package func history(_ run: String) -> String { "reprise history \(run)" + stateFlags }
+  package func runs() -> String { "reprise runs" + stateFlags }
+
+  /// Quotes a word for the shell, if needed.
+  package static func quoted(_ word: String) -> String { ShellQuoting.word(word) }
+}
+
+extension Value {
+  /// The value as it is written after `--input`: a duration has its unit.
+  package var inputText: String {
+    if case .list(let items) = self { return ListText.input(for: items) }
+    if case .duration(let milliseconds) = self { return DurationText.written(milliseconds) }
+    return environmentText
+  }
+}

@@ -1,0 +1,58 @@
+import RunbookCore
+
+/// An input or secret of a run as it is displayed, with credentials masked.
+package struct RunInput: Hashable, Sendable {
+  package enum Source: String, CaseIterable, Sendable {
+    case given, `default`, secret
+  }
+
+  package let name: String
+  package let value: String
+  package let source: Source
+
+  var assignment: String { "\(name)=\(value.contains(" ") ? Commands.quoted(value) : value)" }
+
+  /// What the operator gave, then the runbook's defaults, the site's defaults, and the secrets.
+  package static func all(of state: RunState) -> [RunInput] {
+    let (plan, binding) = (state.plan, state.binding)
+    let mask = CredentialMask(plan, binding)
+    let declared =
+      plan.inputs.filter { $0.origin.file == plan.origin.file }
+      + plan.inputs.filter { $0.origin.file != plan.origin.file }
+    var inputs: [RunInput] = declared.compactMap { input in
+      binding.inputs[input.name].map {
+        RunInput(
+          name: input.name, value: mask($0.inputText),
+          source: binding.isGiven(input) ? .given : .default)
+      }
+    }
+    inputs += Set(plan.secrets.map(\.name)).sorted().map {
+      RunInput(name: $0, value: CredentialMask.hidden, source: .secret)
+    }
+    return Source.allCases.flatMap { source in inputs.filter { $0.source == source } }
+  }
+
+  /// `Inputs: target=staging  force=false`, wrapped; nothing for a run without inputs.
+  ///
+  /// - Parameter maxLines: if more are needed, the last line refers to `reprise show` instead.
+  package static func lines(of state: RunState, width: Int = 79, maxLines: Int = .max) -> [Line] {
+    var lines: [Line] = []
+    for input in all(of: state) {
+      let item = Line(input.assignment, input.source == .given ? .strong : nil)
+      if let last = lines.last, last.width + 2 + item.width <= width {
+        lines[lines.count - 1].append("  ")
+      } else {
+        lines.append(Line(lines.isEmpty ? "Inputs: " : "        ", .quiet))
+      }
+      lines[lines.count - 1].append(item)
+    }
+    guard lines.count > maxLines else { return lines }
+    return lines.prefix(maxLines - 1) + [Line("        … `reprise show` lists them all", .quiet)]
+  }
+}
+
+extension RunInput: JSONWritable {
+  package func write(to json: inout JSONWriter) {
+    json.object { $0.fields(("name", name), ("value", value), ("source", source.rawValue)) }
+  }
+}
