@@ -108,7 +108,9 @@ package enum SupervisorProgram {
       $0.first == UInt8(ascii: "_") && $0.count > longestFixedName && !calls.contains($0)
     }
     let uses = Dictionary(grouping: names) { $0 }.mapValues(\.count)
-    let often = uses.sorted { ($0.value, $1.key.description) > ($1.value, $0.key.description) }
+    let often = uses.sorted {
+      $0.value == $1.value ? $0.key.lexicographicallyPrecedes($1.key) : $0.value > $1.value
+    }
     var short: [ArraySlice<UInt8>: [UInt8]] = [:]
     let singles = Array("ABCDEFGHIJKLMOPQRSTUVWXYZ0123456789".utf8)
     for (number, name) in often.enumerated() {
