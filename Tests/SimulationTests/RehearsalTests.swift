@@ -23,6 +23,16 @@ struct RehearsalTests {
     #expect(missing.steps.isEmpty && missing.alternatives.isEmpty && missing.rollbacks.isEmpty)
   }
 
+  /// Only `make soak` interrupts them.
+  @Test(arguments: RehearsedRunbook.long)
+  func theLongRunbooksPass(_ runbook: RehearsedRunbook) async throws {
+    for rehearsal in try runbook.rehearsals(runbook.plan()) {
+      let examination = try await Examination(rehearsal, of: RehearsedRunbook.isSoak ? nil : "")
+      #expect(examination.findings.filter(\.isError).isEmpty, "\(rehearsal.test.name)")
+      #expect(examination.run.facts.count > 5)
+    }
+  }
+
   /// An interrupted run is followed only until it reaches a state that another run has had.
   @Test func theCostOfARehearsalGrowsLinearlyWithTheRunbook() async throws {
     func events(_ steps: Int) async throws -> Int {

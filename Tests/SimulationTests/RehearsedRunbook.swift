@@ -13,13 +13,22 @@ struct RehearsedRunbook: CustomTestStringConvertible {
   static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
     .standardized
 
-  /// The shipped ones and the examples.
-  static let all = ["runbooks", "runbooks/examples"].flatMap { directory in
+  /// Every directory in or below `runbooks` that has a site file.
+  private static let directories =
+    (FileManager.default.subpaths(atPath: root.appending(path: "runbooks").path) ?? [])
+    .map { "runbooks/" + $0 }.filter { $0.hasSuffix("/site.runbook") }
+    .map { String($0.dropLast("/site.runbook".count)) }.sorted()
+
+  private static let found = directories.flatMap { directory in
     let files = try? FileManager.default.contentsOfDirectory(
       atPath: root.appending(path: directory).path)
     return (files ?? []).filter { $0.hasSuffix(".runbook") && $0 != "site.runbook" }.sorted()
       .map { RehearsedRunbook(directory: directory, name: String($0.dropLast(".runbook".count))) }
   }
+
+  /// Interrupting these at every event takes too long for `make test`.
+  static let long = found.filter { $0.directory == "runbooks/patroni" }
+  static let all = found.filter { runbook in !long.contains { $0.directory == runbook.directory } }
 
   /// The small ones, for what is planted into each of their steps; `make soak` takes all.
   static let isSoak = ProcessInfo.processInfo.environment["REPRISE_SOAK"] != nil
@@ -54,7 +63,11 @@ struct RehearsedRunbook: CustomTestStringConvertible {
   /// Its tests, each bound to the hosts of the example inventory.
   func rehearsals(_ plan: Plan) throws -> [Rehearsal] {
     var inventory: Inventory?
-    if !plan.groups.isEmpty, let declared = plan.inventory, let file = read("servers.tsv") {
+    let own = read("tests/\(name).test").flatMap { TestCompiler.inventory(of: $0) }
+    if !plan.groups.isEmpty, let declared = plan.inventory,
+      // The first site's own inventory is not in the repository.
+      let file = read(own.map { "tests/" + $0 } ?? declared.path) ?? read("servers.tsv")
+    {
       inventory = Inventory.parse(file, declaration: declared).inventory
     }
     var tests = [TestCase(name: "as-it-stands", origin: plan.origin)]
