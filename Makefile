@@ -5,18 +5,21 @@
 # the network once); make lab brings up the reported environment (root, Debian 12).
 
 .PHONY: demo test soak soak-runs fuzz-host release install package bench fuzz lint \
-  format lab lab-down lab-lint matrix
+  format commands lab lab-down lab-lint matrix
+
+# Other flags would make the next target compile everything again.
+BUILD := swift build -Xswiftc -warnings-as-errors
 
 demo:
 	.ci/packages build
-	swift build --product reprise
+	$(BUILD) --product reprise
 	@if lab/check; then lab/demo .build/debug/reprise $(KEEP); \
 	else docs/demo .build/debug/reprise; fi
 
 test:
 	.ci/packages build test
 	.ci/lint
-	swift build --build-tests -Xswiftc -warnings-as-errors
+	$(BUILD) --build-tests
 	.ci/test
 
 # The same with everything of which make test takes a sample, as often as somebody has time for it.
@@ -41,6 +44,7 @@ release:
 	    "$$(pkg-config --variable=pcfiledir $$name)/$$name.pc" >$(STATIC)/$$name.pc || exit; \
 	done
 	PKG_CONFIG_PATH=$(STATIC) swift build -c release --product reprise --static-swift-stdlib \
+	  -debug-info-format none \
 	  $(foreach name,ssh2 crypto z sqlite3,-Xlinker -l$(name)) -Xswiftc -use-ld=lld -Xswiftc -Osize \
 	  $(foreach word,--no-export-dynamic -z pack-relative-relocs,-Xlinker $(word))
 	cp .build/release/reprise .build/reprise
@@ -74,7 +78,7 @@ fuzz-host:
 
 # Generated runbooks in a simulated fleet: 100,000 that are interrupted, and 100,000 under which the world changes.
 soak-runs:
-	swift run -c release -Xswiftc -enable-testing soak-runs
+	swift run -c release -debug-info-format none -Xswiftc -enable-testing soak-runs
 
 lint:
 	.ci/lint
@@ -82,12 +86,17 @@ lint:
 format:
 	.ci/lint --fix
 
+# Writes docs/commands.md; a test fails if it is out of date.
+commands:
+	$(BUILD) --product reprise
+	.ci/commands .build/debug/reprise >docs/commands.md
+
 lab:
 	lab/up
 
 # Every cause of lab/break against every option, in a lab that is up (make lab): some hours.
 matrix:
-	swift build --product reprise
+	$(BUILD) --product reprise
 	lab/matrix
 	lab/matrix --table docs/matrix.md
 
