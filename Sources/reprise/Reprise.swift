@@ -21,17 +21,47 @@ struct Reprise: ParsableCommand {
       69 host unreachable, 73 state unusable, 75 stopped early, 76 run or lock in use.
       After 69 or 75, continue with `reprise resume`.
       """,
-    subcommands: [
-      NewCommand.self, RunCommand.self, ResumeCommand.self, ListCommand.self, RunsCommand.self,
-      HistoryCommand.self, LogsCommand.self, ShowCommand.self, CheckCommand.self,
-      StopCommand.self, CancelCommand.self, CloseCommand.self, ApproveCommand.self,
-      RollbackCommand.self,
-      ReportCommand.self, ServeCommand.self, InviteCommand.self,
-      PlanCommand.self, GraphCommand.self, FormatCommand.self, DoctorCommand.self,
-      GcCommand.self, StashCommand.self, StandbyCommand.self, CopyCommand.self,
-      CompletionCommand.self, TestCommand.self, LspCommand.self, McpCommand.self,
-      AllowCommand.self, HostsCommand.self, ArchiveCommand.self,
-    ])
+    subcommands: groups.flatMap(\.commands))
+
+  /// The subcommands by purpose, as the help lists them.
+  static let groups: [(title: String, commands: [any ParsableCommand.Type])] = [
+    (
+      "Run and recover",
+      [
+        RunCommand.self, ResumeCommand.self, RollbackCommand.self, ApproveCommand.self,
+        StopCommand.self, CancelCommand.self, CloseCommand.self,
+      ]
+    ),
+    (
+      "See what happened",
+      [
+        RunsCommand.self, ShowCommand.self, HistoryCommand.self, LogsCommand.self,
+        ReportCommand.self,
+      ]
+    ),
+    (
+      "Look before you run",
+      [ListCommand.self, PlanCommand.self, HostsCommand.self, GraphCommand.self]
+    ),
+    (
+      "Write runbooks",
+      [NewCommand.self, CheckCommand.self, FormatCommand.self, TestCommand.self, LspCommand.self]
+    ),
+    (
+      "Work with others",
+      [
+        ServeCommand.self, InviteCommand.self, StandbyCommand.self, McpCommand.self,
+        AllowCommand.self,
+      ]
+    ),
+    (
+      "Set up and tidy up",
+      [
+        DoctorCommand.self, CompletionCommand.self, GcCommand.self, StashCommand.self,
+        ArchiveCommand.self, CopyCommand.self,
+      ]
+    ),
+  ]
 }
 
 /// A subcommand that does something. Its work begins on the main thread, where it may block: the
@@ -90,10 +120,13 @@ enum Main {
   /// Prints the top-level help, in the layout that the parser uses for subcommands.
   private static func tellHelp(_ status: ExitStatus) -> Never {
     let whole = Reprise.configuration
-    let rows = whole.subcommands.map { command in
-      let name = command.configuration.commandName ?? ""
-      return "  " + name + String(repeating: " ", count: 24 - name.count)
-        + command.configuration.abstract
+    let rows = Reprise.groups.flatMap { title, commands in
+      [" " + title]
+        + commands.map { command in
+          let name = command.configuration.commandName ?? ""
+          return "  " + name + String(repeating: " ", count: 24 - name.count)
+            + command.configuration.abstract
+        }
     }
     Output.standard.write(
       """
@@ -106,6 +139,15 @@ enum Main {
       OPTIONS:
         -h, --help              Show help information.
         --version               Show the version.
+
+      ENVIRONMENT:
+        REPRISE_STATE           The default for --state.
+        REPRISE_TOKEN           An invitation's link, to answer under that name.
+        REPRISE_SUDO_PASSWORD   Answers the prompt of --ask-sudo-password.
+        REPRISE_SECRET_SECONDS  The time limit of a secret's command; default 60.
+        NO_COLOR                If not empty, --color auto means no colours.
+        SSH_AUTH_SOCK           The SSH agent.
+        XDG_STATE_HOME          Replaces ~/.local/state, here and on the hosts.
 
       SUBCOMMANDS:
       \(rows.joined(separator: "\n"))

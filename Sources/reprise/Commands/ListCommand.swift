@@ -46,7 +46,13 @@ struct ListCommand: Command {
       Output.error.write(
         "There are no runbooks in \(place.directory); pass their directory with --runbooks DIR.\n")
     }
+    var section = ""
     for name in names where Output.standard.isOpen {
+      if !json, section != Path.directory(of: name) {
+        section = Path.directory(of: name)
+        let title = Line("In \(Path.join(place.directory, section)):", .quiet)
+        Output.standard.write((name == names.first ? [title] : ["", title]).rendered(common.style))
+      }
       let file = Path.join(place.directory, name + ".runbook")
       let directory = RunbookDirectory(path: Path.directory(of: file))
       tell(name, file, try directory.compile(file), column: names.map(\.count).max() ?? 0)

@@ -100,6 +100,23 @@ struct CommandLineTests {
     }
   }
 
+  @Test func theCommandReferenceIsUpToDate() async throws {
+    let compared = try await Workplace().shell(
+      "cd '\(Repository.root)' && .ci/commands \"$reprise\" | diff docs/commands.md -")
+    #expect(compared.status == 0, "run `make commands`: \(compared.text)")
+  }
+
+  @Test func listsRunbooksByDirectory() async throws {
+    let place = try Workplace()
+    _ = try await place.shell("mkdir runbooks/db; echo '// a site' > runbooks/db/site.runbook")
+    for name in ["a", "db/b", "z"] {
+      let runbook = "runbook \(name.suffix(1)) { step s { check `true` } }\n"
+      try place.write("runbooks/\(name).runbook", runbook)
+    }
+    let lines = try await place.reprise("list").text.split(separator: "\n").prefix(4)
+    #expect(lines.map { $0.split(separator: " ")[0] } == ["a", "z", "In", "db/b"])
+  }
+
   /// Long enough for its memory to be asked for in large pages.
   @Test func checksALongRunbook() async throws {
     let place = try Workplace()
