@@ -44,7 +44,7 @@ import Testing
         ✗ install on web-1, web-2 and web-3: the action failed with exit status 3
             ran     install                                         test.runbook:1
             all     reprise logs 7f3c install@web-1
-        Run 7f3c failed, and everything it changed is rolled back after 6.0s. To start again:
+        Run 7f3c failed after 6.0s; everything it changed is rolled back. To start again:
           reprise run test
         """)
   }
@@ -98,7 +98,7 @@ import Testing
   @Test func saysNothingAgainOfWhatFailedBefore() {
     #expect(
       closing(rolledBack(isLater: true)).lines(ended: .rolledBack).golden == """
-        Run 7f3c failed, and everything it changed is rolled back after 6.0s (3.0s this time). To start again:
+        Run 7f3c failed after 6.0s (3.0s this time); everything it changed is rolled back. To start again:
           reprise run test
         """)
   }

@@ -162,7 +162,7 @@ import Testing
       .frame(width: 100, height: 24, now: story.now + 1000)
     #expect(
       frame[2].rendered(.plain)
-        == "      asks `curl -f localhost`, 2 times, for 25s more: 503")
+        == "      waiting for `curl -f localhost` (got \"503\"; try 2; 25s left)")
   }
 
   @Test func tellsWhichHostsCannotBeReachedYet() throws {

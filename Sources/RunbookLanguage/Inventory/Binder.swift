@@ -90,7 +90,7 @@ package struct Binder {
       case .download?: return binder.diagnostics.inReadingOrder()
       case .upload(let local, _, _, _)? where local.names.isEmpty && !exists(local.source):
         binder.report(
-          .missingFile, "`\(local.source)` is no file on this machine", at: step.origin,
+          .missingFile, "`\(local.source)` does not exist on this machine", at: step.origin,
           mentioning: "\"\(local.source)\"",
           help: "a relative path begins in the directory of the runbook", severity: .warning)
       default: continue

@@ -140,7 +140,7 @@ struct HostRules {
     if let first = seen.updateValue(range, forKey: host.name) {
       seen[host.name] = first
       return Diagnostic(
-        .duplicateHost, "host `\(host.name)` stands here a second time", at: place,
+        .duplicateHost, "host `\(host.name)` is listed twice", at: place,
         help: "remove one of the rows",
         notes: [.init(text: "the first one", place: Place(file, first, isQuoted: isQuoted))])
     }

@@ -93,12 +93,14 @@ package struct ClosingText {
         + last(
           "was cancelled\(by) during rollback", ". To undo the rest:  ", commands.rollback(run))
     case .rolledBack:
-      var what = state.skippedRollbacks.isEmpty ? "is rolled back" : "is partly rolled back"
-      if state.tasks.values.contains(where: { $0.hasFailed && !$0.wasCancelled }) {
-        what = "failed, and " + (notUndone.isEmpty && state.skippedRollbacks.isEmpty ? "everything it changed " : "") + what
+      let what = state.skippedRollbacks.isEmpty ? "is rolled back" : "is partly rolled back"
+      let anew = commands.beginAnew(state)
+      guard state.tasks.values.contains(where: { $0.hasFailed && !$0.wasCancelled }) else {
+        return (hasFailedNow ? failures : []) + notUndone + last(what, ". To start again:  ", anew)
       }
+      let subject = notUndone.isEmpty && state.skippedRollbacks.isEmpty ? "everything it changed" : "it"
       return (hasFailedNow ? failures : []) + notUndone
-        + last(what, ". To start again:  ", commands.beginAnew(state))
+        + last("failed", "; \(subject) \(what). To start again:  ", anew)
     case .closed: return owed + noReturn + closed
     case .rollbackFailed:
       return failures + notUndone + skipHint + withoutHint

@@ -57,7 +57,7 @@ package struct TaskText {
     }
   }
 
-  /// `asks findmnt … says "xfs", 3 times, for 9s more: ext4`
+  /// `waiting for findmnt … says "xfs" (got "ext4"; try 3; 9s left)`
   private func asking(
     _ task: TaskState, _ step: Step, since: Timestamp, _ polling: TaskState.Polling
   ) -> String {
@@ -76,19 +76,20 @@ package struct TaskText {
     let check = step.checks[position]
     let within = state.amount(check.within, environment: step.environment) ?? 0
     let left = since.milliseconds + within - now.milliseconds
-    var text = words("asks ", "vérifie ") + check.text
+    var notes: [String] = []
+    let answer = task.lastAnswers.last { $0.stage == .check && $0.index == position }
+    if let said = answer.map({ Printable.firstLine($0.text).text }), !said.isEmpty {
+      notes.append(words("got \"\(said)\"", "reçu « \(said) »"))
+    }
     if task.pollCount > 0 {
-      text += words(", \(task.pollCount + 1) times", ", \(task.pollCount + 1) fois")
+      notes.append(words("try \(task.pollCount + 1)", "essai \(task.pollCount + 1)"))
     }
     if left > 0 {
       let left = DurationText.elapsed(left + 999)
-      text += words(", for \(left) more", ", encore \(left)")
+      notes.append(words("\(left) left", "encore \(left)"))
     }
-    let answer = task.lastAnswers.last { $0.stage == .check && $0.index == position }
-    if let said = answer.map({ Printable.firstLine($0.text).text }), !said.isEmpty {
-      text += ": " + said
-    }
-    return text
+    return words("waiting for ", "attend ") + check.text
+      + (notes.isEmpty ? "" : " (\(notes.joined(separator: "; ")))")
   }
 }
 

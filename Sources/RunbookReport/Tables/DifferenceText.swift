@@ -48,7 +48,7 @@ package struct DifferenceText {
       lines += change.parts.flatMap(part)
     }
     if !difference.around.isEmpty {
-      lines.append(head("~ around", "the steps", ""))
+      lines.append(head("~ changed", "settings outside the steps", ""))
       lines += difference.around.flatMap(part)
     }
     return lines

@@ -130,7 +130,7 @@ struct QuestionTests {
         }
       """)
     let terminal = try TypedTerminal("$reprise run ask", in: place)
-    #expect(await waitUntil(.seconds(20)) { terminal.shown.contains("asks test -e") })
+    #expect(await waitUntil(.seconds(20)) { terminal.shown.contains("waiting for test -e") })
     #expect(!terminal.shown.contains("go on?"), "\(terminal.shown)")
     try place.write("ready", "")
     try await terminal.answer("go on?", "y\r")

@@ -19,7 +19,7 @@ enum AnsibleInventory {
       return (nil, [unreadable(file, "this is not JSON", at: min(offset, file.bytes.count - 1))])
     }
     guard case .object(let members) = root else {
-      return (nil, [unreadable(file, "this JSON is no object")])
+      return (nil, [unreadable(file, "expected a JSON object")])
     }
     // Ansible's YAML layout, written as JSON.
     if members.contains(where: { ($0.value["hosts"] ?? $0.value["children"])?.members != nil }) {
