@@ -137,6 +137,25 @@ struct LostHostTests {
     #expect(try await run.drive(options) == .ended(.succeeded))
   }
 
+  @Test(arguments: ["db1", "db3"], [true, false])
+  func aStepMeantOnlyForTheLostHostsBatchHasRunNowhere(lost: String, isAlternative: Bool)
+    async throws
+  {
+    let backup = """
+      rolling db by 1 { step s on db where name == "\(lost)" { run `backup` rollback `-backup` } }
+      """
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      isAlternative
+        ? "first of { phase one { \(backup) } phase two { step s { run `two` rollback `-two` } } }"
+        : backup + #" step wipe { run `wipe` point of no return "a test" }"#)
+    run.fleet.setReachable(lost, false)
+    _ = try await run.drive()
+    let end = try await run.drive(ResumeOptions(without: [lost]))
+    #expect(end == .ended(isAlternative ? .succeeded : .failed))
+    #expect(world.log == (isAlternative ? ["two@local"] : []))
+  }
+
   @Test func aBatchWithoutHostsHoldsNothingBackIfOthersHaveRun() async throws {
     let world = ChangingWorld()
     let run = try world.simulate(

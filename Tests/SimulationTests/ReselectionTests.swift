@@ -26,6 +26,7 @@ struct ReselectionTests {
     let opener = RunOpening.Opener(process: 1, epoch: 2, operator: "ada", now: run.clock.now())
     let answer = try RunOpening(answering: Instance("go"), isApproved: true, in: state, by: opener)
     try await run.journal.append(answer.facts.map { JournalEntry($0) })
+    #expect(await run.state.questions.isEmpty)
     let review = try await run.review(body, hosts: Self.four)
     #expect(try await run.drive(ResumeOptions(review: review)) == .stopped(.waitingForPerson))
     #expect(world.log == [])
@@ -40,10 +41,14 @@ struct ReselectionTests {
     #expect(world.log == ["s@db3"])
   }
 
-  @Test func aColumnDoesNotReopenAConditionThatDoesNotReadIt() async throws {
+  @Test(arguments: ["lead", #"lead and role != "none""#])
+  func anEditThatFlipsNoConditionIgnoresAMovedLeader(_ filter: String) async throws {
     let body = """
+      input mode = "on"
       step look on db { output lead: bool from `lead` lasting }
-      step stop on db where lead { run `stop` no rollback "a test" }
+      phase p when mode != "off" {
+        step stop on db where \(filter) { run `stop` no rollback "a test" }
+      }
       \(Self.pause)
       step other on db where role == "spare" { run `other` no rollback "a test" }
       """
@@ -52,7 +57,8 @@ struct ReselectionTests {
     let run = try await paused(body)
     world.answer("lead@db1", "false")
     world.answer("lead@db3", "true")
-    let review = try await run.review(body, binding: rename)
+    _ = try await run.drive()
+    let review = try await run.review(body.replacing(#""on""#, with: #""up""#), binding: rename)
     #expect(
       try await run.drive(ResumeOptions(approving: ["go"], review: review)) == .ended(.succeeded))
     #expect(world.log == ["stop@db1", "other@db3"])
@@ -75,6 +81,63 @@ struct ReselectionTests {
     #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
     #expect(
       world.log.dropFirst(4) == ["restart@db2", "in@db2", "out@db1", "restart@db1", "in@db1"])
+  }
+
+  @Test func aBatchThatWaitsComesFirstAlsoWhereHostsMayFail() async throws {
+    func body(_ filter: String) -> String {
+      """
+      rolling db by 1 {
+        on failure continue up to 1
+        step drain on db { run `out` rollback at end `in` }
+        step go on db where host == "db2" { confirm "Go?" }
+        step restart on db \(filter) { run `restart` no rollback "a test" }
+      }
+      """
+    }
+    let run = try world.simulate(body(#"where host != "db1""#), hosts: 2)
+    #expect(try await run.drive() == .stopped(.waitingForPerson))
+    let review = try await run.review(body(""), hosts: ["db1", "db2"])
+    let end = try await run.drive(ResumeOptions(approving: ["go"], review: review))
+    #expect(end == .ended(.succeeded))
+    #expect(
+      world.log.dropFirst(3) == ["restart@db2", "in@db2", "out@db1", "restart@db1", "in@db1"])
+  }
+
+  @Test func anAcceptedStepRunsInTheBatchThatAnEditedFilterSelects() async throws {
+    func body(_ filter: String) -> String {
+      "rolling db by 1 { step s on db \(filter) { run `s` rollback `-s` } }" + Self.pause
+    }
+    let run = try await paused(body(#"where host != "db1""#))
+    let review = try await run.review(body(""), accept: ["s"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(world.log == ["s@db2", "s@db3", "s@db1"])
+  }
+
+  @Test func aStepIsRecognizedIfItsNameAndAnInputChangeAtOnce() throws {
+    func runbook(_ name: String) throws -> TestRunbook {
+      try TestRunbook("input v = \"\(name)\" step \(name) on db { run `s $v` rollback `-s` }")
+    }
+    let (old, new) = try (runbook("one"), runbook("two"))
+    let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
+    #expect(difference.renamed == [.init(old: "one", new: "two")])
+  }
+
+  @Test func anAnswerThatAnActionHasUsedStays() async throws {
+    func body(_ question: String) -> String {
+      """
+      step which { ask name: string "\(question)" }
+      step make { run `make $name` rollback `remove $name` }
+      \(Self.pause)
+      step last { run `last $name` no rollback "a test" }
+      """
+    }
+    var run = try world.simulate(body("Nmae?"))
+    run.options.answers = [PresetAnswer(.next(name: "name"), text: "one", by: "ada")]
+    #expect(try await run.drive() == .stopped(.waitingForPerson))
+    run.options.answers = []
+    let review = try await run.review(body("Name?"), accept: ["which"])
+    let end = try await run.drive(ResumeOptions(approving: ["go"], review: review))
+    #expect(end == .ended(.succeeded) && world.log == ["make one@local", "last one@local"])
   }
 
   @Test func aCheckOnAnAddedHostCannotUndoAFinishedPhase() async throws {

@@ -48,6 +48,7 @@ struct SurvivingProcessTests {
     ])
     _ = Scheduler.advance(&state, at: Timestamp(milliseconds: 1))
     #expect(state.rollbacks.isEmpty == !survivors.isEmpty)
+    #expect(survivors.isEmpty || !state.isDeadEnd && state.reopenable == [id])
     #expect(state.survivors.flatMap(\.processes) == survivors)
   }
 }

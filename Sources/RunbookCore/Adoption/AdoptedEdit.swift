@@ -56,43 +56,26 @@ package struct AdoptedEdit {
       || (before.index[then].group == nil) != (after.index[now].group == nil)
   }
 
-  /// The hosts that a started step selects only since the edit.
+  /// The hosts that a step which the run has reached selects only since the edit. The old and the new conditions are
+  /// decided with the same outputs, so a leader that has moved since does not count.
   ///
   /// - Parameter state: the state with the new batches.
   func newcomers(to place: Instance, in state: RunState) -> [Target] {
     let oldPlace = Instance(oldNames[place.path] ?? place.path, batch: place.batch)
-    guard let group = state.index.step(place.path)?.group,
+    guard let step = state.index.step(place.path), let group = step.group,
       state.selectors(of: group).isEmpty || changesFilter(of: place.path),
-      !state.isUndone(TaskID(place.path, batch: place.batch))
+      !state.isUndone(TaskID(place.path, batch: place.batch)),
+      state.selects(nil, for: place) != false
     else { return [] }
-    let edited = editedConditions(around: place.path)
-    for (when, environment) in edited {
-      if case .success(false) = state.decide(when, environment: environment, at: place) {
-        return []
-      }
-    }
-    let old = before.index.step(oldPlace.path)?.group.map { before.members(of: $0, at: oldPlace) }
-    // The scheduler evaluates `where` for each of them.
-    let known = Set(editsFilter(of: place.path) || !edited.isEmpty ? [] : old ?? [])
-    return state.members(of: group, at: place).filter {
-      !known.contains($0) || changesColumns(readBy: place.path, of: [$0])
+    let old = Set(
+      before.index.step(oldPlace.path)?.group.map { before.members(of: $0, at: oldPlace) } ?? [])
+    let isSkippedByWhen = state.steps[place]?.isLeftOut == true && step.condition == nil
+    return state.members(of: group, at: place).filter { host in
+      // The scheduler decides `where` once more, when the host has the outputs that it reads.
+      guard old.contains(host) else { return !isSkippedByWhen }
+      return before.selects(host, for: oldPlace) == false && !state.isGone(host, from: group)
+        && (editsFilter(of: place.path) || state.selects(host, for: place) != false)
     }.map(Target.host)
-  }
-
-  /// The `when` conditions of the step and of the phases around it that the edit has changed.
-  private func editedConditions(around path: StepPath) -> [(when: Expression, environment: Int)] {
-    guard let own = after.index.node(of: path) else { return [] }
-    return sequence(first: own) { after.index[$0].parent }.compactMap { id in
-      let name = after.index[id].name
-      guard before.conditions(of: oldNames[name] ?? name) != after.conditions(of: name) else {
-        return nil
-      }
-      switch after.index[id].kind {
-      case .step(let step): return step.when.map { ($0, step.environment) }
-      case .sequence(_, let when?, let environment?): return (when, environment)
-      case .sequence, .parallel, .loop, .firstOf: return nil
-      }
-    }
   }
 
   /// The answered questions to ask again: their yes would reach more hosts than it did, or their text has
@@ -114,6 +97,15 @@ package struct AdoptedEdit {
       // An added host gets a batch, and so a question, of its own. A value is the same for all hosts.
       if state.batchHosts(of: id) == nil, step.askedValue == nil, !guarded(widened).isEmpty {
         return true
+      }
+      // An action that has used a value is rolled back with it.
+      if step.askedValue != nil,
+        state.tasks.values.contains(where: {
+          $0.isTouched && $0.id.batch.starts(with: id.batch)
+            && state.index.follows($0.id.instance, id.instance)
+        })
+      {
+        return false
       }
       let old = TaskID(oldNames[id.step] ?? id.step, on: id.target, batch: id.batch)
       return before.wholeQuestion(old) != state.wholeQuestion(id)
@@ -146,7 +138,7 @@ package struct AdoptedEdit {
   }
 
   /// Whether the inventory says something else about one of the hosts, in a column that the step's `where` reads.
-  func changesColumns(readBy path: StepPath, of hosts: [String]) -> Bool {
+  private func changesColumns(readBy path: StepPath, of hosts: [String]) -> Bool {
     guard let read = after.index.step(path)?.condition?.hostVariables, !read.isEmpty else {
       return false
     }

@@ -21,7 +21,7 @@ struct StepFacets {
     var worded: [Facet]
     /// Complete, and shown for a difference that has no wording.
     var raw: [Facet]
-    /// What the step is applied to: its group, whoever is in it, and the values that it reads. Two uses of one
+    /// What the step is applied to: its group, whoever is in it, its inputs and its arguments. Two uses of one
     /// part differ only in this.
     var subject: [Facet]
   }
@@ -38,7 +38,8 @@ struct StepFacets {
       + names.compactMap { facet in
         switch plan.environments[step.environment].meanings[String(facet.name.dropFirst())] {
         case .group(let group)?: Facet(facet.name, group)
-        case .literal?, .input?, .joined?: facet
+        case .input(let input)?: Facet(facet.name, "input " + input)
+        case .literal?, .joined?: facet
         case .output?, .item?, .secret?, nil: nil
         }
       }

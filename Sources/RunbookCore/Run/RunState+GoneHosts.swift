@@ -74,7 +74,15 @@ extension RunState {
       })
     else { return false }
     let loop = Instance(loops(around: step)[depth].name, batch: Array(step.batch[..<depth]))
-    return (iterations[loop] ?? []).indices.contains { !isDeserted(loop.iteration(at: $0)) }
+    let others = (iterations[loop] ?? []).indices.filter { !isDeserted(loop.iteration(at: $0)) }
+    let isSkipped = others.allSatisfy { position in
+      var other = step
+      other.batch[depth] = position + 1
+      return steps[other]?.isLeftOut == true
+    }
+    // A deserted batch has tasks whatever its conditions say.
+    let wasMeant = steps[step]?.hosts.contains { selects($0.name, for: step) == true } ?? false
+    return !(others.isEmpty || isSkipped && wasMeant)
       || tasks.values.contains {
         $0.id.step == step.path && $0.hasSucceeded && $0.id.batch.starts(with: loop.batch)
       }
@@ -88,6 +96,16 @@ extension RunState {
       !isDeserted(
         Instance(index[$0].name, batch: Array(step.batch.prefix(index.batchDepth(of: $0)))))
     }
+  }
+
+  /// Whether a step of the alternative has run nowhere. In a `rolling`, that may show only in a later batch.
+  func hasStepThatRanNowhere(in alternative: Int, _ scope: Instance) -> Bool {
+    hasLostHosts && !isDeserted(scope)
+      && steps.keys.contains { step in
+        step.batch.starts(with: scope.batch)
+          && index.node(of: step.path).map { index.contains(alternative, $0) } == true
+          && !isUndone(TaskID(step.path, batch: step.batch)) && hasNoHostLeft(step)
+      }
   }
 
   /// The outputs that have no value now that the task is abandoned, not even their default: `lag = 0` would say

@@ -103,13 +103,13 @@ extension RunState {
   }
 
   /// The failed tasks that a resume retries. Never those that are being undone; inside `on failure rollback`
-  /// or `first of`, only those that were cancelled.
+  /// or `first of`, only those that were cancelled, or whose survivors have held the rollback back.
   package var reopenable: [TaskID] {
     tasks.values.filter { task in
       guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
         index.step(task.id.step) != nil
       else { return false }
-      if task.wasCancelled { return true }
+      if task.wasCancelled || !survivors(of: task.id).isEmpty { return true }
       var node = index.node(of: task.id.step)
       while let id = node {
         if case .sequence(.rollback, _, _) = index[id].kind { return false }

@@ -330,16 +330,11 @@ package struct RunState: Sendable {
     for loop in iterations.keys.sorted(by: { $0.batch.count < $1.batch.count }) {
       scopeLedger.append(batches: missingBatches(of: loop), to: loop)
     }
-    let reselected = steps.keys.filter { step in
-      guard steps[step]?.isLeftOut == true, !isUndone(TaskID(step.path, batch: step.batch)),
-        let group = index.step(step.path)?.group
-      else { return false }
-      return edit.changesColumns(readBy: step.path, of: members(of: group, at: step))
-    }
-    scopeLedger.forget(steps: reselected)
-    for (step, var known) in steps where !known.isLeftOut && known.failure == nil {
+    for (step, var known) in steps where known.failure == nil {
       let joined = edit.newcomers(to: step, in: self).filter { !known.hosts.contains($0) }
+      if joined.isEmpty { continue }
       known.hosts += joined
+      (known.isLeftOut, known.startedAt) = (false, known.startedAt ?? time)
       scopeLedger.restore(step, as: known)
       taskLedger.add(step, hosts: joined)
     }

@@ -98,6 +98,9 @@ struct BlockScheduler {
       }
       position += 1
     }
+    if isAlternative, pass.state.hasStepThatRanNowhere(in: node.id, instance) {
+      return fail(node, instance, atItsEnd, &pass)
+    }
     // The cursor remembers that `leave` has finished; finding that out again would scan all tasks.
     if !node.undoneAtEnd.isEmpty, position == node.children.count {
       let progress = RollbackScheduler.leave(node, instance, mayStart: mayStart, &pass)

@@ -24,6 +24,32 @@ extension RunState {
           "it has no value\(place), so `\(condition.text)` can't be decided" + (reason ?? ""))))
   }
 
+  /// Whether the `when` of the step and of the phases around it hold now, and its `where` for the host, if one is
+  /// given. Nil if a value is missing and none is false.
+  func selects(_ host: String?, for place: Instance) -> Bool? {
+    guard let own = index.node(of: place.path) else { return nil }
+    func holds(_ condition: Expression?, _ environment: Int, _ node: Int, on host: String? = nil)
+      -> Bool?
+    {
+      guard let condition else { return true }
+      let batch = Array(place.batch.prefix(index.batchDepth(of: node)))
+      let scope = Instance(index[node].name, batch: batch)
+      return try? decide(condition, environment: environment, at: scope, on: host).get()
+    }
+    let results = sequence(first: own) { index[$0].parent }.flatMap { node -> [Bool?] in
+      switch index[node].kind {
+      case .step(let step):
+        [
+          holds(step.when, step.environment, node),
+          holds(host == nil ? nil : step.condition, step.environment, node, on: host),
+        ]
+      case .sequence(_, let when, let environment?): [holds(when, environment, node)]
+      case .sequence, .parallel, .loop, .firstOf: []
+      }
+    }
+    return results.contains(false) ? false : results.contains(nil) ? nil : true
+  }
+
   package func isFalse(_ check: Check, _ id: TaskID, _ step: Step) -> Bool {
     guard case .expression(let expression) = check.subject else { return false }
     let value = evaluate(

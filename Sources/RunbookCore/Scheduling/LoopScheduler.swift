@@ -23,13 +23,14 @@ struct LoopScheduler {
     let iterations = pass.state.iterations[instance] ?? []
     let mayFail = pass.state.amount(node.mayFail, environment: loop.environment) ?? 0
     // An adoption may reopen earlier batches. The one that is underway comes first: its hosts may be out of service.
-    if loop.group != nil, mayFail == 0, pass.state.cache.cursors[instance] == nil,
-      let scope = lastActiveBatch(pass.state), case let progress = body(scope, &pass),
-      progress != .ended
+    if loop.group != nil, pass.state.cache.cursors[instance] == nil,
+      let scope = lastActiveBatch(pass.state), mayFail == 0 || !hasFailed(scope, pass.state),
+      case let progress = body(scope, &pass), progress != .ended,
+      progress != .failed || mayFail == 0
     {
       return progress
     }
-    var hasFailed = pass.state.cache.failedLoops.contains(instance)
+    var isFailed = pass.state.cache.failedLoops.contains(instance)
     // The cursor keeps the cost of a turn independent of the iterations that have ended.
     for position in iterations.indices.dropFirst(pass.state.cache.cursors[instance, default: 0]) {
       let scope = instance.iteration(at: position)
@@ -40,7 +41,7 @@ struct LoopScheduler {
         continue
       }
       if progress == .failed, loop.items != nil, loop.onFailure == .continue {
-        hasFailed = true
+        isFailed = true
         // While starts are held back, a failed item may still have tasks to run.
         if mayStart, !pass.gate.isHeld {
           pass.state.cache.failedLoops.insert(instance)
@@ -52,7 +53,7 @@ struct LoopScheduler {
       guard progress == .failed, mayFail > 0,
         pass.state.droppedOut(of: instance, batches: position + 1).count <= mayFail
       else { return progress }
-      hasFailed = true
+      isFailed = true
     }
     // Older versions adopted an added host without giving it a batch.
     if mayStart, pass.waits, case let missing = pass.state.missingBatches(of: instance),
@@ -61,7 +62,7 @@ struct LoopScheduler {
       pass.record(.batchesFixed(instance, batches: iterations.compactMap(\.hosts) + missing))
       return .active
     }
-    return hasFailed ? .failed : .ended
+    return isFailed ? .failed : .ended
   }
 
   /// The batch with the newest attempt.
@@ -71,6 +72,13 @@ struct LoopScheduler {
       state.tasks(in: node.id, scope).compactMap { state.tasks[$0]?.attempts.last?.ordinal }.max()
         .map { (scope, $0) }
     }.max { $0.attempt < $1.attempt }?.scope
+  }
+
+  /// Whether a task of the batch has failed, even if a resume has reopened it.
+  private func hasFailed(_ scope: Instance, _ state: RunState) -> Bool {
+    state.tasks(in: node.id, scope).compactMap { state.tasks[$0] }.contains {
+      $0.hasFailed || $0.phase == .toCome && !$0.attempts.isEmpty
+    }
   }
 
   private func moveCursor(past position: Int, _ pass: inout SchedulingPass) {

@@ -86,7 +86,7 @@ struct ChangedWorldTests {
     #expect(try await place.reprise("copy", "work", "--to", "second/").status == 0)
     #expect(
       try await place.reprise("copy", "work", "--state", "second", "--to", "third").status == 0)
-    #expect(try await place.reprise("copy", "work", "--to", "second").status != 0)
+    #expect(try await place.reprise("copy", "work", "--to", "second").status == 73)
     #expect(
       try await place.reprise("rollback", "work", "--state", "second").errorText.contains("third"))
     #expect(

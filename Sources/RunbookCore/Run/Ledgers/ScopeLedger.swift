@@ -74,10 +74,6 @@ struct ScopeLedger: Codable, Sendable {
     iterations[loop, default: []] += batches.map { Iteration(hosts: $0) }
   }
 
-  mutating func forget(steps places: [Instance]) {
-    for place in places { steps[place] = nil }
-  }
-
   mutating func forget(groups: [Instance]) {
     for group in groups { foundGroups[group] = nil }
   }
