@@ -194,7 +194,7 @@ struct CommandLineTests {
 
   @Test(arguments: [
     ("name\taddress\tport\na\t10.0.0.1\t22\nb\n", 65, "servers.tsv:3"),
-    ("name\taddress\tport\na\t10.0.0.1\t22\na\t10.0.0.2\t22\n", 65, "second time"),
+    ("name\taddress\tport\na\t10.0.0.1\t22\na\t10.0.0.2\t22\n", 65, "is listed twice"),
     ("name\taddress\tport\n\t10.0.0.1\t22\n", 65, "no name"), ("", 65, "servers.tsv"),
     ("\u{FEFF}NAME\tADDRESS\tPORT\r\nlocal\t127.0.0.1\t1\r\n\r\n\r\n", 69, "can't be reached"),
   ])

@@ -105,7 +105,7 @@ struct LastLineTests {
     let place = try Workplace()
     let refused = try await place.start(arguments).wait()
     #expect(refused.status == 64, "\(refused.text) \(refused.errorText)")
-    #expect(refused.errorText.contains("approve, rollback"), "\(refused.errorText)")
+    #expect(refused.errorText.contains("rollback, approve"), "\(refused.errorText)")
   }
 
   @Test(.timeLimit(.minutes(1)))
