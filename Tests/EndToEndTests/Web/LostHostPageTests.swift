@@ -28,7 +28,7 @@ struct LostHostPageTests {
       try await browser.press("[data-decision=\(decision)-without] a")
       try await browser.see("Left behind on h2")
       #expect(try await browser.texts(".confirmation dt") == ["Changed", "Not run"])
-      #expect(try await browser.texts(".confirmation dd") == ["stop", "start"])
+      #expect(try await browser.texts(".confirmation dd") == ["stop", "start and any later step"])
       if decision == "rollback" {
         #expect(try await browser.text("#kept").contains("stop on h2"))
         #expect(try await !browser.text("#undone").contains("h2"))
