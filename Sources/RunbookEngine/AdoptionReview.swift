@@ -65,6 +65,7 @@ package struct AdoptionReview: Sendable {
     checkHostNames(in: listed)
     problems += edit.scopesBuiltUpon.map(AdoptionProblem.builtUpon)
     problems += edit.returningHosts.map(AdoptionProblem.hostReturns)
+    checkTemporaryChanges()
     checkLocks()
     checkRollbacks()
     checkBatches()
@@ -236,6 +237,25 @@ package struct AdoptionReview: Sendable {
     }
   }
 
+  /// A change that is in effect must not move into a block that may be skipped: that block would never end.
+  private mutating func checkTemporaryChanges() {
+    let new = PlanIndex(adoption.plan)
+    let owed = state.tasks.values.filter {
+      $0.isTouched && $0.undo == .none && state.index.step($0.id.step)?.isUndoneAtEnd == true
+    }
+    for step in Set(owed.map(\.id.step)).sorted() {
+      guard let old = state.index.node(of: step), let own = new.node(of: newName(of: step)) else {
+        continue
+      }
+      let mayBeSkipped = sequence(first: own) { new[$0].parent }.contains { id in
+        guard case .sequence(_, let when, _) = new[id].kind, when != nil || new.isAlternative(id)
+        else { return false }
+        return state.index.node(named: new[id].name).map { state.index.contains($0, old) } != true
+      }
+      if mayBeSkipped { problems.append(.neverUndone(step)) }
+    }
+  }
+
   private mutating func checkLocks() {
     let new = RunState(plan: adoption.plan, binding: adoption.binding)
     let hosts = [state, new].map { $0.hostsWithLocks.filter { state.abandonedHosts[$0] == nil } }
@@ -309,6 +329,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case loop(String)
   /// A step with results is in other loops, or has changed between this machine and hosts.
   case moved(StepPath)
+  /// A step whose `rollback at end` is still to come has moved into a block that may be skipped.
+  case neverUndone(StepPath)
   /// A step has been renamed to the name of one that an earlier adoption removed.
   case nameTaken(StepPath)
   /// A host on which the run has acted is listed under another name.

@@ -12,6 +12,14 @@ struct GeneratedChangeTests {
     }
   }
 
+  /// A default that a rollback needs, a temporary change in a skipped phase, a renamed host that was left behind,
+  /// a lost host outside `--limit`, and an unsent attempt in a skipped phase.
+  @Test(arguments: [4245, 50812, 51634, 52315, 53009] as [UInt64])
+  func keepEveryPromiseInRareStories(seed: UInt64) async throws {
+    let story = try await ChangeTrial(seed: seed).simulate()
+    #expect(story.findings.isEmpty, "\(story)")
+  }
+
   @Test(arguments: PlantedBug.allCases)
   func noticeAPlantedBug(_ bug: PlantedBug) async throws {
     for seed in (0..<100_000 as Range<UInt64>).lazy.filter(bug.mayShow).prefix(1000) {

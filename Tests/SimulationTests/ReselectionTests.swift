@@ -140,6 +140,14 @@ struct ReselectionTests {
     #expect(end == .ended(.succeeded) && world.log == ["make one@local", "last one@local"])
   }
 
+  @Test func aTemporaryChangeCannotMoveIntoAPhaseThatMayBeSkipped() async throws {
+    let step = "step out on db { run `out` rollback at end `in` }"
+    let run = try await paused(step + Self.pause)
+    let review = try await run.review("input x = false phase p when x { \(step) }" + Self.pause)
+    #expect(review.problems == [.neverUndone("out")])
+    #expect(try await run.review("phase p { \(step) }" + Self.pause).problems == [])
+  }
+
   @Test func aCheckOnAnAddedHostCannotUndoAFinishedPhase() async throws {
     let body = """
       hosts first is "db1"

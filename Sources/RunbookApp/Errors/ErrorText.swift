@@ -93,6 +93,10 @@ package struct ErrorText {
         "\(step) has run, and the edited runbook moves it to another loop or kind of host",
         "leave it where it was. A step from outside all loops can move into one with "
           + "`--rerun \(Commands.quoted(step))`")
+    case .neverUndone(let step):
+      return text(
+        "\(step) is still to be undone at the end of its block, and the edited runbook moves it into one that may be skipped",
+        "leave it where it was")
     case .nameTaken(let step):
       return text("an earlier step of run \(run) was called \(step)", "choose another name")
     case .hostRenamed(let old, let new):

@@ -112,7 +112,9 @@ extension RunState {
   /// that there is no lag, when nobody has looked.
   func outputsLost(with id: TaskID) -> [OutputSlot] {
     guard let step = index.step(id.step), step.outputs.contains(where: { $0.defaultValue != nil }),
-      hasNoHostLeft(id.instance), !failsAlternative(id.instance)
+      hasNoHostLeft(id.instance), !failsAlternative(id.instance),
+      // An adoption may start a skipped step late. The rollbacks of later actions need the default that those had.
+      !tasks.values.contains(where: { $0.isTouched && index.follows($0.id.instance, id.instance) })
     else { return [] }
     return step.outputs.map { slot(of: $0.name, by: id) }.filter { outputs[$0] == nil }
   }

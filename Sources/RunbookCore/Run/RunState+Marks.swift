@@ -42,7 +42,16 @@ extension RunState {
 
   /// Whether an attempt that an earlier owner journaled must no longer be sent.
   package func isOutdated(_ id: TaskID) -> Bool {
-    isGone(id) || awaitsApproval(id) || !outdatedApprovals(for: id).isEmpty
+    isGone(id) || awaitsApproval(id) || !outdatedApprovals(for: id).isEmpty || isInSkippedPhase(id)
+  }
+
+  /// Whether an adoption has put the task's step into a phase whose `when` is false.
+  private func isInSkippedPhase(_ id: TaskID) -> Bool {
+    guard !leftOutScopes.isEmpty, let own = index.node(of: id.step) else { return false }
+    return sequence(first: own) { index[$0].parent }.contains {
+      leftOutScopes.contains(
+        Instance(index[$0].name, batch: Array(id.batch.prefix(index.batchDepth(of: $0)))))
+    }
   }
 
   /// Whether a question before the task is being asked again.

@@ -196,7 +196,7 @@ package actor RunDriver {
 
   /// Why the run has to stop now; nil if it can continue.
   private func stopReason(_ decisions: Decisions) -> StopReason? {
-    guard let reason = decisions.stop ?? (isHeldBack(decisions) ? decisions.barrier : nil) else {
+    guard let reason = decisions.stop ?? (isHeldBack(decisions) ? barrier(decisions) : nil) else {
       return nil
     }
     if reason == .waitingForPerson,
@@ -206,6 +206,14 @@ package actor RunDriver {
     }
     if case .hostUnreachable = reason, hosts.isMeetingHosts { return nil }
     return reason
+  }
+
+  /// A host outside `--limit` is no barrier to the scheduler, but its lock or its lasting output may be needed.
+  private func barrier(_ decisions: Decisions) -> StopReason? {
+    let state = run.state
+    let lacksHost =
+      state.owner.only != nil && state.cancelledBy == nil && !state.abandonable.isEmpty
+    return decisions.barrier ?? (lacksHost ? .detached : nil)
   }
 
   /// Whether the only work left, apart from `confirm` questions, is attempts that may not start.

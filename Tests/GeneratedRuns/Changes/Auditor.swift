@@ -35,6 +35,8 @@ struct Auditor {
   private var inputs: Set<String>
   /// The machines on which each step has started an action.
   private var touched: [Int: Set<Machine>] = [:]
+  /// The machines on which each host has started an action.
+  private var workplaces: [Int: Set<Machine>] = [:]
   /// Where a step has started an action and then moved into a loop. That action keeps its own rollback.
   private var touchedOutsideLoops: [Int: Set<Machine>] = [:]
   /// Machines that have taken the name of a host on which the run had acted.
@@ -60,8 +62,7 @@ struct Auditor {
   /// - Parameter rerun: the steps that the operator wants to run again.
   mutating func adopt(_ edited: RunbookModel, rerun: Set<Int>) {
     for member in edited.members {
-      let earlier = members.values.filter { $0.id == member.id && $0.machine != member.machine }
-      if earlier.contains(where: { old in touched.values.contains { $0.contains(old.machine) } }) {
+      if workplaces[member.id]?.contains(where: { $0 != member.machine }) == true {
         impostors.insert(member.machine)
       } else {
         impostors.remove(member.machine)
@@ -142,6 +143,7 @@ struct Auditor {
     }
     items.note(execution, step, owners)
     touched[step.id, default: []].insert(execution.machine)
+    if let member { workplaces[member.id, default: []].insert(execution.machine) }
     undone.subtract(shares)
     if execution.succeeds { standing.formUnion(shares) }
   }
