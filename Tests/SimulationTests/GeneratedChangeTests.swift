@@ -12,9 +12,8 @@ struct GeneratedChangeTests {
     }
   }
 
-  /// A default that a rollback needs, a temporary change in a skipped phase, a renamed host that was left behind,
-  /// a lost host outside `--limit`, and an unsent attempt in a skipped phase.
-  @Test(arguments: [4245, 50812, 51634, 52315, 53009] as [UInt64])
+  /// Stories that only `make soak` would reach, each of which has broken a promise.
+  @Test(arguments: [4245, 50812, 51634, 52315, 53009, 55411] as [UInt64])
   func keepEveryPromiseInRareStories(seed: UInt64) async throws {
     let story = try await ChangeTrial(seed: seed).simulate()
     #expect(story.findings.isEmpty, "\(story)")

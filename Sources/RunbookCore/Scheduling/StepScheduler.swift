@@ -108,10 +108,12 @@ enum StepScheduler {
     _ step: Step, node: Int, _ instance: Instance, on hosts: [Target], _ pass: inout SchedulingPass
   ) -> Advancement {
     pass.record(.stepStarted(instance, hosts: hosts))
-    // A task that one adoption dropped may be wanted again after another.
-    for id in hosts.map({ TaskID(step.path, on: $0, batch: instance.batch) })
-    where pass.state.tasks[id]?.outcome == .abandoned && !pass.state.isGone(id) {
-      pass.reopen(id)
+    // A task that one adoption dropped may be wanted again after another, even if its block has undone it since.
+    for id in hosts.map({ TaskID(step.path, on: $0, batch: instance.batch) }) {
+      guard let task = pass.state.tasks[id],
+        task.outcome == .abandoned || task.phase == .toCome && task.isUndoneWell
+      else { continue }
+      if !pass.state.isGone(id) { pass.reopen(id) }
     }
     return run(step, node: node, batch: instance.batch, mayStart: true, &pass)
   }
