@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2009,SC2015,SC2016,SC2034,SC2046,SC2064,SC2086,SC2094,SC2154,SC3013,SC3028,SC3045
+# shellcheck disable=SC2009,SC2015,SC2016,SC2034,SC2046,SC2064,SC2086,SC2094,SC2154,SC3013,SC3028
 # The supervisor, which runs on each host. docs/supervisor.md describes its protocol and its terms.
 # places.sh and sudo.sh are sent with it.
 #
@@ -289,6 +289,7 @@ _has_stamp() { read -r _text <"$1/coredump_filter" && [ $((0x$_text & 128)) != 0
 # Stamps the supervisor and all that descends from it, with the bit that adds private DAX pages to a core dump.
 # The supervisor's own processes get a tag that no script has.
 _stamp() {
+  # shellcheck disable=SC3045
   ulimit -S -x 4194303 || ulimit -S -w 4194303
   _text=0
   _has_stamp /proc/$$ || echo $((0x$_text | 128)) >/proc/$$/coredump_filter

@@ -147,7 +147,7 @@ enum Main {
         REPRISE_SECRET_SECONDS  The time limit of a secret's command; default 60.
         NO_COLOR                If not empty, --color auto means no colours.
         SSH_AUTH_SOCK           The SSH agent.
-        XDG_STATE_HOME          Replaces ~/.local/state, here and on the hosts.
+        XDG_STATE_HOME          Replaces ~/.local/state; each host has its own.
 
       SUBCOMMANDS:
       \(rows.joined(separator: "\n"))
