@@ -46,7 +46,7 @@ let package = Package(
       ],
       resources: [
         .embedInCode("supervisor.sh"), .embedInCode("places.sh"), .embedInCode("sudo.sh"),
-        .embedInCode("bring.sh"),
+        .embedInCode("bring.sh"), .embedInCode("directory.sh"),
       ]),
     .target(
       name: "RunbookApp",

@@ -14,8 +14,7 @@ extension ExchangeBuilder {
       let body = script(code, id, step)
       own.text =
         ActionScript.function("validating", body, code: "reprise_validate") + "\n" + own.text
-      own.secrets.merge(body.secrets) { $1 }
-      own.missing = own.missing ?? body.missing
+      own.provide(for: body)
     }
     return step.apply.map { own.applied(by: script($0, id, step)) } ?? own
   }
@@ -31,7 +30,7 @@ extension ExchangeBuilder {
         let pipefail = code.isShell && Pipefail.suits(body.text)
         own.text += ActionScript.function(
           "content", body, code: "reprise_content", pipefail: pipefail)
-        (own.secrets, own.missing) = (body.secrets, body.missing)
+        own.provide(for: body)
       case .text?: own.text += #"content() { printf '%s' "$reprise_content"; }"#
       case nil: break
       }
@@ -214,8 +213,7 @@ extension Exchange.Script {
     let end = text.lastIndex(of: "\n").map { text.index(after: $0) } ?? text.startIndex
     let function = ActionScript.function("applying", code, code: "reprise_code")
     script.text = text[..<end] + "(\(text[end...]))\n\(function)\nreprise_apply"
-    script.secrets.merge(code.secrets) { $1 }
-    script.missing = script.missing ?? code.missing
+    script.provide(for: code)
     return script
   }
 }

@@ -282,7 +282,8 @@ extension ExchangeBuilder {
   }
 
   func script(_ code: Code, _ id: TaskID, _ step: Step) -> Exchange.Script {
-    let mentions = Mentions(in: code, state.plan.environments[step.environment])
+    let table = state.plan.environments[step.environment]
+    let mentions = Mentions(in: code, table)
     let mentioned = mentions.secrets
     var secrets = mentioned.compactMapValues { vault.value(of: $0) }
     let missing = mentioned.keys.filter { secrets[$0] == nil }.min()
@@ -291,9 +292,11 @@ extension ExchangeBuilder {
         && (!$0.reference.writers.contains(step.path) || step.rollbackCodes.contains(code))
     }
     secrets.merge(secretOutputs(readings, id)) { $1 }
-    return Exchange.Script(
+    var script = Exchange.Script(
       text: text(of: code, step), interpreter: code.interpreter, secrets: secrets,
       missing: missing ?? missingOutput(readings, id))
+    script.directories = state.plan.directories(in: table, where: mentions.contains)
+    return script
   }
 
   /// The name of a secret output that the code reads, and whose value was set but is no longer known.

@@ -34,6 +34,8 @@ package struct Exchange: Hashable, Sendable {
     package var readsInput = false
     /// The name of a mentioned secret that has no value now. The script must not run without it.
     package var missing: String?
+    /// Variables that get the path of the host's copy of a directory.
+    package var directories: [String: CodeDirectory] = [:]
 
     package init(
       text: String, interpreter: String? = nil, secrets: [String: [UInt8]] = [:],
@@ -44,6 +46,13 @@ package struct Exchange: Hashable, Sendable {
       self.secrets = secrets
       self.readsInput = readsInput
       self.missing = missing
+    }
+
+    /// Takes on what `inner` needs from its environment, because its code has become part of this script.
+    mutating func provide(for inner: Script) {
+      secrets.merge(inner.secrets) { $1 }
+      missing = missing ?? inner.missing
+      directories.merge(inner.directories) { $1 }
     }
   }
 

@@ -31,13 +31,15 @@ package enum Compiler {
   ///   - partNames: the parts there are, for suggestions.
   ///   - parts: the text of `parts/NAME.runbook`, or nil where there is none.
   ///   - texts: a file with code or with the content of a `write`, by its path as the runbook has it.
+  ///   - entries: the names in the directory at such a path; nil if it is no directory.
   package static func compile(
     file: SourceFile, site: SourceFile? = nil, partNames: [String] = [],
     parts: (String) -> SourceFile? = { _ in nil },
-    texts: @escaping (String) -> SourceFile? = { _ in nil }
+    texts: @escaping (String) -> SourceFile? = { _ in nil },
+    entries: @escaping (String) -> [String]? = { _ in nil }
   ) -> Result {
     withoutActuallyEscaping(parts) { parts in
-      let loader = FileLoader(partNames: partNames, parts: parts, texts: texts)
+      let loader = FileLoader(partNames: partNames, parts: parts, texts: texts, entries: entries)
       guard let main = loader.load(file, isSite: file.isSite) else {
         return Result(
           plan: nil, draft: nil, diagnostics: loader.diagnostics.inReadingOrder(),

@@ -583,13 +583,13 @@ _r() {
     0) ;;
     1) return 1 ;;
     2)
-      _end n 0 'the state directory is gone'
+      _u 'the state directory is gone'
       return
       ;;
   esac
   _is_over=''
   if [ ! "$_prologue" ]; then
-    _end n 0 'no space in the state directory'
+    _u 'no space in the state directory'
   elif [ -e "$_key.c" ] || [ -s "$_key.b" ]; then
     _end y
   elif [ -e "$_key.w" ]; then
@@ -611,17 +611,17 @@ _w() {
     2) _owns=1 ;;
     1)
       rm -f -- "$_key.w"
-      _end n 0 "$(_why)"
+      _u
       ;;
     0)
       if [ ! -e "$_key.w" ]; then
-        _end n 0 "$(_why)"
+        _u
       elif _belongs_to_another; then
         _end y
       elif printf '%-240s\n%s\n' '' "$_self" 2>/dev/null 1<>"$_key.w"; then
         _owns=1
       else
-        _end n 0 "$(_why)"
+        _u
       fi
       ;;
   esac
@@ -683,6 +683,9 @@ _end() {
   return 1
 }
 
+# _u [REASON]: ends an exchange that has not started. Without a reason, finds out why a file could not be written.
+_u() { _end n 0 "${1-$(_why)}"; }
+
 # The wrapper's EXIT trap. It must not fork, since dash gets here when a fork fails. If the action's exit
 # status is already recorded, no end is written, and the engine runs the checks again. So the runner must
 # exit, or it would appear to be still running them.
@@ -694,7 +697,7 @@ _fail() {
   fi
   _unmeasured=1
   [ ! "$_timer" ] || kill "$_timer" 2>/dev/null
-  [ "$_claimed" ] || _end n 0 'no process could be started'
+  [ "$_claimed" ] || _u 'no process could be started'
 }
 
 # _limit MILLISECONDS FILE MARK: starts a background timer, its pid in _timer. On expiry it creates the file
@@ -834,16 +837,16 @@ set --
 _a() {
   [ ! "$_satisfied" ] || return 0
   if [ -e "$_key.x" ]; then
-    _end n 0 'cancelled before it started'
+    _u 'cancelled before it started'
     return
   fi
   if _has_survivor; then
     _text=${_file#*+}
-    _end n 0 "process $_pid (${_text%+*}) of an earlier attempt is still running;"' end it, then resume'
+    _u "process $_pid (${_text%+*}) of an earlier attempt is still running;"' end it, then resume'
     return
   fi
   if ! _has "$2"; then
-    _end n 0 "$(_why)"
+    _u
     return
   fi
   [ ! -e "$_key.tu" ] || _input=$_key.tu
@@ -871,7 +874,7 @@ _a() {
         00) true ;;
         -*)
           _explain_sudo
-          _end n 0 "$_reason"
+          _u "$_reason"
           ;;
         *) _end a ;;
       esac
@@ -893,7 +896,7 @@ _a() {
   fi
   [ "$_code" != 98 ] || rm -f -- "$_key.c"
   _explain_prologue
-  _end n 0 "$_reason"
+  _u "$_reason"
 }
 
 # Sets _reason to why the prologue made no claim.
@@ -963,7 +966,7 @@ _end_unanswered() {
   case $_claimed$1 in
     *o) _end o "$2" "$3" ;;
     1*) _end i ;;
-    *) _end n 0 "$3" ;;
+    *) _u "$3" ;;
   esac
 }
 
@@ -1252,6 +1255,8 @@ _b() {
   [ ! "${1-}" ] || printf '%s\n' "$1" >"${_dir%/*}/ended"
   # The notes of survivors must stay, to refuse a rollback beside them.
   ! _has_survivor || return 0
+  # The copies of directories (directory.sh).
+  read -r _text <code && rm -rf "$_text"
   # Removing many files outlasts the engine, and a rollback may need the name meanwhile.
   _text=$_dir+$$
   mv -- "$_dir" "$_text" || _text=$_dir

@@ -41,7 +41,8 @@ import Testing
       let result = Compiler.compile(
         file: example.file, site: standsAlone ? nil : site,
         parts: { name in Self.examples.first { $0.file.stem == name }?.file },
-        texts: { SourceFile(name: $0, text: "listen $port;\n") })
+        texts: { SourceFile(name: $0, text: "listen $port;\n") },
+        entries: { $0.hasSuffix(".py") ? nil : ["__main__.py"] })
       let rendering = DiagnosticRenderer.render(result.diagnostics)
       #expect(result.diagnostics.isEmpty, "\(rendering)")
       #expect(Formatter.format(example.file).text == text, "\(example.file.name)")

@@ -31,7 +31,8 @@ import Testing
     #expect(Formatter.format(file).text.map { Array($0.utf8) } == file.bytes)
     let result = Compiler.compile(
       file: file, site: Self.read(home + "site.runbook"),
-      parts: { Self.read("\(home)parts/\($0).runbook") }, texts: { Self.read(home + $0) })
+      parts: { Self.read("\(home)parts/\($0).runbook") }, texts: { Self.read(home + $0) },
+      entries: { try? FileManager.default.contentsOfDirectory(atPath: Self.directory.path + "/" + home + $0) })
     var diagnostics = result.diagnostics
     // The inventory of the reported site stands on its own machine.
     if let plan = result.plan, let declaration = plan.inventory,

@@ -53,7 +53,10 @@ struct RehearsedRunbook: CustomTestStringConvertible {
     guard let file = read(name + ".runbook") else { throw Missing(what: name) }
     let result = Compiler.compile(
       file: file, site: read("site.runbook"), parts: { read("parts/\($0).runbook") },
-      texts: { read($0) })
+      texts: { read($0) },
+      entries: {
+        try? FileManager.default.contentsOfDirectory(atPath: "\(Self.root.path)/\(directory)/\($0)")
+      })
     guard let plan = result.plan else {
       throw Missing(what: DiagnosticRenderer.render(result.diagnostics))
     }

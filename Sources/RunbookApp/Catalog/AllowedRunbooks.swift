@@ -7,7 +7,7 @@ import RunbookSystem
 /// runs a runbook's checks and the commands of its secrets.
 ///
 /// Stored as one line `HASH PATH` each, in the user's state directory. The hash covers the runbook's file,
-/// its parts, the site file, the files of `content from file` and the inventory.
+/// its parts, the site file, the files and directories that they name, and the inventory.
 package enum AllowedRunbooks {
   private static var directory: String {
     Path.join(Path.directory(of: DefaultPlaces.userState), "reprise-allowed")

@@ -20,7 +20,12 @@ package enum BuiltInRunbooks {
 
   /// The content of an embedded file; nil for any other path.
   package static func file(_ path: String) -> [UInt8]? {
-    guard path.hasPrefix(directory + "/") else { return nil }
+    components(of: path).flatMap { files[$0.joined(separator: "/")] }
+  }
+
+  /// An embedded path without `.` and `..`; nil for any other path.
+  private static func components(of path: String) -> [Substring]? {
+    guard path == directory || path.hasPrefix(directory + "/") else { return nil }
     var components: [Substring] = []
     for component in path.split(separator: "/").dropFirst() where component != "." {
       if component != ".." {
@@ -29,14 +34,14 @@ package enum BuiltInRunbooks {
         return nil
       }
     }
-    return files[components.joined(separator: "/")]
+    return components
   }
 
   /// The files and subdirectories of an embedded directory; nil for any other directory.
   package static func names(in path: String) -> [String]? {
-    guard path == directory || path.hasPrefix(directory + "/") else { return nil }
-    let below = files.keys.map { "\(directory)/\($0)" }.filter { $0.hasPrefix(path + "/") }
-    return Set(below.map { String($0.dropFirst(path.count + 1).prefix { $0 != "/" }) }).sorted()
+    guard let prefix = components(of: path)?.map({ $0 + "/" }).joined() else { return nil }
+    let below = files.keys.filter { $0.hasPrefix(prefix) }
+    return Set(below.map { String($0.dropFirst(prefix.count).prefix { $0 != "/" }) }).sorted()
   }
 
   /// Writes all of them to a new directory, to be read and changed there.

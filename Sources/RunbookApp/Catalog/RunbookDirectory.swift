@@ -97,7 +97,8 @@ package struct RunbookDirectory {
     }
     var result = Compiler.compile(
       file: main, site: site, partNames: TextFile.runbooks(in: parts), parts: part,
-      texts: { try? TextFile.read(Path.join(path, $0), isTyped: false) })
+      texts: { try? TextFile.read(Path.join(path, $0), isTyped: false) },
+      entries: { TextFile.entries(in: Path.join(path, $0)) })
     if let failure { throw failure }
     result.diagnostics += Binder.missingFiles(of: result) { name in
       TextFile.isFile(Path.join(path, name))

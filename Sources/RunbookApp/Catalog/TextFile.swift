@@ -129,9 +129,12 @@ package enum TextFile {
       .map { String($0.dropLast(".runbook".count)) }.sorted()
   }
 
-  package static func names(in directory: String) -> [String] {
-    if let names = BuiltInRunbooks.names(in: directory) { return names }
-    guard let stream = opendir(directory.isEmpty ? "." : directory) else { return [] }
+  package static func names(in directory: String) -> [String] { entries(in: directory) ?? [] }
+
+  /// Like `names`, but nil for a file, or for a directory that can't be read.
+  static func entries(in directory: String) -> [String]? {
+    if let names = BuiltInRunbooks.names(in: directory) { return names.isEmpty ? nil : names }
+    guard let stream = opendir(directory.isEmpty ? "." : directory) else { return nil }
     defer { closedir(stream) }
     var names: [String] = []
     while let entry = readdir(stream) {

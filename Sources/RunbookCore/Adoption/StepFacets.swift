@@ -170,7 +170,17 @@ struct StepFacets {
     {
       facets.append(Facet("shell", table.shell))
     }
-    return facets
+    return facets + files(in: table, mentionedBy: words)
+  }
+
+  /// A facet for each file, so that a difference shows only the files that changed.
+  private func files(in table: NameTable, mentionedBy words: Set<String>) -> [Facet] {
+    plan.directories(in: table) { name in
+      words.contains(name)
+        || table.callers(of: name, wordsOfShell: []).contains { $0.isEmpty || words.contains($0) }
+    }
+    .sorted { $0.key < $1.key }
+    .flatMap { name, directory in directory.files.map { Facet("$\(name)/\($0.path)", $0.text) } }
   }
 
   private func text(of meaning: NameTable.Meaning) -> String {

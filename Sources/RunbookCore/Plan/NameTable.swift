@@ -18,12 +18,14 @@ package struct NameTable: Codable, Hashable, Sendable {
   package var meanings: [String: Meaning] = [:]
   /// The `shell` declarations in scope, prepended to every piece of shell code.
   package var shell = ""
-  /// For each name of a secret or output, the `shell` functions that mention it, directly or through calls.
+  /// For each secret, output or directory, the `shell` functions that mention it, directly or through calls.
   /// "" means a mention outside any function, which reaches all shell code. Nil in older plans: there every
   /// function counts as called.
   package var shellCallers: [String: [String]]?
   /// The variables that `shell NAME from file` declares.
   package var shellTexts: [String]?
+  /// The variables that `shell NAME from directory` declares, each with its `CodeDirectory.mark`.
+  package var shellDirectories: [String: String]?
 
   package init(
     meanings: [String: Meaning] = [:], shell: String = "", shellCallers: [String: [String]]? = nil,

@@ -19,6 +19,8 @@ package struct Plan: Codable, Hashable, Sendable {
   package var receivers: [ReceiverDeclaration]?
   /// The name tables. The steps of a scope share one and refer to it by index.
   package var environments: [NameTable] = []
+  /// What `shell NAME from directory` brings. Nil if there is none.
+  package var directories: [CodeDirectory]?
   package var onFailure: FailurePolicy = .stop
   /// Under `on failure continue`, a failed host is excluded from further actions. Nil in older plans, which
   /// continue on all hosts.

@@ -23,8 +23,8 @@ extension Keyword {
       )
     case .shell:
       (
-        "shell CODE | [NAME] from file \"F\"",
-        "Functions available to all shell code in the file. With NAME, a shell variable that holds the text of F."
+        "shell CODE | [NAME] from file \"F\" | NAME from directory \"D\"",
+        "Functions available to all shell code in the file. With NAME, a variable with the text of F, or with the path of a copy of D on the host."
       )
     case .lock:
       ("lock \"TEXT\" [on GROUP]", "Held for the whole run.")

@@ -12,6 +12,9 @@ struct DeclarationLowering: FilePass {
     for case .shellText(let name, let path, _) in declarations {
       shellLowering.addText(name, from: path)
     }
+    for case .shellDirectory(let name, let path, _) in declarations {
+      shellLowering.addDirectory(name, from: path)
+    }
     for case .shell(let code, _) in declarations { shellLowering.addShell(code) }
     library.resolveCalls()
     var inventory: SourceRange?
@@ -32,7 +35,7 @@ struct DeclarationLowering: FilePass {
       case .lock(let lock): lower(lock)
       case .report(let syntax): lower(syntax)
       case .notify(let address, let keyword): notify(address, keyword)
-      case .input, .shell, .shellText: break
+      case .input, .shell, .shellText, .shellDirectory: break
       }
     }
   }

@@ -22,8 +22,10 @@ struct NameTableBuilder: FilePass {
         if isInPlan(name, symbol) { table.meanings[name] = symbol.meaning }
       }
     }
+    if !library.directories.isEmpty { table.shellDirectories = library.directories }
     if library.text.isEmpty { return table }
     var callers: [String: [String]] = [:]
+    for name in library.directories.keys { callers[name] = library.callers(of: name) }
     for (name, meaning) in table.meanings {
       switch meaning {
       case .literal, .input, .group, .item: continue

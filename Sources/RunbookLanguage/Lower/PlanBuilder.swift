@@ -34,6 +34,11 @@ final class PlanBuilder {
 
   func add(_ secret: SecretDeclaration) { plan.secrets.append(secret) }
 
+  func add(_ directory: CodeDirectory) {
+    let known = plan.directories ?? []
+    if !known.contains(directory) { plan.directories = known + [directory] }
+  }
+
   func add(_ lock: LockDeclaration) { plan.locks.append(lock) }
 
   func add(_ report: ReportDeclaration) { plan.reports.append(report) }

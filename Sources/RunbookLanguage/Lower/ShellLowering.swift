@@ -26,18 +26,30 @@ struct ShellLowering: FilePass {
 
   /// `shell NAME from file "PATH"`
   func addText(_ name: Name, from path: StringSyntax) {
+    checkVariable(name)
+    library.add(variable: name.text, bytes: codeFiles.text(at: path)?.bytes ?? [])
+  }
+
+  /// `shell NAME from directory "PATH"`
+  func addDirectory(_ name: Name, from path: StringSyntax) {
+    checkVariable(name)
+    let directory = CodeDirectories(scope: scope).load(path) ?? CodeDirectory([])
+    builder.add(directory)
+    library.add(directory: name.text, mark: directory.mark)
+  }
+
+  private func checkVariable(_ name: Name) {
     if isOfHost(name.text) || name.text.hasPrefix("reprise_") {
       report(.reservedName, "`\(name.text)` is reserved", name.range, help: "choose another name")
-    } else if symbols.values[name.text] != nil || library.textNames.contains(name.text) {
+    } else if symbols.values[name.text] != nil || library.variables.contains(name.text) {
       report(
         .twoMeanings, "`\(name.text)` is already declared", name.range, help: "choose another name")
     }
-    library.add(variable: name.text, bytes: codeFiles.text(at: path)?.bytes ?? [])
   }
 
   /// Reports names of this file that a variable of the site would overwrite in all shell code.
   func checkInheritedTexts() {
-    for name in library.textNames {
+    for name in library.variables {
       guard let symbol = symbols.values[name], scope.site?.symbols.values[name] == nil else {
         continue
       }

@@ -180,7 +180,7 @@ struct DeclarationParser: Grammar {
     return hosts
   }
 
-  /// `shell CODE` or `shell [NAME] from file "PATH"`
+  /// `shell CODE`, `shell [NAME] from file "PATH"` or `shell NAME from directory "PATH"`
   func shell() -> DeclarationSyntax? {
     let keyword = current.range
     advance()
@@ -190,6 +190,16 @@ struct DeclarationParser: Grammar {
     }
     let name = isNamed ? nameParser.valueName("the name of a variable") : nil
     advance()
+    if cursor.isWord("directory") {
+      if !isNamed {
+        errors.expected("`file`", help: "a directory needs a name: `shell NAME from directory`")
+      }
+      advance()
+      guard let path = stringParser.requiredString("the path of a directory"), let name else {
+        return nil
+      }
+      return .shellDirectory(name, path: path, keyword: keyword)
+    }
     guard optionParser.require("file"), let path = stringParser.requiredString("the path of a file")
     else { return nil }
     if let name { return .shellText(name, path: path, keyword: keyword) }

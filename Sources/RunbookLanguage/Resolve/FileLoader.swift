@@ -5,6 +5,8 @@ final class FileLoader {
   let partNames: [String]
   private let parts: (String) -> SourceFile?
   private let texts: (String) -> SourceFile?
+  /// The names in a directory; nil for anything else.
+  let entries: (String) -> [String]?
   private var loadedParts: [String: LoadedFile?] = [:]
   private var loadedTexts: [String: SourceFile] = [:]
   private(set) var sources: [SourceFile] = []
@@ -13,11 +15,12 @@ final class FileLoader {
 
   init(
     partNames: [String], parts: @escaping (String) -> SourceFile?,
-    texts: @escaping (String) -> SourceFile?
+    texts: @escaping (String) -> SourceFile?, entries: @escaping (String) -> [String]?
   ) {
     self.partNames = partNames
     self.parts = parts
     self.texts = texts
+    self.entries = entries
   }
 
   func report(_ diagnostic: Diagnostic) { diagnostics.report(diagnostic) }

@@ -7,6 +7,8 @@ final class ShellLibrary {
   private(set) var assigned: Set<String> = []
   /// The variables that hold the text of a file.
   private(set) var textNames: [String] = []
+  /// The variables that hold the path of a directory, each with its `CodeDirectory.mark`.
+  private(set) var directories: [String: String] = [:]
   private(set) var functions: [String: ShellFunction] = [:]
   /// The functions that can't be called everywhere, including findings from the functions they call.
   private(set) var reach: [String: ShellFunction] = [:]
@@ -25,6 +27,7 @@ final class ShellLibrary {
     text = site.text
     dialects = site.dialects
     textNames = site.textNames
+    directories = site.directories
     assigned = site.assigned
     functions = site.functions
     reach = site.reach
@@ -48,6 +51,14 @@ final class ShellLibrary {
     assigned.insert(name)
     textNames.append(name)
   }
+
+  func add(directory name: String, mark: String) {
+    directories[name] = mark
+    assigned.insert(name)
+  }
+
+  /// The names of `shell NAME from …`.
+  var variables: [String] { textNames + directories.keys.sorted() }
 
   /// Records that a declaration could not be read, so that it might set any variable.
   func noteMissingCode() { setsAnything = true }

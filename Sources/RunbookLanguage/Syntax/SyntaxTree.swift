@@ -156,6 +156,8 @@ indirect enum DeclarationSyntax: Sendable {
   case shell(CodeSyntax, SourceRange)
   /// `shell NAME from file "PATH"`
   case shellText(Name, path: StringSyntax, keyword: SourceRange)
+  /// `shell NAME from directory "PATH"`
+  case shellDirectory(Name, path: StringSyntax, keyword: SourceRange)
   case lock(LockSyntax)
   case report(ReportSyntax)
   case notify(StringSyntax, keyword: SourceRange)
@@ -167,7 +169,8 @@ indirect enum DeclarationSyntax: Sendable {
     case .input(let input): input.keyword
     case .secret(let secret): secret.keyword
     case .hosts(let hosts): hosts.keyword
-    case .shell(_, let keyword), .shellText(_, _, let keyword): keyword
+    case .shell(_, let keyword), .shellText(_, _, let keyword), .shellDirectory(_, _, let keyword):
+      keyword
     case .lock(let lock): lock.keyword
     case .report(let report): report.keyword
     case .notify(_, let keyword): keyword

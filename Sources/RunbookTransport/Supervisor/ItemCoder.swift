@@ -24,9 +24,13 @@ struct ItemCoder {
   }
 
   private mutating func setUp(_ script: Exchange.Script, isProbe: Bool = false) -> [UInt8] {
-    let export = ShellWord.export(values.merging(script.secrets) { $1 })
+    let exports = [
+      ShellWord.export(values.merging(script.secrets) { $1 }), DirectoryCopies.export(for: script),
+    ]
+    let export = Array(exports.filter { !$0.isEmpty }.joined(separator: ";".utf8))
     if user != nil {
-      return "_yo=".utf8 + ShellWord.quote(behindSudo(script, export, isProbe: isProbe)) + "&&".utf8
+      let start = script.directories.isEmpty ? "_yo=" : #"_yo="_ch=$_ch;""#
+      return start.utf8 + ShellWord.quote(behindSudo(script, export, isProbe: isProbe)) + "&&".utf8
     }
     var line: [UInt8] = []
     if export != secrets {

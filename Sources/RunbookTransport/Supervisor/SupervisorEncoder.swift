@@ -29,6 +29,7 @@ struct SupervisorEncoder {
   private var runnerKey: String?
   private var codes: [String: Int] = [:]
   private var codeCount = 0
+  private var copies = DirectoryCopies()
 
   /// Updates from a report whether the runner is free and which code the host has.
   mutating func note(_ report: HostReport) {
@@ -36,14 +37,21 @@ struct SupervisorEncoder {
     case .ended(let key, let end, _, _):
       release(key)
       // The host may have had no space for code that it was sent.
-      if case .notStarted = end.verdict { codes = [:] }
+      if case .notStarted = end.verdict { forgetCode() }
     case .notStarted(let key, _):
       release(key)
-      codes = [:]
+      forgetCode()
     case .status(let statusReport):
       if statusReport.end != nil { release(statusReport.key) }
     case .pong, .stale, .lost: break
     }
+  }
+
+  private mutating func forgetCode() { (codes, copies) = ([:], DirectoryCopies()) }
+
+  /// The lines that the loop must evaluate before this frame.
+  mutating func preparation(for frame: HostFrame) -> [UInt8] {
+    if case .exchange(let exchange) = frame { copies.lines(before: exchange) } else { [] }
   }
 
   private mutating func release(_ key: String) {
@@ -89,6 +97,7 @@ struct SupervisorEncoder {
       user: exchange.user, keepsDirectory: exchange.directory != nil, values: others, codes: codes)
     var items = exchange.items.flatMap { coder.encode($0) }
     if !exchange.beginsWithAction { items = "_w&&".utf8 + items }
+    items = DirectoryCopies.lookup(for: exchange) + items
     let export = delta(kept, from: [exported, exportedInRunner])
     let isForRunner =
       runnerKey == nil && export.count + code.count + items.count < Self.runnerLimit

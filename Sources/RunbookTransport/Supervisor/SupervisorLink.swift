@@ -103,8 +103,9 @@ package final class SupervisorLink: HostLink {
       do throws(SupervisorEncoder.Refusal) {
         // Write under the lock, so that frames are sent in the order in which they were encoded.
         let bytes = try state.encoder.encode(frame)
-        log.sent(frame, bytes: bytes.count)
-        state.channel?.write(sudo.map { $0.prefix(for: frame) + bytes } ?? bytes)
+        let preparation = state.encoder.preparation(for: frame)
+        log.sent(frame, bytes: preparation.count + bytes.count)
+        state.channel?.write(preparation + (sudo.map { $0.prefix(for: frame) + bytes } ?? bytes))
         state.expect(frame, timing)
         return nil
       } catch {

@@ -1,3 +1,4 @@
+import Foundation
 import RunbookTestSupport
 import Testing
 
@@ -32,6 +33,37 @@ struct ScriptFileTests {
     let adopted = try await place.reprise("resume", "--adopt", "--yes")
     #expect(adopted.status == 0 && adopted.text.contains("import os"), "\(adopted.text)")
     #expect(try await place.reprise("logs", "work").text.contains("world 12"))
+  }
+
+  @Test(.enabled(if: getuid() == 0, "needs root, for sudo"))
+  func aDirectoryIsKeptUntilItIsAdoptedAndWorksForOtherUsers() async throws {
+    let place = try Workplace()
+    try place.write("runbooks/lib/__main__.py", "from tool import word\nprint(word.WORD)\n")
+    try place.write("runbooks/lib/tool/__init__.py", "")
+    try place.write("runbooks/lib/tool/word.py", "WORD = 'first'\n")
+    try place.writeRunbook(
+      "work",
+      #"""
+      shell lib from directory "lib"
+      shell `say() { python3 "$lib"; }`
+      step find { run `printf %s "$lib" >copy` rollback `rm copy` }
+      step file { write "made" { content `say` validate `say >/dev/null` } }
+      step other { as "nobody" check `echo "$(id -un) $(say)"` says "nobody second" }
+      """#)
+    #expect(try await place.reprise("allow", "work").status == 0)
+    let failed = try await place.reprise("run", "work")
+    #expect(failed.status == 1 && failed.text.contains("nobody first"), "\(failed.text)")
+    let copy = try String(contentsOfFile: place.directory + "/runbooks/copy", encoding: .utf8)
+    #expect(FileManager.default.fileExists(atPath: copy + "/tool/word.py"))
+
+    try place.write("runbooks/lib/tool/word.py", "WORD = 'second'\n")
+    #expect(try await place.reprise("plan", "work", "--only-allowed").status == 64)
+    let stored = try await place.reprise("resume")
+    #expect(stored.status == 1 && stored.text.contains("nobody first"), "\(stored.text)")
+    let adopted = try await place.reprise("resume", "--adopt", "--yes", "--rerun", "file")
+    #expect(adopted.status == 0 && adopted.text.contains("$lib/tool/word.py"), "\(adopted.text)")
+    #expect(!adopted.text.contains("__main__.py"))
+    #expect(await waitUntil(.seconds(30)) { !FileManager.default.fileExists(atPath: copy) })
   }
 
   @Test func checkParsesScriptsAndTestSaysThatItRunsNone() async throws {

@@ -30,6 +30,12 @@ reprise_remove_from_base() {
     case $name in
       '' | kept-files | *[!0-9A-Za-z_=-]*) continue ;;
     esac
+    # The copies of directories are elsewhere (directory.sh).
+    for _note in "$reprise_base/$name"/*/code; do
+      if [ -f "$_note" ] && read -r _holder < "$_note"; then
+        case $_holder in /*/reprise-code.*) rm -rf -- "$_holder" || : ;; esac
+      fi
+    done
     rm -rf -- "${reprise_base:?}/$name"
   done
 }
