@@ -217,7 +217,7 @@ final class SimulatedLink: HostLink {
         if execution.wasCancelled { execution.status = 128 + 15 } else { execution.effect?() }
         execution.effect = nil
         if execution.status == 0, let handover = exchange.environment["reprise_handover"] {
-          execution.status = Handover.status
+          execution.status = HandoverStep.status
           if handover == "reboot" { state.cutsDue.insert(host) }
         }
         if execution.status != 0 { verdict = .actionFailed }

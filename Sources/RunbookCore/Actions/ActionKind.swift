@@ -22,12 +22,14 @@ package protocol ActionKind: Sendable {
   /// What the host runs; nil if the action involves no host.
   var script: ActionProgram? { get }
   /// What the engine does after the script.
-  var handover: Handover? { get }
+  var handover: (any Handover)? { get }
   /// The parameters of all its scripts, as environment variables.
   func values(_ context: ActionContext) -> [String: String]
 
   /// One line for `reprise plan`, with values filled in by `text`.
   func forecast(_ text: (Template) -> String) -> String?
+  /// Its own words for a failure, where the general ones would mislead.
+  func explanation(of failure: Failure) -> Phrase?
   /// A read-only script that prints what would change, and exits with 0 if nothing would.
   ///
   /// - Parameter hasLocalText: `$reprise_content` holds the text of the file to transfer.
@@ -44,9 +46,16 @@ extension ActionKind {
   var changesFiles: Bool { file != nil }
   var file: Template? { nil }
   var transfer: FileTransfer? { nil }
-  var handover: Handover? { nil }
+  var handover: (any Handover)? { nil }
   func values(_ context: ActionContext) -> [String: String] { [:] }
+  func explanation(of failure: Failure) -> Phrase? { nil }
   func preview(hasLocalText: Bool) -> ActionProgram? { nil }
+}
+
+/// Half a sentence, in the languages of reports.
+package struct Phrase: Hashable, Sendable {
+  package var english: String
+  package var french: String
 }
 
 /// A script, before the engine adds `shell` declarations and secrets.

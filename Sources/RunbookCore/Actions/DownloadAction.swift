@@ -1,14 +1,7 @@
-/// What the engine and the views share with a `download`.
-package enum Download {
-  package static let library: [[UInt8]] = [
-    PackageResources.upload_sh, PackageResources.handover_sh,
-  ]
-  /// Starts the reason of a failed transfer. It is journaled as `notStarted`, since the host is unchanged.
-  package static let failurePrefix: String = "the file can't be downloaded: "
-}
-
 /// `download "PATH" to "LOCAL"`
 struct DownloadAction: ActionKind {
+  private static let library: [[UInt8]] = [PackageResources.upload_sh, PackageResources.handover_sh]
+
   let path: Template
   let local: Template
 
@@ -18,8 +11,8 @@ struct DownloadAction: ActionKind {
   var deed: String? { "downloads a file" }
   var templates: [Template] { [path, local] }
 
-  var script: ActionProgram? { .builtIn("reprise_download", library: Download.library) }
-  var handover: Handover? { .download(to: local) }
+  var script: ActionProgram? { .builtIn("reprise_download", library: Self.library) }
+  var handover: (any Handover)? { self }
 
   func values(_ context: ActionContext) -> [String: String] {
     ["reprise_path": context.text(path), "reprise_local": context.text(local)]
@@ -30,4 +23,19 @@ struct DownloadAction: ActionKind {
   }
   var rollback: BuiltInRollback? { nil }
   var recovery: RecoveryRule { .needsDecision }
+}
+
+extension DownloadAction: Handover {
+  var scriptChangesHost: Bool { false }
+
+  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep {
+    .fetch(to: local, library: Self.library)
+  }
+}
+
+extension Phrase {
+  /// The words for `Failure.download`.
+  package static func failedDownload(_ reason: String) -> Phrase {
+    Phrase(english: "the file can't be downloaded: " + reason, french: "échec du téléchargement : " + reason)
+  }
 }

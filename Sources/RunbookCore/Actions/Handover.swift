@@ -1,43 +1,80 @@
-/// The part of an action that only the engine can do. The action's script exits with `status`, which ends
-/// the exchange before its checks. The attempt stays in flight until the engine is done, so a new owner
-/// recovers it like any other. The checks run afterwards.
-package enum Handover: Hashable, Sendable {
-  /// Wait for a new boot id.
-  case reboot(within: Amount)
-  case reconnect
-  case download(to: Template)
+/// The part of an action that only the engine can do, such as waiting for a reboot.
+///
+/// The action's script exits with `HandoverStep.status`, which ends the exchange before its checks. The attempt stays
+/// in flight until the engine is done, so a new owner recovers it like any other. The checks run afterwards.
+package protocol Handover: Sendable {
+  /// Whether the script changes the host. If it does not, it may start again although its claim is lost.
+  var scriptChangesHost: Bool { get }
+  /// Whether a connection that was made before the action is of no use after it.
+  var needsNewLogin: Bool { get }
+
+  /// The end of an attempt that must not be sent; nil to send it.
+  func endWithoutStart(of attempt: AttemptState, in state: RunState) -> ExchangeEnd?
+  /// Whether the action has already taken effect, so that a cancel comes too late.
+  func isComplete(_ attempt: AttemptState, in state: RunState) -> Bool
+  /// What the engine does once the script is over.
+  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep
+  /// For how many milliseconds the host may be away or refuse logins; nil if it has no reason to.
+  func outage(during attempt: AttemptState, in state: RunState) -> Int?
+}
+
+extension Handover {
+  var needsNewLogin: Bool { false }
+  func endWithoutStart(of attempt: AttemptState, in state: RunState) -> ExchangeEnd? { nil }
+  func isComplete(_ attempt: AttemptState, in state: RunState) -> Bool { false }
+  func outage(during attempt: AttemptState, in state: RunState) -> Int? { nil }
+}
+
+/// What a `Handover` can ask of the driver.
+package enum HandoverStep: Sendable {
+  /// Ask again after the next status report.
+  case wait
+  case end(ExchangeEnd)
+  /// End the attempt as done, and drop the host's connection.
+  case logInAgain
+  /// Copy the host's file to a local path, with the functions of these shell files.
+  case fetch(to: Template, library: [[UInt8]])
 
   /// Above the statuses for signals. Also in `handover.sh`.
   package static let status: Int = 199
 }
 
+extension ExchangeEnd {
+  /// The engine has done its part of the action, whose checks have yet to run.
+  package static let handedOver: ExchangeEnd = ExchangeEnd(verdict: .interrupted, status: 0)
+
+  /// The engine stopped waiting, because of a time limit or a cancel.
+  package static func stopped(timedOut: Bool) -> ExchangeEnd {
+    ExchangeEnd(verdict: .actionFailed, status: 1, timedOut: timedOut, cancelled: !timedOut)
+  }
+}
+
 extension RunState {
-  package func handover(of attempt: AttemptState) -> Handover? {
+  package func handover(of attempt: AttemptState) -> (any Handover)? {
     attempt.attempt.purpose == .forward ? index.step(attempt.task.step)?.action?.handover : nil
   }
 
-  /// Milliseconds to wait for the host to go down, and again for it to return; nil for other actions.
-  package func rebootLimit(of attempt: AttemptState) -> Int? {
-    guard case .reboot(let within)? = handover(of: attempt),
-      let step = index.step(attempt.task.step)
-    else { return nil }
-    return amount(within, environment: step.environment)
+  /// Nil if the host's result is the attempt's result, such as a failed guard or a refused reboot.
+  ///
+  /// - Parameter end: nil if the script left no exit status.
+  package func handoverStep(of attempt: AttemptState, after end: ExchangeEnd?, now: Timestamp) -> HandoverStep? {
+    guard let handover = handover(of: attempt) else { return nil }
+    // A shutdown may end the script with a signal before it can exit.
+    if let end, end.verdict != .actionFailed || !(129...HandoverStep.status).contains(end.status ?? 0) {
+      return nil
+    }
+    if handover.isComplete(attempt, in: self) { return .end(.handedOver) }
+    if cancelledBy != nil || end?.cancelled == true { return .end(.stopped(timedOut: false)) }
+    return handover.nextStep(of: attempt, in: self, now: now)
   }
 
-  /// The limit of the reboot that is in flight on a host, if there is one.
-  package func rebootLimit(on host: Target) -> Int? {
+  /// The longest outage that an action in flight on the host allows, in milliseconds.
+  package func expectedOutage(of host: Target) -> Int? {
     inFlight.lazy.compactMap { attempts[$0] }.filter { $0.task.target == host }
-      .compactMap(rebootLimit).max()
+      .compactMap { handover(of: $0)?.outage(during: $0, in: self) }.max()
   }
 
   package func hasRebooted(since attempt: AttemptState) -> Bool {
     hosts[attempt.task.target]?.bootID != attempt.bootID
-  }
-
-  /// Whether an earlier attempt got its reboot, and then failed a check or gave up waiting too early.
-  package func hasRebooted(for id: TaskID) -> Bool {
-    guard let task = tasks[id] else { return false }
-    return task.attempts.dropFirst(task.attemptsBeforeRerun).compactMap { attempts[$0] }
-      .contains { ($0.end?.status != nil || $0.wasInDoubt) && hasRebooted(since: $0) }
   }
 }

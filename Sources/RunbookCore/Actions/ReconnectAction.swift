@@ -9,8 +9,15 @@ struct ReconnectAction: ActionKind {
   var script: ActionProgram? {
     .builtIn("reprise_hand_over", library: [PackageResources.handover_sh])
   }
-  var handover: Handover? { .reconnect }
+  var handover: (any Handover)? { self }
   func forecast(_ text: (Template) -> String) -> String? { line }
   var rollback: BuiltInRollback? { nil }
   var recovery: RecoveryRule { .needsDecision }
+}
+
+extension ReconnectAction: Handover {
+  var scriptChangesHost: Bool { false }
+  var needsNewLogin: Bool { true }
+
+  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep { .logInAgain }
 }

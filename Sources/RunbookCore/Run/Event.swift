@@ -314,6 +314,7 @@ package indirect enum Failure: Codable, Hashable, Sendable {
   case check(Int)
   case output(String, String)
   case notStarted(String)
+  case download(String)
   case group(GroupID, String)
   case unreachable(String)
   case cancelled

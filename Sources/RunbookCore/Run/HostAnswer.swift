@@ -85,6 +85,8 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
   package var outputEnd = OutputEnd.whole
   /// A signal ended the action or a check, and the host's init system reported a shutdown.
   package var isShuttingDown: Bool = false
+  /// The engine could not fetch the file. The verdict is `notStarted`, since the host is unchanged.
+  package var isFailedDownload: Bool = false
   /// Processes that a timeout or a cancel could not end, each like `4711 (sleep)`; at most `mostSurvivors`.
   package var survivors: [String] = []
   package static let mostSurvivors = 10

@@ -130,7 +130,8 @@ struct TaskScheduler {
       // Start again with the hosts and values as they are now.
       pass.reopen(id)
       return .active
-    case .notStarted(let reason): return pass.end(id, .failed(.notStarted(reason)))
+    case .notStarted(let reason):
+      return pass.end(id, .failed(end.isFailedDownload ? .download(reason) : .notStarted(reason)))
     case .alreadyClaimed, .interrupted:
       preconditionFailure("attempt \(key) came back as \(end.verdict): it is to be followed")
     }

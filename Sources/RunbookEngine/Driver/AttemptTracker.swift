@@ -54,7 +54,7 @@ final class AttemptTracker {
 
   /// Sends an attempt's exchange. For an `upload`, transfers the file first.
   private func start(_ key: AttemptKey, _ attempt: AttemptState) {
-    if let end = HandoverRule.endWithoutStart(of: attempt, in: run.state) {
+    if let end = run.state.handover(of: attempt)?.endWithoutStart(of: attempt, in: run.state) {
       close(key, end)
       return context.requestTurn()
     }
@@ -187,17 +187,17 @@ final class AttemptTracker {
   private func handOver(_ key: AttemptKey, after end: ExchangeEnd?) -> Bool {
     let now = context.clock.now()
     guard let attempt = run.state.attempts[key],
-      let decision = HandoverRule.decide(attempt, end: end, in: run.state, now: now)
+      let step = run.state.handoverStep(of: attempt, after: end, now: now)
     else { return false }
-    switch decision {
+    switch step {
     case .wait: followers[key] = Follower(.recovering, now: now, pause: 1000)
     case .end(let end): close(key, end, mayLackOutput: run.state.hasRebooted(since: attempt))
-    case .reconnect:
-      close(key, HandoverRule.done)
+    case .logInAgain:
+      close(key, .handedOver)
       hosts.drop(attempt.task.target, .unreachable("`reconnect` logs in again"))
-    case .download(let local):
+    case .fetch(let local, let library):
       followers[key] = nil
-      downloads.begin(key, of: attempt.task, to: local)
+      downloads.begin(key, of: attempt.task, to: local, library: library)
     }
     return true
   }
@@ -210,9 +210,11 @@ final class AttemptTracker {
     switch result {
     case .success(let digest):
       run.record(.fileFixed(attempt.task.step, path: path, digest))
-      close(key, HandoverRule.done)
+      close(key, .handedOver)
     case .failure(.failed(let reason)), .failure(.interrupted(let reason)):
-      close(key, ExchangeEnd(verdict: .notStarted(Download.failurePrefix + reason)))
+      var end = ExchangeEnd(verdict: .notStarted(reason))
+      end.isFailedDownload = true
+      close(key, end)
     }
   }
 
@@ -263,10 +265,8 @@ final class AttemptTracker {
       statusReport, attempt, directoryID: hosts.directoryID(of: attempt.task.target),
       hasAction: attempt.attempt.purpose == .rollback
         || run.state.index.step(attempt.task.step)?.changesHost ?? true)
-    switch run.state.handover(of: attempt) {
-    // These change nothing on the host, so they can start again even if a claim was lost.
-    case .reconnect?, .download?: situation.hasAction = situation.claim != .absent
-    case .reboot?, nil: break
+    if run.state.handover(of: attempt)?.scriptChangesHost == false {
+      situation.hasAction = situation.claim != .absent
     }
     switch Recovery.decide(situation).verdict {
     case .start:
@@ -338,7 +338,7 @@ final class AttemptTracker {
       close(key, ExchangeEnd(verdict: .notStarted("cancelled before it started")))
       context.requestTurn()
     } else if downloads.contains(key) {
-      close(key, HandoverRule.stopped(timedOut: false))
+      close(key, .stopped(timedOut: false))
       context.requestTurn()
     } else {
       hosts[task.target]?.send(.cancel(key: key, graceSeconds: 10))

@@ -20,12 +20,12 @@ final class DownloadTracker {
   /// Aborts the transfer if it is still running.
   func forget(_ key: AttemptKey) { permits.removeValue(forKey: key)?.revoke() }
 
-  func begin(_ key: AttemptKey, of id: TaskID, to local: Template) {
+  func begin(_ key: AttemptKey, of id: TaskID, to local: Template, library: [[UInt8]]) {
     guard let step = run.state.index.step(id.step) else { return }
     let builder = secrets.builder
     let path = builder.absolutePath(local, id, step)
-    let library = builder.script(for: .builtIn("", library: Download.library), id, step)
-    let exchange = builder.exchange(key, [.action(library, timeout: nil)], id, step, attempt: 1)
+    let script = builder.script(for: .builtIn("", library: library), id, step)
+    let exchange = builder.exchange(key, [.action(script, timeout: nil)], id, step, attempt: 1)
     let destination = Result { () throws(TransportError) in try run.state.login(to: id.target) }
     let name = "download-\(run.state.description?.id ?? "")-\(key)"
     let permit = UploadPermit()

@@ -192,12 +192,12 @@ final class HostConnections {
     let usual =
       isKnown(host)
       ? context.options.reconnectFor : min(context.options.reconnectFor, Self.firstContact)
-    let reboot = run.state.rebootLimit(on: host)
-    let patience = reboot ?? usual
+    let outage = run.state.expectedOutage(of: host)
+    let patience = outage ?? usual
     let mayPass: Bool =
       switch error {
       // A booting host may refuse logins (pam_nologin), or not have mounted the home directory yet.
-      case .refused, .unsuitable: reboot != nil
+      case .refused, .unsuitable: outage != nil
       default: error.isTransient
       }
     if !mayPass || now >= reconnection.since + patience { return giveUp(host, error) }

@@ -109,7 +109,7 @@ struct ForecastListing {
       return failed.map { stops(.output, $0.index, .cannotTell) }
         ?? row(.cannot("output \(name): \(problem)"))
     case .group(let group, let problem): return row(.cannot("group \(group): \(problem)"))
-    case .notStarted(let reason): return row(.cannot(reason))
+    case .notStarted(let reason), .download(let reason): return row(.cannot(reason))
     case .unreachable(let reason): return row(.noAnswer(reason))
     case .action, .cancelled: return row(.cannot("it would be cancelled"))
     }

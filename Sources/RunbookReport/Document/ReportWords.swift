@@ -19,6 +19,8 @@ package struct ReportWords: Sendable {
     language == .en ? english : french
   }
 
+  func callAsFunction(_ phrase: Phrase) -> String { self(phrase.english, phrase.french) }
+
   func state(_ state: RunDocument.RowState) -> String {
     switch state {
     case .toCome: self("· pending", "· à venir")
@@ -99,8 +101,7 @@ package struct ReportWords: Sendable {
       self("check \(n + 1) failed", "la vérification \(n + 1) n'est pas remplie")
     case .output(let name, let why):
       self("output \(name): \(why)", "résultat \(name) : \(why)")
-    case .notStarted(let why) where why.hasPrefix(Download.failurePrefix):
-      self(why, "échec du téléchargement : \(why.dropFirst(Download.failurePrefix.count))")
+    case .download(let why): self(.failedDownload(why))
     case .notStarted(let why): self("not started: \(why)", "non démarré : \(why)")
     case .group(let group, let why): self("group \(group): \(why)", "groupe \(group) : \(why)")
     case .unreachable(let why): self("unreachable: \(why)", "injoignable : \(why)")

@@ -15,7 +15,7 @@ package enum FailureWords {
         : "the action failed with \(statusText(status))"
     case .check: return cannotTell ? "the check is inconclusive" : "the check failed"
     case .output(let name, let problem): return "the output \(name): \(problem)"
-    case .notStarted(let reason) where reason.hasPrefix(Download.failurePrefix): return reason
+    case .download(let reason): return Phrase.failedDownload(reason).english
     case .notStarted(let reason): return "the action was not started: \(reason)"
     case .group(let group, let reason): return "the hosts of \(group) can't be found: \(reason)"
     case .unreachable(let reason): return "it can't be reached: \(reason)"
@@ -108,7 +108,7 @@ extension Failure {
     case .require(let index): (.require, index)
     case .unlessCannotTell(let index): (.unless, index)
     case .check(let index): (.check, index)
-    case .action, .output, .notStarted, .group, .unreachable, .cancelled: nil
+    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled: nil
     }
   }
 }

@@ -140,7 +140,9 @@ extension Failure: JSONPart {
     case "action": self = try .action(status: json("status"), timedOut: json("timedOut"))
     case "check": self = try .check(json.count("number"))
     case "output": self = try .output(json("name"), json("reason"))
-    case "notStarted": self = try .notStarted(json("reason"))
+    case "notStarted":
+      let reason: String = try json("reason")
+      self = ImpliedFields.downloadProblem(in: reason).map(Failure.download) ?? .notStarted(reason)
     case "group": self = try .group(json("group"), json("reason"))
     case "unreachable": self = try .unreachable(json("reason"))
     case "cancelled": self = .cancelled
@@ -159,6 +161,8 @@ extension Failure: JSONPart {
       case .output(let name, let reason):
         $0.fields(("failure", "output"), ("name", name), ("reason", reason))
       case .notStarted(let reason): $0.fields(("failure", "notStarted"), ("reason", reason))
+      case .download(let reason):
+        $0.fields(("failure", "notStarted"), ("reason", ImpliedFields.download + reason))
       case .group(let group, let reason):
         $0.fields(("failure", "group"), ("group", group), ("reason", reason))
       case .unreachable(let reason): $0.fields(("failure", "unreachable"), ("reason", reason))
@@ -227,10 +231,17 @@ extension ExchangeEnd: JSONPart {
     let flag: Bool? = try json("shuttingDown")
     isShuttingDown = flag ?? false
     survivors = try json("survivors") ?? []
+    if case .notStarted(let reason) = verdict, let problem = ImpliedFields.downloadProblem(in: reason) {
+      (verdict, isFailedDownload) = (.notStarted(problem), true)
+    }
   }
   package func write(to json: inout JSONWriter) {
     json.object {
-      $0.fields(of: verdict)
+      if isFailedDownload, case .notStarted(let reason) = verdict {
+        $0.fields(of: .notStarted(ImpliedFields.download + reason))
+      } else {
+        $0.fields(of: verdict)
+      }
       $0.fields(
         ("status", status), ("timedOut", timedOut), ("cancelled", cancelled),
         ("outputSize", outputSize), ("errorSize", errorSize), ("logSize", logSize))

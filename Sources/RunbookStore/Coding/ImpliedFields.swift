@@ -7,6 +7,13 @@ import RunbookCore
 enum ImpliedFields {
   static func isStandby(operator name: String) -> Bool { name.hasPrefix("standby@") }
 
+  /// A failed download is stored as `notStarted`, with this before its reason.
+  static let download: String = "the file can't be downloaded: "
+
+  static func downloadProblem(in reason: String) -> String? {
+    reason.hasPrefix(download) ? String(reason.dropFirst(download.count)) : nil
+  }
+
   static func cause(reason: String, isDistrusted: Bool) -> GiveUpCause {
     if isDistrusted { return .distrusted }
     if reason.hasPrefix("its host key is not known") { return .unknownHostKey }
