@@ -123,7 +123,7 @@ package struct RunState: Sendable {
     case .taskEnded(let id, let outcome):
       taskLedger.end(id, outcome, isCancelled: lifecycle.cancelledBy != nil, at: time)
       retireAttempts(of: id)
-      if outcome == .abandoned { for slot in outputsLost(with: id) { outputLedger.lose(slot) } }
+      if outcome == .abandoned { loseOutputs(of: id) }
     case .rollbackTaskEnded(let id, let outcome):
       taskLedger.endRollback(id, outcome, in: index, at: time)
       retireAttempts(of: id)
@@ -236,7 +236,22 @@ package struct RunState: Sendable {
     }
   }
 
-  /// The state with the lasting outputs and the batch that the task's action saw; nil if neither has changed.
+  /// An adoption may start a skipped step late. Actions that have already used its defaults keep them, for their
+  /// checks and rollbacks.
+  private mutating func loseOutputs(of id: TaskID) {
+    for slot in outputsLost(with: id) {
+      outputLedger.lose(slot)
+      let fallback = index.step(id.step)?.outputs.first { $0.name == slot.name }?.defaultValue
+      for (later, task) in tasks
+      where (task.isTouched || task.phase == .inFlight) && task.earlierOutputs[slot] == nil
+        && index.follows(later.instance, id.instance)
+      {
+        taskLedger.update(later) { $0.earlierOutputs[slot] = fallback }
+      }
+    }
+  }
+
+  /// The state with the outputs and the batch that the task's action saw; nil if neither has changed.
   package func asSeen(by id: TaskID) -> RunState? {
     let earlier = tasks[id]?.earlierOutputs ?? [:]
     let lost = hasLostHosts && !id.batch.isEmpty ? hostsLost(since: id) : []

@@ -111,7 +111,7 @@ extension TaskState {
     set { if newValue != outputFailure { details.change { $0.outputFailure = newValue } } }
   }
 
-  /// The values that the last forward attempt saw, for lasting outputs that have changed since.
+  /// The values that the last forward attempt saw, for outputs that have changed or were lost since.
   package var earlierOutputs: [OutputSlot: Value] {
     get { details.read { $0.earlierOutputs } }
     set { if newValue != earlierOutputs { details.change { $0.earlierOutputs = newValue } } }
