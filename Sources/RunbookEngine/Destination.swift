@@ -31,7 +31,8 @@ extension RunState {
   /// login will do.
   func login(to target: Target) throws(TransportError) -> Destination {
     guard case .remote(var host) = try destination(of: target) else { return .local }
-    let steps = Set(index.steps.lazy.filter { $0.action?.handover?.needsNewLogin ?? false }.map(\.path))
+    let steps = Set(
+      index.steps.lazy.filter { $0.action?.handover?.needsNewLogin ?? false }.map(\.path))
     if !steps.isEmpty,
       attempts.values.contains(where: { $0.task.target == target && steps.contains($0.task.step) })
     {

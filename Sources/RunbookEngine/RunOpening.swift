@@ -230,53 +230,6 @@ package struct ResumeOptions: Sendable {
   package init() {}
 }
 
-/// `STEP[@HOST][#BATCH]` as an operator writes it: the step's name or its path.
-package struct TaskName: Hashable, Sendable, CustomStringConvertible {
-  package var step: String
-  package var host: String?
-  package var batch: [Int]?
-
-  package init(_ text: String) {
-    var rest = Substring(text)
-    if let mark = rest.lastIndex(of: "#") {
-      let numbers = rest[rest.index(after: mark)...].split(separator: ".").map { Int($0) }
-      if !numbers.isEmpty, !numbers.contains(nil) {
-        batch = numbers.compactMap { $0 }
-        rest = rest[..<mark]
-      }
-    }
-    if let mark = rest.firstIndex(of: "@") {
-      host = String(rest[rest.index(after: mark)...])
-      rest = rest[..<mark]
-    }
-    step = String(rest)
-  }
-
-  package func fits(_ id: TaskID) -> Bool {
-    guard id.step == step || id.step.hasSuffix("/" + step) else { return false }
-    if let host, id.host != host { return false }
-    if let batch, id.batch != batch { return false }
-    return true
-  }
-
-  /// Whether this name refers to the task. A step whose full path matches wins over steps in other scopes.
-  package func means(_ id: TaskID, among steps: [StepPath]) -> Bool {
-    fits(id) && (id.step == step || !steps.contains(step))
-  }
-
-  /// The tasks that this name refers to. A step whose full path matches wins over steps in other scopes.
-  package func fitting(_ ids: some Sequence<TaskID>) -> [TaskID] {
-    let all = ids.filter(fits)
-    let exact = all.filter { $0.step == step }
-    return exact.isEmpty ? all : exact
-  }
-
-  package var description: String {
-    step + (host.map { "@" + $0 } ?? "")
-      + (batch.map { "#" + $0.map(String.init).joined(separator: ".") } ?? "")
-  }
-}
-
 /// Why a run cannot be resumed as asked.
 package enum ResumeProblem: Error, Hashable, Sendable {
   case isDone
@@ -299,24 +252,6 @@ package enum ResumeProblem: Error, Hashable, Sendable {
   case questionChanged(StepPath)
   /// The review of the edited runbook says why.
   case cannotAdopt
-}
-
-extension RunState {
-  /// Tasks in doubt, including those whose checks or host are being asked again to settle the doubt.
-  package var unsettled: [TaskID] {
-    tasks.values.filter { task in
-      switch task.undo {
-      case .inDoubt, .settling: return true
-      case .inFlight: return isOverdue(task)
-      case .none, .polling, .ended: break
-      }
-      switch task.phase {
-      case .inDoubt, .polling(_, .settling): return true
-      case .inFlight: return isOverdue(task)
-      case .toCome, .polling, .pausing, .ended: return false
-      }
-    }.map(\.id).sorted { $0.description < $1.description }
-  }
 }
 
 /// Taking a run over to end it or to record an answer, rather than to continue it.

@@ -25,6 +25,10 @@ struct ImpliedFieldTests {
       #"{"event":"hostGivenUp","reason":"reworded","cause":"unknownHostKey"}"#,
       .hostGivenUp(host: .local, reason: "reworded", cause: .unknownHostKey)
     ),
+    (
+      #"{"event":"stepFailed","step":"a","reason":{"failure":"notStarted","reason":"the file can't be downloaded: x"}}"#,
+      .stepFailed(Instance("a"), .download("x"))
+    ),
   ]
 
   @Test(arguments: stored)

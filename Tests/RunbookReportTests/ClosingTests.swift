@@ -8,9 +8,8 @@ import Testing
 @Suite struct ClosingTests {
   private let hosts = ["web-1", "web-2", "web-3"]
 
-  private func closing(_ story: Story, _ evidence: ClosingText.Evidence = .init()) -> ClosingText {
-    ClosingText(
-      story.state, clock: .utc, commands: Commands(), now: story.now, evidence: evidence)
+  private func closing(_ story: Story, _ evidence: RunEvidence = .init()) -> Closing {
+    Closing(story: story, evidence: evidence)
   }
 
   /// A step failed on each host, and what it had changed is undone.
@@ -57,8 +56,8 @@ import Testing
     story.start("conf", on: ["web-1"])
     story.end(id, .actionFailed, status: 1)
     story.tell(.taskEnded(id, .failed(.action(status: 1, timedOut: false))))
-    var evidence = ClosingText.Evidence()
-    evidence.written = [id]
+    var evidence = RunEvidence()
+    evidence.files = [id: .written]
     #expect(
       closing(story, evidence).lines(ended: .failed).golden == """
         ✗ conf on web-1: the file is written, but its `apply` failed with exit status 1
@@ -321,9 +320,7 @@ import Testing
   @Test func putsACommandThatDoesNotFitOnALineOfItsOwn() {
     let story = Story([TestPlan.step("look")], hosts: hosts)
     let commands = Commands(stateFlags: ["--state", "/srv/a/rather/long/path/of/a/state/directory"])
-    let lines = ClosingText(
-      story.state, clock: .utc, commands: commands, now: story.now, evidence: .init()
-    ).lines(stopped: .detached)
+    let lines = Closing(story: story, commands: commands).lines(stopped: .detached)
     #expect(
       lines.golden == """
         Run 7f3c detached after 0ms. To continue:

@@ -8,9 +8,8 @@ import Testing
 @Suite struct FailureTests {
   private let hosts = ["db-master-01", "db-slave-01", "db-slave-02"]
 
-  private func closing(_ story: Story, _ evidence: ClosingText.Evidence = .init()) -> ClosingText {
-    ClosingText(
-      story.state, clock: .utc, commands: Commands(), now: story.now, evidence: evidence)
+  private func closing(_ story: Story, _ evidence: RunEvidence = .init()) -> Closing {
+    Closing(story: story, evidence: evidence)
   }
 
   private func xfs() throws -> Story {
@@ -108,7 +107,7 @@ import Testing
       story.end(id, .actionFailed, status: 137, after: 1000)
       story.tell(.taskEnded(id, .failed(.action(status: 137, timedOut: false))))
     }
-    var evidence = ClosingText.Evidence()
+    var evidence = RunEvidence()
     evidence.tails = Dictionary(
       hosts.map { (TaskID("install", host: $0), ["E: no space left on device"]) }
     ) { $1 }
@@ -132,7 +131,7 @@ import Testing
         id, ExchangeEnd(verdict: .checkFailed(0)),
         answers: [ProbeAnswer(stage: .check, index: 0, answer: .doesNotHold, status: 1)]))
     story.tell(.doubtRaised(id, .rebooted))
-    var evidence = ClosingText.Evidence()
+    var evidence = RunEvidence()
     evidence.lineCounts = [id: 412]
     #expect(
       closing(story, evidence).lines(stopped: .inDoubt).golden == """

@@ -24,7 +24,7 @@ import Testing
       id, ProbeAnswer(stage: .unless, index: 0, answer: .cannotTell, status: status, duration: 10))
     story.end(id, .unlessCannotTell(0), status: nil)
     story.tell(.taskEnded(id, .failed(.unlessCannotTell(0))))
-    let text = FailureText(state: story.state, commands: Commands()).lines.golden
+    let text = FailureText(RunSituation(asJournaled: story.state), story.state, commands: Commands()).lines.golden
     if let written {
       #expect(text.contains("    write   " + written), "\(text)")
       #expect(text.contains("where 3 means no"), "\(text)")

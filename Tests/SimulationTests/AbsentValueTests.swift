@@ -12,7 +12,8 @@ struct AbsentValueTests {
   private let world = ChangingWorld()
 
   private func failures(of run: Simulation) async -> Set<Failure> {
-    Set(RunDocument.failures(await run.state).map(\.failure))
+    let state = await run.state
+    return Set(RunSituation(asJournaled: state).failureRows(state).map(\.failure))
   }
 
   @Test(arguments: [

@@ -136,7 +136,7 @@ struct BlockEndTests {
     let undo = state.tasks[TaskID("work/out", host: "db1")]?.undo
     #expect(undo == .ended(.failed(.unreachable("no route"))))
     #expect(state.outcome == .failed)
-    #expect(!FailureText(state: state, commands: Commands()).lines.isEmpty, "the failure is shown")
+    #expect(!FailureText(RunSituation(asJournaled: state), state, commands: Commands()).lines.isEmpty, "the failure is shown")
   }
 
   @Test func aFailedBranchAlsoStopsTheBranchesWrittenBeforeIt() async throws {

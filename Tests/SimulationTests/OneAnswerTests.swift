@@ -50,7 +50,7 @@ struct OneAnswerTests {
       views.show[0]["failure"] == (status == 1 ? "the check failed" : "the check is inconclusive")
     )
     let found = try #require(check["found"]?.text)
-    #expect(FailureText(state: state, commands: Commands()).lines.rendered(.plain).contains(found))
+    #expect(FailureText(RunSituation(asJournaled: state), state, commands: Commands()).lines.rendered(.plain).contains(found))
     let lastPoll = try #require(
       facts.lastIndex { if case .polled = $0.event { true } else { false } })
     #expect(views.live(after: facts[...lastPoll]).contains(found))

@@ -23,7 +23,9 @@ struct SurvivingProcessTests {
     ])
     _ = Scheduler.advance(&state, at: Timestamp(milliseconds: 1))
     #expect(state.outcome == (survivors.isEmpty ? nil : .failed))
-    let text = LeftBehindText(state: state).lines.flatMap(\.spans).map(\.text).joined()
+    let text = LeftBehindText(RunSituation(asJournaled: state), state).lines.flatMap(\.spans).map(
+      \.text
+    ).joined()
     #expect(
       text.contains("s on db1 could not be ended: still running: 4711 (sleep)") == !survivors
         .isEmpty)

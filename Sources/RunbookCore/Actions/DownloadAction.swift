@@ -1,6 +1,8 @@
 /// `download "PATH" to "LOCAL"`
 struct DownloadAction: ActionKind {
-  private static let library: [[UInt8]] = [PackageResources.upload_sh, PackageResources.handover_sh]
+  private static let library: [[UInt8]] = [
+    PackageResources.upload_sh, PackageResources.handover_sh,
+  ]
 
   let path: Template
   let local: Template
@@ -36,6 +38,8 @@ extension DownloadAction: Handover {
 extension Phrase {
   /// The words for `Failure.download`.
   package static func failedDownload(_ reason: String) -> Phrase {
-    Phrase(english: "the file can't be downloaded: " + reason, french: "échec du téléchargement : " + reason)
+    Phrase(
+      english: "the file can't be downloaded: " + reason,
+      french: "échec du téléchargement : " + reason)
   }
 }

@@ -57,10 +57,14 @@ extension RunState {
   /// Nil if the host's result is the attempt's result, such as a failed guard or a refused reboot.
   ///
   /// - Parameter end: nil if the script left no exit status.
-  package func handoverStep(of attempt: AttemptState, after end: ExchangeEnd?, now: Timestamp) -> HandoverStep? {
+  package func handoverStep(of attempt: AttemptState, after end: ExchangeEnd?, now: Timestamp)
+    -> HandoverStep?
+  {
     guard let handover = handover(of: attempt) else { return nil }
     // A shutdown may end the script with a signal before it can exit.
-    if let end, end.verdict != .actionFailed || !(129...HandoverStep.status).contains(end.status ?? 0) {
+    if let end,
+      end.verdict != .actionFailed || !(129...HandoverStep.status).contains(end.status ?? 0)
+    {
       return nil
     }
     if handover.isComplete(attempt, in: self) { return .end(.handedOver) }

@@ -19,5 +19,7 @@ extension ReconnectAction: Handover {
   var scriptChangesHost: Bool { false }
   var needsNewLogin: Bool { true }
 
-  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep { .logInAgain }
+  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep {
+    .logInAgain
+  }
 }

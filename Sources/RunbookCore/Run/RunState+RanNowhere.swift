@@ -105,11 +105,16 @@ extension RunState {
     let failed = reopenable.compactMap { tasks[$0] }
     return !failed.isEmpty
       && failed.allSatisfy { task in
-        guard case .failed(.output(let name, _))? = task.outcome, let step = index.step(task.id.step),
+        guard case .failed(.output(let name, _))? = task.outcome,
+          let step = index.step(task.id.step),
           !step.outputs.contains(where: { $0.name == name })
         else { return false }
         return plan.environments[step.environment].meanings.values.flatMap(\.pieces).contains {
-          if case .output(let output) = $0, output.name == name { isLostForGood(output) } else { false }
+          if case .output(let output) = $0, output.name == name {
+            isLostForGood(output)
+          } else {
+            false
+          }
         }
       }
   }

@@ -79,6 +79,22 @@ extension RunState {
     task.attempts.last.flatMap { attempts[$0] }.map { $0.isOverdue && $0.isInFlight } ?? false
   }
 
+  /// Tasks in doubt, including those whose checks or host are being asked again to settle the doubt.
+  package var unsettled: [TaskID] {
+    tasks.values.filter { task in
+      switch task.undo {
+      case .inDoubt, .settling: return true
+      case .inFlight: return isOverdue(task)
+      case .none, .polling, .ended: break
+      }
+      switch task.phase {
+      case .inDoubt, .polling(_, .settling): return true
+      case .inFlight: return isOverdue(task)
+      case .toCome, .polling, .pausing, .ended: return false
+      }
+    }.map(\.id).sorted { $0.description < $1.description }
+  }
+
   /// Whether a rollback has started for a scope around the task. A scope around a `rolling`
   /// covers all batches. A rollback that has halted at a point of no return does not count.
   package func isUndone(_ id: TaskID) -> Bool {

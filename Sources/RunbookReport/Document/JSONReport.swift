@@ -4,6 +4,7 @@ import RunbookCore
 package enum JSONReport {
   /// - Parameter words: the language of the `text` fields; states and kinds are never translated.
   package static func render(_ document: RunDocument, _ words: ReportWords) -> String {
+    let changed = document.situation.stillChanged
     let text = JSONWriter.text {
       $0.fields(
         ("run", document.description.id), ("runbook", document.description.runbook),
@@ -15,8 +16,10 @@ package enum JSONReport {
         ("events", document.events), ("chainHead", document.chainHead),
         ("tasks", document.rows.map { Task(row: $0, words: words) }), ("checks", document.checks),
         ("outputs", document.outputs), ("decisions", document.decisions),
-        ("inputs", document.inputs), ("leftBehind", document.leftBehind.unlessEmpty),
-        ("survivors", document.state.survivors.map(Survivors.init).unlessEmpty))
+        ("inputs", document.inputs), ("leftBehind", document.situation.leftBehind.unlessEmpty),
+        ("survivors", changed.survivors.map(Survivors.init).unlessEmpty),
+        ("notUndoneYet", changed.temporary.map(\.description).unlessEmpty),
+        ("notAppliedYet", changed.unapplied.map(\.description).unlessEmpty))
     }
     return text + "\n"
   }

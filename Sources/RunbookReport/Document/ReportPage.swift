@@ -58,9 +58,11 @@ struct ReportPage {
     blocks = [.items(facts(tests: tests))]
     add(
       words("Processes that could not be ended", "Processus impossibles à arrêter"),
-      .items(document.state.survivors.map { item($0.description, $1.joined(separator: ", ")) }))
-    add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.leftBehind.map(leftBehind)))
+      .items(document.situation.stillChanged.survivors.map { item($0.description, $1.joined(separator: ", ")) }))
+    add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.situation.leftBehind.map(leftBehind)))
     add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
+    let pending = document.situation.stillChanged.pending(in: document.state, words)
+    add(words.stillChanged, .items(pending.map { item($0.label, $0.text) }))
     add(words("Results", "Constats"), .items(results))
     add("Tests", .table(["", "test", words("hosts", "hôtes"), words("found", "constaté")], tests))
     add(
@@ -151,7 +153,7 @@ struct ReportPage {
     return item
   }
 
-  private func failure(_ row: RunDocument.FailureRow) -> ReportBlock.Item {
+  private func failure(_ row: FailureRow) -> ReportBlock.Item {
     let (what, why) = words.headline(row)
     var item = item("❌ " + what, why)
     if !row.asked.isEmpty {
@@ -161,7 +163,7 @@ struct ReportPage {
     if let found = words.found(row) {
       item.details.append(self.item(words("found", "constaté"), found))
     }
-    for remedy in row.remedies {
+    for remedy in row.advice(in: document.state) {
       item.details.append(self.item(words("to do", "à faire"), remedy))
     }
     return item
@@ -280,8 +282,8 @@ struct ReportPage {
   }
 
   /// Groups are ordered by their first element.
-  static func grouped<Element>(_ all: [Element], by key: (Element) -> String) -> [[Element]] {
-    var positions: [String: Int] = [:]
+  static func grouped<Element, Key: Hashable>(_ all: [Element], by key: (Element) -> Key) -> [[Element]] {
+    var positions: [Key: Int] = [:]
     var groups: [[Element]] = []
     for element in all {
       if let position = positions[key(element)] {

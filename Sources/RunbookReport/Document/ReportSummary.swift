@@ -128,7 +128,12 @@ struct ReportSummary {
       let (what, why) = words.headline(unplaced)
       return Item(
         name: "❌ " + what + place(row.hosts), value: row.found.isEmpty ? why : row.found,
-        details: row.remedies.prefix(1).map { Item(name: words("to do", "à faire"), value: $0) })
+        details: row.advice(in: state).prefix(1).map {
+          Item(name: words("to do", "à faire"), value: $0)
+        })
+    }
+    items += document.situation.stillChanged.pending(in: state, words).map {
+      Item(name: $0.label, value: $0.text)
     }
     for rows in ReportPage.grouped(document.rows, by: \.task.step) {
       guard let note = rows.lazy.compactMap(pending).first else { continue }

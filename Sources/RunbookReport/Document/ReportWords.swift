@@ -58,15 +58,15 @@ package struct ReportWords: Sendable {
   }
 
   /// Why it failed, and where.
-  package func headline(_ row: RunDocument.FailureRow) -> (what: String, why: String) {
+  package func headline(_ row: FailureRow) -> (what: String, why: String) {
     let name = row.title ?? row.step
     let what = row.isRollback ? self("the rollback of ", "retour arrière de ") + name : name
     let place = row.hosts.isEmpty ? "" : " (\(row.hosts.joined(separator: ", ")))"
-    return (what + place, failure(row.failure, row.isUnknown))
+    return (what + place, row.explanation.map { self($0) } ?? failure(row.failure, row.isUnknown))
   }
 
   /// The output of the failed check, or else its exit status; nil if the failure was not a check's.
-  package func found(_ row: RunDocument.FailureRow) -> String? {
+  package func found(_ row: FailureRow) -> String? {
     row.found.isEmpty ? row.status.map { self("status \($0)", "code \($0)") } : row.found
   }
 
@@ -142,7 +142,7 @@ package struct ReportWords: Sendable {
       document.outcome, document.stopped, hasFailed: !document.failures.isEmpty,
       isPartial: document.rows.contains { $0.undo == .leftOut },
       isInterrupted: document.isInterrupted)
-      + (document.outcome == nil ? "" : without(document.leftBehind.map(\.name)))
+      + (document.outcome == nil ? "" : without(document.situation.leftBehind.map(\.name)))
   }
 
   /// - Parameter isPartial: an operator has skipped the rollback of a task.

@@ -136,9 +136,9 @@ package struct RunDocument: Sendable {
   package var outputs: [OutputRow] = []
   package var decisions: [Decision] { decided.all }
   private var decided = Decisions()
-  package var failures: [FailureRow] = []
-  package var leftBehind: [HostLeftBehind] = []
-  /// The state that `leftBehind` is described from.
+  package let situation: RunSituation
+  package let failures: [FailureRow]
+  /// The state that `situation` is described from.
   let state: RunState
   /// The run has no owner, and the last one recorded no reason for stopping.
   package var isInterrupted = false
@@ -154,7 +154,8 @@ package struct RunDocument: Sendable {
       state.description
       ?? RunDescription(id: "", runbook: state.plan.name, title: nil, operator: "", machine: "")
     self.state = state
-    leftBehind = state.hostsLeftBehind
+    situation = RunSituation(asJournaled: state)
+    failures = situation.failureRows(state)
     documentation = state.plan.documentation
     declaredLanguage = state.plan.reports.first?.language
     hosts = state.binding.hosts.map(\.name)
@@ -173,7 +174,6 @@ package struct RunDocument: Sendable {
     for step in state.index.steps + state.removedSteps.filter({ reached[$0.path] != nil }) {
       add(step, reached[step.path] ?? [], picture, moved)
     }
-    failures = Self.failures(state)
   }
 
   private mutating func add(
@@ -281,85 +281,6 @@ package struct RunDocument: Sendable {
         text: check.text, answer: answer.answer, status: answer.status,
         found: String(decoding: bytes.prefix(600 + rest.count), as: UTF8.self))
     }
-  }
-}
-
-extension RunDocument {
-  /// Tasks of one step that failed for the same reason.
-  package struct FailureRow: Sendable {
-    package var step: StepPath
-    package var title: String?
-    package var hosts: [String]
-    package var failure: Failure
-    /// The check answered "can't tell" rather than "does not hold".
-    package var isUnknown: Bool
-    /// Its rollback failed, not the step itself.
-    package var isRollback: Bool
-    /// The failed check, as written in the runbook; empty if the failure was not a check's.
-    package var asked: String
-    /// The first line that the check printed; empty if there is none.
-    package var found: String
-    /// The check's exit status, if one ran.
-    package var status: Int?
-    /// What the runbook says to do; it may name the host.
-    package var remedies: [String] = []
-  }
-
-  /// The failures in step order, including tasks that were rolled back later. Cancelled tasks don't count.
-  package static func failures(_ state: RunState) -> [FailureRow] {
-    var rows: [FailureRow] = []
-    let failed = Dictionary(
-      grouping: state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }, by: \.id.step)
-    let failedSteps = state.steps.filter { $0.value.failure != nil }
-    for step in state.index.steps + state.removedSteps {
-      let tasks = (failed[step.path] ?? []).sorted { $0.id.description < $1.id.description }
-      for task in tasks {
-        if case .ended(.failed(let failure)) = task.phase, !task.wasCancelled {
-          add(row(failure, of: task, step, state, isRollback: false), to: &rows)
-        }
-        if case .ended(.failed(let failure)) = task.undo, failure != .cancelled {
-          add(row(failure, of: task, step, state, isRollback: true), to: &rows)
-        }
-      }
-      for (instance, known) in failedSteps where instance.path == step.path {
-        guard let failure = known.failure else { continue }
-        rows.append(
-          FailureRow(
-            step: step.path, title: step.title, hosts: [], failure: failure, isUnknown: false,
-            isRollback: false, asked: "", found: ""))
-      }
-    }
-    return rows
-  }
-
-  private static func row(
-    _ failure: Failure, of task: TaskState, _ step: Step, _ state: RunState, isRollback: Bool
-  ) -> FailureRow {
-    let check = failure.check(of: step, isRollback: isRollback)
-    let answer = failure.answer(among: isRollback ? task.undoAnswers : task.lastAnswers)
-    let found =
-      [answer?.text ?? [], answer?.errorText ?? []]
-      .map { Printable.firstLine($0).text }.first { !$0.isEmpty } ?? ""
-    var remedy = check?.remedy.map { state.text($0, for: task.id, environment: step.environment) }
-    if case .action = failure {
-      remedy = Commands().logs(state.runID, state.commandName(of: task.id))
-    }
-    return FailureRow(
-      step: step.path, title: step.title, hosts: [task.id.host].compactMap { $0 },
-      failure: failure, isUnknown: answer?.answer == .cannotTell, isRollback: isRollback,
-      asked: check?.text ?? "", found: found, status: answer?.status,
-      remedies: remedy.map { [$0] } ?? [])
-  }
-
-  /// Merges hosts that failed in the same way into one row.
-  private static func add(_ row: FailureRow, to rows: inout [FailureRow]) {
-    let like = rows.firstIndex {
-      $0.step == row.step && $0.failure == row.failure && $0.isRollback == row.isRollback
-        && $0.found == row.found && $0.status == row.status
-    }
-    guard let like else { return rows.append(row) }
-    rows[like].hosts = (rows[like].hosts + row.hosts).withoutRepeats
-    rows[like].remedies += row.remedies.filter { !rows[like].remedies.contains($0) }
   }
 }
 

@@ -6,44 +6,41 @@ package struct ClosingText {
   private let clock: ClockText
   private let commands: Commands
   private let now: Timestamp
-  /// Details from the actions' output, which `RunState` lacks: the last lines of failed actions, and the line
-  /// counts of actions in doubt.
-  package struct Evidence: Sendable {
-    package var tails: [TaskID: [String]] = [:]
-    /// Like `tails`, for rollback actions.
-    package var undoTails: [TaskID: [String]] = [:]
-    package var lineCounts: [TaskID: Int] = [:]
-    /// Tasks that wrote their file and then failed in `apply`.
-    package var written: Set<TaskID> = []
-    package init() {}
-  }
-  private let evidence: Evidence
+  private let evidence: RunEvidence
+  private let situation: RunSituation
 
   package init(
-    _ state: RunState, clock: ClockText, commands: Commands, now: Timestamp, evidence: Evidence
+    _ state: RunState, status: RunSummary.State, clock: ClockText, commands: Commands, now: Timestamp,
+    evidence: RunEvidence
   ) {
     self.state = state
     self.clock = clock
     self.commands = commands
     self.now = now
     self.evidence = evidence
+    situation = RunSituation(state, status: status, evidence: evidence)
   }
 
   private var run: String { state.runID }
-  private var resume: String { commands.resume(state) }
 
-  /// The lines for an observer of the run: its results, or why it stopped and the command to continue.
-  package func lines(_ state: RunSummary.State) -> [Line] {
-    switch state {
-    case .running: leftBehind.hosts + asked
-    case .ended(.succeeded): results + leftBehind.lines + LockText(self.state).lines + copied
-    case .interrupted: interrupted
+  /// The lines for the command that has driven the run.
+  package var lines: [Line] {
+    switch situation.status {
+    case .running: leftBehind.hosts + owed + questions.asked(state.questions)
+    case .interrupted:
+      leftBehind.lines + failures + owed + last("was interrupted", ": its process died. To continue:  ")
     case .stopped(let reason): lines(stopped: reason)
     case .ended(let outcome): lines(ended: outcome)
     }
   }
 
-  package func lines(ended outcome: RunOutcome) -> [Line] {
+  /// The lines for an observer, who has already read that a run succeeded.
+  package var linesForObserver: [Line] {
+    guard situation.status == .ended(.succeeded) else { return lines }
+    return results + leftBehind.lines + LockText(state).lines + copied
+  }
+
+  private func lines(ended outcome: RunOutcome) -> [Line] {
     // A closed run names its unfinished actions with their hosts.
     (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines) + lines(of: outcome)
       + LockText(state).lines + copied
@@ -53,69 +50,52 @@ package struct ClosingText {
     state.copiedTo.map { [Line("Run \(run) was copied to \($0); only the copy can act.")] } ?? []
   }
 
-  private var leftBehind: LeftBehindText { LeftBehindText(state: state) }
+  private var leftBehind: LeftBehindText { LeftBehindText(situation, state) }
+  private var questions: QuestionText { QuestionText(state: state, commands: commands) }
+  private var notUndone: [Line] { StillChangedText(changed: situation.stillChanged, state: state).notUndone }
+  private var owed: [Line] { StillChangedText(changed: situation.stillChanged, state: state).owed }
 
   private func lines(of outcome: RunOutcome) -> [Line] {
     switch outcome {
     case .succeeded: return results + notUndone + [success]
     case .failed where state.isDeadEnd:
-      let anew = Line("To start again:  ").ending(with: commands.beginAnew(state))
-      guard state.hasSomethingToUndo else {
-        let what =
-          RollbackPreview(state).isComplete
+      let what =
+        situation.next.main == .rollback
+        ? "; the failed part was rolled back, so later steps can't start. To undo the rest:  "
+        : RollbackPreview(state).isComplete
           ? "; its changes were rolled back." : "; some of its changes cannot be undone."
-        return failures + notUndone + owed + last("failed", what, "") + anew
-      }
-      return failures + notUndone + owed
-        + last(
-          "failed",
-          "; the failed part was rolled back, so later steps can't start. To undo the rest:  ",
-          commands.rollback(run)) + anew
+      return failures + notUndone + owed + last("failed", what) + alternatives
     case .failed where state.isRollbackHalted:
-      return (hasFailedNow ? failures : []) + owed + noReturn
-        + Line("To leave everything as it is:  ").ending(with: commands.close(run))
-        + last("stopped its rollback", ". To run forward again:  ", resume)
+      return (hasFailedNow ? failures : []) + owed + noReturn + alternatives
+        + last("stopped its rollback", ". To run forward again:  ")
     case .failed:
       let lead =
-        RollbackPreview(state).isComplete
-        ? "To roll back:  " : "To undo the steps that can be undone:  "
-      let back = Line(lead).ending(with: commands.rollback(run))
-      return failures + notUndone + owed + noReturn + (state.hasSomethingToUndo ? back : [])
-        + skipHint + withoutHint
-        + last("stopped", ". After fixing it:  ", resume)
+        situation.next.main == .resumeAdopting
+        ? ". To go on without that value, edit the runbook, then:  " : ". After fixing it:  "
+      return failures + notUndone + owed + noReturn + alternatives + last("stopped", lead)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
-      guard state.rollbacks[Instance("")] == .underway else {
-        return notUndone + owed + last("was cancelled\(by)", ". To continue:  ", resume)
-      }
-      // Suggest `rollback`, not `resume`: the operator must not continue a mistaken rollback unknowingly.
       return notUndone + owed
-        + last(
-          "was cancelled\(by) during rollback", ". To undo the rest:  ", commands.rollback(run))
+        + (situation.next.main == .rollback
+          ? last("was cancelled\(by) during rollback", ". To undo the rest:  ")
+          : last("was cancelled\(by)", ". To continue:  "))
     case .rolledBack:
-      let what = state.skippedRollbacks.isEmpty ? "is rolled back" : "is partly rolled back"
-      let anew = commands.beginAnew(state)
-      guard state.tasks.values.contains(where: { $0.hasFailed && !$0.wasCancelled }) else {
-        return (hasFailedNow ? failures : []) + notUndone + last(what, ". To start again:  ", anew)
+      let isWhole = situation.stillChanged.skipped.isEmpty
+      let what = isWhole ? "is rolled back" : "is partly rolled back"
+      guard situation.failures.contains(where: { !$0.isRollback && !$0.isCancelled }) else {
+        return (hasFailedNow ? failures : []) + notUndone + last(what, ". To start again:  ")
       }
-      let subject = notUndone.isEmpty && state.skippedRollbacks.isEmpty ? "everything it changed" : "it"
-      return (hasFailedNow ? failures : []) + notUndone
-        + last("failed", "; \(subject) \(what). To start again:  ", anew)
-    case .closed: return owed + noReturn + closed
+      let subject = notUndone.isEmpty && isWhole ? "everything it changed" : "it"
+      return (hasFailedNow ? failures : []) + notUndone + last("failed", "; \(subject) \(what). To start again:  ")
+    case .closed: return owed + noReturn + alternatives + closed
     case .rollbackFailed:
-      return failures + notUndone + skipHint + withoutHint
-        + last("stopped during rollback", ". After fixing it:  ", resume)
+      return failures + notUndone + alternatives + last("stopped during rollback", ". After fixing it:  ")
     }
   }
 
   /// For a closed run: the hosts that could not be cleaned up, and what is left to do.
   private var closed: [Line] {
-    // Hosts that may still have the run's state directory.
-    let left = state.hosts.filter { host, known in
-      known.directoryID != nil && !known.isCleanedUp
-        && state.owner.giveUpCauses[host] != .stateMissing && !state.isAbandoned(host)
-    }.keys
-    let lines = state.inInventoryOrder(Array(left), by: \.name).map { host in
+    let lines = state.hostsNotCleanedUp.map { host in
       let isAtWork = state.inFlight.contains { state.attempts[$0]?.task.target == host }
       var line = Line()
       line.append(ShownState.failed.glyph)
@@ -126,114 +106,45 @@ package struct ClosingText {
       return line
     }
     let by = state.closedBy.map { " by \($0)" } ?? ""
-    let head = "Run \(run) is closed\(by)."
-    if !left.isEmpty {
-      return lines
-        + Line(head + " To clean up once they are reachable:  ").ending(with: commands.gc())
-    }
-    guard state.hasSomethingToUndo else { return [Line(head)] }
-    return Line(head + " Its changes remain. To undo them, before `reprise gc`:  ").ending(
-      with: commands.rollback(run))
+    let lead =
+      switch situation.next.main {
+      case .cleanUp: " To clean up once they are reachable:  "
+      case .rollback: " Its changes remain. To undo them, before `reprise gc`:  "
+      default: ""
+      }
+    return lines + withMainCommand(Line("Run \(run) is closed\(by)." + lead))
   }
 
   /// The run's one-line outputs.
-  package var results: [Line] { ResultText(state: state).lines }
+  private var results: [Line] { ResultText(state: state).lines }
 
-  private var noReturn: [Line] { NoReturnText(state, commands: commands).lines }
+  private var noReturn: [Line] { NoReturnText(state, commands: commands).points }
 
-  private var skipped: [Line] {
-    if state.skippedRollbacks.isEmpty { return [] }
-    return RollbackPreview(state).onRemainingHosts(of: state).section("Not undone, by an operator's decision:", .skipped)
-  }
+  private var alternatives: [Line] { situation.next.alternatives.flatMap(lines(offering:)) }
 
-  /// How to get past rollbacks that have failed.
-  private var skipHint: [Line] {
-    let steps = Dictionary(grouping: state.tasks.values.filter(\.isUndoneBadly), by: \.id.step)
-    if steps.isEmpty { return [] }
-    let names = steps.map { state.commandName(of: $1.count == 1 ? $1[0].id : TaskID($0)) }
-    let flags = names.sorted().map { " --skip-rollback " + $0 }.joined()
-    return Line("To leave that change in place and continue:  ").ending(
-      with: commands.resume(state, flags))
-  }
-
-  /// How to go on if the unreachable hosts will not return.
-  private var withoutHint: [Line] {
-    // A host that refused the first login is not gone.
-    let hosts = state.abandonable.filter {
-      state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil || state.hasTouchedHosts
+  private func lines(offering command: NextCommand) -> [Line] {
+    func offer(_ lead: String) -> [Line] { Line(lead + ":  ").ending(with: commands.text(of: command, state)) }
+    switch command {
+    case .rollback:
+      return offer(RollbackPreview(state).isComplete ? "To roll back" : "To undo the steps that can be undone")
+    case .rollbackPastPointOfNoReturn: return NoReturnText(state, commands: commands).overrideHint
+    case .skipRollback: return offer("To leave that change in place and continue")
+    case .close: return offer("To leave everything as it is")
+    case .resumeWithout(let hosts), .rollbackWithout(let hosts):
+      let skipped = command == .resumeWithout(hosts) ? state.stepsWithNoOtherHost(than: hosts) : []
+      let warning = Line("  That skips \(Words.list(skipped)), for which there is no other host.")
+      return offer("If \(hosts.count == 1 ? "\(hosts[0]) is" : "they are") gone for good")
+        + (skipped.isEmpty ? [] : [warning])
+    case .resumeIgnoringDrift where situation.status == .stopped(.drifted):
+      return offer("Run \(run) can continue anyway with")
+    case .resumeIgnoringDrift: return offer("Only a lock is needed there. To roll back without it")
+    case .startAgain(let others?):
+      return offer("To start again without " + (state.binding.hosts.count - others.count == 1 ? "it" : "them"))
+    default: return offer("To " + ReportWords(.en).meaning(of: command, in: state))
     }
-    guard (1...20).contains(hosts.count), hosts.count < state.hostCount || state.hasTouchedHosts
-    else { return [] }
-    let subject = hosts.count == 1 ? "\(hosts[0]) is" : "they are"
-    let lead = Line("If \(subject) gone for good:  ")
-    if state.rollbacks[Instance("")] != nil, !state.isRollbackHalted {
-      return lead.ending(with: commands.rollback(run + Commands.without(hosts)))
-    }
-    let skipped = state.stepsWithNoOtherHost(than: hosts)
-    let warning = Line("  That skips \(Words.list(skipped)), for which there is no other host.")
-    return lead.ending(with: commands.resume(state, Commands.without(hosts)))
-      + (skipped.isEmpty ? [] : [warning])
   }
 
-  /// How to roll back without unreachable hosts that have nothing to undo.
-  private func lockHint(_ hosts: [Target]) -> [Line] {
-    guard state.rollbackNeedsOnlyLocks(on: hosts) else { return [] }
-    return Line("Only a lock is needed there. To roll back without it:  ").ending(
-      with: commands.resume(state, " --ignore-drift"))
-  }
-
-  /// Whether the step refused to replace its file, so that its own `apply` has nothing to do.
-  private func isFileUnchanged(_ id: TaskID) -> Bool {
-    guard state.index.step(id.step)?.apply != nil, !evidence.written.contains(id) else {
-      return false
-    }
-    return evidence.tails[id]?.last?.hasSuffix(" was not changed") ?? false
-  }
-
-  /// The steps that a rollback did not undo, with the runbook's reasons.
-  private var notUndone: [Line] {
-    let kept = state.notUndone
-    if kept.isEmpty { return skipped }
-    let column = 4 + (kept.map { Printable.width($0.step) }.max() ?? 0)
-    return skipped + ["Not undone, as declared in the runbook:"]
-      + kept.map { step, reason in
-        var line = Line("    ")
-        line.append(step, .strong)
-        line.pad(to: column)
-        line.append("  " + reason)
-        return line
-      }
-  }
-
-  /// Outstanding work: steps that are undone at the end of a block that has not ended on their hosts, and
-  /// changed files whose `apply` has not run.
-  private var owed: [Line] {
-    let isClosed = state.closedBy != nil
-    let why = isClosed ? "the run was closed first" : "the enclosing block has not finished"
-    return list(state.owedAtEnd, under: "Not undone yet, as \(why):") { $0.rollbackCodes.first }
-      + list(
-        state.unapplied.filter { !isFileUnchanged($0) },
-        under: "Files changed, but not applied yet"
-          + (isClosed ? "; the next run of \(state.plan.name) applies them:" : ":")
-      ) { $0.apply ?? $0.action?.code }
-  }
-
-  /// Tasks by their steps, each with its code.
-  private func list(_ ids: [TaskID], under head: String, _ code: (Step) -> Code?) -> [Line] {
-    if ids.isEmpty { return [] }
-    let steps = Dictionary(grouping: ids, by: \.step).sorted { $0.key < $1.key }
-    return [Line(head)]
-      + steps.map { step, ids in
-        var line = Line("    ")
-        line.append(step + state.place(ids), .strong)
-        if let code = state.index.step(step).flatMap(code) {
-          line.append("  `\(code.firstLine)`")
-        }
-        return line
-      }
-  }
-
-  package func lines(stopped reason: StopReason) -> [Line] {
+  private func lines(stopped reason: StopReason) -> [Line] {
     switch reason {
     case .superseded, .queued, .copied: ending(reason)
     default: leftBehind.lines + ending(reason)
@@ -242,20 +153,13 @@ package struct ClosingText {
 
   private func ending(_ reason: StopReason) -> [Line] {
     switch reason {
+    case .detached where situation.next.main == .resumeOnAllHosts:
+      return failures + owed
+        + last("stopped", ". Still pending: \(Words.list(state.deferredHosts)). To continue on those hosts:  ")
     case .detached:
       let running = state.inFlight.count
-      let later = running == 0 ? state.deferredHosts : []
-      if !later.isEmpty {
-        return failures
-          + last(
-            "stopped", ". Still pending: \(Words.list(later)). To continue on those hosts:  ",
-            commands.resume(run))
-      }
       let words = running == 0 ? "" : "; \(Words.count(running, "action")) still running"
-      return failures
-        + last(
-          "detached", words + ". To continue:  ",
-          resume)
+      return failures + owed + last("detached", words + ". To continue:  ")
     case .inDoubt:
       let count = state.doubts.count
       let place = state.isRollingBack ? " during rollback" : ""
@@ -265,43 +169,28 @@ package struct ClosingText {
       } else {
         head.append(count == 1 ? "one task is in doubt." : "\(count) tasks are in doubt.")
       }
-      return failures + [head]
+      return failures + owed + [head]
         + DoubtText(state: state, clock: clock, commands: commands, lineCounts: evidence.lineCounts)
-        .lines + withoutHint
-    case .waitingForPerson: return waiting
+        .lines + alternatives
+    case .waitingForPerson:
+      let asksValue = state.questions.first.flatMap { state.index.step($0.step)?.askedValue } != nil
+      return owed + questions.waiting
+        + (asksValue ? last("paused for an answer", ". To answer:  ") : last("paused for approval", ". To approve:  "))
     case .denied:
       let by = state.owner.denied.map { " by \($0.by)" } ?? ""
       let what = state.owner.denied.map { $0.task.step + " was denied" } ?? "it was denied"
-      return last("stopped", ": \(what)\(by). To be asked again:  ", resume)
-    case .drifted: return drifted
+      return owed + last("stopped", ": \(what)\(by). To be asked again:  ")
+    case .drifted: return drifted + owed + last("stopped", ". After fixing it:  ") + alternatives
     case .hostUnreachable(let hosts):
-      let lines = failures + UnreachableText(state: state).lines(hosts.map(entry))
-      if hosts.allSatisfy({ state.owner.giveUpCauses[$0] == .unknownHostKey }) {
-        return lines
-          + last(
-            "stopped",
-            ". If " + (hosts.count == 1 ? "that is its key:  " : "those are their keys:  "),
-            commands.resume(state, " --accept-new-host-keys"))
-      }
-      // A cancel that could not reach these hosts is incomplete, so suggest `cancel` again.
-      return lines + anew(without: hosts) + lockHint(hosts) + withoutHint
-        + last(
-          "stopped", goingOn(without: hosts),
-          state.cancelledBy == nil ? resume : commands.cancel(run))
-    case .stateUnusable(let reason):
-      return last("stopped", ": \(reason). To continue:  ", resume)
+      return failures + UnreachableText(state: state).lines(hosts.map(entry)) + owed + alternatives
+        + last("stopped", goingOn(without: hosts))
+    case .stateUnusable(let reason): return owed + last("stopped", ": \(reason). To continue:  ")
     case .lockHeld(let host, let holder): return lines(lockedOn: host, holder: holder)
-    case .superseded:
-      return last("continues in another process", ". To see it:  ", commands.show(run))
-    case .queued:
-      return Line("Run \(run) is waiting for a standby. To see it:  ").ending(
-        with: commands.show(run))
-    case .copied(let place):
-      return Line("Run \(run) was copied and continues there:  ").ending(
-        with: Commands(stateFlags: ["--state", place]).resume(run))
+    case .superseded: return last("continues in another process", ". To see it:  ")
+    case .queued: return withMainCommand(Line("Run \(run) is waiting for a standby. To see it:  "))
+    case .copied: return withMainCommand(Line("Run \(run) was copied and continues there:  "))
     case .lacking(let what):
-      return last(
-        "stopped", ": its standby is missing something: \(what). To continue here:  ", resume)
+      return owed + last("stopped", ": its standby is missing something: \(what). To continue here:  ")
     }
   }
 
@@ -311,18 +200,13 @@ package struct ClosingText {
     line.append(ShownState.failed.glyph)
     line.append(" a lock of this run is held on \(host)", .strong)
     line.append(": " + holder)
-    return [line] + last("stopped", ". Once it is released:  ", resume) + LockText(state).lines
+    return [line] + owed + last("stopped", ". Once it is released:  ") + LockText(state).lines
   }
 
-  /// For a run that stopped because the journal can't be written; all earlier events are safe.
+  /// For an interrupted run whose journal can't be written; all earlier events are safe.
   ///
   /// - Parameter lead: the condition for resuming, such as `When the state can be written again`.
-  package func lines(unrecorded lead: String) -> [Line] { last("stopped", ". \(lead):  ", resume) }
-
-  /// For a run whose owner died without recording a reason.
-  package var interrupted: [Line] {
-    leftBehind.lines + failures + last("was interrupted", ": its process died. To continue:  ", resume)
-  }
+  package func lines(unrecorded lead: String) -> [Line] { owed + last("stopped", ". \(lead):  ") }
 
   /// `✓ Option A : réinstallation complète · run 7f3c done in 41s: 12 steps on 3 hosts`
   private var success: Line {
@@ -350,10 +234,7 @@ package struct ClosingText {
   }
 
   private var failures: [Line] {
-    let lines = FailureText(
-      state: state, commands: commands, tails: evidence.tails, undoTails: evidence.undoTails,
-      written: evidence.written
-    ).lines
+    let lines = FailureText(situation, state, commands: commands).lines
     guard !lines.isEmpty else { return [] }
     return lines + excludedTasks + droppedOut + (others.map { [$0] } ?? [])
   }
@@ -409,59 +290,6 @@ package struct ClosingText {
     return line.spans.isEmpty ? nil : line
   }
 
-  /// The open questions of a running run, with the commands that answer them.
-  package var asked: [Line] { asked(state.questions) }
-
-  func asked(_ ids: [TaskID]) -> [Line] {
-    answeredTogether(ids).flatMap { ids in
-      let step = state.commandName(of: TaskID(ids[0].step))
-      return question(ids) + [
-        CheckText.line(
-          state.index.step(ids[0].step)?.askedValue == nil ? "yes" : "do",
-          commands.reply(to: ids[0].step, in: state)),
-        CheckText.line("no", commands.deny(run, step)),
-      ]
-    }
-  }
-
-  /// One answer counts for all hosts of a step, or of its batch.
-  private func answeredTogether(_ ids: [TaskID]) -> [[TaskID]] {
-    Dictionary(grouping: ids, by: \.instance).values
-      .sorted { $0[0].description < $1[0].description }
-  }
-
-  /// One line per distinct text: a question may read differently for each host.
-  private func question(_ ids: [TaskID]) -> [Line] {
-    Dictionary(grouping: ids) { state.prompt($0) ?? "" }
-      .sorted { $0.value[0].description < $1.value[0].description }
-      .map { text, ids in
-        var line = Line()
-        line.append(ShownState.waiting.glyph)
-        let all = state.inInventoryOrder(ids, by: \.host)
-        line.append(" " + ids[0].step + state.place(all), .strong)
-        line.append(": " + text)
-        if let who = state.answerersText(ids[0].step) { line.append(" (\(who))") }
-        return line
-      }
-  }
-
-  private var waiting: [Line] {
-    let ids = state.questions
-    let asked = ids.first.flatMap { state.index.step($0.step)?.askedValue }
-    let name =
-      asked.map { " --answer \($0.name)=\($0.type.rawValue.uppercased())" } ?? ids.first.map {
-        " --approve \($0.step)" + Commands.seen($0.step, in: state)
-      } ?? ""
-    return answeredTogether(ids).flatMap { ids in
-      question(ids) + [
-        CheckText.line("no", commands.deny(run, state.commandName(of: TaskID(ids[0].step))))
-      ]
-    }
-      + last(
-        asked == nil ? "paused for approval" : "paused for an answer",
-        asked == nil ? ". To approve:  " : ". To answer:  ", commands.resume(state, name))
-  }
-
   private var drifted: [Line] {
     var lines: [Line] = []
     for (id, answers) in state.owner.drifted.sorted(by: { $0.key.description < $1.key.description })
@@ -485,10 +313,7 @@ package struct ClosingText {
         lines += CheckText(state: state).lines(step.checks[answer.index], answer, of: task)
       }
     }
-    return lines + last("stopped", ". After fixing it:  ", resume)
-      + last(
-        "can continue anyway with", ":  ", commands.resume(state, " --ignore-drift"),
-        isTimed: false)
+    return lines
   }
 
   private func entry(_ host: Target) -> UnreachableText.Entry {
@@ -499,28 +324,13 @@ package struct ClosingText {
 
   /// If a host has a remedy, as after a refused login, waiting will not help.
   private func goingOn(without hosts: [Target]) -> String {
+    if situation.next.main == .resumeTrustingHostKeys {
+      return hosts.count == 1 ? ". If that is its key:  " : ". If those are their keys:  "
+    }
     if hosts.contains(where: { state.owner.remedy(for: $0) != nil }) {
       return ". After fixing that:  "
     }
     return hosts.count == 1 ? ". Once it is reachable:  " : ". Once they are reachable:  "
-  }
-
-  /// Suggests a new run on the other hosts, for an operator who can't wait for an unreachable one. Not
-  /// offered if this run's locks would block the new run, if that would repeat changes already begun, or if a
-  /// step would be left without hosts.
-  private func anew(without hosts: [Target]) -> [Line] {
-    let others = state.binding.hosts.map(\.name).filter { !hosts.contains(.host($0)) }
-    let groups = Set(state.index.steps.compactMap(\.group))
-    guard !hosts.contains(.local), (1...20).contains(others.count), state.owner.only == nil,
-      state.lockNames.isEmpty, state.cancelledBy == nil, !state.isRollingBack,
-      !state.attempts.values.contains(where: {
-        state.index.step($0.task.step)?.changesHost ?? true
-      }),
-      groups.allSatisfy({ state.members(of: $0, at: nil).contains(where: others.contains) }),
-      !hosts.contains(where: { state.owner.remedy(for: $0) != nil })
-    else { return [] }
-    return Line("To start again without \(hosts.count == 1 ? "it" : "them"):  ").ending(
-      with: commands.beginAnew(state, on: others))
   }
 
   /// How long it was driven: `2.0s`; of a run that was resumed or rolled back `8.6s (4.1s of it now)`.
@@ -535,10 +345,11 @@ package struct ClosingText {
 
   /// `Run 7f3c stopped after 2s. When it is mended:  reprise resume 7f3c`; the command on a line of
   /// its own where a usual screen would break it.
-  private func last(
-    _ what: String, _ lead: String, _ command: String, isTimed: Bool = true
-  ) -> [Line] {
-    let line = Line("Run \(run) \(what)" + (isTimed ? " after \(length)" : "") + lead)
-    return line.ending(with: command)
+  private func last(_ what: String, _ lead: String) -> [Line] {
+    withMainCommand(Line("Run \(run) \(what) after \(length)" + lead))
+  }
+
+  private func withMainCommand(_ line: Line) -> [Line] {
+    situation.next.main.map { line.ending(with: commands.text(of: $0, state)) } ?? [line]
   }
 }

@@ -9,14 +9,13 @@ package struct DoubtText {
   var lineCounts: [TaskID: Int] = [:]
 
   package var lines: [Line] {
-    let doubts = state.doubts.sorted { $0.task.description < $1.task.description }
-    return doubts.filter { $0.doubt != .changed }.flatMap { block($0.task, $0.doubt) }
-      + changed(doubts.filter { $0.doubt == .changed }.map(\.task))
+    state.openDoubts.flatMap { open in
+      (open.doubt == .changed ? changed(open.tasks) : block(open.tasks[0], open.doubt)) + decisions(open)
+    }
   }
 
   /// Tasks whose results were changed by someone else after the run; one decision covers them all.
   private func changed(_ ids: [TaskID]) -> [Line] {
-    guard !ids.isEmpty else { return [] }
     var lines: [Line] = []
     for id in ids {
       let found = state.tasks[id]?.undoAnswers.flatMap { $0.text.split(separator: 10) } ?? []
@@ -31,14 +30,7 @@ package struct DoubtText {
         lines.append(Line("    and \(found.count - Self.mostFiles) more"))
       }
     }
-    let names = Set(ids.map { state.commandName(of: TaskID($0.step)) }).sorted()
-    let choices = [
-      (" --rerun ", "restore the original and keep a copy of the current version"),
-      (" --accept ", "leave it as it is now, and undo the rest"),
-    ].map { flag, meaning in
-      (commands.resume(state, names.map { flag + $0 }.joined()), meaning)
-    }
-    return lines + decisions(choices)
+    return lines
   }
 
   private static let mostFiles = 8
@@ -59,9 +51,6 @@ package struct DoubtText {
     var lines = [head, CheckText.line("known", known(task, doubt))]
     if !isRollback, let asked = asked(task, step) { lines.append(CheckText.line("asked", asked)) }
     return lines
-      + decisions(
-        choices(id, doubt, isRollback: isRollback)
-          .map { (commands.resume(state, $0.flags), $0.meaning) })
   }
 
   private func lostValues(_ id: TaskID) -> [Line] {
@@ -73,17 +62,11 @@ package struct DoubtText {
       case .changed: "the secret output \(name) has changed, and its old value was not stored"
       }
     }
-    let substitute = lost.contains { $0.cause == .unread } ? "default" : "current"
-    let choices = [
-      (" --accept ", "you have undone it yourself"),
-      (" --skip-rollback ", "leave its change in place"),
-      (" --rerun ", "run it with the \(substitute) value"),
-    ]
     return known.map { CheckText.line("known", $0) }
-      + decisions(choices.map { (commands.resume(state, $0.0 + state.commandName(of: id)), $0.1) })
   }
 
-  private func decisions(_ choices: [(command: String, meaning: String)]) -> [Line] {
+  private func decisions(_ open: OpenDoubt) -> [Line] {
+    let choices = open.choices.map { (command: commands.text(of: $0, state), meaning: meaning(of: $0, open)) }
     var lines: [Line] = []
     let longest = 12 + (choices.map { Printable.width($0.command) }.max() ?? 0)
     for (position, (command, meaning)) in choices.enumerated() {
@@ -95,24 +78,29 @@ package struct DoubtText {
     return lines
   }
 
-  /// The operator's choices: the flags of each, and its effect on the task.
-  private func choices(
-    _ id: TaskID, _ doubt: Doubt, isRollback: Bool
-  ) -> [(flags: String, meaning: String)] {
-    let name = Commands.quoted(state.commandName(of: id))
-    var rerun = "start it again"
-    var accept = "accept it as done"
-    if isRollback {
+  /// The effect of a choice on the tasks in doubt.
+  private func meaning(of choice: NextCommand, _ open: OpenDoubt) -> String {
+    let id = open.tasks[0]
+    var (rerun, accept) = ("start it again", "accept it as done")
+    if open.doubt == .changed {
+      rerun = "restore the original and keep a copy of the current version"
+      accept = "leave it as it is now, and undo the rest"
+    } else if open.doubt == .valueLost {
+      let isUnread = state.lostOutputs(ofRollback: id).contains { $0.cause == .unread }
+      rerun = "run it with the \(isUnread ? "default" : "current") value"
+      accept = "you have undone it yourself"
+    } else if case .inDoubt? = state.tasks[id]?.undo {
       (rerun, accept) = ("undo it again", "accept it as undone")
     } else if state.isRollingBack(id) {
       // During a rollback the action is not restarted: either choice undoes it.
       (rerun, accept) = ("undo it, whether or not it completed", "accept it as done, and undo it")
     }
-    // If the action may still be running, suggest asking the host again instead of a rerun.
-    let again =
-      doubt.mayBeRunning
-      ? ("", "check again once it is reachable (recommended)") : (" --rerun \(name)", rerun)
-    return [again, (" --accept \(name)", accept)]
+    return switch choice {
+    case .rerun: rerun
+    case .accept: accept
+    case .skipRollback: "leave its change in place"
+    default: "check again once it is reachable (recommended)"
+    }
   }
 
   private func known(_ task: TaskState, _ doubt: Doubt) -> String {

@@ -9,14 +9,17 @@ import RunbookCore
 package struct FailureText {
   let state: RunState
   let commands: Commands
-  /// The last lines that failed actions printed, where they are known.
-  var tails: [TaskID: [String]] = [:]
-  /// Like `tails`, for rollback actions.
-  var undoTails: [TaskID: [String]] = [:]
-  /// Tasks that wrote their file and then failed in `apply`.
-  var written: Set<TaskID> = []
+  private let failures: [TaskFailure]
   /// More failures than these are only counted.
   private static let most = 12
+
+  init(_ situation: RunSituation, _ state: RunState, commands: Commands) {
+    self.state = state
+    self.commands = commands
+    failures = situation.failures.filter {
+      state.index.step($0.step.path) != nil && ($0.isRollback || !Self.isTakenOver($0.task.id, state))
+    }
+  }
 
   package var lines: [Line] {
     var lines: [Line] = []
@@ -36,76 +39,39 @@ package struct FailureText {
     return lines
   }
 
-  /// Tasks of one step that failed in the same way.
-  private struct Group {
-    var failure: Failure
-    var answer: ProbeAnswer?
-    var isRollback: Bool
-    var tasks: [TaskState]
-  }
-
   private struct GroupKey: Hashable {
     var step: StepPath
     var failure: Failure
     var isRollback: Bool
     var found: [UInt8]
     /// With the host's values filled in, so hosts that need different fixes are not grouped.
-    var remedy: String
+    var remedy: String?
     var isWritten: Bool
     var tail: [String]
   }
 
-  private func groups() -> [Group] {
-    var order: [GroupKey] = []
-    var found: [GroupKey: Group] = [:]
+  /// Tasks of one step that failed in the same way. Failed tasks come first, then failed rollbacks.
+  private func groups() -> [[TaskFailure]] {
     // Steps in the order in which they failed; within a step, hosts in inventory order.
     var ends: [Instance: Int] = [:]
-    for task in state.tasks.values where task.hasFailed {
+    for task in failures.map(\.task) where task.hasFailed {
       ends[task.id.instance] = min(ends[task.id.instance] ?? .max, task.endOrder ?? .max)
     }
-    let failed = state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }
-    let ended = state.inInventoryOrder(failed, by: \.id.host).enumerated()
-      .sorted { a, b in
-        let (first, second) = (
-          ends[a.element.id.instance] ?? .max, ends[b.element.id.instance] ?? .max
-        )
-        return first == second ? a.offset < b.offset : first < second
-      }.map(\.element)
-    // Failed tasks first, then failed rollbacks.
-    for isRollback in [false, true] {
-      for task in ended {
-        guard let failure = failure(of: task, isRollback: isRollback) else { continue }
-        // Unreachable hosts are reported together, by `unreachable()`.
-        if !isRollback, case .unreachable = failure { continue }
-        let answer = failure.answer(among: isRollback ? task.undoAnswers : task.lastAnswers)
-        let likeness = GroupKey(
-          step: task.id.step, failure: failure, isRollback: isRollback,
-          found: (answer?.text ?? []) + (answer?.errorText ?? []),
-          remedy: remedy(of: failure, task, isRollback: isRollback),
-          isWritten: written.contains(task.id),
-          tail: (isRollback ? undoTails : tails)[task.id] ?? [])
-        if found[likeness] == nil { order.append(likeness) }
-        found[
-          likeness,
-          default: Group(failure: failure, answer: answer, isRollback: isRollback, tasks: [])
-        ].tasks.append(task)
-      }
+    // Unreachable hosts are reported together, by `unreachable()`.
+    let shown = failures.filter { if case .unreachable = $0.cause { $0.isRollback } else { true } }
+    let sorted = state.inInventoryOrder(shown, by: \.task.id.host).enumerated()
+      .map { (rank: ($1.isRollback ? 1 : 0, ends[$1.task.id.instance] ?? .max, $0), failure: $1) }
+      .sorted { $0.rank < $1.rank }.map(\.failure)
+    return ReportPage.grouped(sorted) {
+      GroupKey(
+        step: $0.step.path, failure: $0.cause, isRollback: $0.isRollback,
+        found: ($0.answer?.text ?? []) + ($0.answer?.errorText ?? []), remedy: $0.remedy,
+        isWritten: $0.isWritten, tail: $0.tail)
     }
-    return order.compactMap { found[$0] }
-  }
-
-  /// The failure of the task or of its rollback. A failed task still counts after it was rolled back.
-  private func failure(of task: TaskState, isRollback: Bool) -> Failure? {
-    if isRollback {
-      guard case .ended(.failed(let failure)) = task.undo else { return nil }
-      return failure
-    }
-    guard case .ended(.failed(let failure)) = task.phase, !isTakenOver(task.id) else { return nil }
-    return failure
   }
 
   /// Whether the task is in a `first of` in which a later alternative has started and not failed.
-  private func isTakenOver(_ id: TaskID) -> Bool {
+  private static func isTakenOver(_ id: TaskID, _ state: RunState) -> Bool {
     var node = state.index.node(of: id.step)
     while let position = node, let parent = state.index[position].parent {
       if case .firstOf = state.index[parent].kind {
@@ -126,46 +92,34 @@ package struct FailureText {
   /// Hosts whose tasks had to be left out, each with its steps.
   private func unreachable() -> [UnreachableText.Entry] {
     var entries: [Target: UnreachableText.Entry] = [:]
-    let failed = Dictionary(grouping: state.tasks.values.filter(\.hasFailed), by: \.id.step)
-    for step in state.index.steps {
-      for task in failed[step.path] ?? [] {
-        guard case .unreachable(let reason)? = failure(of: task, isRollback: false) else {
-          continue
-        }
-        let host = task.id.target
-        entries[
-          host,
-          default: UnreachableText.Entry(
-            host: host, reason: reason,
-            remedy: state.owner.remedy(for: host) ?? "fix the cause; resume retries it"
-          )
-        ].missed.append(step.path)
-      }
+    for failure in failures where !failure.isRollback {
+      guard case .unreachable(let reason) = failure.cause else { continue }
+      let host = failure.task.id.target
+      entries[
+        host,
+        default: UnreachableText.Entry(
+          host: host, reason: reason,
+          remedy: state.owner.remedy(for: host) ?? "fix the cause; resume retries it"
+        )
+      ].missed.append(failure.step.path)
     }
     return Array(entries.values)
   }
 
-  private func block(_ group: Group) -> [Line] {
-    guard let task = group.tasks.first, let step = state.index.step(task.id.step) else { return [] }
-    let what = group.isRollback ? "the rollback of " + task.id.step : task.id.step
-    var why = FailureWords.of(group.failure, [group.answer].compactMap { $0 })
-    if !group.isRollback, written.contains(task.id) {
-      why = why.replacing("the action", with: "the file is written, but its `apply`")
-    }
-    if !group.isRollback, case .reboot? = step.action, case .action(_, true) = group.failure {
-      why = "the host did not go down in time; its boot id is unchanged"
-    }
-    var lines = [headline(what, state.place(group.tasks.map(\.id)), why)]
-    switch group.failure {
+  private func block(_ group: [TaskFailure]) -> [Line] {
+    let (failure, step) = (group[0], group[0].step)
+    let what = failure.isRollback ? "the rollback of " + step.path : step.path
+    var lines = [headline(what, state.place(group.map(\.task.id)), failure.reason)]
+    switch failure.cause {
     case .require, .unlessCannotTell, .check:
-      if let check = group.failure.check(of: step, isRollback: group.isRollback) {
-        lines += CheckText(state: state).lines(check, group.answer, of: task)
+      if let check = failure.check {
+        lines += CheckText(state: state).lines(check, failure.answer, of: failure.task)
       }
-    case .action: lines += action(task, step, isRollback: group.isRollback)
+    case .action: lines += action(failure)
     case .output(let name, _):
       let origin = step.outputs.first { $0.name == name }?.origin ?? step.origin
       lines.append(CheckText.line("at", origin.place))
-      let printed = [group.answer?.text, group.answer?.errorText].flatMap {
+      let printed = [failure.answer?.text, failure.answer?.errorText].flatMap {
         ($0 ?? []).split(separator: 10).suffix(3)
       }
       for (position, bytes) in printed.enumerated() {
@@ -178,25 +132,18 @@ package struct FailureText {
     return lines
   }
 
-  private func remedy(of failure: Failure, _ task: TaskState, isRollback: Bool) -> String {
-    guard let step = state.index.step(task.id.step),
-      let text = failure.check(of: step, isRollback: isRollback)?.remedy
-    else { return "" }
-    return state.text(text, for: task.id, environment: step.environment)
-  }
-
-  private func action(_ task: TaskState, _ step: Step, isRollback: Bool) -> [Line] {
+  private func action(_ failure: TaskFailure) -> [Line] {
+    let (task, step) = (failure.task, failure.step)
     var text = step.action?.line ?? ""
     var origin = step.action?.code?.origin ?? step.origin
-    if isRollback, case .code(let code, _) = step.rollback {
+    if failure.isRollback, case .code(let code, _) = step.rollback {
       (text, origin) = (code.firstLine, code.origin)
     }
-    if !isRollback, written.contains(task.id), let code = step.apply {
+    if failure.isWritten, let code = step.apply {
       (text, origin) = (code.firstLine, code.origin)
     }
     var lines = [CheckText.line("ran", text, remark: origin.place)]
-    let tail = (isRollback ? undoTails : tails)[task.id] ?? []
-    for (position, said) in tail.enumerated() {
+    for (position, said) in failure.tail.enumerated() {
       lines.append(CheckText.line(position == 0 ? "said" : "", said))
     }
     lines.append(

@@ -3,7 +3,9 @@ import RunbookCore
 /// Why something failed or is in doubt, in half a sentence: for headlines, logs and tables.
 package enum FailureWords {
   /// - Parameter answers: the answers to the task's probes, including the one that failed.
-  package static func of(_ failure: Failure, _ answers: [ProbeAnswer] = []) -> String {
+  package static func of(
+    _ failure: Failure, _ answers: [ProbeAnswer] = [], action: String = "the action"
+  ) -> String {
     let cannotTell = failure.answer(among: answers)?.answer == .cannotTell
     switch failure {
     case .require:
@@ -11,8 +13,8 @@ package enum FailureWords {
     case .unlessCannotTell: return "`unless` can't tell whether it is already done"
     case .action(let status, let timedOut):
       return timedOut
-        ? "the action timed out"
-        : "the action failed with \(statusText(status))"
+        ? "\(action) timed out"
+        : "\(action) failed with \(statusText(status))"
     case .check: return cannotTell ? "the check is inconclusive" : "the check failed"
     case .output(let name, let problem): return "the output \(name): \(problem)"
     case .download(let reason): return Phrase.failedDownload(reason).english

@@ -7,12 +7,18 @@ import RunbookCore
 ///         changed  stop
 ///         not run  start and verify
 struct LeftBehindText {
-  let state: RunState
+  private let situation: RunSituation
+  private let state: RunState
+
+  init(_ situation: RunSituation, _ state: RunState) {
+    self.situation = situation
+    self.state = state
+  }
 
   var lines: [Line] { survivors + running + hosts + dropped }
 
   var hosts: [Line] {
-    state.hostsLeftBehind.flatMap { host in
+    situation.leftBehind.flatMap { host in
       [head(.abandoned, host.name, " was left behind, by " + host.by)]
         + host.facts(in: state, ReportWords(.en)).map { label, text in
           var line = Line("    ")
@@ -35,7 +41,7 @@ struct LeftBehindText {
   }
 
   var survivors: [Line] {
-    state.survivors.flatMap { id, processes in
+    situation.stillChanged.survivors.flatMap { id, processes in
       [
         head(
           .inDoubt, id.step + state.place([id]),

@@ -10,21 +10,18 @@ package struct NoReturnText {
     self.commands = commands
   }
 
-  /// The points and, once a rollback of the whole run has stopped there, how to override them.
-  var lines: [Line] { points + (state.isRollbackHalted ? overrideHint : []) }
-
   /// For a rollback that can't undo anything.
   package var refusal: [Line] {
     points + [Line("Nothing was rolled back: run \(state.runID) has no later change to undo.")]
       + overrideHint
   }
 
-  private var points: [Line] {
+  var points: [Line] {
     RollbackPreview(state).section("Past the point of no return:", .pointOfNoReturn)
   }
 
-  private var overrideHint: [Line] {
-    let command = commands.rollback(state.runID) + " --past-point-of-no-return"
+  var overrideHint: [Line] {
+    let command = commands.text(of: .rollbackPastPointOfNoReturn, state)
     return Line("To undo the earlier steps anyway:  ").ending(with: command)
       + Set(state.overrideFiles).sorted().map {
         Line("Creating \($0) has the same effect on `rollback` and `resume`.")

@@ -145,10 +145,10 @@ package struct PlainLog: Sendable {
   }
 
   /// The questions of an unattended run, with the commands that answer them from elsewhere.
-  package func asked(_ ids: [TaskID], at now: Timestamp) -> [Line] {
+  package func asked(_ ids: [TaskID]) -> [Line] {
     if ids.isEmpty { return [] }
     return RunInput.lines(of: state)
-      + ClosingText(state, clock: clock, commands: commands, now: now, evidence: .init()).asked(ids)
+      + QuestionText(state: state, commands: commands).asked(ids)
   }
 
   package func notice(_ text: String, at now: Timestamp) -> Line { stamped(Line(text), now) }

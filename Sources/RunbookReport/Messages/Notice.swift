@@ -36,7 +36,7 @@ package struct Notices: Sendable {
   /// the number and time of the last event.
   package var death: Notice {
     notice(
-      .stops, ReportWords(.en).status(nil, isInterrupted: true),
+      .stops, ReportWords(.en).status(nil, isInterrupted: true) + pending(RunSituation(state, status: .interrupted)),
       at: state.lastEventAt ?? Timestamp(milliseconds: 0))
   }
 
@@ -70,7 +70,7 @@ package struct Notices: Sendable {
       if isWish {
         withdrawQuestion(fact)
       } else {
-        tell(.fails, "❌ failed, rolling back" + failure, fact)
+        tell(.fails, "❌ failed, rolling back" + failure(RunSituation(asJournaled: state)), fact)
       }
     case .ownerLeft(let reason):
       switch reason {
@@ -79,16 +79,17 @@ package struct Notices: Sendable {
       case .detached where onlyAnswered: break
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
         .lacking, .copied:
-        tell(.stops, ReportWords(.en).status(nil, reason), fact)
+        tell(.stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)), fact)
       }
     case .runEnded(let outcome, let hosts):
       let hasFailed = outcome == .failed || outcome == .rollbackFailed
       let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
-      let status = ReportWords(.en).status(outcome, isPartial: !state.skippedRollbacks.isEmpty)
+      let situation = RunSituation(asJournaled: state)
+      let status = ReportWords(.en).status(outcome, isPartial: !situation.stillChanged.skipped.isEmpty)
       tell(
         hasFailed ? .fails : .ends,
-        status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure : "")
-          + (outcome == .rolledBack ? notUndone : ""), fact)
+        status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure(situation) : "")
+          + (outcome == .rolledBack ? notUndone(situation.stillChanged) : "") + pending(situation), fact)
     case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil:
       asked.remove(id)
       ask(id.step, fact)
@@ -125,9 +126,14 @@ package struct Notices: Sendable {
   }
 
   /// ` · Not undone: install on db-1`, for the changes that a rollback has left in place.
-  private var notUndone: String {
-    let names: [String] = state.inWords(state.skippedRollbacks) + state.notUndone.map(\.step)
+  private func notUndone(_ changed: StillChanged) -> String {
+    let names: [String] = state.inWords(changed.skipped) + changed.irreversible.map(\.step)
     return names.isEmpty ? "" : " · Not undone: " + Words.list(names)
+  }
+
+  /// ` · Not undone yet: drain (web-1)`
+  private func pending(_ situation: RunSituation) -> String {
+    situation.stillChanged.pending(in: state, ReportWords(.en)).map { " · \($0.label): \($0.text)" }.joined()
   }
 
   /// Drops the question repeated at a takeover if the new owner answers, cancels, closes or rolls back.
@@ -136,8 +142,8 @@ package struct Notices: Sendable {
   }
 
   /// `: Docker runs (db-1): check 1 does not hold`
-  private var failure: String {
-    guard let row = RunDocument.failures(state).first else { return "" }
+  private func failure(_ situation: RunSituation) -> String {
+    guard let row = situation.failureRows(state).first else { return "" }
     let (what, why) = ReportWords(.en).headline(row)
     return ": \(what): \(why)"
   }

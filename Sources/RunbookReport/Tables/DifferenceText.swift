@@ -43,9 +43,21 @@ package struct DifferenceText {
     for names in difference.renamed {
       lines.append(head("= renamed", "\(names.old) is now \(names.new)", standing(names.old)))
     }
+    // A change in shared code is one for every step that uses it.
+    var shown: [PlanDifference.Part: StepPath] = [:]
     for change in difference.changed {
       lines.append(head("~ changed", change.step, standing(change.step)))
-      lines += change.parts.flatMap(part)
+      for changed in change.parts {
+        let all = part(changed)
+        guard all.count > 1, let first = shown[changed] else {
+          lines += all
+          shown[changed] = change.step
+          continue
+        }
+        var line = all[0]
+        line.append("  as in " + first, .quiet)
+        lines.append(line)
+      }
     }
     if !difference.around.isEmpty {
       lines.append(head("~ changed", "settings outside the steps", ""))

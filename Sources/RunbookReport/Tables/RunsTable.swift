@@ -2,7 +2,7 @@ import RunbookCore
 
 extension RunSummary {
   /// Its end, or its newest event.
-  fileprivate var last: Timestamp { ended ?? lastEvent }
+  var last: Timestamp { ended ?? lastEvent }
   package var by: String { "\(`operator`)@\(machine)" }
 
   package var shown: ShownState {
@@ -84,29 +84,5 @@ package enum RunsTable {
     }
     let left = rows.count - most
     return table.lines + (left > 0 ? Line("and \(left) more:  ").ending(with: commands.runs()) : [])
-  }
-
-  /// One object a line; the fields are described in `docs/json.md`.
-  package static func json(_ row: RunSummary) -> String {
-    JSONWriter.text {
-      $0.fields(("run", row.id), ("runbook", row.runbook), ("title", row.title))
-      switch row.state {
-      case .running:
-        $0.fields(
-          ("state", "running"), ("process", row.owner?.process ?? 0),
-          ("machine", row.owner?.machine), ("isStopped", row.owner?.isStopped ?? false))
-      case .interrupted: $0.fields(("state", "interrupted"))
-      case .stopped(let reason):
-        $0.fields(("state", "stopped"), ("reason", FailureWords.of(reason)))
-      case .ended(let outcome): $0.fields(("state", outcome.rawValue))
-      }
-      $0.fields(
-        ("started", row.started.rfc3339), ("last", row.last.rfc3339), ("by", row.by),
-        ("hosts", row.hostCount), ("isResumable", row.isResumable),
-        ("isWaiting", row.isWaiting ? true : nil), ("isRollingBack", row.isRollingBack ? true : nil),
-        ("isPartlyRolledBack", row.isPartlyRolledBack ? true : nil),
-        ("without", row.without.unlessEmpty), ("copiedTo", row.copiedTo)
-      )
-    }
   }
 }

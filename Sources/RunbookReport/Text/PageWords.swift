@@ -4,6 +4,8 @@ import RunbookCore
 extension ReportWords {
   package var runs: String { self("Runs", "Exécutions") }
 
+  package var stillChanged: String { self("Still changed", "Encore modifié") }
+
   package func shown(_ state: ShownState) -> String {
     switch state {
     case .done: self("done", "fait")
@@ -80,37 +82,5 @@ extension ReportWords {
     case .rollbackFailed: self("run rollback failed", "échec du retour arrière de l'exécution")
     case .closed: self("run closed", "exécution close")
     }
-  }
-
-  /// Describes the effect of a suggested command.
-  package func meaning(of command: String) -> String {
-    let meanings = [
-      (" --rerun ", self("start it again", "le relancer")),
-      (" --accept ", self("accept it as done", "le considérer comme fait")),
-      (" --without ", self("continue without the lost hosts", "continuer sans les hôtes perdus")),
-      (" --ignore-drift", self("continue anyway", "continuer malgré tout")),
-      (
-        " --accept-new-host-keys",
-        self(
-          "continue, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")
-      ),
-      (
-        " --past-point-of-no-return",
-        self("override the point of no return", "passer outre le point de non-retour")
-      ),
-      (" --answer ", self("answer and resume", "répondre et reprendre")),
-      (" --deny", self("deny", "répondre non")),
-      (" --approve ", self("approve and continue", "répondre oui et reprendre")),
-      ("reprise approve", self("approve", "répondre oui")),
-      ("reprise resume", self("resume where it stopped", "reprendre là où il s'est arrêté")),
-      ("reprise rollback", self("undo what it changed", "annuler ce qu'il a changé")),
-      ("reprise run", self("start again", "recommencer")),
-      ("reprise cancel", self("stop its running actions", "arrêter ce qu'il exécute")),
-      ("reprise close", self("leave everything as it is", "tout laisser en l'état")),
-      ("reprise gc", self("clean up on the hosts", "nettoyer les hôtes")),
-      ("reprise logs", self("see the output", "voir la sortie")),
-      ("reprise show", self("see its status", "voir où il en est")),
-    ]
-    return meanings.first { command.contains($0.0) }?.1 ?? ""
   }
 }

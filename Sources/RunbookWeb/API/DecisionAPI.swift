@@ -56,7 +56,7 @@ import RunbookCore
   }
 
   private func response(to outcome: RunControl.Outcome, _ visit: Visit) async throws -> Response {
-    let run = try await RunResource.json(of: visit.parameter("run"), in: runs, for: visit.guest)
-    return .json(run, status: outcome == .pending ? .accepted : .ok)
+    let run = try await RunResource(visit.parameter("run"), in: runs, for: visit.guest)
+    return try .json(run, status: outcome == .pending ? .accepted : .ok)
   }
 }

@@ -14,7 +14,7 @@ import RunbookSystem
     routes.get("runs") { try await list($1) }
     run.get { _, visit in
       try await Response.json(
-        RunResource.json(of: visit.parameter("run"), in: runs, for: visit.guest))
+        RunResource(visit.parameter("run"), in: runs, for: visit.guest))
     }
     run.get("tasks") { try await tasks($1) }
     run.get("history") { try await history($1) }
@@ -42,7 +42,7 @@ import RunbookSystem
     }
     let page = try await runs.detailed(found.prefix(paging.limit))
     return Paging.page(
-      page.map { RunsTable.json($0) }, next: found.count > paging.limit ? page.last?.id : nil)
+      page.map { RunRow($0).json }, next: found.count > paging.limit ? page.last?.id : nil)
   }
 
   private func tasks(_ visit: Visit) async throws -> Response {

@@ -4,61 +4,128 @@ import RunbookEngine
 import RunbookReport
 
 /// A run as the API describes it: its line of `runs --json`, and all that a decision about it needs.
-@MainActor enum RunResource {
+struct RunResource: Encodable {
+  private let row: RunRow
+  private let details: Details
+
   /// Reads the journal, not the pages' cache: a caller expects to see its own decision.
-  static func json(of id: String, in runs: RunCache, for guest: Invitations.Guest) async throws
-    -> JSON
-  {
+  @MainActor init(_ id: String, in runs: RunCache, for guest: Invitations.Guest) async throws {
     var run = try await runs.store.summary(of: id)
     let state = try await runs.store.state(of: id)
     run.addDetails(of: state)
-    guard case .object(let members) = try JSONReader.parse(RunsTable.json(run).utf8) else {
-      throw JournalError.other("run \(id) has no summary")
+    let situation = RunSituation(
+      state, status: run.state, owner: run.owner, evidence: await runs.store.evidence(of: state))
+    row = RunRow(run)
+    details = Details(
+      listedName: state.description?.listedName ?? run.runbook,
+      revision: Revision(run, state).description,
+      questions: run.isOver ? [] : Question.all(in: state, for: guest),
+      doubts: state.unsettled.map { Doubt($0, state) },
+      failures: situation.failures.filter { !$0.isCancelled }.prefix(Self.mostFailures).map(
+        Failure.init),
+      notUndoneYet: situation.stillChanged.temporary.map(\.description),
+      notAppliedYet: situation.stillChanged.unapplied.map(\.description),
+      decisions: guest.mayWrite ? situation.decisions.map(Decision.init) : [],
+      leftBehind: situation.leftBehind.map(LeftBehind.init))
+  }
+
+  /// Both parts share one object.
+  func encode(to encoder: any Encoder) throws {
+    try row.encode(to: encoder)
+    try details.encode(to: encoder)
+  }
+
+  private static let mostFailures: Int = 100
+
+  private struct Details: Encodable {
+    let listedName: String
+    let revision: String
+    let questions: [Question]
+    let doubts: [Doubt]
+    let failures: [Failure]
+    let notUndoneYet: [String]
+    let notAppliedYet: [String]
+    let decisions: [Decision]
+    let leftBehind: [LeftBehind]
+  }
+
+  private struct Question: Encodable {
+    let task: String
+    let text: String
+    let mark: String
+    let type: String
+    let mayAnswer: Bool
+
+    static func all(in state: RunState, for guest: Invitations.Guest) -> [Question] {
+      let ids = state.questions
+      let marks = Dictionary(
+        uniqueKeysWithValues: Set(ids.map(\.instance)).map { ($0, state.mark(of: $0)) })
+      return ids.map { id in
+        Question(
+          task: id.description, text: state.questionText(id) ?? "", mark: marks[id.instance] ?? "",
+          type: state.index.step(id.step)?.askedValue?.type.rawValue ?? "confirm",
+          mayAnswer: guest.mayWrite && state.mayAnswer(id.step, guest.name, isKnown: true))
+      }
     }
-    let decisions = guest.mayWrite ? RunDecision.available(for: run, state) : []
-    let questions = run.isOver ? [] : state.questions
-    let marks = Dictionary(
-      uniqueKeysWithValues: Set(questions.map(\.instance)).map { ($0, state.mark(of: $0)) })
-    var writer = JSONWriter()
-    state.hostsLeftBehind.write(to: &writer)
-    let leftBehind = try JSONReader.parse(writer.bytes)
-    let more: [(String, JSON)] = [
-      ("listedName", .string(state.description?.listedName ?? run.runbook)),
-      ("revision", .string(Revision(run, state).description)),
-      (
-        "questions",
-        .array(questions.map { question($0, mark: marks[$0.instance] ?? "", state, guest) })
-      ),
-      ("doubts", .array(state.unsettled.map { doubt($0, state) })),
-      ("decisions", .array(decisions.map(decision))),
-      ("leftBehind", leftBehind),
-    ]
-    return .object(members + more.map(JSON.Member.init))
   }
 
-  private static func question(
-    _ id: TaskID, mark: String, _ state: RunState, _ guest: Invitations.Guest
-  ) -> JSON {
-    [
-      "task": .string(id.description), "text": .string(state.questionText(id) ?? ""),
-      "mark": .string(mark),
-      "type": .string(state.index.step(id.step)?.askedValue?.type.rawValue ?? "confirm"),
-      "mayAnswer": .bool(guest.mayWrite && state.mayAnswer(id.step, guest.name, isKnown: true)),
-    ]
-  }
+  private struct Doubt: Encodable {
+    let task: String
+    let reason: String
 
-  private static func doubt(_ id: TaskID, _ state: RunState) -> JSON {
-    let reason = state.tasks[id]?.doubt.map(ReportWords(.en).doubt)
-    return ["task": .string(id.description), "reason": .string(reason ?? "its outcome is unknown")]
-  }
-
-  private static func decision(_ decision: RunDecision) -> JSON {
-    var members = [JSON.Member(key: "decision", value: .string(decision.name))]
-    if let task = decision.task { members.append(.init(key: "task", value: .string("\(task)"))) }
-    if let option = decision.option { members.append(.init(key: option.rawValue, value: true)) }
-    if !decision.hostsToLeave.isEmpty {
-      members.append(.init(key: "without", value: .array(decision.hostsToLeave.map(JSON.string))))
+    init(_ id: TaskID, _ state: RunState) {
+      task = id.description
+      reason = state.tasks[id]?.doubt.map(ReportWords(.en).doubt) ?? "its outcome is unknown"
     }
-    return .object(members)
+  }
+
+  private struct Failure: Encodable {
+    let task: String
+    let reason: String
+    let isRollback: Bool
+    let remedy: String?
+
+    init(_ failure: TaskFailure) {
+      task = failure.task.id.description
+      reason = failure.reason
+      isRollback = failure.isRollback
+      remedy = failure.remedy
+    }
+  }
+
+  private struct Decision: Encodable {
+    let decision: String
+    let task: String?
+    let ignoreDrift: Bool?
+    let allHosts: Bool?
+    let pastPointOfNoReturn: Bool?
+    let without: [String]?
+
+    init(_ offered: RunDecision) {
+      decision = offered.name
+      task = offered.task?.description
+      ignoreDrift = offered.option == .ignoreDrift ? true : nil
+      allHosts = offered.option == .allHosts ? true : nil
+      pastPointOfNoReturn = offered.option == .pastPointOfNoReturn ? true : nil
+      without = offered.hostsToLeave.unlessEmpty
+    }
+  }
+
+  private struct LeftBehind: Encodable {
+    let host: String
+    let by: String
+    let unknown: [String]
+    let changed: [String]
+    let failed: [String]
+    let notRun: [String]
+    let keepsLock: Bool
+
+    init(_ left: HostLeftBehind) {
+      (host, by, keepsLock) = (left.name, left.by, left.keepsLock)
+      unknown = left.unknown.map(\.description)
+      changed = left.changed.map(\.description)
+      failed = left.failed.map(\.description)
+      notRun = left.notRun.map(\.description)
+    }
   }
 }

@@ -77,8 +77,8 @@ import RunbookReport
   {
     let (id, isNew) = try await launcher.start(
       request, previewed: previewed, as: visit.guest.name, idempotencyKey: key)
-    let run = try await RunResource.json(of: id, in: runs, for: visit.guest)
-    return Response.json(run, status: isNew ? .created : .ok)
+    let run = try await RunResource(id, in: runs, for: visit.guest)
+    return try Response.json(run, status: isNew ? .created : .ok)
       .with(.location, Markup.address("api", "v1", "runs", id))
   }
 

@@ -531,7 +531,7 @@ components:
       allOf:
         - $ref: "#/components/schemas/RunSummary"
         - type: object
-          required: [listedName, revision, questions, doubts, decisions, leftBehind]
+          required: [listedName, revision, questions, doubts, failures, notUndoneYet, notAppliedYet, decisions, leftBehind]
           properties:
             listedName: {type: string, description: The runbook's name in `/runbooks`}
             revision: {$ref: "#/components/schemas/Revision"}
@@ -554,6 +554,25 @@ components:
                 properties:
                   task: {$ref: "#/components/schemas/Task"}
                   reason: {type: string}
+            failures:
+              type: array
+              description: The first 100, in the order of the steps
+              items:
+                type: object
+                required: [task, reason, isRollback]
+                properties:
+                  task: {$ref: "#/components/schemas/Task"}
+                  reason: {type: string}
+                  isRollback: {type: boolean, description: "Its rollback failed, not the step"}
+                  remedy: {type: string, description: The `else` text of the check}
+            notUndoneYet:
+              type: array
+              description: Steps with `rollback at end` that are in effect while the run is stopped or waits for a person
+              items: {$ref: "#/components/schemas/Task"}
+            notAppliedYet:
+              type: array
+              description: Likewise, the `apply` steps whose files have changed
+              items: {$ref: "#/components/schemas/Task"}
             decisions:
               type: array
               description: To make one, post its other fields and `seen` to `/runs/{run}/{decision}`.

@@ -11,7 +11,7 @@ import RunbookSystem
 
   func register(on routes: RouterGroup<Visit>) {
     routes.get("runs") { _, visit in
-      try await jsonLines(runs.recent(for: visit.guest).map { RunsTable.json($0) })
+      try await jsonLines(runs.recent(for: visit.guest).map { RunRow($0).json })
     }
     let run = routes.group("run/:run").add(middleware: RunAccess(runs: runs, redirects: false))
     run.get { try await tasks(of: $1.parameter("run")) }

@@ -47,12 +47,15 @@ struct RequestFailure {
 
   func response(asJSON: Bool) -> Response {
     let text = String(message.reversed().drop(while: \.isNewline).reversed())
-    var response: Response =
-      asJSON
-      ? .json(["error": .string(code), "message": .string(text)], status: status)
-      : .text(text, status: status)
+    let json = asJSON ? try? Response.json(Body(error: code, message: text), status: status) : nil
+    var response = json ?? .text(text, status: status)
     response.headers.append(contentsOf: headers)
     return response
+  }
+
+  private struct Body: Encodable {
+    let error: String
+    let message: String
   }
 
   private static let codes: [HTTPResponse.Status: String] = [

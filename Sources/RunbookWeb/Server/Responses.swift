@@ -1,7 +1,7 @@
+import FoundationEssentials
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import RunbookCore
 
 extension Response {
   static func content(_ text: String, type: String, status: HTTPResponse.Status = .ok) -> Response {
@@ -19,10 +19,10 @@ extension Response {
     return content(ended, type: "text/plain; charset=utf-8", status: status)
   }
 
-  static func json(_ value: JSON, status: HTTPResponse.Status = .ok) -> Response {
-    var writer = JSONWriter()
-    value.write(to: &writer)
-    let text = String(decoding: writer.bytes, as: UTF8.self) + "\n"
+  static func json(_ value: some Encodable, status: HTTPResponse.Status = .ok) throws -> Response {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+    let text = String(decoding: try encoder.encode(value), as: UTF8.self) + "\n"
     return content(text, type: "application/json", status: status)
   }
 

@@ -22,7 +22,7 @@ import RunbookSystem
   private var decisions = RunDocument.Decisions()
   private var timeline: RunTimeline = RunTimeline()
   private var liveProgress: LiveProgress
-  private var evidence = ClosingText.Evidence()
+  private var evidence = RunEvidence()
   /// The tasks that the evidence is about, and how many attempts they had made.
   private var troubled: [TaskID: Int] = [:]
   /// The `overridden by` files appear and disappear without an event.

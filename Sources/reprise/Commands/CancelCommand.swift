@@ -66,7 +66,7 @@ struct CancelCommand: Command {
     let status = try await WatchedRun(session: session, expected: [:]).drive(manner)
     let after = try await store.find(summary.id)
     guard case .ended = after.state else {
-      if json { Output.standard.write(RunsTable.json(after) + "\n") }
+      if json { Output.standard.write(RunRow(after).json + "\n") }
       return status
     }
     return try await conclude(after, store, isSaid: true)
@@ -77,7 +77,7 @@ struct CancelCommand: Command {
     _ run: RunSummary, _ store: any RunStore, isSaid: Bool = false
   ) async throws -> ExitStatus {
     if json {
-      Output.standard.write(RunsTable.json(run) + "\n")
+      Output.standard.write(RunRow(run).json + "\n")
     } else if case .ended(.cancelled) = run.state {
       if !isSaid { try await say(run, store) }
     } else {
@@ -94,15 +94,15 @@ struct CancelCommand: Command {
   ) async throws {
     let state = try await store.state(of: run.id)
     let text = ClosingText(
-      state, clock: .local, commands: commands, now: SystemClock().now(),
+      state, status: .ended(.cancelled), clock: .local, commands: commands, now: SystemClock().now(),
       evidence: await store.evidence(of: state))
-    Output.standard.write(text.lines(ended: .cancelled).rendered(common.style))
+    Output.standard.write(text.lines.rendered(common.style))
   }
 
   @MainActor private func late(
     _ run: String, _ process: Int, _ store: any RunStore
   ) async throws -> ExitStatus {
-    if json { Output.standard.write(RunsTable.json(try await store.find(run)) + "\n") }
+    if json { Output.standard.write(RunRow(try await store.find(run)).json + "\n") }
     Output.error.write(
       "Cancellation of run \(run) was requested; process \(process) has not responded yet.\n"
         + "To see its status:  \(commands.show(run))\n")

@@ -54,7 +54,7 @@ struct CloseCommand: Command {
   /// Unless `wasOver`, the closing lines have already been printed.
   @MainActor private func conclude(_ run: RunSummary, wasOver: Bool) -> ExitStatus {
     if json {
-      Output.standard.write(RunsTable.json(run) + "\n")
+      Output.standard.write(RunRow(run).json + "\n")
     } else if wasOver {
       var line = Line()
       line.append(run.shown.glyph)

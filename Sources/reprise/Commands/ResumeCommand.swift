@@ -199,8 +199,9 @@ struct ResumeCommand: Command {
       Output.error.write("Nothing was approved: \(step) no longer asks what you saw.\n")
       let state = try await store.state(of: summary.id)
       let text = ClosingText(
-        state, clock: .local, commands: manner.commands, now: SystemClock().now(), evidence: .init())
-      manner.output.write(text.lines(summary.state).rendered(manner.style))
+        state, status: summary.state, clock: .local, commands: manner.commands,
+        now: SystemClock().now(), evidence: .init())
+      manner.output.write(text.linesForObserver.rendered(manner.style))
       return .stopped
     case .failure(.cannotAdopt):
       throw CommandError.usage(

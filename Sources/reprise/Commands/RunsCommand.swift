@@ -31,7 +31,7 @@ struct RunsCommand: Command {
       return .done
     }
     if json {
-      for row in rows { Output.standard.write(RunsTable.json(row) + "\n") }
+      for row in rows { Output.standard.write(RunRow(row).json + "\n") }
     } else {
       let lines = RunsTable.lines(rows, now: SystemClock().now(), clock: .local)
       Output.standard.write(lines.rendered(common.style, width: common.tableWidth))

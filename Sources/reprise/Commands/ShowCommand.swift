@@ -54,8 +54,8 @@ struct ShowCommand: Command {
     _ summary: RunSummary, _ state: RunState, _ store: any RunStore
   ) async -> [Line] {
     let text = ClosingText(
-      state, clock: .local, commands: common.commands, now: SystemClock().now(),
+      state, status: summary.state, clock: .local, commands: common.commands, now: SystemClock().now(),
       evidence: await store.evidence(of: state))
-    return text.lines(summary.state)
+    return text.linesForObserver
   }
 }

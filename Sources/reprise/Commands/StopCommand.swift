@@ -38,7 +38,7 @@ struct StopCommand: Command {
     }
     let after = try await store.summary(of: before.id)
     Output.standard.write(
-      json ? RunsTable.json(after) + "\n" : lines(before, after).rendered(common.style))
+      json ? RunRow(after).json + "\n" : lines(before, after).rendered(common.style))
     // A standby may still take up a run that had no process to ask.
     return after.mayGoOnByItself && (after.owner != nil || common.location.isDatabase)
       ? .stopped : .done

@@ -47,7 +47,7 @@ struct PlainRenderer: Renderer {
     }
     if isPatient {
       let open = log.state.questions.compactMap { ShownQuestion($0, in: log.state) }
-      lines += log.asked(open.filter { told.insert($0).inserted }.map(\.task), at: now)
+      lines += log.asked(open.filter { told.insert($0).inserted }.map(\.task))
     }
     if !lines.isEmpty { Output.standard.write(lines.rendered(style)) }
   }

@@ -234,21 +234,23 @@ import Synchronization
   private func close(
     _ end: DriveEnd, _ state: RunState, _ manner: Manner, hasRecorded: Bool
   ) async {
-    var evidence = ClosingText.Evidence()
+    var evidence = RunEvidence()
     // Don't read a damaged journal again: a truncated file may crash this process.
     if case .journalFailed(.damaged) = end {
     } else {
       evidence = await session.store.evidence(of: state)
     }
-    let text = ClosingText(
-      state, clock: .local, commands: manner.commands, now: SystemClock().now(),
-      evidence: evidence)
+    func text(_ status: RunSummary.State) -> ClosingText {
+      ClosingText(
+        state, status: status, clock: .local, commands: manner.commands, now: SystemClock().now(),
+        evidence: evidence)
+    }
     let lines: [Line]
     switch end {
-    case .ended(let outcome): lines = text.lines(ended: outcome)
+    case .ended(let outcome): lines = text(.ended(outcome)).lines
     case .stopped(.waitingForPerson):
-      lines = RunInput.lines(of: state) + text.lines(stopped: .waitingForPerson)
-    case .stopped(let reason): lines = text.lines(stopped: reason)
+      lines = RunInput.lines(of: state) + text(.stopped(.waitingForPerson)).lines
+    case .stopped(let reason): lines = text(.stopped(reason)).lines
     case .journalFailed(let error):
       Output.error.write(
         ErrorText(commands: manner.commands, style: manner.common.errorStyle).text(error))
@@ -257,15 +259,15 @@ import Synchronization
     manner.output.write(lines.rendered(manner.style))
   }
 
-  private func lines(after error: JournalError, _ text: ClosingText) -> [Line] {
+  private func lines(after error: JournalError, _ text: (RunSummary.State) -> ClosingText) -> [Line] {
     switch error {
-    case .lockHeld: text.lines(unrecorded: "When that run has ended")
-    case .owned, .superseded: text.lines(stopped: .superseded)
+    case .lockHeld: text(.interrupted).lines(unrecorded: "When that run has ended")
+    case .owned, .superseded: text(.stopped(.superseded)).lines
     case .notWritable, .full, .busy, .away, .misconfigured:
-      text.lines(unrecorded: "When the state can be written again")
+      text(.interrupted).lines(unrecorded: "When the state can be written again")
     case .notFound, .noSuchRun, .ambiguousRun, .damaged, .newerVersion, .networkFilesystem,
       .foreign, .tracked, .outdated, .forgotten, .copied, .other:
-      text.lines(unrecorded: "After repairing the state")
+      text(.interrupted).lines(unrecorded: "After repairing the state")
     }
   }
 

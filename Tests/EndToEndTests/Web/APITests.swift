@@ -22,7 +22,7 @@ struct APITests {
   @Test(arguments: [
     "test_incident", "test_decisions", "test_starting", "test_proxy", "test_access", "test_limits",
     "test_alertmanager", "test_schema", "test_stored", "test_server_paths",
-    "test_seen", "test_without",
+    "test_seen", "test_without", "test_situation",
   ])
   func scripts(module: String) async throws { try await run(module) }
 

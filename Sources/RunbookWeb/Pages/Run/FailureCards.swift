@@ -13,13 +13,13 @@ struct FailureCards {
   var markup: Markup { "\(unreachable)\(drift)\(view.failures.prefix(20).map(card))" }
 
   /// What failed and why, with a long list of hosts shortened.
-  func headline(_ row: RunDocument.FailureRow) -> (what: String, why: String) {
+  func headline(_ row: FailureRow) -> (what: String, why: String) {
     var row = row
     if row.hosts.count > 6 { row.hosts = [words.list(row.hosts, most: 6)] }
     return words.headline(row)
   }
 
-  private func card(_ row: RunDocument.FailureRow) -> Markup {
+  private func card(_ row: FailureRow) -> Markup {
     let (what, why) = headline(row)
     var items: [(term: String, value: Markup)] = []
     if !row.asked.isEmpty {
@@ -28,17 +28,12 @@ struct FailureCards {
     if let found = words.found(row) {
       items.append((words("Found", "Constaté"), "<samp>\(String(found.prefix(300)))</samp>"))
     }
-    let remedies = row.remedies.filter { !$0.hasPrefix("reprise logs ") }
-    var lines = remedies.prefix(6).map { remedy -> Markup in "<p>\(remedy)</p>" }
-    if case let rest = remedies.count - 6, rest > 0 {
+    var lines = row.remedies.prefix(6).map { remedy -> Markup in "<p>\(remedy)</p>" }
+    if case let rest = row.remedies.count - 6, rest > 0 {
       lines.append("<p>\(words("and \(rest) more", "et \(rest) autres"))</p>")
     }
     if !lines.isEmpty { items.append((words("To do", "À faire"), "\(lines)")) }
-    let evidence = view.context.evidence
-    let tail = (row.isRollback ? evidence.undoTails : evidence.tails)
-      .filter { $0.key.step == row.step && $0.key.host.map(row.hosts.contains) ?? true }
-      .min { $0.key.description < $1.key.description }
-    if let (id, printed) = tail {
+    if let (id, printed) = row.actions.first(where: { !$0.tail.isEmpty }) {
       items.append(
         (
           words("Output", "Sortie"),
@@ -49,7 +44,7 @@ struct FailureCards {
       what + words.colon + " " + why, key: what, Markup.definitions(items) + skipOption(row))
   }
 
-  private func skipOption(_ row: RunDocument.FailureRow) -> Markup {
+  private func skipOption(_ row: FailureRow) -> Markup {
     guard row.isRollback else { return "" }
     let ids = (view.picture(of: row.step)?.tasks ?? [])
       .filter { $0.isUndoneBadly && $0.id.host.map(row.hosts.contains) ?? true }.map(\.id)

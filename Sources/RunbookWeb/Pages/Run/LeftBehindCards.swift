@@ -9,7 +9,7 @@ struct LeftBehindCards {
   private var words: ReportWords { view.words }
 
   var markup: Markup {
-    sections(for: view.state.hostsLeftBehind, in: view.state) { host, facts in
+    sections(for: view.situation.leftBehind, in: view.state) { host, facts in
       let title = words("was left behind", "a été abandonné")
       return """
         <article class="card left-behind attention" data-key="without \(host.name)">\

@@ -20,7 +20,7 @@ enum RunPage {
       "now": StatusBanner(view: view).markup,
       "question": QuestionCards(view: view).markup,
       "trouble": DoubtCards(view: view).markup + FailureCards(view: view).markup
-        + LeftBehindCards(view: view).markup,
+        + StillChangedCard(view: view).markup + LeftBehindCards(view: view).markup,
       "actions": .panel("Actions", ActionList(view: view).markup),
       "timeline": .panel(words("Timeline", "Chronologie"), TimelineChart(view).markup),
       "steps": .panel(words("Steps", "Étapes"), StepGrid(view).markup),

@@ -11,7 +11,7 @@ struct RunView {
     var decisions: [RunDocument.Decision]
     var timeline: RunTimeline
     var liveProgress: LiveProgress
-    var evidence: ClosingText.Evidence
+    var evidence: RunEvidence
     var commands: Commands
     var clock: ClockText
     var now: Timestamp
@@ -20,7 +20,8 @@ struct RunView {
   let state: RunState
   let picture: RunPicture
   let context: Context
-  let failures: [RunDocument.FailureRow]
+  let situation: RunSituation
+  let failures: [FailureRow]
   let words: ReportWords
   let mayWrite: Bool
   /// What this reader can decide now.
@@ -32,7 +33,9 @@ struct RunView {
   init(_ state: RunState, _ context: Context, for reader: RunPage.Reader, hasClocks: Bool) {
     let summary = context.summary
     revision = Revision(summary, state)
-    available = reader.mayWrite ? RunDecision.available(for: summary, state) : []
+    situation = RunSituation(
+      state, status: summary.state, owner: summary.owner, evidence: context.evidence)
+    available = reader.mayWrite ? situation.decisions : []
     var state = state
     // The owner died before it could record that it left.
     if summary.state == .interrupted {
@@ -40,10 +43,7 @@ struct RunView {
     }
     self.state = state
     picture = RunPicture(state)
-    let hasFailed =
-      state.steps.values.contains { $0.failure != nil }
-      || state.tasks.values.contains { $0.hasFailed || $0.isUndoneBadly }
-    failures = hasFailed ? RunDocument.failures(state) : []
+    failures = situation.failureRows(state)
     self.context = context
     words = ReportWords(reader.language)
     mayWrite = reader.mayWrite

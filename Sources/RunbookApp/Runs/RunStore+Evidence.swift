@@ -6,15 +6,17 @@ extension RunStore {
   /// Collects the output of failed and in-doubt actions for the closing lines of a command.
   ///
   /// Best effort: a failure is still reported if its output can't be read.
-  @MainActor package func evidence(of state: RunState) async -> ClosingText.Evidence {
-    var evidence = ClosingText.Evidence()
+  @MainActor package func evidence(of state: RunState) async -> RunEvidence {
+    var evidence = RunEvidence()
     let troubled: [TaskState] = state.tasks { $0.hasFailed || $0.isUndoneBadly }
     let failed = troubled.filter(\.hasFailed)
       .sorted { ($0.endOrder ?? 0) < ($1.endOrder ?? 0) }
     for task in failed.prefix(32) {
       guard case .failed(.action)? = task.outcome else { continue }
       evidence.tails[task.id] = await lastLines(of: task, .forward, state)
-      if await hasWritten(task, state) { evidence.written.insert(task.id) }
+      if let output = await fileOutput(of: task, state) {
+        evidence.files[task.id] = FileProgress(output: output, lastLine: evidence.tails[task.id]?.last)
+      }
     }
     for task in troubled where task.isUndoneBadly {
       guard case .ended(.failed(.action)) = task.undo else { continue }
@@ -27,19 +29,16 @@ extension RunStore {
     return evidence
   }
 
-  /// Whether the file was written and only the step's `apply` failed. `write.sh` prints a line
-  /// before applying.
-  @MainActor private func hasWritten(_ task: TaskState, _ state: RunState) async -> Bool {
+  /// The start of what a file action with an `apply` has printed; nil for any other task.
+  @MainActor private func fileOutput(of task: TaskState, _ state: RunState) async -> String? {
     guard state.index.step(task.id.step)?.apply != nil,
-      let key = task.attempts.last(where: { state.attempts[$0]?.attempt.purpose == .forward }),
+      let key = state.lastForwardAttempt(of: task)?.id,
       let pieces = try? await output(
         of: state.runID, key: key, .output, from: OutputPosition(), limit: 4096)
-    else { return false }
+    else { return nil }
     var bytes: [UInt8] = []
     for case .bytes(let more, _) in pieces { bytes += more }
-    return String(decoding: bytes, as: UTF8.self).split(separator: "\n").contains {
-      $0.hasPrefix("wrote /") || $0.hasSuffix(" already has this content")
-    }
+    return String(decoding: bytes, as: UTF8.self)
   }
 
   /// The last lines of the task's latest attempt with this purpose; nil if it printed nothing.

@@ -1,6 +1,4 @@
 import RunbookCore
-import RunbookEngine
-import RunbookReport
 
 /// What a person can decide about a run, apart from answering its questions.
 package enum RunDecision: Hashable, Sendable {
@@ -86,14 +84,18 @@ package enum RunDecision: Hashable, Sendable {
 
   /// The decisions to offer now, the most specific first. `without` also applies to hosts that are not offered.
   package static func available(for run: RunSummary, _ state: RunState) -> [RunDecision] {
-    if let owner = run.owner {
+    available(in: state, isOver: run.isOver, owner: run.owner)
+  }
+
+  static func available(in state: RunState, isOver: Bool, owner: RunOwner?) -> [RunDecision] {
+    if let owner {
       if owner.isStopped { return [] }
       return state.cancelledBy == nil ? [.stop, .cancel] : [.stop]
     }
     if state.copiedTo != nil { return [] }
     var decisions: [RunDecision] = []
     let doubts = state.unsettled.map { TaskName($0.description) }
-    if !run.isOver, !state.isDeadEnd {
+    if !isOver, !state.isDeadEnd {
       decisions += doubts.flatMap { [.accept($0), .rerun($0)] }
       decisions.append(.resume(ignoresDrift: false))
       if !state.limitWords.isEmpty { decisions.append(.resumeOnAllHosts) }
@@ -109,12 +111,12 @@ package enum RunDecision: Hashable, Sendable {
       if !state.barrier().isEmpty { decisions.append(.rollback(pastPointOfNoReturn: true)) }
     }
     if state.outcome == nil { decisions.append(.cancel) }
-    if !run.isOver { decisions.append(.close) }
+    if !isOver { decisions.append(.close) }
     // Last, so that a program that takes the first `resume` leaves no host behind.
     let plain: [RunDecision] = [
       .resume(ignoresDrift: false), .rollback(pastPointOfNoReturn: false),
     ]
-    for hosts in run.isOver ? [] : choices(among: state.abandonable) {
+    for hosts in isOver ? [] : choices(among: state.abandonable) {
       decisions += plain.filter(decisions.contains).map { .without(hosts, $0) }
     }
     return decisions
@@ -123,46 +125,6 @@ package enum RunDecision: Hashable, Sendable {
   /// Each of a few hosts, and all of them together. The names have to fit in the address of a confirmation.
   private static func choices(among hosts: [String]) -> [[String]] {
     (hosts.count <= 3 ? hosts.map { [$0] } : []) + ((2...50).contains(hosts.count) ? [hosts] : [])
-  }
-
-  /// Whether the decision is available. A step's name stands for all of its tasks.
-  func applies(to run: RunSummary, _ state: RunState) -> Bool {
-    let all = Self.available(for: run, state)
-    switch self {
-    case .accept(let task), .rerun(let task):
-      return all.contains { $0.name == name } && !task.fitting(state.unsettled).isEmpty
-    case .skipRollback(let task):
-      return all.contains { $0.name == name } && !task.fitting(state.skippableRollbacks).isEmpty
-    case .resume, .resumeOnAllHosts: return all.contains { $0.name == name }
-    case .stop, .cancel, .rollback, .close: return all.contains(self)
-    case .without(_, let decision): return decision.applies(to: run, state)
-    }
-  }
-
-  /// Whether the `overridden by` files decide how far it rolls back. A resume continues a halted rollback if
-  /// they exist.
-  func obeysOverrideFiles(in state: RunState) -> Bool {
-    switch self {
-    case .rollback(let isPast): !isPast
-    case .resume, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
-    case .stop, .cancel, .close: false
-    case .without(_, let decision): decision.obeysOverrideFiles(in: state)
-    }
-  }
-
-  /// The command line that carries the decision out, for a run without an owner.
-  func arguments(for state: RunState) -> [String] {
-    let limit = state.limitWords.map { "--limit=" + $0 }
-    switch self {
-    case .stop, .cancel, .close: return [name]
-    case .rollback(let isPast): return [name] + (isPast ? ["--past-point-of-no-return"] : [])
-    case .resume(let ignoresDrift): return [name] + limit + (ignoresDrift ? ["--ignore-drift"] : [])
-    case .resumeOnAllHosts: return [name]
-    case .accept(let task), .rerun(let task), .skipRollback(let task):
-      return ["resume", "--\(name)=\(task)"] + limit
-    case .without(let hosts, let decision):
-      return decision.arguments(for: state) + hosts.map { "--without=" + $0 }
-    }
   }
 }
 

@@ -1,0 +1,45 @@
+import RunbookCore
+import RunbookReport
+
+/// Carrying a decision out.
+extension RunDecision {
+  /// Whether the decision is available. A step's name stands for all of its tasks.
+  func applies(to run: RunSummary, _ state: RunState) -> Bool {
+    let all = Self.available(for: run, state)
+    switch self {
+    case .accept(let task), .rerun(let task):
+      return all.contains { $0.name == name } && !task.fitting(state.unsettled).isEmpty
+    case .skipRollback(let task):
+      return all.contains { $0.name == name } && !task.fitting(state.skippableRollbacks).isEmpty
+    case .resume, .resumeOnAllHosts: return all.contains { $0.name == name }
+    case .stop, .cancel, .rollback, .close: return all.contains(self)
+    case .without(_, let decision): return decision.applies(to: run, state)
+    }
+  }
+
+  /// Whether the `overridden by` files decide how far it rolls back. A resume continues a halted rollback if
+  /// they exist.
+  func obeysOverrideFiles(in state: RunState) -> Bool {
+    switch self {
+    case .rollback(let isPast): !isPast
+    case .resume, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
+    case .stop, .cancel, .close: false
+    case .without(_, let decision): decision.obeysOverrideFiles(in: state)
+    }
+  }
+
+  /// The command line that carries the decision out, for a run without an owner.
+  func arguments(for state: RunState) -> [String] {
+    let limit = state.limitWords.map { "--limit=" + $0 }
+    switch self {
+    case .stop, .cancel, .close: return [name]
+    case .rollback(let isPast): return [name] + (isPast ? ["--past-point-of-no-return"] : [])
+    case .resume(let ignoresDrift): return [name] + limit + (ignoresDrift ? ["--ignore-drift"] : [])
+    case .resumeOnAllHosts: return [name]
+    case .accept(let task), .rerun(let task), .skipRollback(let task):
+      return ["resume", "--\(name)=\(task)"] + limit
+    case .without(let hosts, let decision):
+      return decision.arguments(for: state) + hosts.map { "--without=" + $0 }
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import RunbookCore
+
+/// Open questions, with the commands that answer them.
+struct QuestionText {
+  let state: RunState
+  let commands: Commands
+
+  /// For a run whose process is waiting for the answer.
+  func asked(_ ids: [TaskID]) -> [Line] {
+    answeredTogether(ids).flatMap { ids in
+      let step = ids[0].step
+      let label = state.index.step(step)?.askedValue == nil ? "yes" : "do"
+      return question(ids) + [line(label, .approve(step)), line("no", .deny(step))]
+    }
+  }
+
+  /// For a stopped run. The command that says yes also resumes, so it closes the whole text.
+  var waiting: [Line] {
+    answeredTogether(state.questions).flatMap { question($0) + [line("no", .deny($0[0].step))] }
+  }
+
+  private func line(_ label: String, _ command: NextCommand) -> Line {
+    CheckText.line(label, commands.text(of: command, state))
+  }
+
+  /// One answer counts for all hosts of a step, or of its batch.
+  private func answeredTogether(_ ids: [TaskID]) -> [[TaskID]] {
+    Dictionary(grouping: ids, by: \.instance).values
+      .sorted { $0[0].description < $1[0].description }
+  }
+
+  /// One line per distinct text: a question may read differently for each host.
+  private func question(_ ids: [TaskID]) -> [Line] {
+    Dictionary(grouping: ids) { state.prompt($0) ?? "" }
+      .sorted { $0.value[0].description < $1.value[0].description }
+      .map { text, ids in
+        var line = Line()
+        line.append(ShownState.waiting.glyph)
+        let all = state.inInventoryOrder(ids, by: \.host)
+        line.append(" " + ids[0].step + state.place(all), .strong)
+        line.append(": " + text)
+        if let who = state.answerersText(ids[0].step) { line.append(" (\(who))") }
+        return line
+      }
+  }
+}

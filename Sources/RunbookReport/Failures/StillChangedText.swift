@@ -1,0 +1,56 @@
+import RunbookCore
+
+/// A run's `StillChanged`, for a terminal.
+struct StillChangedText {
+  let changed: StillChanged
+  let state: RunState
+
+  /// The steps that a rollback did not undo, with the runbook's reasons.
+  var notUndone: [Line] {
+    let kept = changed.irreversible
+    if kept.isEmpty { return skipped }
+    let column = 4 + (kept.map { Printable.width($0.step) }.max() ?? 0)
+    return skipped + ["Not undone, as declared in the runbook:"]
+      + kept.map { step, reason in
+        var line = Line("    ")
+        line.append(step, .strong)
+        line.pad(to: column)
+        line.append("  " + reason)
+        return line
+      }
+  }
+
+  /// Outstanding work: steps that are undone at the end of a block that has not ended on their hosts, and
+  /// changed files whose `apply` has not run.
+  var owed: [Line] {
+    let isClosed = state.closedBy != nil
+    let why = isClosed ? "the run was closed first" : "the enclosing block has not finished"
+    return list(changed.temporary, under: "Not undone yet, as \(why):") { $0.rollbackCodes.first }
+      + list(
+        changed.unapplied,
+        under: "Files changed, but not applied yet"
+          + (isClosed ? "; the next run of \(state.plan.name) applies them:" : ":")
+      ) { $0.apply ?? $0.action?.code }
+  }
+
+  /// Tasks by their steps, each with its code.
+  private func list(_ ids: [TaskID], under head: String, _ code: (Step) -> Code?) -> [Line] {
+    if ids.isEmpty { return [] }
+    let steps = Dictionary(grouping: ids, by: \.step).sorted { $0.key < $1.key }
+    return [Line(head)]
+      + steps.map { step, ids in
+        var line = Line("    ")
+        line.append(step + state.place(ids), .strong)
+        if let code = state.index.step(step).flatMap(code) {
+          line.append("  `\(code.firstLine)`")
+        }
+        return line
+      }
+  }
+
+  private var skipped: [Line] {
+    if changed.skipped.isEmpty { return [] }
+    return RollbackPreview(state).onRemainingHosts(of: state).section(
+      "Not undone, by an operator's decision:", .skipped)
+  }
+}

@@ -1,0 +1,102 @@
+import RunbookCore
+
+/// A command that a view suggests.
+package enum NextCommand: Hashable, Sendable {
+  /// Keeps the `--limit` of the last resume, like all variants but the next.
+  case resume
+  case resumeOnAllHosts
+  case resumeIgnoringDrift
+  case resumeTrustingHostKeys
+  case resumeAdopting
+  case resumeWithout([String])
+  /// Answers the question of a stopped run, and resumes.
+  case resumeAnswering(StepPath)
+  /// The run continues in another state.
+  case resumeCopy(in: String)
+  /// These three name tasks as an operator types them.
+  case rerun([String])
+  case accept([String])
+  case skipRollback([String])
+  case rollback
+  case rollbackWithout([String])
+  case rollbackPastPointOfNoReturn
+  case approve(StepPath)
+  case deny(StepPath)
+  /// - Parameter on: replaces the old run's `--limit`.
+  case startAgain(on: [String]?)
+  case cancel, close, cleanUp, show
+}
+
+extension Commands {
+  /// The command line, ready to be copied.
+  package func text(of command: NextCommand, _ state: RunState) -> String {
+    let run = state.runID
+    func flags(_ flag: String, _ names: [String]) -> String {
+      names.map { " \(flag) \(Self.quoted($0))" }.joined()
+    }
+    return switch command {
+    case .resume: resume(state)
+    case .resumeOnAllHosts: resume(run)
+    case .resumeIgnoringDrift: resume(state, " --ignore-drift")
+    case .resumeTrustingHostKeys: resume(state, " --accept-new-host-keys")
+    case .resumeAdopting: resume(state, " --adopt")
+    case .resumeWithout(let hosts): resume(state, Self.without(hosts))
+    case .resumeAnswering(let step): resume(state, Self.answer(to: step, in: state))
+    case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
+    case .rerun(let names): resume(state, flags("--rerun", names))
+    case .accept(let names): resume(state, flags("--accept", names))
+    case .skipRollback(let names): resume(state, flags("--skip-rollback", names))
+    case .rollback: rollback(run)
+    case .rollbackWithout(let hosts): rollback(run + Self.without(hosts))
+    case .rollbackPastPointOfNoReturn: rollback(run) + " --past-point-of-no-return"
+    case .approve(let step): reply(to: step, in: state)
+    case .deny(let step): deny(run, state.commandName(of: TaskID(step)))
+    case .startAgain(let hosts): beginAnew(state, on: hosts)
+    case .cancel: cancel(run)
+    case .close: close(run)
+    case .cleanUp: gc()
+    case .show: show(run)
+    }
+  }
+
+  private static func answer(to step: StepPath, in state: RunState) -> String {
+    state.index.step(step)?.askedValue.map {
+      " --answer \($0.name)=\($0.type.rawValue.uppercased())"
+    }
+      ?? " --approve \(step)" + seen(step, in: state)
+  }
+}
+
+extension ReportWords {
+  /// Describes the effect of a suggested command.
+  package func meaning(of command: NextCommand, in state: RunState) -> String {
+    switch command {
+    case .resume, .resumeOnAllHosts, .resumeCopy:
+      self("resume where it stopped", "reprendre là où il s'est arrêté")
+    case .resumeIgnoringDrift: self("continue anyway", "continuer malgré tout")
+    case .resumeTrustingHostKeys:
+      self(
+        "continue, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")
+    case .resumeAdopting:
+      self("continue with the edited runbook", "continuer avec le runbook modifié")
+    case .resumeWithout: self("continue without the lost hosts", "continuer sans les hôtes perdus")
+    case .resumeAnswering(let step) where state.index.step(step)?.askedValue != nil:
+      self("answer and resume", "répondre et reprendre")
+    case .resumeAnswering: self("approve and continue", "répondre oui et reprendre")
+    case .rerun: self("start it again", "le relancer")
+    case .accept: self("accept it as done", "le considérer comme fait")
+    case .skipRollback: self("leave that change in place", "laisser ce changement en place")
+    case .rollback: self("undo what it changed", "annuler ce qu'il a changé")
+    case .rollbackWithout: self("roll back without the lost hosts", "annuler sans les hôtes perdus")
+    case .rollbackPastPointOfNoReturn:
+      self("override the point of no return", "passer outre le point de non-retour")
+    case .approve: self("approve", "répondre oui")
+    case .deny: self("deny", "répondre non")
+    case .startAgain: self("start again", "recommencer")
+    case .cancel: self("stop its running actions", "arrêter ce qu'il exécute")
+    case .close: self("leave everything as it is", "tout laisser en l'état")
+    case .cleanUp: self("clean up on the hosts", "nettoyer les hôtes")
+    case .show: self("see its status", "voir où il en est")
+    }
+  }
+}

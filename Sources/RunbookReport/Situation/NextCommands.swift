@@ -1,0 +1,154 @@
+import RunbookCore
+
+/// Chooses the commands to suggest for a run.
+package struct NextCommands: Sendable {
+  /// The answers to open questions and doubts, between which only a person can choose.
+  package private(set) var answers: [NextCommand] = []
+  /// The other ways on.
+  package private(set) var alternatives: [NextCommand] = []
+  /// The usual way on; nil if there is none.
+  package private(set) var main: NextCommand?
+
+  package var all: [NextCommand] {
+    (answers + alternatives + (main.map { [$0] } ?? [])).withoutRepeats
+  }
+
+  init(_ state: RunState, status: RunSummary.State) {
+    switch status {
+    case .running: answers = state.questionSteps.flatMap { [.approve($0), .deny($0)] }
+    case .interrupted: main = .resume
+    case .stopped(let reason): choose(stopped: reason, state)
+    case .ended(let outcome): choose(ended: outcome, state)
+    }
+  }
+
+  private mutating func choose(ended outcome: RunOutcome, _ state: RunState) {
+    let pastNoReturn: [NextCommand] = state.isRollbackHalted ? [.rollbackPastPointOfNoReturn] : []
+    switch outcome {
+    case .succeeded: break
+    case .failed where state.isDeadEnd:
+      main = state.hasSomethingToUndo ? .rollback : nil
+      alternatives = [.startAgain(on: nil)]
+    case .failed where state.isRollbackHalted:
+      (main, alternatives) = (.resume, pastNoReturn + [.close])
+    case .failed:
+      main = state.lacksOnlyLostValues ? .resumeAdopting : .resume
+      alternatives =
+        (state.hasSomethingToUndo ? [.rollback] : []) + Self.skipping(state) + Self.leaving(state)
+    // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
+    case .cancelled: main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
+    case .rolledBack: main = .startAgain(on: nil)
+    case .closed:
+      main =
+        !state.hostsNotCleanedUp.isEmpty ? .cleanUp : state.hasSomethingToUndo ? .rollback : nil
+      alternatives = pastNoReturn
+    case .rollbackFailed:
+      (main, alternatives) = (.resume, Self.skipping(state) + Self.leaving(state))
+    }
+  }
+
+  private mutating func choose(stopped reason: StopReason, _ state: RunState) {
+    switch reason {
+    case .detached:
+      main = state.inFlight.isEmpty && !state.deferredHosts.isEmpty ? .resumeOnAllHosts : .resume
+    case .inDoubt:
+      answers = state.openDoubts.flatMap(\.choices)
+      alternatives = Self.leaving(state)
+    case .waitingForPerson:
+      answers = state.questionSteps.map(NextCommand.deny)
+      main = state.questions.first.map { .resumeAnswering($0.step) } ?? .resume
+    case .drifted: (main, alternatives) = (.resume, [.resumeIgnoringDrift])
+    case .hostUnreachable(let hosts)
+    where hosts.allSatisfy({ state.owner.giveUpCauses[$0] == .unknownHostKey }):
+      main = .resumeTrustingHostKeys
+    case .hostUnreachable(let hosts):
+      // A cancel that could not reach these hosts is incomplete.
+      main = state.cancelledBy == nil ? .resume : .cancel
+      alternatives =
+        Self.startingAgain(without: hosts, state)
+        + (state.rollbackNeedsOnlyLocks(on: hosts) ? [.resumeIgnoringDrift] : [])
+        + Self.leaving(state)
+    case .denied, .stateUnusable, .lockHeld, .lacking: main = .resume
+    case .superseded, .queued: main = .show
+    case .copied(let place): main = .resumeCopy(in: place)
+    }
+  }
+
+  /// Past rollbacks that have failed.
+  private static func skipping(_ state: RunState) -> [NextCommand] {
+    let steps = Dictionary(grouping: state.tasks(where: \.isUndoneBadly), by: \.id.step)
+    let names = steps.map { state.commandName(of: $1.count == 1 ? $1[0].id : TaskID($0)) }
+    return names.isEmpty ? [] : [.skipRollback(names.sorted())]
+  }
+
+  /// For unreachable hosts that will not return.
+  private static func leaving(_ state: RunState) -> [NextCommand] {
+    // A host that refused the first login is not gone.
+    let hosts = state.abandonable.filter {
+      state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil
+        || state.hasTouchedHosts
+    }
+    guard (1...20).contains(hosts.count), hosts.count < state.hostCount || state.hasTouchedHosts
+    else { return [] }
+    let isRollingBack = state.rollbacks[Instance("")] != nil && !state.isRollbackHalted
+    return [isRollingBack ? .rollbackWithout(hosts) : .resumeWithout(hosts)]
+  }
+
+  /// A new run on the other hosts, for an operator who can't wait for an unreachable one. Not offered if this run's
+  /// locks would block the new run, if that would repeat changes already begun, or if a step would be left without
+  /// hosts.
+  private static func startingAgain(without hosts: [Target], _ state: RunState) -> [NextCommand] {
+    let others = state.binding.hosts.map(\.name).filter { !hosts.contains(.host($0)) }
+    let groups = Set(state.index.steps.compactMap(\.group))
+    guard !hosts.contains(.local), (1...20).contains(others.count), state.owner.only == nil,
+      state.lockNames.isEmpty, state.cancelledBy == nil, !state.isRollingBack,
+      !state.attempts.values.contains(where: { state.index.step($0.task.step)?.changesHost ?? true }
+      ),
+      groups.allSatisfy({ state.members(of: $0, at: nil).contains(where: others.contains) }),
+      !hosts.contains(where: { state.owner.remedy(for: $0) != nil })
+    else { return [] }
+    return [.startAgain(on: others)]
+  }
+}
+
+/// Tasks in doubt that one decision settles, and the decisions there are.
+struct OpenDoubt {
+  let doubt: Doubt
+  let tasks: [TaskID]
+  let choices: [NextCommand]
+}
+
+extension RunState {
+  /// Each task by itself, and last all those whose files someone else has changed.
+  var openDoubts: [OpenDoubt] {
+    let all = doubts.sorted { $0.task.description < $1.task.description }
+    let single = all.filter { $0.doubt != .changed }.map { id, doubt in
+      let name = [commandName(of: id)]
+      // If the action may still be running, ask the host again instead of starting a second copy.
+      let choices: [NextCommand] =
+        doubt == .valueLost
+        ? [.accept(name), .skipRollback(name), .rerun(name)]
+        : [doubt.mayBeRunning ? .resume : .rerun(name), .accept(name)]
+      return OpenDoubt(doubt: doubt, tasks: [id], choices: choices)
+    }
+    let changed = all.filter { $0.doubt == .changed }.map(\.task)
+    if changed.isEmpty { return single }
+    let names = Set(changed.map { commandName(of: TaskID($0.step)) }).sorted()
+    return single + [
+      OpenDoubt(doubt: .changed, tasks: changed, choices: [.rerun(names), .accept(names)])
+    ]
+  }
+
+  /// The hosts of a closed run that may still have its state directory.
+  var hostsNotCleanedUp: [Target] {
+    let left = hosts.filter { host, known in
+      known.directoryID != nil && !known.isCleanedUp && owner.giveUpCauses[host] != .stateMissing
+        && !isAbandoned(host)
+    }
+    return inInventoryOrder(Array(left.keys), by: \.name)
+  }
+
+  fileprivate var questionSteps: [StepPath] {
+    questions.sorted { $0.description < $1.description }.map(\.step).withoutRepeats
+  }
+}

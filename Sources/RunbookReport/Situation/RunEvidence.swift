@@ -1,0 +1,15 @@
+import RunbookCore
+
+/// What the actions' output adds to a `RunState`.
+package struct RunEvidence: Sendable {
+  /// The last lines of failed actions.
+  package var tails: [TaskID: [String]] = [:]
+  /// Like `tails`, for rollback actions.
+  package var undoTails: [TaskID: [String]] = [:]
+  /// How many lines the actions in doubt have printed.
+  package var lineCounts: [TaskID: Int] = [:]
+  /// How far the failed file actions with an `apply` got, where that is known.
+  package var files: [TaskID: FileProgress] = [:]
+
+  package init() {}
+}

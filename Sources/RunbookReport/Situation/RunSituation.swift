@@ -1,0 +1,36 @@
+import RunbookCore
+
+/// Where a run stands: what failed and why, what is still changed, and what a person can do about it.
+///
+/// The terminal, the page, the API, chat messages and reports all render this value, so they can't disagree.
+package struct RunSituation: Sendable {
+  package let status: RunSummary.State
+  /// In the order of the steps.
+  package let failures: [TaskFailure]
+  package let stillChanged: StillChanged
+  package let leftBehind: [HostLeftBehind]
+  /// What the page and the API can carry out.
+  package let decisions: [RunDecision]
+  /// What to type in a terminal.
+  package let next: NextCommands
+
+  package init(
+    _ state: RunState, status: RunSummary.State, owner: RunOwner? = nil,
+    evidence: RunEvidence = RunEvidence()
+  ) {
+    self.status = status
+    failures = TaskFailure.all(in: state, evidence)
+    stillChanged = StillChanged(state, isRunning: status == .running, evidence)
+    leftBehind = state.hostsLeftBehind
+    let isOver = if case .ended(let outcome) = status { outcome.isFinal } else { false }
+    decisions = RunDecision.available(in: state, isOver: isOver, owner: owner)
+    next = NextCommands(state, status: status)
+  }
+
+  /// For a reader that has only the journal, and so can't know whether the run's process is alive.
+  package init(asJournaled state: RunState) {
+    let status: RunSummary.State =
+      state.outcome.map { .ended($0) } ?? state.owner.stopReason.map { .stopped($0) } ?? .running
+    self.init(state, status: status)
+  }
+}

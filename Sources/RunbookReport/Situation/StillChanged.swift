@@ -1,0 +1,45 @@
+import RunbookCore
+
+/// The changes that a run was meant to take back or to complete, and has not.
+package struct StillChanged: Sendable {
+  /// Steps with `rollback at end` that are in effect, such as a drained host or a paused failover.
+  package let temporary: [TaskID]
+  /// The `apply` steps whose files have changed, and that have not run.
+  package let unapplied: [TaskID]
+  /// Rollbacks that an operator has skipped.
+  package let skipped: [TaskID]
+  /// The steps that a rollback has passed over, with the runbook's reasons.
+  package let irreversible: [(step: StepPath, reason: String)]
+  /// Processes that a timeout or a cancel could not end.
+  package let survivors: [(task: TaskID, processes: [String])]
+
+  /// - Parameter isRunning: a process is at work, so a change counts only while the run waits for a person.
+  init(_ state: RunState, isRunning: Bool, _ evidence: RunEvidence) {
+    let isAtRest = !isRunning || state.question != nil
+    temporary = isAtRest ? state.owedAtEnd : []
+    // An action in flight may yet run its own `apply`.
+    unapplied = (isAtRest ? state.unapplied : []).filter { id in
+      evidence.files[id] != .unchanged
+        && (state.outcome != nil || state.tasks[id]?.phase != .inFlight)
+    }
+    skipped = state.skippedRollbacks
+    irreversible = state.notUndone
+    survivors = state.survivors
+  }
+
+  /// The temporary changes and the files that are not applied, each kind with its label.
+  package func pending(in state: RunState, _ words: ReportWords) -> [(label: String, text: String)]
+  {
+    [
+      (words("Not undone yet", "Pas encore défait"), temporary),
+      (words("Not applied yet", "Pas encore appliqué"), unapplied),
+    ].compactMap { label, ids in
+      let steps = ReportPage.grouped(ids, by: \.step).map { ids in
+        let hosts = ids.compactMap(\.host).withoutRepeats
+        let place = hosts.isEmpty ? "" : " (\(words.list(hosts)))"
+        return ids[0].step + place + (hosts.isEmpty ? state.place(ids) : state.itemSuffix(ids))
+      }
+      return steps.isEmpty ? nil : (label, words.list(steps, most: 8))
+    }
+  }
+}

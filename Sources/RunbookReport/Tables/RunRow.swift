@@ -1,0 +1,61 @@
+import RunbookCore
+
+/// A run as `runs --json` and the API describe it; `docs/json.md` has the fields. Nil ones are left out.
+package struct RunRow: Encodable {
+  private let run: String
+  private let runbook: String
+  private let title: String?
+  private let state: String
+  private var process: Int?
+  private var machine: String?
+  private var isStopped: Bool?
+  private var reason: String?
+  private let started: String
+  private let last: String
+  private let by: String
+  private let hosts: Int
+  private let isResumable: Bool
+  private let isWaiting: Bool?
+  private let isRollingBack: Bool?
+  private let isPartlyRolledBack: Bool?
+  private let without: [String]?
+  private let copiedTo: String?
+
+  package init(_ summary: RunSummary) {
+    (run, runbook, title) = (summary.id, summary.runbook, summary.title)
+    switch summary.state {
+    case .running:
+      state = "running"
+      process = summary.owner?.process ?? 0
+      machine = summary.owner?.machine
+      isStopped = summary.owner?.isStopped ?? false
+    case .interrupted: state = "interrupted"
+    case .stopped(let cause):
+      state = "stopped"
+      reason = FailureWords.of(cause)
+    case .ended(let outcome): state = outcome.rawValue
+    }
+    (started, last) = (summary.started.rfc3339, summary.last.rfc3339)
+    (by, hosts, isResumable) = (summary.by, summary.hostCount, summary.isResumable)
+    isWaiting = summary.isWaiting ? true : nil
+    isRollingBack = summary.isRollingBack ? true : nil
+    isPartlyRolledBack = summary.isPartlyRolledBack ? true : nil
+    (without, copiedTo) = (summary.without.unlessEmpty, summary.copiedTo)
+  }
+
+  /// One line, with the fields in the order that the commands have always printed.
+  package var json: String {
+    JSONWriter.text {
+      $0.fields(("run", run), ("runbook", runbook), ("title", title), ("state", state))
+      $0.fields(
+        ("process", process), ("machine", machine), ("isStopped", isStopped), ("reason", reason))
+      $0.fields(
+        ("started", started), ("last", last), ("by", by), ("hosts", hosts),
+        ("isResumable", isResumable))
+      $0.fields(
+        ("isWaiting", isWaiting), ("isRollingBack", isRollingBack),
+        ("isPartlyRolledBack", isPartlyRolledBack),
+        ("without", without), ("copiedTo", copiedTo))
+    }
+  }
+}

@@ -1,0 +1,23 @@
+import RunbookCore
+import RunbookReport
+
+/// What a run that is not at work has left half done, such as a drained host.
+struct StillChangedCard {
+  let view: RunView
+
+  var markup: Markup {
+    let (changed, words) = (view.situation.stillChanged, view.words)
+    let survivors = changed.survivors.prefix(20).map { id, processes in
+      (
+        label: words("Could not be ended", "Impossible à arrêter"),
+        text: id.step + view.place(of: [id]) + words.colon + " " + processes.joined(separator: ", ")
+      )
+    }
+    let facts = survivors + changed.pending(in: view.state, words)
+    if facts.isEmpty { return "" }
+    return """
+      <article class="card still-changed attention" data-key="still changed"><h2>\(words.stillChanged)</h2>\
+      \(Markup.definitions(facts.map { ($0.label, "\($0.text)") }))</article>
+      """
+  }
+}
