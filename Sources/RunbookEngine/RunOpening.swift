@@ -115,6 +115,8 @@ package struct RunOpening: Sendable {
       }
       record(.doubtSettled(id, decision, by: .person(opener.operator)), opener)
     }
+    // Before the failures are reopened: they tell what the operator has seen.
+    if resumeOptions.ignoresDrift { record(.driftIgnored(by: opener.operator), opener) }
     var looks: Set<TaskID> = []
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {
       looks.formUnion(self.state.looks(after: id))
@@ -140,7 +142,6 @@ package struct RunOpening: Sendable {
     }
     let answered = Set(self.state.tasks.values.filter { $0.confirmedBy != nil }.map(\.id.step))
     notAsked = resumeOptions.approved.filter { !answered.contains($0) }
-    if resumeOptions.ignoresDrift { record(.driftIgnored(by: opener.operator), opener) }
   }
 
   private mutating func takeOver(_ opener: Opener, only: [String]? = nil) {

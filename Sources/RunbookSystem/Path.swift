@@ -23,8 +23,9 @@ package enum Path {
   package static func whole(_ path: String) -> String {
     if path.hasPrefix("~") { return path }
     // A shell completes the name of a directory with a slash.
-    if path.count > 1, path.hasSuffix("/") { return whole(String(path.dropLast())) }
-    return join(absolute(directory(of: path)), name(of: path))
+    var bare = path
+    while bare != "/", bare.hasSuffix("/") { bare.removeLast() }
+    return join(absolute(directory(of: bare)), name(of: bare))
   }
 
   /// Resolves `name` relative to `directory`.

@@ -26,7 +26,7 @@ struct ImpliedFieldTests {
       .hostGivenUp(host: .local, reason: "reworded", cause: .unknownHostKey)
     ),
     (
-      #"{"event":"stepFailed","step":"a","reason":{"failure":"notStarted","reason":"the file can't be downloaded: x"}}"#,
+      #"{"event":"stepFailed","step":{"path":"a"},"failure":{"failure":"notStarted","reason":"the file can't be downloaded: x"}}"#,
       .stepFailed(Instance("a"), .download("x"))
     ),
   ]

@@ -137,6 +137,23 @@ struct LostHostTests {
     #expect(try await run.drive(options) == .ended(.succeeded))
   }
 
+  @Test func ignoringDriftWaivesOnlyAMissedStepThatWasShown() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      """
+      hosts second is "db2"
+      step backup on second { run `backup` no rollback "a test" }
+      step wipe { run `wipe` point of no return "a test" }
+      """)
+    run.fleet.setReachable("db2", false)
+    _ = try await run.drive()
+    var options = ResumeOptions(without: ["db2"])
+    options.ignoresDrift = true
+    #expect(try await run.drive(options) == .ended(.failed))
+    #expect(world.log == [])
+    #expect(try await run.drive(options) == .ended(.succeeded))
+  }
+
   @Test(arguments: ["db1", "db3"], [true, false])
   func aStepMeantOnlyForTheLostHostsBatchHasRunNowhere(lost: String, isAlternative: Bool)
     async throws

@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookReport
 
 /// Identifies the state that a person saw, so that a decision can't apply to a later one.
 ///

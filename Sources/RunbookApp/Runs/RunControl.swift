@@ -1,5 +1,6 @@
 import RunbookCore
 import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// Carries out a guest's decisions, for the page and the API. A run's owner gets the same requests as from

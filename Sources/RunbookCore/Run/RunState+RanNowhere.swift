@@ -69,22 +69,29 @@ extension RunState {
   /// Why the task must not start: a step that ran nowhere, such as a backup, comes before this point of no
   /// return, or was itself the point that this change builds on.
   func missingPrecondition(of id: TaskID) -> String? {
-    guard hasLostHosts, !index.pointsOfNoReturn.isEmpty, !owner.isDriftIgnored,
-      let step = index.step(id.step), step.changesHost || step.pointOfNoReturn != nil
-    else { return nil }
-    let missed = steps.keys.filter {
-      (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)) && hasNoHostLeft($0)
-        && index.follows(id.instance, $0) && !isUndone(TaskID($0.path, batch: $0.batch))
-    }
-    return missed.map(\.path).min().map {
-      "`\($0)` had no host left, and the run has a point of no return; `resume --ignore-drift` continues anyway"
-    }
+    let names = Set(missedSteps(before: id)).sorted().map { "`\($0)`" }
+    if names.isEmpty { return nil }
+    return names.joined(separator: ", ")
+      + " had no host left, and the run has a point of no return; `resume --ignore-drift` continues anyway"
   }
 
-  /// Whether a task has failed for a `missingPrecondition`.
-  package var lacksPrecondition: Bool {
-    hasLostHosts && !index.pointsOfNoReturn.isEmpty
-      && tasks.values.contains { $0.hasFailed && missingPrecondition(of: $0.id) != nil }
+  /// The steps that the failures of `missingPrecondition` are about. `--ignore-drift` waives only these.
+  var missedStepsShown: Set<StepPath> {
+    guard hasLostHosts, !index.pointsOfNoReturn.isEmpty else { return [] }
+    return Set(tasks.values.filter(\.hasFailed).flatMap { missedSteps(before: $0.id) })
+  }
+
+  package var lacksPrecondition: Bool { !missedStepsShown.isEmpty }
+
+  private func missedSteps(before id: TaskID) -> [StepPath] {
+    guard hasLostHosts, !index.pointsOfNoReturn.isEmpty, let step = index.step(id.step),
+      step.changesHost || step.pointOfNoReturn != nil
+    else { return [] }
+    return steps.keys.filter {
+      (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)) && hasNoHostLeft($0)
+        && index.follows(id.instance, $0) && !isUndone(TaskID($0.path, batch: $0.batch))
+        && !owner.waivedSteps.contains($0.path)
+    }.map(\.path)
   }
 
   /// The steps that would run nowhere without these hosts.

@@ -67,8 +67,9 @@ package struct RunState: Sendable {
       owner.apply(fact)
       lockLedger.unlocked(host, problem: problem)
     case .ownerLeft, .cancelRequested, .closeRequested, .hostLockRefused, .hostLost, .hostGivenUp,
-      .rechecked, .denied, .driftIgnored, .stopRequested:
+      .rechecked, .denied, .stopRequested:
       owner.apply(fact)
+    case .driftIgnored: owner.ignoreDrift(and: missedStepsShown)
     case .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepFailed, .groupResolved, .batchesFixed,
       .itemsFixed,
       .fileFixed, .rollbackEnded, .rollbackHalted, .conditionReopened:

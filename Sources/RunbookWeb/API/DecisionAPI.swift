@@ -1,6 +1,7 @@
 import Hummingbird
 import RunbookApp
 import RunbookCore
+import RunbookReport
 
 /// Deciding about a run. Each request names the revision that the caller saw, and gets the run as it is
 /// afterwards.
