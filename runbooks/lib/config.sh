@@ -1,8 +1,8 @@
-# shellcheck shell=sh disable=SC2154 # inputs and the Python program arrive as variables
+# shellcheck shell=sh disable=SC2154 # inputs arrive as variables
 # Fixing patroni.yml. Each function takes a cause that the diagnosis names.
 
 # The configuration on disk without that fault.
-corrected() { python_in_image "$edit_config_py" "$1" "$locale" "$network" "$base/raft"; }
+corrected() { python_in_image edit-config "$1" "$locale" "$network" "$base/raft"; }
 # The lines that this would change, without passwords.
 config_change() {
   new=$(corrected "$1") || return

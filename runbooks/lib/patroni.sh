@@ -1,28 +1,39 @@
-# shellcheck shell=sh disable=SC2154 # inputs and the Python programs arrive as variables
+# shellcheck shell=sh disable=SC2154 # inputs and the directories of code arrive as variables
 # Querying Patroni and PostgreSQL. Callers pass the members' addresses: naming a group here would make
 # every runbook of the site need its hosts.
 
-# Runs a Python program in the site's image, with the configuration that is on disk.
-python_in_image() { run_in_image "$image" -c "$@"; }
+# site_program RUNNER PROGRAM ARGUMENT…: runs a program of src/__main__.py in a container.
+site_program() (
+  runner=$1
+  shift
+  with_code "$site_code $patroni_code" "$runner" python3 "$@" </dev/null
+)
+in_container() { timeout 90 docker exec -i patroni "$@"; }
+in_container_as_client() { timeout 20 docker exec -i -e PGUSER -e PGPASSWORD patroni "$@"; }
+in_image() { run_in_image "$image" "$@"; }
+in_image_with_volumes() { run_in_image --volumes-from patroni:ro "$image" "$@"; }
 run_in_image() {
   test -f "$config" || return 2
-  docker run --rm --pull never --network host --entrypoint python3 \
+  docker run -i --rm --pull never --network host --entrypoint env \
     --mount "type=bind,source=$config,target=/etc/patroni/patroni.yml,readonly" "$@"
 }
-# Runs a read-only Python program in Patroni's container, which may still mount a configuration that has
+
+# Runs a program in the site's image, with the configuration that is on disk.
+python_in_image() { site_program in_image "$@"; }
+# Runs a read-only program in Patroni's container, which may still mount a configuration that has
 # since been replaced. If that fails, uses a new container with the same mounts, for the certificates.
 python_in_member() {
-  if answer=$(timeout 90 docker exec patroni python3 -c "$@" 2>/dev/null); then
+  if answer=$(site_program in_container "$@" 2>/dev/null); then
     printf '%s\n' "$answer"
   elif container_exists patroni >/dev/null; then
-    run_in_image --volumes-from patroni:ro "$image" -c "$@"
+    site_program in_image_with_volumes "$@"
   else
     python_in_image "$@"
   fi
 }
-ask_patroni() { python_in_member "$member_py" --rest-port "$rest_port" "$@"; }
+ask_patroni() { python_in_member query --rest-port "$rest_port" "$@"; }
 # Runs a PostgreSQL client in the container, as the superuser or as PGUSER.
-client() { timeout 20 docker exec -e PGUSER -e PGPASSWORD patroni python3 -c "$client_py" superuser "$@"; }
+client() { site_program in_container_as_client client superuser "$@"; }
 
 cluster_list() { timeout 30 docker exec patroni patronictl -c /etc/patroni/patroni.yml list 2>&1; }
 # One line for each address: name, system identifier, "Leader" or "Replica", and state.
@@ -59,7 +70,8 @@ paused() {
 # Whether no PostgreSQL here takes writes. One that does not say, or runs without Patroni, is taken to.
 nobody_writes() {
   if running; then
-    client pg_isready >/dev/null 2>&1 || return 0
+    # With 125 the client did not run, which says nothing about the server.
+    client pg_isready >/dev/null 2>&1 || { test "$?" != 125; return; }
     test "$(client psql -tAc 'select pg_is_in_recovery()')" = t
   else
     in_use || { test "$?" = 1; return; }

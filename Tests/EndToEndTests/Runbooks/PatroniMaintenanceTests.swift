@@ -10,14 +10,6 @@ import Testing
   private static let lab = root + "/lab/patroni/lab"
   private static let hasLab = system("'\(lab)' check 2>/dev/null") == 0
 
-  @Test func onlyWhatIsUnsafeIsRefused() async throws {
-    let result = try await SpawnedProcess.shell(
-      "PYTHONPATH='\(Self.root)/runbooks/lib' /usr/bin/python3 -B -m unittest "
-        + "test_topology test_replacement test_former_data",
-      in: Self.fixtures)
-    #expect(result.status == 0 && !result.text.contains("Ran 0 tests"), "\(result.text)")
-  }
-
   @Test(.enabled(if: hasLab, "needs root, namespaces and cgroup2"))
   func killedRunsAreResumedAndLoseNoWrite() async throws {
     let state = NSTemporaryDirectory() + "patroni-" + UUID().uuidString

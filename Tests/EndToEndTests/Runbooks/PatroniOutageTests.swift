@@ -3,19 +3,12 @@ import Glibc
 import RunbookTestSupport
 import Testing
 
-/// `patroni/diagnose` and `patroni/repair`. The outages and their facts are in `Fixtures/patroni`.
+/// `patroni/diagnose` and `patroni/repair`. The outages are in `Fixtures/patroni`.
 @Suite struct PatroniOutageTests {
   private static let root = Repository.root
   private static let fixtures = root + "/Tests/EndToEndTests/Fixtures/patroni"
   private static let lab = root + "/lab/patroni/lab"
   private static let hasLab = system("'\(lab)' check 2>/dev/null") == 0
-
-  @Test func recordedOutagesAreNamed() async throws {
-    let result = try await SpawnedProcess.shell(
-      "PYTHONPATH='\(Self.root)/runbooks/lib' /usr/bin/python3 -B -m unittest test_diagnosis",
-      in: Self.fixtures)
-    #expect(result.status == 0 && !result.text.contains("Ran 0 tests"), "\(result.text)")
-  }
 
   @Test(.enabled(if: hasLab, "needs root, namespaces and cgroup2"))
   func realOutagesAreNamedAndLoseNoWrite() async throws {
@@ -80,7 +73,7 @@ import Testing
       echo 'input word = "inner"' >own/sub/site.runbook
       echo 'runbook say { step a { output said from `echo "$word"` } }' >own/sub/say.runbook
       cp own/sub/say.runbook own/plain
-      cp -r '\(Self.root)/runbooks/lib' '\(Self.root)/runbooks/patroni' own
+      cp -r '\(Self.root)/runbooks/patroni' own
       cp "$reprise" one; '\(Self.root)/.ci/add-runbooks' one own; cd empty
       ../one list; ../one run sub/say; ../one run plain/say
       mkdir runbooks; ../one check patroni/diagnose

@@ -99,7 +99,7 @@ discover_container() {
 # find_files COMMAND_LINE: the interpreter and the configuration, as Patroni sees them.
 find_files() {
   # shellcheck disable=SC2016 # expanded by the inner shell
-  located=$(inspect_member sh -fc '
+  located=$(inspecting in_member sh -fc '
     program=$(command -v patroni) file= previous= wrapped=
     for word in $1; do
       case $previous:$word in
@@ -125,7 +125,7 @@ member_variables() (
     container_property '{{range .Config.Env}}{{.}}{{"\x1f"}}{{end}}'
   elif ! tr '\0' '\037' 2>/dev/null <"/proc/$(unit_property MainPID)/environ"; then
     declared=$(systemctl show -p Environment -p EnvironmentFiles -- "$patroni_unit")
-    test "$declared" = Environment= || filter "$declared" python3 -Ic "$unit_environment_py"
+    test "$declared" = Environment= || filter "$declared" python3 -IB "$patroni_code" unit-environment
   fi
 )
 
@@ -146,7 +146,7 @@ in_member() (
     done
     HOME=$(filter "$(getent passwd "$patroni_user")" cut -d: -f6) USER=$patroni_user \
       exec setpriv --reuid "$patroni_user" --regid "$(id -g "$patroni_user")" --init-groups "$@"
-  elif [ "$(container_property '{{.State.Status}}')" = running ]; then
+  elif [ -z "${patroni_beside:-}" ] && [ "$(container_property '{{.State.Status}}')" = running ]; then
     exec docker exec -i --user "$patroni_user" "$patroni_container" "$@"
   else
     beside_member "$@"
@@ -174,12 +174,26 @@ beside_member() (
     --user "$patroni_user" --entrypoint env --volumes-from "$patroni_container:${volume_mode:-ro}" "$@"
 )
 
-# inspect_member COMMAND…: for a command that only reads. A container in a restart loop may end under it.
-inspect_member() (
+# member_program PROGRAM ARGUMENT…: runs a program of src/__main__.py with Patroni's Python, as in_member does.
+member_program() {
+  discover || return 2
+  if [ "$patroni_manager" = docker ]; then
+    with_code "$patroni_code" in_member "$patroni_python" "$@"
+  else
+    in_member "$patroni_python" -B "$patroni_code" "$@"
+  fi
+}
+
+# inspecting FUNCTION ARGUMENT…: for a function that only reads, through in_member. A container in a
+# restart loop may end under it, so it is repeated beside the container.
+inspecting() (
+  # FUNCTION may need the code, which only a mention or a direct call brings to the host.
+  : "$patroni_code"
   given=$(cat)
-  if ! printed=$(filter "$given" in_member "$@"); then
+  if ! printed=$(filter "$given" "$@"); then
     test "$patroni_manager" = docker || exit 2
-    printed=$(filter "$given" beside_member "$@") || exit 2
+    patroni_beside=yes
+    printed=$(filter "$given" "$@") || exit 2
   fi
   printf '%s\n' "$printed"
 )

@@ -1,7 +1,29 @@
 # Collects this member's facts, as one line of JSON. Needs root.
 
-text_fact() {
-  printf '"%s": "%s", ' "$1" "$(printf %s "$2" | tr '\000-\037' ' ' | LC_ALL=C sed 's/["\\]/\\&/g')"
+# as_facts NAME=TEXT|NAME:=JSON…: a JSON object. The names are those of facts.py.
+as_facts() (
+  separator=
+  printf '{'
+  for fact; do
+    name=${fact%%=*} value=${fact#*=}
+    case $name in
+      *:) ;;
+      *) value=\"$(printf %s "$value" | tr '\000-\037' ' ' | LC_ALL=C sed 's/["\\]/\\&/g')\" ;;
+    esac
+    printf '%s"%s": %s' "$separator" "${name%:}" "$value"
+    separator=', '
+  done
+  echo '}'
+)
+
+# uninspected FACT…: the facts of a member in which Python could not be run. A caller that knows the
+# configuration to be the reason sets config_error.
+uninspected() {
+  if [ -n "${config_error:-}" ]; then
+    as_facts "$@" inspected:=true config_error="${config_error:-}"
+  else
+    as_facts "$@" inspected:=false
+  fi
 }
 
 # Sets `service`, in Docker's words, and `restarts`.
@@ -37,44 +59,30 @@ service_log() {
   fi | tail -n 5000
 }
 
-service_facts() {
-  text_fact manager "$patroni_manager"
-  text_fact container "$service"
-  if [ "$patroni_manager" = docker ]; then
-    text_fact docker up
-    mounts=$(container_property '{{range .Mounts}}{{json .Destination}},{{end}}')
-    printf '"restarts": %s, "mounts": [%s], ' "${restarts:-0}" "${mounts%,}"
-  else
-    text_fact docker unused
-  fi
-}
-
-# examine PYTHON CONFIG SINCE OPTION…: examine.py, through the function PYTHON.
-examine() (
-  python=$1
-  shift
-  "$python" -c "$modules_py" member "$member_py" access "$access_py" storage "$storage_py" \
-    errors "$errors_py" examine "$examine_py" -- "$@" 2>/dev/null
-)
-member_python() { inspect_member "$patroni_python" "$@"; }
-
-# member_facts [OPTION…]: the options are those of examine.py.
+# member_facts [OPTION…]: the options are those of examine/command.py, and contain no blanks.
 member_facts() {
-  printf '{'
-  if discover 2>/dev/null; then
-    read_service
-    service_facts
-    since=$(log_start)
-    if examined=$(service_log "$since" | examine member_python "$patroni_config" "$since" "$@"); then
-      printf '%s\n' "${examined#?}"
-      return
-    fi
-    text_fact failure "$patroni_python failed, or is not the Python that runs Patroni"
-  else
+  options=$*
+  if ! discover 2>/dev/null; then
     daemon=unknown
     if command -v docker >/dev/null && ! timeout 20 docker info >/dev/null 2>&1; then daemon=down; fi
-    text_fact docker "$daemon"
-    text_fact failure "$(discover 2>&1 || :)"
+    uninspected docker="$daemon" failure="$(discover 2>&1 || :)"
+    return
   fi
-  echo '"inspected": false}'
+  read_service
+  set -- manager="$patroni_manager" container="$service"
+  if [ "$patroni_manager" = docker ]; then
+    mounts=$(container_property '{{range .Mounts}}{{json .Destination}},{{end}}')
+    set -- "$@" docker=up restarts:="${restarts:-0}" mounts:="[${mounts%,}]"
+  else
+    set -- "$@" docker=unused
+  fi
+  since=$(log_start)
+  service_log "$since" | inspecting examine "$(as_facts "$@")" "$since" 2>/dev/null ||
+    uninspected "$@" failure="$patroni_python failed, or is not the Python that runs Patroni"
+}
+
+# examine SERVICE_FACTS SINCE
+examine() {
+  # shellcheck disable=SC2086 # a list of options
+  member_program examine "$1" "$patroni_config" "$2" $options
 }

@@ -2,7 +2,7 @@
 
 member_access() {
   discover || return 2
-  in_member "$patroni_python" -c "$modules_py" member "$member_py" access "$access_py" -- "$patroni_config" "$@"
+  member_program access "$patroni_config" "$@" </dev/null
 }
 # setting KEY: a value of the local configuration, such as postgresql.data_dir.
 setting() { member_access setting "$@"; }

@@ -12,28 +12,12 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
+UNIT_TESTS = ROOT / "runbooks/patroni/tests/unit"
 # The causes that must be named, and the repairs. Without repairs, nothing may be changed.
 OUTAGES = {
-    "healthy": ("healthy", ""),
-    "replica-stopped": ("patroni-stopped", "start@pg3"),
-    "all-stopped": ("patroni-stopped", "lead@pg1 start@pg2 start@pg3"),
-    "paused": ("paused", "resume@pg1"),
-    "data-permissions": ("data-permissions", "chmod@pg3"),
-    "wal-removed": ("wal-removed", "reinit@pg3"),
-    "too-far-behind": ("too-far-behind patroni-stopped", "lead@pg1"),
-    "no-synchronous-standby": ("no-synchronous-standby patroni-stopped", "start@pg2 start@pg3"),
-    "restart-loop": ("port-in-use", ""),
-    **{
-        cause: (cause + " patroni-stopped", "")
-        for cause in """system-id-mismatch diverged duplicate-name config-unreadable port-in-use
-        data-owner unmanaged-primary""".split()
-    },
-    **{
-        cause: (cause, "")
-        for cause in """read-only disk-full archiving-fails slot-retains-wal
-        no-replication-rule replication-password binaries-missing watchdog-unusable bad-parameter
-        leader-unreachable stale-initialize-key dcs-unreachable dcs-full""".split()
-    },
+    name: (causes, "" if repairs == "-" else repairs)
+    for line in (UNIT_TESTS / "outages.tsv").read_text().splitlines()[1:]
+    for name, causes, repairs in [line.split("\t")]
 }
 
 
@@ -68,7 +52,7 @@ def repair(reprise, name):
     outputs = [o for o in report["outputs"] if o["step"].startswith("diagnosis/")]
     if os.environ.get("RECORD"):
         facts = [f"{o['host']}\t{o['value']}\n" for o in outputs if o["name"] == "facts"]
-        (HERE / f"facts/{name}.tsv").write_text("".join(facts))
+        (UNIT_TESTS / f"facts/{name}.tsv").write_text("".join(facts))
     values = {o["name"]: o["value"] for o in outputs}
     assert (values["causes"], values["repairs"]) == OUTAGES[name], values["findings"]
     assert json.loads(values["json"])["healthy"] == (name == "healthy")

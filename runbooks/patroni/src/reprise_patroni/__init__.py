@@ -1,0 +1,1 @@
+"""The code of the Patroni runbooks. runbooks/README.md is its map."""

@@ -1,0 +1,126 @@
+"""The one way to reach this host's member."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import os
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+from reprise_patroni.access.dcs import with_dcs
+from reprise_patroni.access.rest import RestApi
+from reprise_patroni.access.settings import effective_settings, postgres_environment
+from reprise_patroni.documents import Json, lookup, section
+from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.system import attempt, run, tail
+
+T = TypeVar("T")
+# Maintenance must not wait for a standby that is still to be cloned, or obey a role's limits.
+SESSION = (
+    "-c synchronous_commit=local -c statement_timeout=0 -c lock_timeout=0"
+    " -c default_transaction_read_only=off"
+)
+# What a private server shares with the cluster, and Patroni's defaults.
+SHARED_PARAMETERS = {
+    "wal_level": "replica",
+    "wal_log_hints": "on",
+    "wal_keep_size": "",
+    "track_commit_timestamp": "off",
+    "max_connections": "100",
+    "max_locks_per_transaction": "64",
+    "max_prepared_transactions": "0",
+    "max_replication_slots": "10",
+    "shared_buffers": "",
+    "shared_preload_libraries": "",
+    "dynamic_library_path": "",
+}
+
+
+class Member:
+    """Reaches Patroni, the DCS and PostgreSQL with the credentials in the member's configuration."""
+
+    def __init__(self, settings: Json) -> None:
+        self.settings = settings
+        self.postgresql = section(settings.get("postgresql"))
+
+    @classmethod
+    def from_config(cls, path: str) -> Member:
+        """`path` is a file or a directory, or empty if variables alone configure Patroni."""
+        return cls(effective_settings(path))
+
+    def api(self, port: int = 0) -> RestApi:
+        """With the default port, the one that is configured."""
+        return RestApi(self.settings, port)
+
+    def get(self, path: str) -> Json:
+        return self.api().get(path)
+
+    def send(self, method: str, path: str, body: Json | None = None) -> tuple[bool, str]:
+        try:
+            text = "" if body is None else json.dumps(body)
+            status, response = self.api().request(method, path, text)
+        except (OSError, http.client.HTTPException) as error:
+            return False, str(error)
+        return status == 200, response
+
+    def dynamic_configuration(self) -> Json:
+        succeeded, text = self.send("GET", "/config")
+        require(succeeded, f"Patroni does not return its configuration: {text}")
+        return section(json.loads(text))
+
+    def with_dcs(self, work: Callable[[Any, Any], T]) -> T | None:
+        return with_dcs(self.settings, work)
+
+    def login(self) -> dict[str, str]:
+        """The variables with which a client connects as Patroni does."""
+        return postgres_environment(self.settings)
+
+    def environment(self, database: str = "") -> dict[str, str]:
+        """The login for maintenance."""
+        # PGDATABASE is always a name, whereas --dbname may be a connection string.
+        chosen = {"PGDATABASE": database} if database else {}
+        session = {"PGOPTIONS": SESSION, "PGCLIENTENCODING": "SQL_ASCII"}
+        return {**self.login(), **session, **chosen}
+
+    def replication_login(self, leader: Json) -> dict[str, str]:
+        """The variables for cloning the leader at that `host` and `port`, once it has accepted
+        them. Its key in the DCS outlives it."""
+        login = section(lookup(self.postgresql, "authentication.replication"))
+        login = {**login, "host": leader["host"], "port": leader.get("port", 5432)}
+        names = {"username": "user", "channel_binding": "channelbinding"}
+        variables = {f"PG{names.get(k, k).upper()}": str(value) for k, value in login.items()}
+        path = self.login()["PATH"]
+        variables = {**os.environ, **variables, "PATH": path, "PGCONNECT_TIMEOUT": "10"}
+        done = attempt("psql", "-XAtw", "-dreplication=true", "-cIDENTIFY_SYSTEM", env=variables)
+        require(done.returncode == 0, f"the leader can't be cloned: {tail(done.stderr)}")
+        return variables
+
+    def execute(self, statement: str, database: str = "") -> str:
+        return run("psql", "-XAtqw", "-c", statement, env=self.environment(database)).strip()
+
+    def rows(self, query: str, database: str = "") -> list[Json]:
+        text = self.execute(f"SELECT json_agg(found) FROM ({query}) found", database)
+        return list(json.loads(text or "[]"))
+
+    def column(self, query: str, database: str = "") -> list[Any]:
+        return [value for row in self.rows(query, database) for value in row.values()]
+
+    def databases(self) -> dict[str, str]:
+        query = "SELECT oid::text, datname FROM pg_database WHERE datallowconn ORDER BY datname"
+        return {row["oid"]: row["datname"] for row in self.rows(query)}
+
+    def streams(self) -> bool:
+        try:
+            return self.execute("SELECT status FROM pg_stat_wal_receiver") == "streaming"
+        except Refusal:
+            return False
+
+    def parameters(self) -> dict[str, str]:
+        """The server's parameters; those of Patroni's configuration if it is down."""
+        if self.get("/patroni").get("state") == "running":
+            found = self.rows("SELECT name, current_setting(name) AS value FROM pg_settings")
+            return {row["name"]: row["value"] for row in found}
+        dynamic = section(section(self.dynamic_configuration().get("postgresql")).get("parameters"))
+        merged = {**SHARED_PARAMETERS, **dynamic, **section(self.postgresql.get("parameters"))}
+        return {name: str(value) for name, value in merged.items()}

@@ -1,0 +1,240 @@
+"""The state of the cluster as a whole. The first rule that applies decides."""
+
+from __future__ import annotations
+
+from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
+from reprise_patroni.diagnosis.rules import Finding, Rules
+
+STATES = Rules()
+rule = STATES.add
+unknown = rule(
+    "If a member is starting or an election is in progress, diagnose again. "
+    "Otherwise read Patroni's and PostgreSQL's logs.",
+    cause="unknown",
+)
+RESUME = "Find out who paused the cluster and why, then run `patronictl resume`."
+OPEN_PORT = "Check the firewall, and `listen` and `connect_address` in the configuration."
+CHOWN = "Make Patroni's user the owner of the data directory and its contents."
+BOOTSTRAP = "For a new cluster, add a top-level `bootstrap` section and restart Patroni."
+
+
+def state_of(cluster: Cluster) -> Finding:
+    return next(STATES.findings(cluster))
+
+
+def ownership(m: MemberFacts) -> str:
+    return f"the data directory belongs to {m.owner}, not to {m.service_owner}"
+
+
+def condition(m: MemberFacts) -> str:
+    return "; ".join([f"PostgreSQL: {m.state or 'no status'}", *m.errors[-1:]])
+
+
+# First, whatever cannot be read or does not add up: no remedy may rest on a guess.
+
+
+@unknown
+def malformed_facts(m: MemberFacts, c: Cluster) -> object:
+    return m.malformed and "its facts are malformed"
+
+
+@rule("Check the host, SSH and sudo.")
+def host_unreachable(m: MemberFacts, c: Cluster) -> object:
+    return not m.docker and "no facts could be collected"
+
+
+@rule("Start Docker.")
+def docker_down(m: MemberFacts, c: Cluster) -> object:
+    return m.docker == "down" and "Docker does not respond"
+
+
+@rule("Stop the clients and back up each leader: each may have writes of its own. Then keep one.")
+def several_leaders(m: MemberFacts, c: Cluster) -> object:
+    return len(c.leaders) > 1 and m.leads and f"it runs as {m.role}"
+
+
+@rule(RESUME)
+def paused(m: MemberFacts, c: Cluster) -> object:
+    is_affected = not (c.leaders and m.serves)
+    return c.is_paused and is_affected and "maintenance mode: Patroni starts and promotes nothing"
+
+
+@rule("Create the container.")
+def container_missing(m: MemberFacts, c: Cluster) -> object:
+    return c.is_blank and m.container == "absent" and "there is no container"
+
+
+@rule(
+    "Check the installation, or set the inputs `unit`, `container` and `config`.", cause="unknown"
+)
+def not_inspected(m: MemberFacts, c: Cluster) -> object:
+    return not m.inspected and f"Patroni could not be inspected: {m.failure}"
+
+
+@rule("Fix the configuration file, then start or reload Patroni.")
+def config_unreadable(m: MemberFacts, c: Cluster) -> object:
+    return m.config_error
+
+
+@unknown
+def rest_unreadable(m: MemberFacts, c: Cluster) -> object:
+    return m.rest_error and (m.postgres or m.rest_error != "down") and f"REST API: {m.rest_error}"
+
+
+@unknown
+def dcs_unreadable(m: MemberFacts, c: Cluster) -> object:
+    # With most members stopped Raft has no quorum, and starting them is the remedy.
+    running = c.where(lambda m: m.container == "running")
+    explained = not c.leaders and 2 * len(running) <= len(c.members)
+    return not (c.dcs_readers or c.is_blank or explained) and "the DCS can't be read"
+
+
+@unknown
+def leaders_disagree(m: MemberFacts, c: Cluster) -> object:
+    leader = c.leaders[0].member_name if c.leaders else ""
+    text = f"the leader is {m.dcs_leader or 'nobody'} in the DCS, {leader or 'nobody'} by REST"
+    return m.dcs_read and m.dcs_leader != leader and text
+
+
+@unknown
+def serves_without_postgres(m: MemberFacts, c: Cluster) -> object:
+    return m.serves and not m.postgres and "Patroni reports a PostgreSQL that has no process"
+
+
+@unknown
+def streams_without_leader(m: MemberFacts, c: Cluster) -> object:
+    return not c.leaders and m.serves and "it streams, but the inventory has no leader"
+
+
+@rule("List the members of one cluster only, or fix `scope` and `namespace`.", cause="unknown")
+def several_clusters(m: MemberFacts, c: Cluster) -> object:
+    scopes = {(m.namespace.strip("/"), m.scope) for m in c.members}
+    return len(scopes) > 1 and f"it belongs to {m.scope} in {m.namespace}"
+
+
+# A cluster with a leader.
+
+
+@unknown
+def standby_without_source(m: MemberFacts, c: Cluster) -> object:
+    is_idle = m.leads and m.role == "standby_leader" and not m.replication
+    return is_idle and "the standby leader receives nothing from its source"
+
+
+@rule("None needed.")
+def healthy(m: MemberFacts, c: Cluster) -> object:
+    return c.leaders and not c.missing and f"{m.role}, {m.replication or m.state}"
+
+
+@rule(OPEN_PORT, cause="port-closed")
+def member_cut_off(m: MemberFacts, c: Cluster) -> object:
+    return not c.is_blank and m.state and " ".join(c.closed_ports([m]))
+
+
+@rule("Remove `waldir` from `postgresql.basebackup`.")
+def replicas_cannot_clone(m: MemberFacts, c: Cluster) -> object:
+    return c.leaders and not m.serves and m.waldir_in_data and "waldir is in the data directory"
+
+
+@unknown
+def degraded(m: MemberFacts, c: Cluster) -> object:
+    return c.leaders and not m.serves and f"it does not stream; {condition(m)}"
+
+
+# No leader, but there may be a database to lose.
+
+
+@unknown
+def data_unreadable(m: MemberFacts, c: Cluster) -> object:
+    return m.data == "unreadable" and f"Patroni's user can't read {m.data_dir}"
+
+
+@rule("Keep the empty members stopped until this one leads: they could create a new database.")
+def database_unknown_to_dcs(m: MemberFacts, c: Cluster) -> object:
+    is_at_risk = not c.initialize.isdigit() and len(c.databases) < len(c.members)
+    return is_at_risk and m in c.databases and "the DCS does not confirm its database"
+
+
+@rule("Decide which database is the real one, and move the others aside.")
+def several_databases(m: MemberFacts, c: Cluster) -> object:
+    differ = not c.initialize.isdigit() and len({m.identifier for m in c.databases}) > 1
+    return differ and m in c.databases and f"system ID {m.identifier}"
+
+
+@rule("Remove the tag from the most advanced member, and reload Patroni there.")
+def nofailover(m: MemberFacts, c: Cluster) -> object:
+    return c.all(lambda m: m.nofailover) and "every member has the tag nofailover"
+
+
+@unknown
+def database_without_leader(m: MemberFacts, c: Cluster) -> object:
+    return m in c.databases and f"there is no leader; {condition(m)}"
+
+
+# No database: why the cluster does not bootstrap.
+
+
+@rule("Install the locale, or change it in `bootstrap.initdb`.")
+def bad_locale(m: MemberFacts, c: Cluster) -> object:
+    return c.all(lambda m: not m.locale_known) and f"the locale {m.locale} is not installed"
+
+
+@rule(CHOWN)
+def data_owner(m: MemberFacts, c: Cluster) -> object:
+    return c.all(lambda m: m.has_foreign_data) and ownership(m)
+
+
+@rule(OPEN_PORT)
+def port_closed(m: MemberFacts, c: Cluster) -> object:
+    return " ".join(c.closed_ports([m]))
+
+
+def cannot_bootstrap(c: Cluster) -> bool:
+    return c.all(lambda m: m.bootstrap != "usable")
+
+
+@rule(BOOTSTRAP)
+def misindented_bootstrap(m: MemberFacts, c: Cluster) -> object:
+    return cannot_bootstrap(c) and m.bootstrap_nested and "`bootstrap` is inside another section"
+
+
+@rule(BOOTSTRAP)
+def empty_bootstrap(m: MemberFacts, c: Cluster) -> object:
+    return cannot_bootstrap(c) and m.bootstrap == "empty" and "`bootstrap` is empty"
+
+
+@rule(BOOTSTRAP)
+def no_bootstrap_section(m: MemberFacts, c: Cluster) -> object:
+    return cannot_bootstrap(c) and "there is no `bootstrap` section"
+
+
+@rule("List every member in the `raft` section.")
+def raft_section(m: MemberFacts, c: Cluster) -> object:
+    return m in c.misconfigured_raft() and "`raft` does not match the inventory"
+
+
+@rule("Put `raft.data_dir` on a volume.")
+def raft_in_container_layer(m: MemberFacts, c: Cluster) -> object:
+    is_mounted = any(f"{m.raft_data_dir}/".startswith(f"{mount}/") for mount in m.mounts)
+    is_affected = m.docker == "up" and m.raft_self and not is_mounted
+    return is_affected and f"{m.raft_data_dir or 'raft.data_dir'} is not on a volume"
+
+
+@rule(
+    "Check for an unmounted volume, or restore a backup. To give up all data and start with an "
+    "empty database, run `patronictl remove`."
+)
+def stale_initialize_key(m: MemberFacts, c: Cluster) -> object:
+    return (
+        c.initialize.isdigit() and f"no data on disk, but the DCS expects database {c.initialize}"
+    )
+
+
+@rule("If no bootstrap or restore is running, remove the cluster from the DCS.")
+def initdb_killed(m: MemberFacts, c: Cluster) -> object:
+    return c.initialize == "initializing" and "a bootstrap has started and not finished"
+
+
+@unknown
+def no_known_cause(m: MemberFacts, c: Cluster) -> object:
+    return f"there is no database; {condition(m)}"

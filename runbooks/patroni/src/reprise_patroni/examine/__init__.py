@@ -1,0 +1,1 @@
+"""Collects the facts about a member, on its host. Changes nothing."""

@@ -1,0 +1,98 @@
+"""Prints all facts about a member as one line of JSON. Changes nothing.
+
+Standard input is the service's log.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from reprise_patroni.access.member import Member
+from reprise_patroni.access.network import is_open, split_address
+from reprise_patroni.documents import lookup
+from reprise_patroni.examine.configuration import add_configuration, add_installation
+from reprise_patroni.examine.logs import latest_errors, lines_since, postgres_logs
+from reprise_patroni.examine.sql import add_sql
+from reprise_patroni.examine.status import add_dcs, add_rest
+from reprise_patroni.examine.storage import add_directory, add_wal
+from reprise_patroni.facts import Facts
+from reprise_patroni.postgres.delay import apply_delay
+
+
+def main(argv: list[str]) -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("service", help="the facts from the service manager, as JSON")
+    parser.add_argument("config")
+    parser.add_argument("since", type=int, help="older log lines are ignored")
+    parser.add_argument("--rest-port", type=int, default=0)
+    parser.add_argument("--raft-port", type=int, default=0)
+    parser.add_argument("--peers", nargs="*", default=[], help="addresses with the same REST port")
+    options = parser.parse_args(argv)
+    facts = Facts()
+    if not facts.add_json(options.service):
+        parser.error(f"invalid facts: {options.service}")
+    log = sys.stdin.buffer.read().decode(errors="replace").splitlines()
+    try:
+        facts.add(examine(options, log))
+        facts.inspected = True
+    except Exception as error:
+        # Patroni's own errors may quote its configuration.
+        is_plain = isinstance(error, (OSError, ValueError))
+        facts.failure = str(error) if is_plain else type(error).__name__
+    print(facts.to_json(), flush=True)
+    # The DCS client's threads cannot be stopped.
+    os._exit(0)
+
+
+def examine(options: argparse.Namespace, log: list[str]) -> Facts:
+    facts, path = Facts(), options.config
+    try:
+        member = Member.from_config(path)
+    except (OSError, ValueError) as error:
+        facts.config_error = str(error)
+        return facts
+    settings = member.settings
+    if not settings.get("scope") or not lookup(settings, "postgresql.data_dir"):
+        facts.config_error = f"{path}: `scope` or `postgresql.data_dir` is missing"
+        return facts
+    data = Path(lookup(settings, "postgresql.data_dir"))
+    if not data.is_absolute():
+        raise ValueError("a relative data_dir is not supported")
+    environment = {**member.login(), "LC_ALL": "C"}
+    api = member.api(options.rest_port)
+    add_configuration(facts, settings)
+    add_installation(facts, settings)
+    dynamic = add_dcs(facts, member)
+    add_rest(facts, api)
+    add_directory(facts, data)
+    facts.closed = closed_ports(facts.raft_partners, api.port, options)
+    if facts.postgres or facts.state == "running":
+        add_sql(facts, environment)
+    leads = facts.state == "running" and facts.role != "replica"
+    is_missing = not leads and facts.replication != "streaming"
+    add_wal(facts, data, environment, scan=is_missing)
+    if is_missing:
+        # patroni/repair asks again before a clone, and then needs an answer.
+        with contextlib.suppress(OSError, ValueError, subprocess.SubprocessError):
+            facts.apply_delay = apply_delay(settings, dynamic, environment)
+    files = postgres_logs(data, lookup(settings, "postgresql.config_dir") or str(data), environment)
+    if directory := lookup(settings, "log.dir"):
+        files.insert(0, Path(directory, "patroni.log"))
+    log += [line for file in files for line in lines_since(file, options.since)]
+    facts.errors = tuple(latest_errors(log))
+    facts.loop = sum("waiting for leader to bootstrap" in line for line in log)
+    return facts
+
+
+def closed_ports(
+    partners: tuple[str, ...], rest_port: int, options: argparse.Namespace
+) -> tuple[str, ...]:
+    addresses = [split_address(partner, 0) for partner in partners]
+    endpoints = [(address, options.raft_port or port) for address, port in addresses]
+    endpoints += [(address, rest_port) for address in options.peers]
+    return tuple(f"{address}:{port}" for address, port in endpoints if not is_open(address, port))

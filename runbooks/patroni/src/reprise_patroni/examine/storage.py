@@ -1,0 +1,105 @@
+"""What a member's data directory shows, whether or not PostgreSQL runs."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import json
+import os
+import re
+import subprocess
+import time
+from collections import deque
+from pathlib import Path
+
+from reprise_patroni.documents import section
+from reprise_patroni.facts import Contents, Facts
+from reprise_patroni.postgres.wal import lsn
+
+SCAN_SECONDS = 15
+
+
+def postgres_runs(data: Path) -> bool:
+    try:
+        pid = abs(int((data / "postmaster.pid").read_text().split("\n")[0]))
+        return Path(f"/proc/{pid}/comm").read_text().startswith(("postgres", "postmaster"))
+    except (OSError, ValueError):
+        return False
+
+
+def disk_usage(path: Path) -> tuple[int, int]:
+    """The used percentage of blocks or inodes, and the free bytes."""
+    disk = os.statvfs(next(p for p in (path, *path.parents) if os.path.exists(p)))
+    used = disk.f_blocks - disk.f_bfree
+    inodes = 100 * (disk.f_files - disk.f_ffree) // max(1, disk.f_files)
+    return max(inodes, 100 * used // max(1, used + disk.f_bavail)), disk.f_bavail * disk.f_frsize
+
+
+def contents(data: Path) -> Contents:
+    try:
+        if not os.listdir(data):
+            return "none"
+        os.stat(data / "global/pg_control")
+        # initdb writes pg_control early, and its second database only near its end.
+        return "database" if set(os.listdir(data / "base")) - {"1"} else "partial"
+    except FileNotFoundError:
+        return "partial" if os.path.exists(data) else "none"
+    except OSError:
+        return "unreadable"
+
+
+def add_directory(facts: Facts, data: Path) -> None:
+    """Patroni may remove the directory at any moment, and its owner may be another user."""
+    facts.data_dir = str(data)
+    facts.owner = facts.service_owner = f"{os.getuid()}:{os.getgid()}"
+    with contextlib.suppress(OSError):
+        status = data.stat()
+        facts.owner = f"{status.st_uid}:{status.st_gid}"
+        facts.data_mode = status.st_mode & 0o777
+    with contextlib.suppress(OSError, ValueError):
+        dynamic = json.loads((data / "patroni.dynamic.json").read_bytes())
+        facts.disk_paused = bool(section(dynamic).get("pause"))
+    facts.disk_percent, facts.disk_free = max(map(disk_usage, [data, data / "pg_wal"]))
+    ages = []
+    for marker in glob.glob(glob.escape(str(data)) + "/pg_wal/archive_status/*.ready"):
+        with contextlib.suppress(OSError):
+            ages.append(int(time.time() - os.stat(marker).st_mtime))
+    facts.data = contents(data)
+    facts.postgres = postgres_runs(data)
+    facts.unarchived = len(ages)
+    facts.unarchived_seconds = max(ages, default=0)
+
+
+def last_record(data: Path, timeline: int, start: int, environment: dict[str, str]) -> int:
+    """Where the last WAL record starts, or 0. After a crash pg_control does not know."""
+    command = ["timeout", str(SCAN_SECONDS), "pg_waldump", f"--path={data}/pg_wal"]
+    command += [f"--timeline={timeline}", f"--start={start >> 32:X}/{start & 0xFFFFFFFF:X}"]
+    with subprocess.Popen(
+        command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+    ) as dump:
+        last = b"".join(deque(dump.stdout or [], 1))
+    found = re.search(rb"lsn: (\w+/\w+)", last)
+    # pg_waldump reports the end of the WAL as an error.
+    return lsn(found[1].decode()) if found and dump.returncode in (0, 1) else 0
+
+
+def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -> None:
+    with contextlib.suppress(OSError, ValueError, KeyError, subprocess.SubprocessError):
+        text = subprocess.check_output(
+            ["pg_controldata", data], env=environment, text=True, timeout=10
+        )
+        control = dict(re.findall(r"(.*?): +(.*)", text))
+        facts.identifier = control["Database system identifier"]
+        state = control["Database cluster state"]
+        facts.was_primary = state not in ("in archive recovery", "shut down in recovery")
+        timeline = max(int(file.name[:8], 16) for file in data.glob("pg_wal/" + "[0-9A-F]" * 24))
+        history = (data / f"pg_wal/{timeline:08X}.history").read_text() if timeline > 1 else ""
+        forks = [(n, lsn(at)) for n, at in re.findall(r"(?m)^(\d+)\t(\S+)", history)]
+        facts.timeline = timeline
+        facts.forks = tuple(f"{number} {at}" for number, at in forks)
+        if scan:
+            start = max([lsn(control["Latest checkpoint location"]), *(at for _, at in forks)])
+            facts.position = last_record(data, timeline, start, environment)
+    if not facts.timeline:
+        # A position can't be compared without its history.
+        facts.position = 0

@@ -1,0 +1,119 @@
+"""What is known about a member. `examine` writes these facts, and `diagnosis` reads them."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Literal
+
+Contents = Literal["", "none", "partial", "database", "unreadable"]
+
+
+class Facts:
+    """An instance stores only the facts that were collected. The others read as their defaults."""
+
+    # From the service manager. `container` is the state of the service, in Docker's words.
+    manager: Literal["", "systemd", "docker"] = ""
+    docker: Literal["", "unused", "up", "down", "unknown"] = ""
+    container: str = ""
+    restarts: int = 0
+    mounts: tuple[str, ...] = ()
+    # From the data directory.
+    owner: str = ""
+    service_owner: str = ""
+    postgres: bool = False
+    data: Contents = ""
+    identifier: str = ""
+    disk_paused: bool = False
+    # Only quoted, in the first site's report.
+    unit: str = ""
+    complaint: str = ""
+    # From the configuration.
+    inspected: bool = False
+    config_error: str = ""
+    member_name: str = ""
+    version: str = ""
+    scope: str = ""
+    namespace: str = ""
+    bootstrap: Literal["", "usable", "empty", "absent"] = ""
+    bootstrap_nested: bool = False
+    nofailover: bool = False
+    waldir_in_data: bool = False
+    locale: str = ""
+    locale_known: bool = True
+    raft_self: str = ""
+    raft_data_dir: str = ""
+    raft_journal: bool = False
+    raft_partners: tuple[str, ...] = ()
+    closed: tuple[str, ...] = ()
+    # From the REST API.
+    rest_error: str = ""
+    role: str = ""
+    state: str = ""
+    replication: str = ""
+    unlocked: bool = False
+    rest_paused: bool = False
+    # From the DCS.
+    dcs_read: bool = False
+    dcs_leader: str = ""
+    dcs_paused: bool = False
+    initialize: str = ""
+    # From the logs, the installation, the WAL and SQL.
+    loop: int = 0
+    failure: str = ""
+    errors: tuple[str, ...] = ()
+    missing_program: str = ""
+    watchdog_missing: str = ""
+    data_dir: str = ""
+    data_mode: int = 0
+    disk_free: int = 0
+    disk_percent: int = 0
+    was_primary: bool = False
+    timeline: int = 0
+    # "TIMELINE POSITION" for each earlier timeline: where this member left it.
+    forks: tuple[str, ...] = ()
+    position: int = 0
+    unarchived: int = 0
+    unarchived_seconds: int = 0
+    sql_error: str = ""
+    archive_failed: bool = False
+    replay_paused: bool = False
+    apply_delay: str = ""
+    read_only: bool = False
+    awaits_standby: bool = False
+    slots: tuple[str, ...] = ()
+    lagging: tuple[str, ...] = ()
+    dcs_alarms: tuple[str, ...] = ()
+    alarms_error: str = ""
+    dcs_members: tuple[str, ...] = ()
+    dcs_position: int = 0
+    dcs_timeline: int = 0
+    leader_closed: str = ""
+
+    def to_json(self) -> str:
+        return json.dumps(vars(self))
+
+    def add(self, other: Facts) -> None:
+        vars(self).update(vars(other))
+
+    def add_json(self, text: str) -> bool:
+        """Adds the valid facts of a JSON object. Returns whether it holds nothing else."""
+        try:
+            items = json.loads(text).items()
+        except (ValueError, AttributeError, RecursionError):
+            return False
+        valid = {name: value for name, value in items if is_valid(name, value)}
+        for name, value in valid.items():
+            setattr(self, name, tuple(map(str, value)) if isinstance(value, list) else value)
+        return len(valid) == len(items)
+
+
+def is_valid(name: str, value: object) -> bool:
+    if name not in Facts.__annotations__:
+        return False
+    default = getattr(Facts, name)
+    if not isinstance(value, list):
+        return type(value) is type(default)
+    if name == "forks":
+        return all(re.fullmatch(r"\d+ \d{1,20}", str(fork)) for fork in value)
+    return isinstance(default, tuple)

@@ -1,0 +1,1 @@
+"""PostgreSQL's programs, directories and backups. Nothing here talks to Patroni."""

@@ -1,0 +1,6 @@
+"""Positions in the WAL."""
+
+
+def lsn(text: str) -> int:
+    high, low = text.split("/")
+    return int(high, 16) << 32 | int(low, 16)

@@ -1,0 +1,1 @@
+"""Replaces a member's data: by a clone, a backup or a new major version."""

@@ -1,0 +1,61 @@
+"""Extensions and statistics after a major upgrade."""
+
+from __future__ import annotations
+
+import re
+
+from reprise_patroni.postgres.server import JOBS
+from reprise_patroni.replacement.base import Replacement
+from reprise_patroni.system import run
+
+OUTDATED = """SELECT quote_ident(name) AS name, EXISTS (SELECT FROM pg_extension_update_paths(name)
+        WHERE source = installed_version AND target = default_version AND path IS NOT NULL) AS can
+    FROM pg_available_extensions WHERE installed_version <> default_version"""
+
+
+class Aftercare(Replacement):
+    def databases(self) -> str:
+        """A name may be in any encoding, so a database is found by its OID."""
+        items = (f"{oid} {name}" for oid, name in self.member.databases().items())
+        return "\n".join(item.encode(errors="replace").decode() for item in items)
+
+    def _database(self, item: str) -> str | None:
+        return self.member.databases().get(item.split()[0])
+
+    def update_extensions(self, item: str) -> str:
+        stuck = []
+        if name := self._database(item):
+            for extension in self.member.rows(OUTDATED, name):
+                if extension["can"]:
+                    self.member.execute(f"ALTER EXTENSION {extension['name']} UPDATE", name)
+                else:
+                    stuck.append(f"⚠ {extension['name']} has no update script: create it again\n")
+        return "".join(stuck)
+
+    def _vacuumdb(self, database: str, *options: str, session: str = "") -> None:
+        # vacuumdb takes a name with "=" for a connection string, even from PGDATABASE.
+        escaped = re.sub(r"['\\]", r"\\\g<0>", database)
+        options += (f"--dbname=dbname='{escaped}'",)
+        environment = self.member.environment()
+        environment["PGOPTIONS"] += session
+        run(
+            f"{self.plan['new_bin']}/vacuumdb",
+            "--analyze-only",
+            "--no-password",
+            "--jobs",
+            JOBS,
+            *options,
+            env=environment,
+        )
+
+    def estimate(self) -> None:
+        """Rough statistics, quickly. Since version 18, pg_upgrade keeps most statistics."""
+        missing = ["--missing-stats-only"] if self.plan["version"] >= 18 else []
+        for name in self.member.databases().values():
+            self._vacuumdb(
+                name, *missing, session=" -c default_statistics_target=1 -c vacuum_cost_delay=0"
+            )
+
+    def analyze(self, item: str) -> None:
+        if name := self._database(item):
+            self._vacuumdb(name)

@@ -1,0 +1,1 @@
+"""Switchover, rolling restart and minor update."""

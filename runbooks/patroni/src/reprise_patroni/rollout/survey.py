@@ -1,0 +1,45 @@
+"""Who is who at the start of a run."""
+
+from __future__ import annotations
+
+import json
+
+from reprise_patroni.documents import lookup
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout.base import Rollout
+
+
+class Survey(Rollout):
+    def identify(self) -> str:
+        cluster = self._read()
+        me = cluster.member(self._name())
+        if not me.runs:
+            raise Refusal(f"PostgreSQL is {me.state}")
+        # After a restart, a delayed replica streams only once the delay has passed.
+        key = "postgresql.recovery_conf.recovery_min_apply_delay"
+        is_delayed = lookup(self.member.settings, key) or lookup(cluster.config, key)
+        facts = {
+            "name": me.name,
+            "cluster": [lookup(me.status, "patroni.scope"), cluster.leader.name],
+            "system": me.status.get("database_system_identifier"),
+            "leads": me.leads,
+            "follows": me.leads or (cluster.streams(me) and not is_delayed),
+            "synchronous": me.is_synchronous,
+            "started": me.status.get("postmaster_start_time"),
+            "version": me.status.get("server_version"),
+        }
+        return ("leader " if me.leads else "replica ") + json.dumps(facts)
+
+    def leader(self) -> str:
+        """The leader's name, if the hosts agree on it."""
+        found = {host: facts for host, facts in self.hosts.items() if "name" in facts}
+        if len(found) != len(self.surveyed):
+            raise Refusal("several hosts have the same member name, or one is listed twice")
+        views = {host: f"{f['cluster']} {f['system']}" for host, f in found.items()}
+        if len(set(views.values())) > 1:
+            raise Refusal(f"the hosts differ in scope, leader or system identifier: {views}")
+        return str(next(iter(found.values()))["cluster"][1])
+
+
+def main(argv: list[str]) -> None:
+    Survey.run(argv)

@@ -1,0 +1,101 @@
+"""Chooses the next leader, and switches over to it."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import time
+from collections.abc import Callable, Iterator
+from typing import TypeVar
+
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout.base import UNREADABLE, Rollout
+
+T = TypeVar("T")
+
+
+def retry(attempt: Callable[[], T], seconds: float) -> T:
+    deadline = time.monotonic() + seconds
+    while True:
+        try:
+            return attempt()
+        except (Refusal, *UNREADABLE):
+            if time.monotonic() > deadline:
+                raise
+        time.sleep(1)
+
+
+class Switching(Rollout):
+    def resolve(self, candidate: str) -> str:
+        """The member name of a candidate, which may also be given by its host."""
+        if candidate and candidate not in self.surveyed:
+            name = self.hosts.get(candidate, {}).get("name", candidate)
+            return self._read().member(name).name
+        return candidate
+
+    def successor(self, candidate: str, max_lag: str) -> str:
+        cluster, name = self._read(), self.resolve(candidate)
+        return name if name == cluster.leader.name else cluster.successor(name, int(max_lag)).name
+
+    def replaced(self, former: str, wanted: str) -> str:
+        leader = self._read().leader.name
+        if leader == former or wanted not in ("", leader):
+            raise Refusal(f"{leader} is the leader")
+        return leader
+
+    def led_by(self, former: str, wanted: str) -> None:
+        leader = self._read().leader.name
+        if wanted and leader not in (former, wanted):
+            raise Refusal(f"the leader has changed from {former} to {leader}")
+
+    def may_switch(self, former: str, wanted: str, max_lag: str) -> None:
+        cluster = self._read()
+        if cluster.leader.name == former:
+            cluster.successor(wanted, int(max_lag))
+
+    def switch_back(self, former: str, max_lag: str, patience: str) -> None:
+        leader = retry(lambda: self._read().leader.name, float(patience))
+        if leader != former:
+            self.switch(leader, former, max_lag, patience)
+
+    def switch(self, former: str, wanted: str, max_lag: str, patience: str) -> None:
+        """Patroni refuses unless `former` still leads, so this never switches twice."""
+        seconds = float(patience)
+        name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
+        with self._synchronous(name, seconds):
+            status, text = self._change(
+                "POST", "/switchover", {"leader": former, "candidate": name}
+            )
+            print(text, flush=True)
+            # Patroni stops waiting after 20 s, and a checkpoint can take longer.
+            limit = seconds if status == 200 or "unknown" in text else min(seconds, 30)
+            retry(lambda: self.replaced(former, ""), limit)
+        self.replaced(former, wanted)
+
+    @contextlib.contextmanager
+    def _synchronous(self, name: str, seconds: float) -> Iterator[None]:
+        """Patroni switches only to a synchronous standby, and chooses those itself."""
+        cluster, key = self._read(), "synchronous_node_count"
+        if not cluster.is_asynchronous(name):
+            yield
+            return
+
+        def set_count(count: object) -> None:
+            if self._change("PATCH", "/config", {key: count})[0] != 200:
+                raise Refusal(f"could not set {key} to {json.dumps(count)}")
+
+        def is_chosen() -> None:
+            if not self._read().member(name).is_synchronous:
+                raise Refusal(f"{name} has not become a synchronous standby")
+
+        print(f"{key} was {json.dumps(cluster.config.get(key))}", flush=True)
+        try:
+            set_count(len(cluster.replicas))
+            retry(is_chosen, seconds)
+            yield
+        finally:
+            retry(lambda: set_count(cluster.config.get(key)), seconds)
+
+
+def main(argv: list[str]) -> None:
+    Switching.run(argv)

@@ -1,0 +1,122 @@
+"""The diagnosis, on the facts recorded in the lab and on variations of them."""
+
+import json
+import tempfile
+import unittest
+from pathlib import Path
+
+from reprise_patroni.access.unit_environment import variables
+from reprise_patroni.diagnosis.cluster import read_cluster
+from reprise_patroni.diagnosis.repairs import choose_repairs
+from reprise_patroni.diagnosis.report import diagnose
+from reprise_patroni.examine.logs import latest_errors, lines_since
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[3]
+OUTAGES = {
+    name: (causes, "" if repairs == "-" else repairs)
+    for line in (HERE / "outages.tsv").read_text().splitlines()[1:]
+    for name, causes, repairs in [line.split("\t")]
+}
+
+
+def judge(recording, **changes):
+    seen = (HERE / f"facts/{recording}.tsv").read_text()
+    seen += "".join(f"{host}\t{json.dumps(facts)}\n" for host, facts in changes.items())
+    cluster = read_cluster({line.split("\t")[0]: "" for line in seen.splitlines()}, seen)
+    findings = diagnose(cluster)
+    repairs = choose_repairs(cluster, findings)
+    return " ".join(f.cause for f in findings), " ".join(map("@".join, repairs))
+
+
+class Diagnosis(unittest.TestCase):
+    def test_recordings(self):
+        guide = (ROOT / "docs/guide/patroni-symptoms.md").read_text()
+        for name, expected in OUTAGES.items():
+            with self.subTest(name):
+                self.assertEqual(judge(name), expected)
+                self.assertIn(f"`{expected[0].split()[0]}`", guide)
+
+    def test_recordings_from_docker_and_raft(self):
+        """They are from the first site's lab, and named after the argument of lab/break."""
+        for name, expected in {
+            "healthy": ("healthy", ""),
+            "member-stopped": ("patroni-stopped", "start@db-slave-01"),
+            "paused": ("paused", "resume@db-master-01"),
+            "member-cannot-rejoin": ("data-damaged", ""),
+            "no-bootstrap-section": ("no-bootstrap-section", ""),
+            "raft-journal-kept": ("stale-initialize-key", ""),
+            "initdb-killed": ("initdb-killed", ""),
+            "raft-in-container-layer": ("raft-in-container-layer", ""),
+        }.items():
+            self.assertEqual(judge("docker/" + name), expected, name)
+
+    def test_variables_of_a_stopped_unit(self):
+        with tempfile.NamedTemporaryFile("w") as file:
+            file.write('# A=0\nA = a b \nB=\'x\ny: "1"\'\nC="\\$1 \\n"\nD=one\\\ntwo\n')
+            file.flush()
+            found = variables(
+                'Environment=A=old E=a=b "F=p\\$ \\"q\\""\n'
+                f"EnvironmentFiles={file.name} (ignore_errors=no)\n"
+                "EnvironmentFiles=/missing (ignore_errors=yes)\n"
+            )
+        expected = ["a b", 'x\ny: "1"', "$1 \\n", "onetwo", "a=b", 'p$ "q"']
+        self.assertEqual(found, dict(zip("ABCDEF", expected)))
+
+    def test_healthy_needs_every_source(self):
+        for facts, cause in (
+            ({"sql_error": "too many clients"}, "unknown"),
+            ({"rest_error": "timeout"}, "unknown"),
+            ({"inspected": False}, "unknown"),
+            ({"forks": ["x"]}, "unknown"),
+            ({"replication": ""}, "unknown"),
+            ({"dcs_read": False}, "dcs-unreachable"),
+            ({"docker": ""}, "host-unreachable"),
+            ({"dcs_members": ["pg4"]}, "inventory-incomplete"),
+            ({"lagging": ["pg2"]}, "replication-lag"),
+            ({"replay_paused": True}, "replay-paused"),
+        ):
+            self.assertEqual(judge("healthy", pg3=facts), (cause, ""))
+
+    def test_a_renamed_member_is_not_missing_from_the_inventory(self):
+        found = judge("duplicate-name", pg1={"dcs_members": ["pg1", "pg2", "pg3"]})
+        self.assertEqual(found, OUTAGES["duplicate-name"])
+
+    def test_missing_programs_are_no_damage(self):
+        errors = ["data dir for the cluster is not empty; consider doing reinitialize"]
+        self.assertEqual(judge("binaries-missing", pg3={"errors": errors})[0], "binaries-missing")
+
+    def test_every_cause_is_named(self):
+        found = judge("wal-removed", pg1={"disk_percent": 99})
+        self.assertEqual(found, ("disk-full wal-removed", ""))
+
+    def test_no_repair_if_a_member_may_have_the_only_copy(self):
+        for name in OUTAGES:
+            for facts in ({"position": 1 << 50}, {"position": 0}, {"forks": ["1 5"]}):
+                self.assertEqual(judge(name, pg3=facts)[1], "", (name, facts))
+
+    def test_a_delayed_replica_is_left_to_a_person(self):
+        found = judge("wal-removed", pg3={"apply_delay": "recovery_min_apply_delay is 8h"})
+        self.assertEqual(found, ("wal-removed delayed-replica-stranded", ""))
+
+    def test_a_container_is_not_cloned(self):
+        self.assertEqual(judge("wal-removed", pg3={"manager": "docker"}), ("wal-removed", ""))
+
+    def test_a_member_that_streams_has_recovered(self):
+        errors = ["FATAL: WAL stream: segment has already been removed"]
+        self.assertEqual(judge("healthy", pg3={"errors": errors}), ("healthy", ""))
+
+    def test_a_new_server_makes_replication_errors_obsolete(self):
+        lines = ["OSError: in use", "FATAL:  WAL stream: removed", "LOG:  starting PostgreSQL 15"]
+        self.assertEqual(latest_errors(lines), lines[:1])
+
+    def test_old_lines_and_statements_are_not_evidence(self):
+        with tempfile.NamedTemporaryFile("w") as log:
+            log.write(
+                "1970-01-01 00:00:01 UTC FATAL:  old\n"
+                "1970-01-01 00:00:11 UTC STATEMENT:  SELECT 'FATAL: private'\n"
+                "1970-01-01 00:00:12 UTC FATAL:  attempt 1\n"
+                "1970-01-01 00:00:13 UTC FATAL:  attempt 2\n"
+            )
+            log.flush()
+            self.assertEqual(latest_errors(lines_since(Path(log.name), 10)), ["FATAL:  attempt 2"])

@@ -1,0 +1,115 @@
+"""The decisions of `upgrade` and `restore` that need no cluster."""
+
+import os
+import tempfile
+import unittest
+from pathlib import Path
+
+import yaml
+
+from reprise_patroni.postgres import backrest, carry, places
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.replacement import restoring, upgrade_plan
+
+
+class Paths(unittest.TestCase):
+    def test_only_a_version_is_renamed(self):
+        for old, new in {
+            "/var/lib/postgresql/15/main": "/var/lib/postgresql/17/main",
+            "/var/lib/pgsql/15/data": "/var/lib/pgsql/17/data",
+            "/usr/pgsql-15/bin": "/usr/pgsql-17/bin",
+            "/pgdata/pg15": "/pgdata/pg17",
+            "/mnt/disk15/150/15.4": "/mnt/disk15/150/15.4",
+        }.items():
+            self.assertEqual(upgrade_plan.for_version(old, 15, 17), new)
+
+    def test_only_whole_paths_are_translated(self):
+        text = "a: /pg/15/x\nb='/pg/15'\nc=/pg/15-old /srv/pg/15 /pg/150\n"
+        self.assertEqual(
+            carry.translate(text, {"/pg/15": "/pg/17"}),
+            "a: /pg/17/x\nb='/pg/17'\nc=/pg/15-old /srv/pg/15 /pg/150\n",
+        )
+
+    def test_bin_dir_is_replaced_or_added(self):
+        for text in (
+            "postgresql:\n  data_dir: /d\n  bin_dir: '/old' # kept\n",
+            "postgresql:\n    # kept\n    data_dir: /d\n",
+            "postgresql:\n  bin_dir:\n  data_dir: /d # kept\n",
+            "postgresql: {data_dir: /d} # kept\n",
+        ):
+            edited = carry.with_bin_dir(text, "/new")
+            self.assertIn("# kept", edited)
+            self.assertEqual(
+                yaml.safe_load(edited), {"postgresql": {"data_dir": "/d", "bin_dir": "/new"}}
+            )
+
+
+class Directories(unittest.TestCase):
+    def test_they_are_set_aside_put_back_and_replaced_any_number_of_times(self):
+        with tempfile.TemporaryDirectory() as home:
+            data, wal = Path(home, "data"), Path(home, "wal")
+            data.mkdir(), wal.mkdir()
+            (data / "pg_wal").symlink_to("../wal")
+            (wal / "segment").write_text("unarchived")
+            found = places.present_directories(str(data))
+            both = [places.place(kind, path, path, "run") for path, kind in found.items()]
+            for operation in [places.set_aside] * 2 + [places.put_back] * 2:
+                operation(both)
+                where = data if data.exists() else Path(both[0].aside)
+                self.assertEqual((where / "pg_wal/segment").read_text(), "unarchived")
+            places.stage(both)
+            os.symlink(both[1].staged, both[0].staged + "/pg_wal")
+            for operation in [places.set_aside, places.put_in_place] * 2:
+                operation(both)
+            self.assertEqual(os.readlink(data / "pg_wal"), str(wal))
+            self.assertEqual(os.listdir(wal), [])
+            self.assertEqual(os.listdir(both[0].aside + "/pg_wal"), ["segment"])
+
+
+class Backups(unittest.TestCase):
+    def test_the_stanza_is_found(self):
+        for command, wanted in {
+            "pgbackrest --stanza=a archive-push %p": ["pgbackrest", "--stanza=a"],
+            'test -f x || /opt/pgbackrest --config /c --stanza "a" archive-push %p': [
+                "/opt/pgbackrest",
+                "--config=/c",
+                "--stanza=a",
+            ],
+            "cp %p /var/lib/pgbackrest/%f": [],
+            "wal-g wal-push %p": [],
+        }.items():
+            self.assertEqual(backrest.find_command(command, ""), wanted)
+
+    def test_a_target_needs_a_zone(self):
+        for text in (
+            "1970-01-01 01:00:01.5+01",
+            "1970-01-01T00:00:01.500Z",
+            "1969-12-31 20:30:01.5 -03:30",
+        ):
+            self.assertEqual(restoring.parse_target(text), 1.5)
+        for text in ("1970-01-01 00:00:01", "1970-01-01 00:00:01 CET", "yesterday"):
+            self.assertRaises(Refusal, restoring.parse_target, text)
+
+    def test_without_a_leader_no_copy_is_deleted(self):
+        class Leaderless(restoring.Restore):
+            def __init__(self):
+                self.plan = {"leader": "", "backrest": []}
+
+            def _survey(self, *_):
+                pass
+
+        for keep_copies, reason in (("false", "only copy"), ("true", "stanza")):
+            with self.assertRaisesRegex(Refusal, reason):
+                Leaderless().survey("run", "false", "latest", "0", keep_copies, "", "60")
+
+    def test_the_timeline_is_the_one_that_has_the_target(self):
+        histories = {
+            2: {"began": 100, "restored": False, "forks": {1: 10}},
+            3: {"began": 200, "restored": True, "forks": {1: 10, 2: 20}},
+            4: {"began": 300, "restored": False, "forks": {1: 10, 2: 20, 3: 30}},
+        }
+        self.assertEqual([restoring.timeline_at(t, histories) for t in (50, 150, 250)], [2, 2, 4])
+        self.assertEqual(restoring.timeline_at(50, {}), 1)
+        cut_off = {"archive": {"stop": "00000002" + "0" * 16}, "lsn": {"stop": "0/15"}}
+        self.assertTrue(restoring.leads_to(cut_off, 2, histories))
+        self.assertFalse(restoring.leads_to(cut_off, 4, histories))

@@ -1,0 +1,1 @@
+"""What only the first site needs. Its messages are in French."""
