@@ -187,8 +187,6 @@ member_program() {
 # inspecting FUNCTION ARGUMENT…: for a function that only reads, through in_member. A container in a
 # restart loop may end under it, so it is repeated beside the container.
 inspecting() (
-  # FUNCTION may need the code, which only a mention or a direct call brings to the host.
-  : "$patroni_code"
   given=$(cat)
   if ! printed=$(filter "$given" "$@"); then
     test "$patroni_manager" = docker || exit 2
