@@ -62,6 +62,7 @@ struct SituationTests {
     let run = try world.simulate(
       """
       hosts second is "db2"
+      step look on db { check `true` }
       step find on second { output old from `old` }
       step use { run `use $old` no rollback "a test" }
       """)

@@ -21,4 +21,21 @@ struct ReleasedInterfaceTests {
       #expect(missing == [], "\(release)")
     }
   }
+
+  /// Users have copied these, with their Python in shell variables.
+  @Test(
+    .enabled(
+      if: system("git -C '\(Repository.root)' cat-file -e f01997ac 2>/dev/null") == 0,
+      "needs the git history"))
+  func copiesOfTheReleasedRunbooksStillCompileAndPassTheirRehearsals() async throws {
+    let result = try await Workplace().shell(
+      """
+      set -e
+      git -C '\(Repository.root)' archive f01997ac runbooks | tar -x
+      "$reprise" check correct patroni/repair patroni/upgrade
+      "$reprise" test precheck
+      "$reprise" test patroni/diagnose
+      """)
+    #expect(result.status == 0, "\(result.text)")
+  }
 }

@@ -38,6 +38,7 @@ struct ScriptFileTests {
   @Test(.enabled(if: getuid() == 0, "needs root, for sudo"))
   func aDirectoryIsKeptUntilItIsAdoptedAndWorksForOtherUsers() async throws {
     let place = try Workplace()
+    #expect(try await place.shell("mkdir -p runbooks/lib/tool").status == 0)
     try place.write("runbooks/lib/__main__.py", "from tool import word\nprint(word.WORD)\n")
     try place.write("runbooks/lib/tool/__init__.py", "")
     try place.write("runbooks/lib/tool/word.py", "WORD = 'first'\n")

@@ -10,7 +10,7 @@ import Testing
 struct DirectoryCopyTests {
   private static let text = "it's `date` $HOME \\n %s \u{301}\n\n"
   private static let directory = CodeDirectory([
-    .init(path: "bin/show", text: "#!/bin/sh\ncat \"$tools/-odd '$name\"\n"),
+    .init(path: "bin/show", text: "#!/bin/sh\ncat \"$tools\"/-odd*\n"),
     .init(path: "-odd '$name", text: text), .init(path: "p/__init__.py", text: ""),
   ])
 
@@ -42,7 +42,9 @@ struct DirectoryCopyTests {
       let holder = try await printed(#"printf %s "${tools%/*}""#, station, key: "c")
       #expect(FileManager.default.fileExists(atPath: holder))
       station.link.send(.cleanUp(mark: nil))
-      #expect(await waitUntil(.seconds(30)) { !FileManager.default.fileExists(atPath: stand.directory()) })
+      #expect(
+        await waitUntil(.seconds(30)) { !FileManager.default.fileExists(atPath: stand.directory()) }
+      )
       #expect(!FileManager.default.fileExists(atPath: holder))
     }
   }
