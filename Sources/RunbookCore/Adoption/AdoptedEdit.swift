@@ -56,8 +56,8 @@ package struct AdoptedEdit {
       || (before.index[then].group == nil) != (after.index[now].group == nil)
   }
 
-  /// The hosts that a step which the run has reached selects only since the edit. The old and the new conditions are
-  /// decided with the same outputs, so a leader that has moved since does not count.
+  /// The hosts that a step which the run has reached selects only since the edit. The old and the new `where` are both
+  /// decided with the outputs that the step saw, so a leader that has moved since does not count.
   ///
   /// - Parameter state: the state with the new batches.
   func newcomers(to place: Instance, in state: RunState) -> [Target] {
@@ -65,16 +65,23 @@ package struct AdoptedEdit {
     guard let step = state.index.step(place.path), let group = step.group,
       state.selectors(of: group).isEmpty || changesFilter(of: place.path),
       !state.isUndone(TaskID(place.path, batch: place.batch)),
-      state.selects(nil, for: place) != false
+      // The rest of a phase that is underway will run, so a host must not miss its start.
+      case let underway = state.phasesUnderway(around: place),
+      state.selects(nil, for: place, ignoring: underway) != false
     else { return [] }
-    let old = Set(
-      before.index.step(oldPlace.path)?.group.map { before.members(of: $0, at: oldPlace) } ?? [])
+    let oldStep = before.index.step(oldPlace.path)
+    let old = Set(oldStep?.group.map { before.members(of: $0, at: oldPlace) } ?? [])
     let isSkippedByWhen = state.steps[place]?.isLeftOut == true && step.condition == nil
+    // The scheduler decides `where` once more, when the host has the outputs that it reads.
+    let readsOtherOutputs = !state.outputs(inFilterOf: step).isSubset(
+      of: oldStep.map(before.outputs) ?? [])
+    let (then, now) = (before.asSeen(byTasksOf: oldPlace), state.asSeen(byTasksOf: place))
+    let wasUnderway = before.phasesUnderway(around: oldPlace)
     return state.members(of: group, at: place).filter { host in
-      // The scheduler decides `where` once more, when the host has the outputs that it reads.
       guard old.contains(host) else { return !isSkippedByWhen }
-      return before.selects(host, for: oldPlace) == false && !state.isGone(host, from: group)
-        && (editsFilter(of: place.path) || state.selects(host, for: place) != false)
+      return then.selects(host, for: oldPlace, ignoring: wasUnderway) == false
+        && !state.isGone(host, from: group)
+        && (readsOtherOutputs || now.selects(host, for: place, ignoring: underway) != false)
     }.map(Target.host)
   }
 
@@ -103,6 +110,7 @@ package struct AdoptedEdit {
         state.tasks.values.contains(where: {
           $0.isTouched && $0.id.batch.starts(with: id.batch)
             && state.index.follows($0.id.instance, id.instance)
+            && state.uses($0.id.step, outputOf: id.step)
         })
       {
         return false
@@ -240,6 +248,38 @@ extension RunState {
     let batched = Set(known.joined())
     let missing = members(of: group, at: place).filter { !batched.contains($0) }
     return batches(of: missing, sizes: sizes.suffix(1), environment: loop.environment)
+  }
+
+  /// The state with the outputs that the step saw when it chose its hosts.
+  fileprivate func asSeen(byTasksOf step: Instance) -> RunState {
+    let ids = (steps[step]?.hosts ?? []).map { TaskID(step.path, on: $0, batch: step.batch) }
+    return ids.first { tasks[$0]?.earlierOutputs.isEmpty == false }.flatMap(asSeen(by:)) ?? self
+  }
+
+  /// The names of the outputs that the step's `where` reads.
+  fileprivate func outputs(inFilterOf step: Step) -> Set<String> {
+    Set(
+      (step.condition?.names ?? []).compactMap {
+        outputReference($0, environment: step.environment)?.name
+      })
+  }
+
+  /// The phases with a `when` around the place that have work left, as nodes.
+  fileprivate func phasesUnderway(around place: Instance) -> Set<Int> {
+    Set(
+      index.ancestry(of: place).compactMap { scope in
+        guard let node = index.node(named: scope.path), case .sequence(_, _?, _) = index[node].kind,
+          enteredScopes.contains(scope), !steps.keys.contains(where: { index.follows($0, scope) })
+        else { return nil }
+        let last = index.steps.last {
+          index.node(of: $0.path).map { index.contains(node, $0) } ?? false
+        }
+        let hasReachedEnd = steps.keys.contains {
+          $0.path == last?.path && $0.batch.starts(with: scope.batch)
+        }
+        return hasReachedEnd
+          && tasks(in: node, scope).allSatisfy { tasks[$0]?.outcome?.isGood ?? true } ? nil : node
+      })
   }
 
   /// The `when` and `where` of a step or phase, and the values of the inputs that they read.

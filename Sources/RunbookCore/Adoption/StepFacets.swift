@@ -39,8 +39,8 @@ struct StepFacets {
         switch plan.environments[step.environment].meanings[String(facet.name.dropFirst())] {
         case .group(let group)?: Facet(facet.name, group)
         case .input(let input)?: Facet(facet.name, "input " + input)
-        case .literal?, .joined?: facet
-        case .output?, .item?, .secret?, nil: nil
+        case .literal?, .joined?, .output?: facet
+        case .item?, .secret?, nil: nil
         }
       }
   }

@@ -55,8 +55,6 @@ package struct Owner: Codable, Sendable {
   package private(set) var toRecheck: Set<TaskID> = []
   package private(set) var drifted: [TaskID: [ProbeAnswer]] = [:]
   package private(set) var isDriftIgnored = false
-  /// Steps that ran nowhere, and that the operator has chosen to do without at a point of no return.
-  private(set) var waivedSteps: Set<StepPath> = []
 
   init() {}
 
@@ -90,11 +88,11 @@ package struct Owner: Codable, Sendable {
       if end.verdict != .complete { drifted[id] = answers }
     case .denied(let id, let by, _):
       denied = Denial(task: id, by: by)
+    case .driftIgnored:
+      isDriftIgnored = true
     default: break
     }
   }
-
-  mutating func ignoreDrift(and missed: Set<StepPath>) { (isDriftIgnored, waivedSteps) = (true, missed) }
 
   /// Queues the lasting checks and secret outputs that this owner must ask for again before anything starts.
   mutating func askAgain(checks: Set<TaskID>, outputs: [OutputSlot: TaskID]) {

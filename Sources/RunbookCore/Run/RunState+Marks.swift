@@ -99,6 +99,10 @@ extension RunState {
     outputs(named: Set(step.question?.names ?? []), in: step.environment)
   }
 
+  func uses(_ reader: StepPath, outputOf writer: StepPath) -> Bool {
+    index.step(reader).map { outputs(usedBy: $0).contains { $0.writers.contains(writer) } } ?? false
+  }
+
   private func outputs(usedBy step: Step) -> Set<OutputReference> {
     let table = plan.environments[step.environment]
     let reads = StepReads(step, table)

@@ -3,6 +3,7 @@ extension RunState {
   /// Whether the step runs nowhere: all its tasks were abandoned, and no other batch stands in for a deserted one.
   func hasNoHostLeft(_ step: Instance) -> Bool {
     guard hasLostHosts, let known = steps[step] else { return false }
+    if known.isLeftOut, step.batch.isEmpty, isMeantForRemovedHost(step) { return true }
     // After an adoption has removed its only host, the step starts afresh and selects none.
     let hosts =
       known.isLeftOut
@@ -16,6 +17,16 @@ extension RunState {
       && !runsInAnotherBatch(step)
   }
 
+  /// Whether the step's `where` selects a host that an adoption has taken out of its group before it got there.
+  private func isMeantForRemovedHost(_ place: Instance) -> Bool {
+    guard let step = index.step(place.path), step.condition != nil, let group = step.group else {
+      return false
+    }
+    return (removedFromGroups[group] ?? []).contains {
+      isGone($0, from: group) && host(named: $0) != nil && selects($0, for: place) == true
+    }
+  }
+
   private func runsInAnotherBatch(_ step: Instance) -> Bool {
     guard
       let depth = step.batch.indices.first(where: {
@@ -27,10 +38,14 @@ extension RunState {
     let isSkipped = others.allSatisfy { position in
       var other = step
       other.batch[depth] = position + 1
-      return steps[other]?.isLeftOut == true
+      if let known = steps[other] { return known.isLeftOut }
+      guard let group = index.step(step.path)?.group else {
+        return selects(nil, for: other) == false
+      }
+      return members(of: group, at: other).allSatisfy { selects($0, for: other) == false }
     }
     // A deserted batch has tasks whatever its conditions say.
-    let wasMeant = steps[step]?.hosts.contains { selects($0.name, for: step) == true } ?? false
+    let wasMeant = steps[step]?.hosts.contains { selects($0.name, for: step) != false } ?? false
     return !(others.isEmpty || isSkipped && wasMeant)
       || tasks.values.contains {
         $0.id.step == step.path && $0.hasSucceeded && $0.id.batch.starts(with: loop.batch)
@@ -83,6 +98,12 @@ extension RunState {
 
   package var lacksPrecondition: Bool { !missedStepsShown.isEmpty }
 
+  /// Whether the task has failed in a way that only a person can settle. No rollback starts by itself then.
+  func awaitsOperator(_ id: TaskID) -> Bool {
+    !survivors(of: id).isEmpty
+      || hasLostHosts && tasks[id]?.hasFailed == true && !missedSteps(before: id).isEmpty
+  }
+
   private func missedSteps(before id: TaskID) -> [StepPath] {
     guard hasLostHosts, !index.pointsOfNoReturn.isEmpty, let step = index.step(id.step),
       step.changesHost || step.pointOfNoReturn != nil
@@ -90,7 +111,7 @@ extension RunState {
     return steps.keys.filter {
       (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)) && hasNoHostLeft($0)
         && index.follows(id.instance, $0) && !isUndone(TaskID($0.path, batch: $0.batch))
-        && !owner.waivedSteps.contains($0.path)
+        && !waivedSteps.contains($0.path)
     }.map(\.path)
   }
 

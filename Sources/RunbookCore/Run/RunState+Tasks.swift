@@ -63,9 +63,9 @@ extension RunState {
     return []
   }
 
-  /// Whether an action in the scope is still at work, although it has failed. No rollback starts by itself then.
-  func hasSurvivors(in node: Int, _ scope: Instance) -> Bool {
-    tasks(in: node, scope).contains { !survivors(of: $0).isEmpty }
+  /// Whether a failure in the scope keeps its `on failure rollback` from starting.
+  func holdsRollback(of node: Int, _ scope: Instance) -> Bool {
+    tasks(in: node, scope).contains(where: awaitsOperator)
   }
 
   /// The tasks that have left processes running, with those processes.
@@ -119,13 +119,13 @@ extension RunState {
   }
 
   /// The failed tasks that a resume retries. Never those that are being undone; inside `on failure rollback`
-  /// or `first of`, only those that were cancelled, or whose survivors have held the rollback back.
+  /// or `first of`, only those that were cancelled, or that have held the rollback back.
   package var reopenable: [TaskID] {
     tasks.values.filter { task in
       guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
         index.step(task.id.step) != nil
       else { return false }
-      if task.wasCancelled || !survivors(of: task.id).isEmpty { return true }
+      if task.wasCancelled || awaitsOperator(task.id) { return true }
       var node = index.node(of: task.id.step)
       while let id = node {
         if case .sequence(.rollback, _, _) = index[id].kind { return false }

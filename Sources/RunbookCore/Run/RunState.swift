@@ -69,7 +69,9 @@ package struct RunState: Sendable {
     case .ownerLeft, .cancelRequested, .closeRequested, .hostLockRefused, .hostLost, .hostGivenUp,
       .rechecked, .denied, .stopRequested:
       owner.apply(fact)
-    case .driftIgnored: owner.ignoreDrift(and: missedStepsShown)
+    case .driftIgnored:
+      hostLedger.waive(missedStepsShown)
+      owner.apply(fact)
     case .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepFailed, .groupResolved, .batchesFixed,
       .itemsFixed,
       .fileFixed, .rollbackEnded, .rollbackHalted, .conditionReopened:
@@ -325,6 +327,9 @@ package struct RunState: Sendable {
     hostLedger.adopted(
       removing: edit.removedHosts, readdressed: edit.readdressedHosts, by: adoption.by,
       epoch: owner.epoch)
+    for group in before.plan.groups.map(\.id) {
+      hostLedger.remove(Set(before.pool(of: group)).subtracting(pool(of: group)), from: group)
+    }
     let settled = adoption.reconcilesHosts ? edit.settledSkips : []
     let skipped = steps.filter { settled.contains($0.key) }
     scopeLedger.reopen(adoption.opened)
@@ -419,6 +424,8 @@ extension RunState {
 
   package var hosts: [Target: HostState] { hostLedger.hosts }
   package var abandonedHosts: [String: String] { hostLedger.abandoned }
+  var removedFromGroups: [GroupID: Set<String>] { hostLedger.removedFrom }
+  var waivedSteps: Set<StepPath> { hostLedger.waivedSteps }
   var removedBy: [String: String] { hostLedger.removed }
   package var formerMembers: Dictionary<String, String>.Keys { hostLedger.removed.keys }
 

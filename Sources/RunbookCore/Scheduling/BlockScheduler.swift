@@ -129,7 +129,7 @@ struct BlockScheduler {
     switch policy {
     case .stop, .continue: return .failed
     case .rollback:
-      guard pass.state.cancelledBy == nil, !pass.state.hasSurvivors(in: node.id, instance) else {
+      guard pass.state.cancelledBy == nil, !pass.state.holdsRollback(of: node.id, instance) else {
         return .failed
       }
       // A scope that was only excluded by an outage has nothing to undo, and a resume may still start it.

@@ -26,7 +26,9 @@ extension RunState {
 
   /// Whether the `when` of the step and of the phases around it hold now, and its `where` for the host, if one is
   /// given. Nil if a value is missing and none is false.
-  func selects(_ host: String?, for place: Instance) -> Bool? {
+  ///
+  /// - Parameter phases: nodes whose `when` does not count.
+  func selects(_ host: String?, for place: Instance, ignoring phases: Set<Int> = []) -> Bool? {
     guard let own = index.node(of: place.path) else { return nil }
     func holds(_ condition: Expression?, _ environment: Int, _ node: Int, on host: String? = nil)
       -> Bool?
@@ -43,7 +45,8 @@ extension RunState {
           holds(step.when, step.environment, node),
           holds(host == nil ? nil : step.condition, step.environment, node, on: host),
         ]
-      case .sequence(_, let when, let environment?): [holds(when, environment, node)]
+      case .sequence(_, let when, let environment?) where !phases.contains(node):
+        [holds(when, environment, node)]
       case .sequence, .parallel, .loop, .firstOf: []
       }
     }

@@ -36,7 +36,7 @@ enum StepScheduler {
         return .idle
       }
       guard step.onFailure == .rollback, pass.state.cancelledBy == nil,
-        !pass.state.hasSurvivors(in: node, instance)
+        !pass.state.holdsRollback(of: node, instance)
       else { return .failed }
       pass.record(.rollbackStarted(instance))
       return RollbackScheduler.undo(node, instance, &pass)

@@ -70,8 +70,10 @@ package struct ClosingText {
         + last("stopped its rollback", ". To run forward again:  ")
     case .failed:
       let lead =
-        situation.next.main == .resumeAdopting
-        ? ". To go on without that value, edit the runbook, then:  " : ". After fixing it:  "
+        situation.next.main != .resumeAdopting
+        ? ". After fixing it:  "
+        : state.lacksPrecondition
+          ? ". After giving that step another host:  " : ". To go on without that value, edit the runbook, then:  "
       return failures + notUndone + owed + noReturn + alternatives + last("stopped", lead)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
@@ -135,6 +137,8 @@ package struct ClosingText {
       let warning = Line("  That skips \(Words.list(skipped)), for which there is no other host.")
       return offer("If \(hosts.count == 1 ? "\(hosts[0]) is" : "they are") gone for good")
         + (skipped.isEmpty ? [] : [warning])
+    case .resumeIgnoringDrift where situation.status == .ended(.failed):
+      return offer("To cross the point of no return without that step")
     case .resumeIgnoringDrift where situation.status == .stopped(.drifted):
       return offer("Run \(run) can continue anyway with")
     case .resumeIgnoringDrift: return offer("Only a lock is needed there. To roll back without it")

@@ -32,9 +32,11 @@ package struct NextCommands: Sendable {
     case .failed where state.isRollbackHalted:
       (main, alternatives) = (.resume, pastNoReturn + [.close])
     case .failed:
-      main = state.lacksOnlyLostValues ? .resumeAdopting : .resume
+      main = state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
       alternatives =
-        (state.hasSomethingToUndo ? [.rollback] : []) + Self.skipping(state) + Self.leaving(state)
+        (state.hasSomethingToUndo ? [.rollback] : [])
+        + (state.lacksPrecondition ? [.resumeIgnoringDrift] : []) + Self.skipping(state)
+        + Self.leaving(state)
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
     case .cancelled: main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
     case .rolledBack: main = .startAgain(on: nil)

@@ -1,0 +1,69 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+
+@Suite("A point of no return after a step that ran nowhere")
+struct MissedStepTests {
+  private static let wipe = #"step wipe on db { run `wipe` point of no return "a test" }"#
+  private let world = ChangingWorld()
+
+  private func backup(_ filter: String) -> String {
+    "step backup on db where \(filter) { run `backup` rollback `-backup` }"
+  }
+
+  @Test func holdsIfAnAdoptionHasRemovedTheHostBeforeTheStep() async throws {
+    let body = #"step go { confirm "Go on?" } "# + backup(#"host == "db2""#) + Self.wipe
+    let run = try world.simulate(body)
+    _ = try await run.drive()
+    let review = try await run.review(body, hosts: ["db1", "db3"], without: ["db2"])
+    let end = try await run.drive(
+      ResumeOptions(without: ["db2"], approving: ["go"], review: review))
+    #expect(end == .ended(.failed) && world.log == [])
+  }
+
+  @Test func holdsIfTheLostHostTookItsRoleWithIt() async throws {
+    world.answer("lead", "false")
+    world.answer("lead@db2", "true")
+    let run = try world.simulate(
+      """
+      step find on db { output lead: bool from `lead` lasting }
+      step go { confirm "Go on?" }
+      rolling db by 1 { \(backup("lead")) }
+      \(Self.wipe)
+      """)
+    _ = try await run.drive()
+    let end = try await run.drive(ResumeOptions(without: ["db2"], approving: ["go"]))
+    #expect(end == .ended(.failed) && world.log == [])
+  }
+
+  @Test func holdsInTheVeryNextBatch() async throws {
+    let run = try world.simulate("rolling db by 1 { \(backup(#"host == "db1""#)) \(Self.wipe) }")
+    run.fleet.setReachable("db1", false)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .ended(.failed))
+    #expect(world.log == [])
+  }
+
+  @Test func startsNoRollbackAndStaysWaivedAfterAPause() async throws {
+    let run = try world.simulate(
+      """
+      on failure rollback
+      step prepare { run `prepare` rollback `-prepare` }
+      \(backup(#"host == "db2""#))
+      step first { run `first` point of no return "a test" }
+      step go { confirm "Go on?" }
+      \(Self.wipe)
+      """)
+    run.fleet.setReachable("db2", false)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.failed))
+    #expect(world.log == ["prepare@local"])
+    var options = ResumeOptions()
+    options.ignoresDrift = true
+    #expect(try await run.drive(options) == .stopped(.waitingForPerson))
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+  }
+}
