@@ -55,6 +55,7 @@ package struct RunOpening: Sendable {
     facts = []
     record(.runStarted(description), opener)
     takeOver(opener)
+    for feature in state.plan.features { record(.featureUsed(feature), opener) }
     if isQueued { record(.ownerLeft(.queued), opener) } else { takeLocks(opener) }
   }
 
@@ -91,6 +92,7 @@ package struct RunOpening: Sendable {
     for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
     for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
     if let review = resumeOptions.review, !review.difference.isEmpty {
+      for feature in review.adoption.plan.features { record(.featureUsed(feature), opener) }
       record(.adopted(review.adoption), opener)
       // An operator who edits the runbook of a failing run wants the failed tasks retried.
       if state.inFlight.isEmpty { triesAgain = true }

@@ -17,6 +17,7 @@ enum EventSamples {
     case .ownerLeft: "ownerLeft"
     case .runEnded: "runEnded"
     case .runCopied: "runCopied"
+    case .featureUsed: "featureUsed"
     case .hostAbandoned: "hostAbandoned"
     case .cancelRequested: "cancelRequested"
     case .stopRequested: "stopRequested"
@@ -73,7 +74,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 57
+  static let caseCount = 58
 
   private static let runs: [Event] =
     [
@@ -112,6 +113,7 @@ enum EventSamples {
     .hostGreeted(host: "db-1", bootID: "b", directoryID: "d", freeBytes: 1 << 50),
     .hostGreeted(host: .local, bootID: "", directoryID: "d\\\n\t\r/", freeBytes: 0),
     .hostAbandoned(host: "db-1", by: "ada@desk"), .runCopied(to: "/srv/archive"),
+    .featureUsed(.directories),
       .runEnded(.succeeded, without: ["db-1"]), .taskEnded(TaskID("a", host: "db-1"), .abandoned),
       .hostLost(host: "db-1", reason: "broken pipe"), .hostLost(host: .local, reason: "😀"),
     .hostGivenUp(host: "db-1", reason: "no route"), .hostGivenUp(host: .local, reason: ""),

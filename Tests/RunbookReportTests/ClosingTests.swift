@@ -317,6 +317,24 @@ import Testing
     }
   }
 
+  @Test func onlyTheOutputTellsWhetherAFailedWriteAwaitsItsApply() throws {
+    var story = try Story(#"step conf { write "/f" { content "x" } apply `reload` }"#)
+    let id = TaskID("conf")
+    story.start("conf", on: [nil])
+    story.end(id, .actionFailed, status: 1, after: 10)
+    story.tell(.taskEnded(id, .failed(.action(status: 1, timedOut: false))))
+    story.tell(.runEnded(.failed))
+    func situation(_ progress: FileProgress?) -> RunSituation {
+      var evidence = RunEvidence()
+      evidence.files[id] = progress
+      return RunSituation(asJournaled: story.state, evidence: progress == nil ? nil : evidence)
+    }
+    #expect(
+      [nil, .unchanged, .written].map { situation($0).stillChanged.unapplied } == [[], [], [id]])
+    let row = try #require(situation(.written).failureRows(story.state).first)
+    #expect(ReportWords(.en).headline(row).why.hasPrefix("the file is written"))
+  }
+
   @Test func putsACommandThatDoesNotFitOnALineOfItsOwn() {
     let story = Story([TestPlan.step("look")], hosts: hosts)
     let commands = Commands(stateFlags: ["--state", "/srv/a/rather/long/path/of/a/state/directory"])

@@ -57,6 +57,19 @@ struct SituationTests {
     )
   }
 
+  @Test func theReportOfAKilledRunNamesADrainedHost() async throws {
+    let (_, run) = try await ChangingWorld.losingAHost(Self.rolling)
+    let facts = await Array(
+      run.journal.facts.prefix { if case .hostGivenUp = $0.event { false } else { true } })
+    var state = RunState(plan: run.plan, binding: run.binding)
+    for fact in facts { state.apply(fact) }
+    let changes = [false, true].map {
+      RunDocument(state, facts: facts, isInterrupted: $0).situation.stillChanged.temporary.map(
+        \.name)
+    }
+    #expect(changes == [[], ["drain@db2"]])
+  }
+
   @Test func aValueThatIsLostForGoodCallsForAnEditNotAResume() async throws {
     let world = ChangingWorld()
     let run = try world.simulate(

@@ -70,8 +70,11 @@ paused() {
 # Whether no PostgreSQL here takes writes. One that does not say, or runs without Patroni, is taken to.
 nobody_writes() {
   if running; then
-    # With 125 the client did not run, which says nothing about the server.
-    client pg_isready >/dev/null 2>&1 || { test "$?" != 125; return; }
+    # Docker and the client fail with the same statuses as pg_isready, but don't print its `ADDRESS - ANSWER`.
+    readiness=$(client pg_isready 2>/dev/null) || case $?:$readiness in
+      [12]:*' - '*) return 0 ;;
+      *) return 1 ;;
+    esac
     test "$(client psql -tAc 'select pg_is_in_recovery()')" = t
   else
     in_use || { test "$?" = 1; return; }

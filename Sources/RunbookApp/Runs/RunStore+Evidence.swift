@@ -108,9 +108,9 @@ extension RunStore {
       // Events appended after the verification are left to the next report.
       let proven = Array(facts.prefix(events))
       for fact in proven { state.apply(fact) }
-      var document = RunDocument(state, facts: proven, chainHead: head.hexadecimal)
-      document.isInterrupted = run.state == .interrupted
-      return document
+      return RunDocument(
+        state, facts: proven, chainHead: head.hexadecimal, isInterrupted: run.state == .interrupted,
+        evidence: await evidence(of: state))
     }
   }
 }

@@ -56,6 +56,11 @@ extension ActionKind {
 package struct Phrase: Hashable, Sendable {
   package var english: String
   package var french: String
+
+  package init(english: String, french: String) {
+    self.english = english
+    self.french = french
+  }
 }
 
 /// A script, before the engine adds `shell` declarations and secrets.

@@ -102,3 +102,12 @@ extension Origin {
   /// `runbooks/hello.runbook:14`
   package var place: String { "\(file):\(line)" }
 }
+
+/// A field of a plan without which its steps would do something else.
+package enum PlanFeature: String, Codable, Hashable, Sendable {
+  case directories
+}
+
+extension Plan {
+  package var features: [PlanFeature] { directories == nil ? [] : [.directories] }
+}

@@ -15,6 +15,8 @@ package enum Event: Codable, Hashable, Sendable {
   case runEnded(RunOutcome, without: [String] = [])
   /// The run, which had reached a final outcome, was copied to another state. Only that copy may roll it back.
   case runCopied(to: String)
+  /// The plan needs something that an older version would ignore. That version refuses this event instead.
+  case featureUsed(PlanFeature)
   /// An operator asked the owner to detach. `ownerLeft` follows in the same commit.
   case stopRequested(by: String)
   case cancelRequested(by: String)

@@ -154,7 +154,7 @@ package struct RunState: Sendable {
       owner.addRechecks(of: lastingDiscoveries())
     case .rediscovered(let id, let name, let value): rediscover(slot(of: name, by: id), as: value)
     case .scopeReopened(let scope): reopen(ScopeReopening(scope, in: self))
-    case .noReturnOverridden, .runCopied: break
+    case .noReturnOverridden, .runCopied, .featureUsed: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
       let isOverdue = tasks[id].map(isOverdue) ?? false

@@ -141,7 +141,7 @@ package struct RunDocument: Sendable {
   /// The state that `situation` is described from.
   let state: RunState
   /// The run has no owner, and the last one recorded no reason for stopping.
-  package var isInterrupted = false
+  package let isInterrupted: Bool
   /// Hash of the last event, where the caller knows it.
   package var chainHead: String?
   package var events: Int
@@ -149,12 +149,16 @@ package struct RunDocument: Sendable {
   /// Who began it, and where.
   var by: String { "\(description.operator)@\(description.machine)" }
 
-  package init(_ state: RunState, facts: [Fact], chainHead: String? = nil) {
+  package init(
+    _ state: RunState, facts: [Fact], chainHead: String? = nil, isInterrupted: Bool = false,
+    evidence: RunEvidence? = nil
+  ) {
     description =
       state.description
       ?? RunDescription(id: "", runbook: state.plan.name, title: nil, operator: "", machine: "")
     self.state = state
-    situation = RunSituation(asJournaled: state)
+    self.isInterrupted = isInterrupted
+    situation = RunSituation(asJournaled: state, isInterrupted: isInterrupted, evidence: evidence)
     failures = situation.failureRows(state)
     documentation = state.plan.documentation
     declaredLanguage = state.plan.reports.first?.language

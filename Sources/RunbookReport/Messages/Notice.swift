@@ -113,7 +113,7 @@ package struct Notices: Sendable {
     guard let first = new.first else { return }
     asked.formUnion(new)
     let who = state.answerersText(path).map { " (\($0))" } ?? ""
-    tell(.asks, "❓ " + (state.prompt(first) ?? "") + who + inputs, fact)
+    tell(.asks, "❓ " + (state.prompt(first) ?? "") + who + pending(RunSituation(asJournaled: state)) + inputs, fact)
   }
 
   /// ` · Inputs: target=staging`, shortened to suit a chat.

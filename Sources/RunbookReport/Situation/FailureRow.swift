@@ -56,6 +56,10 @@ extension FailureRow {
       isRollback: failed.isRollback, asked: failed.check?.text ?? "",
       found: printed.map { Printable.firstLine($0).text }.first { !$0.isEmpty } ?? "",
       status: failed.answer?.status, remedies: failed.remedy.map { [$0] } ?? [])
+    if failed.isWritten {
+      explanation = Phrase(
+        english: failed.reason, french: "le fichier est écrit, mais son `apply` a échoué")
+    }
     if case .action = failure { actions = [(failed.task.id, failed.tail)] }
   }
 

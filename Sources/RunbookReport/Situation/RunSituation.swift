@@ -16,10 +16,10 @@ package struct RunSituation: Sendable {
 
   package init(
     _ state: RunState, status: RunSummary.State, owner: RunOwner? = nil,
-    evidence: RunEvidence = RunEvidence()
+    evidence: RunEvidence? = nil
   ) {
     self.status = status
-    failures = TaskFailure.all(in: state, evidence)
+    failures = TaskFailure.all(in: state, evidence ?? RunEvidence())
     stillChanged = StillChanged(state, isRunning: status == .running, evidence)
     leftBehind = state.hostsLeftBehind
     let isOver = if case .ended(let outcome) = status { outcome.isFinal } else { false }
@@ -27,10 +27,13 @@ package struct RunSituation: Sendable {
     next = NextCommands(state, status: status)
   }
 
-  /// For a reader that has only the journal, and so can't know whether the run's process is alive.
-  package init(asJournaled state: RunState) {
+  /// With the status that the events give. They can't tell whether the run's process is alive.
+  package init(
+    asJournaled state: RunState, isInterrupted: Bool = false, evidence: RunEvidence? = nil
+  ) {
     let status: RunSummary.State =
-      state.outcome.map { .ended($0) } ?? state.owner.stopReason.map { .stopped($0) } ?? .running
-    self.init(state, status: status)
+      state.outcome.map { .ended($0) } ?? state.owner.stopReason.map { .stopped($0) }
+      ?? (isInterrupted ? .interrupted : .running)
+    self.init(state, status: status, evidence: evidence)
   }
 }

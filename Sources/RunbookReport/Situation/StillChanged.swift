@@ -14,13 +14,16 @@ package struct StillChanged: Sendable {
   package let survivors: [(task: TaskID, processes: [String])]
 
   /// - Parameter isRunning: a process is at work, so a change counts only while the run waits for a person.
-  init(_ state: RunState, isRunning: Bool, _ evidence: RunEvidence) {
+  init(_ state: RunState, isRunning: Bool, _ evidence: RunEvidence?) {
     let isAtRest = !isRunning || state.question != nil
     temporary = isAtRest ? state.owedAtEnd : []
-    // An action in flight may yet run its own `apply`.
     unapplied = (isAtRest ? state.unapplied : []).filter { id in
-      evidence.files[id] != .unchanged
-        && (state.outcome != nil || state.tasks[id]?.phase != .inFlight)
+      let task = state.tasks[id]
+      // An action in flight may yet run its own `apply`.
+      if state.outcome == nil, task?.phase == .inFlight { return false }
+      if let evidence { return evidence.files[id] != .unchanged }
+      // Only its output tells whether a failed action has written its file.
+      return task?.hasFailed != true || state.index.step(id.step)?.apply == nil
     }
     skipped = state.skippedRollbacks
     irreversible = state.notUndone

@@ -94,6 +94,7 @@ package struct HistoryRows {
     case .ownerLeft(let reason): add(time, .event, words.stopped(reason))
     case .runEnded(let outcome, let hosts):
       add(time, .event, words.ended(outcome) + words.without(hosts))
+    case .featureUsed: break
     case .runCopied(let place): add(time, .event, words("copied to \(place)", "copié vers \(place)"))
     case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)
     case .stopRequested(let by):

@@ -86,6 +86,7 @@ extension Event {
         only: json("only"), isStandby: json("standby") ?? implied)
     case "ownerLeft": self = try .ownerLeft(StopReason(json))
     case "runEnded": self = try .runEnded(json("outcome"), without: json("without") ?? [])
+    case "featureUsed": self = try .featureUsed(json("feature"))
     case "runCopied": self = try .runCopied(to: json("to"))
     case "hostAbandoned": self = try .hostAbandoned(host: json("host"), by: json("by"))
     case "stopRequested": self = try .stopRequested(by: json("by"))
@@ -191,6 +192,7 @@ extension JSONWriter {
       fields(of: reason)
     case .runEnded(let outcome, let hosts):
       fields(("event", "runEnded"), ("outcome", outcome), ("without", hosts.unlessEmpty))
+    case .featureUsed(let feature): fields(("event", "featureUsed"), ("feature", feature))
     case .runCopied(let place): fields(("event", "runCopied"), ("to", place))
     case .hostAbandoned(let host, let by):
       fields(("event", "hostAbandoned"), ("host", host), ("by", by))

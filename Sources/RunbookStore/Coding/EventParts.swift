@@ -360,3 +360,5 @@ extension Rerun {
   }
   package func write(to json: inout JSONWriter) { json.object { $0.fields(("task", task)) } }
 }
+
+extension PlanFeature: JSONPart {}

@@ -173,7 +173,7 @@ private struct EventFilter {
       return (nil, host.name)
     case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
-    case .runStarted, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
+    case .runStarted, .featureUsed, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
       .locksTaken, .stopRequested,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .driftIgnored, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:

@@ -67,8 +67,11 @@ class Shell(unittest.TestCase):
             self.assertEqual((done.returncode, done.stdout), expected)
 
     def test_a_client_that_could_not_run_is_no_proof_that_nobody_writes(self):
-        code = '. ./patroni.sh; running() { :; }; client() { return "$status"; }; nobody_writes'
-        self.assertEqual([shell(f"status={n}; {code}").returncode for n in (2, 125)], [0, 1])
+        code = """. ./patroni.sh; running() { :; }; client() { echo "$said"; return "$status"; }
+            nobody_writes"""
+        self.assertEqual(shell(f"status=2 said='/run:5432 - no response'; {code}").returncode, 0)
+        for status in (1, 2, 124, 125, 126):
+            self.assertEqual(shell(f"status={status} said=; {code}").returncode, 1)
 
     def test_the_host_names_only_facts(self):
         base = self.enterContext(tempfile.TemporaryDirectory())
