@@ -63,7 +63,8 @@ struct ScriptFileTests {
     #expect(try await place.reprise("plan", "work", "--only-allowed").status == 64)
     let stored = try await place.reprise("resume")
     #expect(stored.status == 1 && stored.text.contains("nobody first"), "\(stored.text)")
-    let adopted = try await place.reprise("resume", "--adopt", "--yes", "--rerun", "file")
+    let adopted = try await place.reprise(
+      "resume", "--adopt", "--yes", "--rerun", "file", "--accept", "find")
     #expect(adopted.status == 0 && adopted.text.contains("$lib/tool/word.py"), "\(adopted.text)")
     #expect(!adopted.text.contains("__main__.py"))
     #expect(await waitUntil(.seconds(30)) { !FileManager.default.fileExists(atPath: copy) })
