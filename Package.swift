@@ -7,6 +7,9 @@ let pure: [Target.Dependency] = [
 ]
 let libraries: [Target.Dependency] =
   pure + ["RunbookSystem", "RunbookStore", "RunbookTransport", "RunbookApp"]
+// SwiftPM recompiles a target only when a direct dependency changes. Without the libraries, a test would keep the
+// old layout of a struct, and crash.
+let support: [Target.Dependency] = libraries + ["RunbookTestSupport"]
 
 let package = Package(
   name: "reprise",
@@ -79,10 +82,10 @@ let package = Package(
       path: "Tests/RunbookTestSupport"),
     .target(
       name: "GeneratedRuns",
-      dependencies: ["RunbookTestSupport"],
+      dependencies: support,
       path: "Tests/GeneratedRuns"),
     .executableTarget(
-      name: "soak-runs", dependencies: ["GeneratedRuns"], path: "Tests/soak-runs"),
+      name: "soak-runs", dependencies: support + ["GeneratedRuns"], path: "Tests/soak-runs"),
     .target(
       name: "LanguageFuzzing", dependencies: ["RunbookCore", "RunbookLanguage"],
       path: "Benchmarks/LanguageFuzzing"),
@@ -91,50 +94,50 @@ let package = Package(
       name: "fuzz-language", dependencies: ["Fuzzing", "LanguageFuzzing"],
       path: "Benchmarks/fuzz-language"),
     .target(
-      name: "HostFuzzing", dependencies: ["RunbookTestSupport"],
+      name: "HostFuzzing", dependencies: support,
       path: "Benchmarks/HostFuzzing"),
     .executableTarget(
       name: "fuzz-host", dependencies: ["Fuzzing", "HostFuzzing"],
       path: "Benchmarks/fuzz-host"),
     .executableTarget(
-      name: "bench-language", dependencies: ["LanguageFuzzing"],
+      name: "bench-language", dependencies: ["RunbookCore", "RunbookLanguage", "LanguageFuzzing"],
       path: "Benchmarks/bench-language"),
     .executableTarget(
       name: "bench-journal", dependencies: ["RunbookCore", "RunbookEngine", "RunbookStore"],
       path: "Benchmarks/bench-journal"),
     .testTarget(
-      name: "RunbookCoreTests", dependencies: ["RunbookTestSupport"]),
+      name: "RunbookCoreTests", dependencies: support),
     .testTarget(
       name: "RunbookLanguageTests",
-      dependencies: ["RunbookTestSupport", "LanguageFuzzing"],
+      dependencies: support + ["LanguageFuzzing"],
       exclude: ["Fixtures"]),
     .testTarget(
       name: "RunbookEngineTests",
-      dependencies: ["RunbookTestSupport"]),
+      dependencies: support),
     .testTarget(
       name: "RunbookJournalTests",
-      dependencies: ["RunbookTestSupport", "JournalTestWriter"],
+      dependencies: support + ["JournalTestWriter"],
       exclude: ["Fixtures"]),
     .executableTarget(
-      name: "JournalTestWriter", dependencies: ["RunbookTestSupport"],
+      name: "JournalTestWriter", dependencies: support,
       path: "Tests/JournalTestWriter"),
     .testTarget(
       name: "RunbookTransportTests",
-      dependencies: ["RunbookTestSupport", "HostFuzzing"]),
+      dependencies: support + ["HostFuzzing"]),
     .testTarget(
       name: "RunbookReportTests",
-      dependencies: ["RunbookTestSupport"]),
+      dependencies: support),
     .testTarget(
       name: "SimulationTests",
-      dependencies: ["RunbookTestSupport", "GeneratedRuns"]),
-    .testTarget(name: "RunbookAppTests", dependencies: ["RunbookTestSupport"]),
-    .testTarget(name: "RunbookWebTests", dependencies: ["RunbookTestSupport", "RunbookWeb"]),
+      dependencies: support + ["GeneratedRuns"]),
+    .testTarget(name: "RunbookAppTests", dependencies: support),
+    .testTarget(name: "RunbookWebTests", dependencies: support + ["RunbookWeb"]),
     .testTarget(
       name: "EndToEndTests",
-      dependencies: ["RunbookTestSupport", "GeneratedRuns", "reprise"],
+      dependencies: support + ["GeneratedRuns", "reprise"],
       exclude: ["Fixtures"]),
     .testTarget(
-      name: "LabTests", dependencies: ["RunbookTestSupport"]),
+      name: "LabTests", dependencies: support),
     .testTarget(
       name: "ArchitectureTests", dependencies: ["RunbookTestSupport"]),
   ]
