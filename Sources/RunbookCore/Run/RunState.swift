@@ -364,7 +364,10 @@ package struct RunState: Sendable {
     for (id, task) in tasks where !task.hasSucceeded && task.undo == .none && !isUndone(id) {
       if steps[id.instance]?.hosts.contains(id.target) == true {
         if task.outcome == .abandoned, !isGone(id) { taskLedger.reopen(id, in: index) }
-      } else if !isAbandoned(id.target), isGone(id) || edit.moves(id.step) {
+      } else if isAbandoned(id.target)
+        // A question outlives its host, but not its place.
+        ? edit.moves(id.step) && index.step(id.step)?.question != nil : isGone(id) || edit.moves(id.step)
+      {
         if task.attempts.isEmpty { unused.insert(id) }
         taskLedger.end(id, .abandoned, isCancelled: false, at: time)
       }

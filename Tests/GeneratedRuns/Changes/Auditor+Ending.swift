@@ -40,7 +40,7 @@ extension Auditor {
   }
 
   private mutating func checkCoverage(of step: Step) {
-    let done = step.undo == .atEnd ? standing.union(undone) : standing
+    let done = standing.union(keptWhileAway).union(step.undo == .atEnd ? undone : [])
     for item in step.itemLoop == nil ? [nil] : RunbookModel.items.map(Optional.some) {
       for choice in requiredMembers(of: step) {
         let shares = choice.map { Share(step: step.id, member: $0?.id, item: item) }

@@ -31,6 +31,8 @@ struct Auditor {
   /// Successes that have not been undone, and those that have.
   private(set) var standing: Set<Share> = []
   private(set) var undone: Set<Share> = []
+  /// What had succeeded for a host when it was removed. No `--rerun` reaches that, and it counts if the host returns.
+  private(set) var keptWhileAway: Set<Share> = []
   private(set) var running: [String: Execution] = [:]
   private var inputs: Set<String>
   /// The machines on which each step has started an action.
@@ -72,8 +74,11 @@ struct Auditor {
     for step in edited.steps where step.isInLoop && model.step(step.id)?.isInLoop == false {
       touchedOutsideLoops[step.id] = touched[step.id]
     }
-    // If a removed host comes back, it gets a batch of its own, with that batch's local steps.
+    // If a removed host comes back, it may get a batch of its own, with that batch's local steps.
     let present = edited.members.map(\.id)
+    func isAway(_ share: Share) -> Bool { share.member.map(present.contains) == false }
+    keptWhileAway = keptWhileAway.filter { !rerun.contains($0.step) || isAway($0) }.union(
+      standing.filter(isAway))
     standing = standing.filter { share in
       guard let step = edited.step(share.step), !rerun.contains(step.id) else { return false }
       return step.place != .local || share.member.map(present.contains) ?? true
