@@ -297,10 +297,14 @@ extension RunState {
     return found
   }
 
-  /// Whether a step of the scope itself has a question left that no other host can ask. A failure must not answer it.
+  /// Whether the scope has a question left that no other host can ask. A failure must not answer it. A block that is
+  /// one piece stops at such a question by itself.
   private func hasQuestion(in scope: Instance, onlyOn failed: Set<String>) -> Bool {
     guard let node = index.node(named: scope.path) else { return false }
     return index[node].children.contains { child in
+      if !index[child].isOnePiece, index[child].loop == nil {
+        return hasQuestion(in: Instance(index[child].name, batch: scope.batch), onlyOn: failed)
+      }
       guard case .step(let step) = index[child].kind, step.question != nil,
         let hosts = steps[Instance(step.path, batch: scope.batch)]?.hosts, !hosts.isEmpty
       else { return false }
