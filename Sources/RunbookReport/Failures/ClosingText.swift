@@ -91,7 +91,7 @@ package struct ClosingText {
       return (hasFailedNow ? failures : []) + notUndone + last("failed", "; \(subject) \(what). To start again:  ")
     case .closed: return owed + noReturn + alternatives + closed
     case .rollbackFailed:
-      return failures + notUndone + alternatives + last("stopped during rollback", ". After fixing it:  ")
+      return failures + notUndone + owed + alternatives + last("stopped during rollback", ". After fixing it:  ")
     }
   }
 
