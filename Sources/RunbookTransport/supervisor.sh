@@ -1255,8 +1255,8 @@ _b() {
   [ ! "${1-}" ] || printf '%s\n' "$1" >"${_dir%/*}/ended"
   # The notes of survivors must stay, to refuse a rollback beside them.
   ! _has_survivor || return 0
-  # The copies of directories (directory.sh).
-  read -r _text <code && rm -rf "$_text"
+  # The copies of directories (directory.sh). A damaged note must not remove anything else.
+  read -r _text <code && case $_text in */reprise-c*) rm -rf "$_text" ;; esac
   # Removing many files outlasts the engine, and a rollback may need the name meanwhile.
   _text=$_dir+$$
   mv -- "$_dir" "$_text" || _text=$_dir

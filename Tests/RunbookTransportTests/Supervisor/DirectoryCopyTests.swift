@@ -49,6 +49,18 @@ struct DirectoryCopyTests {
     }
   }
 
+  @Test(arguments: Flavour.allCases)
+  func aNoteThatNamesAnotherDirectoryRemovesNothing(_ flavour: Flavour) async throws {
+    try await Stand.run(flavour) { stand in
+      let station = try await connect(stand)
+      _ = try await station.run("mkdir ~/data; echo ~/data >\(stand.directory())/code")
+      station.link.send(.cleanUp(mark: nil))
+      let files = FileManager.default
+      #expect(await waitUntil(.seconds(30)) { !files.fileExists(atPath: stand.directory()) })
+      #expect(files.fileExists(atPath: stand.path("data")))
+    }
+  }
+
   @Test func aLinkSendsADirectoryOnce() {
     var encoder = SupervisorEncoder()
     let frame = HostFrame.exchange(Exchange(key: "k", items: Self.using(":"), environment: [:]))
