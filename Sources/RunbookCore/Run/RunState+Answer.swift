@@ -28,6 +28,7 @@ extension RunState {
   /// Whether the task is a `confirm` that still accepts an answer, possibly in advance.
   package func isUnanswered(_ task: TaskState) -> Bool {
     task.outcome == nil && task.confirmedBy == nil && index.step(task.id.step)?.question != nil
+      && !isUndone(task.id)
   }
 
   /// Whether a person may answer what a step asks.

@@ -302,12 +302,12 @@ extension RunState {
   private func hasQuestion(in scope: Instance, onlyOn failed: Set<String>) -> Bool {
     guard let node = index.node(named: scope.path) else { return false }
     return index[node].children.contains { child in
-      if !index[child].isOnePiece, index[child].loop == nil {
-        return hasQuestion(in: Instance(index[child].name, batch: scope.batch), onlyOn: failed)
+      let place = Instance(index[child].name, batch: scope.batch)
+      guard case .step(let step) = index[child].kind else {
+        let inner = iterations[place]?.indices.map(place.iteration) ?? [place]
+        return !index[child].isOnePiece && inner.contains { hasQuestion(in: $0, onlyOn: failed) }
       }
-      guard case .step(let step) = index[child].kind, step.question != nil,
-        let hosts = steps[Instance(step.path, batch: scope.batch)]?.hosts, !hosts.isEmpty
-      else { return false }
+      guard step.question != nil, let hosts = steps[place]?.hosts, !hosts.isEmpty else { return false }
       return hosts.allSatisfy {
         $0.name.map(failed.contains) == true && tasks[TaskID(step.path, on: $0, batch: scope.batch)]?.phase == .toCome
       }
