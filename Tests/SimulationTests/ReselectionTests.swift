@@ -253,4 +253,41 @@ struct ReselectionTests {
     #expect(
       review.repeated.map(\.description) == ["p/lock", "p/out@db1", "p/out@db2", "p/out@db3"])
   }
+
+  @Test func anAddedHostThatWhereRejectedGetsTheStepOnceItIsSelected() async throws {
+    func body(_ filter: String) -> String {
+      #"step s on db \#(filter) { run `s` rollback `-s` }"# + Self.pause
+    }
+    let first = body(#"where name == "db1""#)
+    let run = try await paused(first)
+    let added = try await run.review(first, hosts: Self.four, accept: ["s"])
+    #expect(try await run.drive(ResumeOptions(review: added)) == .stopped(.waitingForPerson))
+    #expect(world.log == ["s@db1"])
+    let widened = try await run.review(body(""), hosts: Self.four, accept: ["s"])
+    _ = try await run.drive(ResumeOptions(review: widened))
+    #expect(world.log.sorted() == ["s@db1", "s@db2", "s@db3", "s@db4"])
+  }
+
+  @Test func anAcceptedLocalStepRunsInTheBatchThatItsOldConditionSkipped() async throws {
+    func body(_ mode: String) -> String {
+      """
+      input mode = "\(mode)"
+      rolling db by 1 {
+        step first on db { run `first` no rollback "a test" }
+        step note when mode == "on" { run `note $db` no rollback "a test" }
+        step last on db { run `last` no rollback "a test" }
+      }
+      """
+    }
+    let run = try world.simulate(body("on"), hosts: 2)
+    world.fail("first@db2")
+    #expect(try await run.drive() == .ended(.failed))
+    world.fail("last@db2")
+    for (mode, outcome) in [("off", RunOutcome.failed), ("on", .succeeded)] {
+      let review = try await run.review(body(mode), hosts: ["db1", "db2"], accept: ["note"])
+      #expect(try await run.drive(ResumeOptions(review: review)) == .ended(outcome))
+      world.fail()
+    }
+    #expect(world.log.filter { $0.hasPrefix("note") } == ["note db1@local", "note db2@local"])
+  }
 }

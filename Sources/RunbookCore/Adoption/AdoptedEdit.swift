@@ -44,7 +44,7 @@ package struct AdoptedEdit {
   /// hosts. Its old tasks can't stand for its new ones.
   package func moves(_ path: StepPath) -> Bool {
     guard let now = after.index.node(of: path) else { return false }
-    guard let then = before.index.node(of: oldNames[path] ?? path) else {
+    guard let then = before.index.node(of: oldName(of: path)) else {
       // An earlier adoption removed a step of this name.
       return before.tasks.keys.contains {
         $0.step == path
@@ -56,25 +56,32 @@ package struct AdoptedEdit {
       || (before.index[then].group == nil) != (after.index[now].group == nil)
   }
 
-  /// The hosts that a step which the run has reached selects only since the edit. The old and the new `where` are both
-  /// decided with the outputs that the step saw, so a leader that has moved since does not count.
+  /// Where a step that the run has reached has to run only since the edit.
   ///
   /// - Parameter state: the state with the new batches.
   func newcomers(to place: Instance, in state: RunState) -> [Target] {
-    let oldPlace = Instance(oldNames[place.path] ?? place.path, batch: place.batch)
-    guard let step = state.index.step(place.path), let group = step.group,
-      state.selectors(of: group).isEmpty || changesFilter(of: place.path),
-      !state.isUndone(TaskID(place.path, batch: place.batch)),
-      // The rest of a phase that is underway will run, so a host must not miss its start.
-      case let underway = state.phasesUnderway(around: place),
-      state.selects(nil, for: place, ignoring: underway) != false
+    guard let step = state.index.step(place.path),
+      !state.isUndone(TaskID(place.path, batch: place.batch))
     else { return [] }
+    // The rest of a phase that is underway will run, so a host must not miss its start.
+    let underway = state.phasesUnderway(around: place)
+    let isWanted = state.selects(nil, for: place, ignoring: underway)
+    let isLeftOut = state.steps[place]?.isLeftOut == true
+    guard let group = step.group else {
+      let isEdited =
+        before.conditions(of: oldName(of: place.path)) != after.conditions(of: place.path)
+      return isLeftOut && isEdited && isWanted == true ? [.local] : []
+    }
+    guard isWanted != false, state.selectors(of: group).isEmpty || changesFilter(of: place.path)
+    else { return [] }
+    let oldPlace = Instance(oldName(of: place.path), batch: place.batch)
     let oldStep = before.index.step(oldPlace.path)
     let old = Set(oldStep?.group.map { before.members(of: $0, at: oldPlace) } ?? [])
-    let isSkippedByWhen = state.steps[place]?.isLeftOut == true && step.condition == nil
+    let isSkippedByWhen = isLeftOut && step.condition == nil
     // The scheduler decides `where` once more, when the host has the outputs that it reads.
     let readsOtherOutputs = !state.outputs(inFilterOf: step).isSubset(
       of: oldStep.map(before.outputs) ?? [])
+    // Both conditions are decided with the outputs that the step saw: a leader that has moved since does not count.
     let (then, now) = (before.asSeen(byTasksOf: oldPlace), state.asSeen(byTasksOf: place))
     let wasUnderway = before.phasesUnderway(around: oldPlace)
     return state.members(of: group, at: place).filter { host in
@@ -84,6 +91,8 @@ package struct AdoptedEdit {
         && (readsOtherOutputs || now.selects(host, for: place, ignoring: underway) != false)
     }.map(Target.host)
   }
+
+  private func oldName(of name: String) -> String { oldNames[name] ?? name }
 
   /// The answered questions to ask again: their yes would reach more hosts than it did, or their text has
   /// changed while an action that they guard is still to come.
@@ -115,7 +124,7 @@ package struct AdoptedEdit {
       {
         return false
       }
-      let old = TaskID(oldNames[id.step] ?? id.step, on: id.target, batch: id.batch)
+      let old = TaskID(oldName(of: id.step), on: id.target, batch: id.batch)
       return before.wholeQuestion(old) != state.wholeQuestion(id)
         && guarded(changing).contains { step in
           state.steps[step]?.hosts.contains {
@@ -128,7 +137,7 @@ package struct AdoptedEdit {
   /// Whether an existing step, by its new path, may now run on hosts that it could not select before.
   private func widens(_ path: StepPath) -> Bool {
     guard let new = after.index.step(path)?.group,
-      let old = before.index.step(oldNames[path] ?? path)
+      let old = before.index.step(oldName(of: path))
     else { return false }
     return changesFilter(of: path)
       || !Set(after.pool(of: new)).isSubset(of: old.group.map(before.pool) ?? [])
@@ -140,7 +149,7 @@ package struct AdoptedEdit {
   }
 
   private func editsFilter(of path: StepPath) -> Bool {
-    let old = oldNames[path] ?? path
+    let old = oldName(of: path)
     return before.index.step(old)?.condition != nil
       && before.conditions(of: old) != after.conditions(of: path)
   }
@@ -208,7 +217,7 @@ package struct AdoptedEdit {
     guard let group = after.index.node(named: name).flatMap({ after.index[$0].group }),
       case let selectors = after.selectors(of: group), !selectors.isEmpty
     else { return false }
-    let old = before.index.node(named: oldNames[name] ?? name).flatMap { before.index[$0].group }
+    let old = before.index.node(named: oldName(of: name)).flatMap { before.index[$0].group }
     let wasFoundBy = old.map(before.selectors) ?? []
     return wasFoundBy.map(\.name) != selectors.map(\.name)
       || selectors.contains(where: \.isByHost)

@@ -352,7 +352,13 @@ package struct RunState: Sendable {
       scopeLedger.append(batches: missingBatches(of: loop), to: loop)
     }
     for (step, var known) in steps where known.failure == nil {
-      let joined = edit.newcomers(to: step, in: self).filter { !known.hosts.contains($0) }
+      let newcomers = edit.newcomers(to: step, in: self)
+      // The task of a host that an earlier edit added may have ended at the old `where`.
+      for id in newcomers.map({ TaskID(step.path, on: $0, batch: step.batch) })
+      where tasks[id]?.outcome == .satisfied && tasks[id]?.attempts.isEmpty == true {
+        taskLedger.reopen(id, in: index)
+      }
+      let joined = newcomers.filter { !known.hosts.contains($0) }
       if joined.isEmpty { continue }
       known.hosts += joined
       (known.isLeftOut, known.startedAt) = (false, known.startedAt ?? time)
