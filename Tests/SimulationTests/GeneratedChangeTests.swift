@@ -14,7 +14,10 @@ struct GeneratedChangeTests {
 
   /// Stories that only `make soak` would reach, each of which has broken a promise.
   @Test(
-    arguments: [4245, 19406, 22815, 50812, 51634, 52315, 53009, 55411, 56365, 62394, 83905]
+    arguments: [
+      4245, 19406, 21311, 22815, 27501, 38347, 44160, 45138, 50812, 51634, 52315, 53009, 55411,
+      56365, 62394, 83905, 93633,
+    ]
       as [UInt64])
   func keepEveryPromiseInRareStories(seed: UInt64) async throws {
     let story = try await ChangeTrial(seed: seed).simulate()

@@ -84,7 +84,7 @@ struct Auditor {
       return step.place != .local || share.member.map(present.contains) ?? true
     }
     approvals.adopt(edited)
-    items.noteAdoption()
+    items.noteAdoption(of: edited)
     inputs.insert(edited.input)
     model = edited
   }

@@ -8,6 +8,7 @@ struct ItemProgress {
   /// By loop, the hosts that have started its last item.
   private var advanced: [Int: Set<Int?>] = [:]
   private var begun: Set<Int> = []
+  private var begunSteps: Set<Int> = []
   /// Loops that had begun before an adoption, which may add work to any item.
   private var edited: Set<Int> = []
   private var failures: Set<Position> = []
@@ -16,7 +17,9 @@ struct ItemProgress {
 
   mutating func noteOutage() { hadOutage = true }
 
-  mutating func noteAdoption() {
+  mutating func noteAdoption(of model: RunbookModel) {
+    // Two loops that are joined have begun if either has.
+    begun.formUnion(begunSteps.compactMap { model.step($0)?.itemLoop?.id })
     edited.formUnion(begun)
     hadOutage = true
   }
@@ -26,6 +29,7 @@ struct ItemProgress {
     if !execution.succeeds { failures.insert(Position(loop: loop, item: execution.item)) }
     guard let loop else { return }
     begun.insert(loop)
+    begunSteps.insert(step.id)
     if execution.item == RunbookModel.items.last { advanced[loop, default: []].formUnion(owners) }
   }
 

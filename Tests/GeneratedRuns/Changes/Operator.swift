@@ -16,8 +16,9 @@ struct Operator {
   private var leader = RunbookModel.head
   /// Every question that somebody has seen, and may still have on a screen.
   private var views: [QuestionView] = []
-  /// Counts started scripts and answers: a command that adds none has made no progress.
+  /// Counts started scripts and new answers: a command that adds none has made no progress.
   private var progress = 0
+  private var answered: Set<String> = []
 
   private var model: RunbookModel { auditor.model }
   private var isOver: Bool {
@@ -129,7 +130,9 @@ struct Operator {
     }
     for open in command.review(in: state)?.undecided ?? [] {
       if open.isGone || choices.chance(4, in: 5) {
-        command.accepted.append(open.step)
+        // The step's bare name would also declare its tasks in doubt done, which nobody has checked.
+        let hasDoubt = !open.isGone && state.doubts.contains { $0.task.step == open.step }
+        command.accepted += hasDoubt ? open.tasks.map(\.description) : [open.step]
       } else {
         command.rerun.append(open.step)
       }
@@ -247,7 +250,8 @@ struct Operator {
       auditor.take(observation)
       story.append(.observation(observation))
       switch observation {
-      case .began, .approved: progress += 1
+      case .began: progress += 1
+      case .approved(let text): if answered.insert(text).inserted { progress += 1 }
       case .ended, .told: break
       }
     }
