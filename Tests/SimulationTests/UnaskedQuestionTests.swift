@@ -46,4 +46,49 @@ struct UnaskedQuestionTests {
     #expect(state.questions.map(\.step) == ["go"])
     #expect(state.assuming([.rollbackStarted(Instance(""))]).questions == [])
   }
+
+  @Test(arguments: [
+    "phase p { GO }", "phase p { on failure continue\nGO }", #"for item in ["a"] { GO }"#,
+    "rolling db by 1 { GO }", "rolling db by 3 { GO }",
+    #"parallel { GO step look { check `true` } }"#,
+    #"phase p { step ready on db { check `ready` } step go { confirm "Wipe?" } }"#,
+  ])
+  func aQuestionAtTheEndOfABlockGuardsWhatFollows(_ block: String) async throws {
+    let question = #"step go on db where name == "db2" { confirm "Wipe?" }"#
+    let run = try world.simulate(
+      """
+      on failure continue
+      step prepare on db { run `prepare` no rollback "a test" }
+      \(block.replacing("GO", with: question))
+      step wipe on db { run `wipe` no rollback "a test" }
+      """)
+    world.fail(block.contains("GO") ? "prepare@db2" : "ready@db2")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(world.log.filter { $0.hasPrefix("wipe") } == [])
+    world.fail()
+    #expect(try await run.drive() == .stopped(.waitingForPerson))
+  }
+
+  @Test(arguments: [
+    #"step go on db { confirm "Wipe?" }"#,
+    #"step go on db where name == "db9" { confirm "Wipe?" }"#,
+    #"rolling db by 1 { step go on db { confirm "Wipe?" } }"#,
+    #"phase p { step go on db where name == "db2" { confirm "Move?" } step move on db { run `move` rollback `-` } }"#,
+  ])
+  func theOtherHostsContinueIfNoQuestionForThemIsLeft(_ block: String) async throws {
+    let run = try world.simulate(
+      """
+      on failure continue
+      step prepare on db { run `prepare` no rollback "a test" }
+      \(block)
+      step wipe on db { run `wipe` no rollback "a test" }
+      """)
+    world.fail("prepare@db2")
+    var end = try await run.drive()
+    for _ in 0..<2 where end == .stopped(.waitingForPerson) {
+      end = try await run.drive(ResumeOptions(approving: run.state.questions.map(\.step)))
+    }
+    #expect(end == .ended(.failed))
+    #expect(world.log.filter { !$0.hasPrefix("prepare") }.sorted() == ["wipe@db1", "wipe@db3"])
+  }
 }

@@ -35,6 +35,8 @@ package struct PlanIndex: Sendable {
   package private(set) var secretFlow = SecretFlow()
   private(set) var pointsOfNoReturn: [StepPath] = []
   private(set) var hasLastingDiscovery: Bool = false
+  /// The steps with a `confirm` or an `ask`.
+  private(set) var questions: [Int] = []
   /// The steps whose question has a value in its text.
   private(set) var questionsWithNames: [Int] = []
   /// For each step that changes files, the `apply` steps that it triggers.
@@ -53,6 +55,7 @@ package struct PlanIndex: Sendable {
     for node in nodes {
       guard case .step(let step) = node.kind else { continue }
       if step.pointOfNoReturn != nil { pointsOfNoReturn.append(step.path) }
+      if step.question != nil { questions.append(node.id) }
       if step.question?.names.isEmpty == false { questionsWithNames.append(node.id) }
       if step.isLastingDiscovery { hasLastingDiscovery = true }
       if step.isUndoneAtEnd ?? false { nodes[block(around: node.id)].undoneAtEnd.append(step.path) }

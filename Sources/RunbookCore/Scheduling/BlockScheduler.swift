@@ -80,11 +80,19 @@ struct BlockScheduler {
       return rollback == .underway ? RollbackScheduler.undo(node.id, instance, &pass) : .failed
     }
     var hasFailed = false
+    var lacksAnswer = false
     var position = pass.state.cache.cursors[instance] ?? 0
     while position < node.children.count {
       let child = node.children[position]
-      let progress = run(
-        child, batch: batch, mayStart: mayStart, goesOn: policy == .continue, &pass)
+      let isBarred = lacksAnswer && pass.state.index[child].acts
+      var progress = run(
+        child, batch: batch, mayStart: mayStart && !isBarred, goesOn: policy == .continue, &pass)
+      if isBarred, progress == .idle { progress = .failed }
+      if !lacksAnswer, progress == .ended || progress == .failed,
+        pass.state.leavesQuestionUnasked(child, batch: batch, hasFailed: progress == .failed)
+      {
+        (lacksAnswer, progress) = (true, .failed)
+      }
       switch progress {
       case .ended:
         if !hasFailed { pass.state.cache.cursors[instance] = position + 1 }

@@ -291,27 +291,9 @@ extension RunState {
       outage.isWhole = failed.contains { step in
         steps[step]?.hosts.allSatisfy { $0.name.map(outage.hosts.contains) ?? true } ?? false
       }
-      if hasQuestion(in: scope, onlyOn: outage.hosts) { outage.isWhole = true }
       found[scope] = outage
     }
     return found
-  }
-
-  /// Whether the scope has a question left that no other host can ask. A failure must not answer it. A block that is
-  /// one piece stops at such a question by itself.
-  private func hasQuestion(in scope: Instance, onlyOn failed: Set<String>) -> Bool {
-    guard let node = index.node(named: scope.path) else { return false }
-    return index[node].children.contains { child in
-      let place = Instance(index[child].name, batch: scope.batch)
-      guard case .step(let step) = index[child].kind else {
-        let inner = iterations[place]?.indices.map(place.iteration) ?? [place]
-        return !index[child].isOnePiece && inner.contains { hasQuestion(in: $0, onlyOn: failed) }
-      }
-      guard step.question != nil, let hosts = steps[place]?.hosts, !hosts.isEmpty else { return false }
-      return hosts.allSatisfy {
-        $0.name.map(failed.contains) == true && tasks[TaskID(step.path, on: $0, batch: scope.batch)]?.phase == .toCome
-      }
-    }
   }
 
   /// The hosts that dropped out of a `rolling`; nil if they are more than its `up to` allows.

@@ -21,8 +21,6 @@ struct ScheduleCache: Sendable {
       self = ScheduleCache()
     case .scopeLeftOut(let scope):
       if index.node(named: scope.path).map(index.isAlternative) ?? true { outages = nil }
-    case .stepStarted(let step, _):
-      if outages?.isEmpty == false, index.step(step.path)?.question != nil { outages = nil }
     case .stepFailed, .rollbackEnded, .rollbackHalted, .taskEnded(_, .failed),
       .rollbackTaskEnded(_, .failed):
       outages = nil
