@@ -106,4 +106,19 @@ struct SituationTests {
     #expect(try await run.rollBack() == .ended(.rolledBack))
     #expect(world.log == ["early 0@local", "-early 0@local"])
   }
+
+  @Test func aFailedRollbackNamesTheHostsThatAreStillDrained() async throws {
+    let world = ChangingWorld()
+    let run = try world.simulate(
+      """
+      on failure rollback
+      step drain on db { run `drain` rollback at end `undrain` }
+      step change on db { run `change` rollback `undo` }
+      """, hosts: 1)
+    world.fail("change@db1", "undo@db1")
+    #expect(try await run.drive() == .ended(.rollbackFailed))
+    #expect(
+      RunSituation(asJournaled: await run.state).stillChanged.temporary.map(\.name) == ["drain@db1"]
+    )
+  }
 }

@@ -5,12 +5,12 @@ extension RunState {
     tasks.values.filter(isWanted)
   }
 
-  /// Tasks whose `rollback at end` is still pending, because the block has not ended or the
-  /// host failed in it.
+  /// Tasks whose `rollback at end` is still pending, because the block has not ended, the
+  /// host failed in it, or its rollback has stopped.
   package var owedAtEnd: [TaskID] {
     tasks.values.filter { task in
       guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
-      return task.undo == .none && !isUndone(task.id) && !isAbandoned(task.id.target)
+      return task.undo == .none && !isAbandoned(task.id.target)
         && (task.isTouched || step.action == nil && task.hasSucceeded)
     }.map(\.id).sorted { $0.description < $1.description }
   }

@@ -24,7 +24,9 @@ struct StillChangedText {
   /// changed files whose `apply` has not run.
   var owed: [Line] {
     let isClosed = state.closedBy != nil
-    let why = isClosed ? "the run was closed first" : "the enclosing block has not finished"
+    let unfinished =
+      changed.temporary.allSatisfy(state.isUndone) ? "the rollback" : "the enclosing block"
+    let why = isClosed ? "the run was closed first" : "\(unfinished) has not finished"
     return list(changed.temporary, under: "Not undone yet, as \(why):") { $0.rollbackCodes.first }
       + list(
         changed.unapplied,
