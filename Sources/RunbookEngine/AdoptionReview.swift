@@ -70,6 +70,7 @@ package struct AdoptionReview: Sendable {
     checkRollbacks()
     checkBatches()
     checkPointsOfNoReturn()
+    checkAnswers()
     if problems.isEmpty { findRepeated() }
   }
 
@@ -135,6 +136,20 @@ package struct AdoptionReview: Sendable {
         problems.append(.pointOfNoReturn(point.path))
       }
     }
+  }
+
+  /// A new answer must take effect everywhere, or not be asked for.
+  private mutating func checkAnswers() {
+    let answered = state.tasks { $0.outcome == .done && state.index.step($0.id.step)?.askedValue != nil }
+    if answered.isEmpty { return }
+    let edited = state.assuming([.adopted(adoption)])
+    let renaming = StepRenaming(names: adoption.renamed)
+    let stuck = answered.map(\.id).filter { old in
+      let id = renaming(old)
+      guard edited.tasks[id].map(edited.isUnanswered) == true else { return false }
+      return edited.hasDecided(byAnswerTo: id) || !adoption.rerun.contains(id) && edited.hasUsed(answerTo: id)
+    }
+    problems += Set(stuck.map(\.step)).sorted().map(AdoptionProblem.answerUsed)
   }
 
   /// Decides what becomes of the tasks of a step that is changed or gone.
@@ -223,7 +238,8 @@ package struct AdoptionReview: Sendable {
   /// An accepted task must already have a value for each output of the edited step that has no default.
   private mutating func checkOutputs(_ id: TaskID) {
     let index = PlanIndex(adoption.plan)
-    guard let step = index.step(newName(of: id.step)) else { return }
+    // Steps that read a lost host's output fail by themselves.
+    guard let step = index.step(newName(of: id.step)), !state.isAbandoned(id.target) else { return }
     for output in step.outputs where output.defaultValue == nil {
       let slot = OutputSlot(
         step: id.step, name: output.name, host: output.isByHost ? id.host : nil)
@@ -343,6 +359,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case builtUpon(String)
   /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
   case uncertainHosts(String)
+  /// An `ask` would be asked again, but its answer has already decided what runs.
+  case answerUsed(StepPath)
   /// An accepted task has no value for an output of the edited step.
   case noValue(TaskID, output: String)
 }

@@ -8,17 +8,53 @@ import Testing
 @Suite("A point of no return after a step that ran nowhere")
 struct MissedStepTests {
   private static let wipe = #"step wipe on db { run `wipe` point of no return "a test" }"#
+  private static let blocks = ["STEP", "rolling db by 1 { STEP }", #"for item in ["a"] { STEP }"#]
   private let world = ChangingWorld()
 
   private func backup(_ filter: String) -> String {
     "step backup on db where \(filter) { run `backup` rollback `-backup` }"
   }
 
-  @Test func holdsIfAnAdoptionHasRemovedTheHostBeforeTheStep() async throws {
-    let body = #"step go { confirm "Go on?" } "# + backup(#"host == "db2""#) + Self.wipe
+  @Test(arguments: blocks, [[], ["db2"]])
+  func holdsIfAnAdoptionHasRemovedTheHostBeforeTheStep(_ block: String, without: [String])
+    async throws
+  {
+    let end = try await removeDB2(
+      block.replacing("STEP", with: backup(#"host == "db2""#)), without: without)
+    #expect(end == .ended(.failed) && world.log == [])
+  }
+
+  @Test(arguments: blocks, ["db3", "db9"])
+  func isCrossedIfTheStepWasNotMeantForTheRemovedHost(_ block: String, host: String) async throws {
+    let end = try await removeDB2(
+      block.replacing("STEP", with: backup("host == \"\(host)\"")), without: [])
+    #expect(end == .ended(.succeeded) && world.log.contains("wipe@db1"))
+  }
+
+  private func removeDB2(_ steps: String, without: [String]) async throws -> DriveEnd {
+    let body = #"step go { confirm "Go on?" } "# + steps + Self.wipe
     let run = try world.simulate(body)
     _ = try await run.drive()
-    let review = try await run.review(body, hosts: ["db1", "db3"], without: ["db2"])
+    let review = try await run.review(body, hosts: ["db1", "db3"], without: without)
+    return try await run.drive(ResumeOptions(without: without, approving: ["go"], review: review))
+  }
+
+  @Test(arguments: [true, false])
+  func holdsIfTheLostLeaderIsReplaced(looksAgain: Bool) async throws {
+    world.answer("lead", "false")
+    world.answer("lead@db2", "true")
+    let body = """
+      step find on db { output lead: bool from `lead` lasting }
+      step go { confirm "Go on?" }
+      \(backup("lead"))
+      \(Self.wipe)
+      """
+    let run = try world.simulate(body)
+    _ = try await run.drive()
+    let review = try await run.review(
+      body, hosts: ["db1", "db3", "db4"], rerun: looksAgain ? ["find"] : [],
+      accept: looksAgain ? [] : ["find"], without: ["db2"])
+    try #require(review.problems == [])
     let end = try await run.drive(
       ResumeOptions(without: ["db2"], approving: ["go"], review: review))
     #expect(end == .ended(.failed) && world.log == [])

@@ -28,6 +28,21 @@ package struct AdoptedEdit {
     }
   }
 
+  /// By the new path of each step with a `where`, the removed hosts that it might have selected. Their columns and
+  /// outputs are not known later.
+  var removedFromSteps: [StepPath: Set<String>] {
+    var result: [StepPath: Set<String>] = [:]
+    for step in before.index.steps where step.condition != nil {
+      guard let old = step.group, let new = after.index.step(renaming(step.path))?.group else {
+        continue
+      }
+      let hosts = Set(before.pool(of: old)).subtracting(after.pool(of: new))
+        .filter { before.selects($0, for: Instance(step.path)) != false }
+      if !hosts.isEmpty { result[renaming(step.path)] = hosts }
+    }
+    return result
+  }
+
   package var readdressedHosts: [String] {
     before.binding.hosts.filter { old in
       after.host(named: old.name).map { $0.account != old.account } ?? false
@@ -114,14 +129,8 @@ package struct AdoptedEdit {
       if state.batchHosts(of: id) == nil, step.askedValue == nil, !guarded(widened).isEmpty {
         return true
       }
-      // An action that has used a value is rolled back with it.
-      if step.askedValue != nil,
-        state.tasks.values.contains(where: {
-          $0.isTouched && $0.id.batch.starts(with: id.batch)
-            && state.index.follows($0.id.instance, id.instance)
-            && state.uses($0.id.step, outputOf: id.step)
-        })
-      {
+      // What has used a value stays, and is rolled back with it.
+      if step.askedValue != nil, state.hasUsed(answerTo: id), !state.isCondition(answerTo: id) {
         return false
       }
       let old = TaskID(oldName(of: id.step), on: id.target, batch: id.batch)

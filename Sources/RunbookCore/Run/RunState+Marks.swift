@@ -99,11 +99,7 @@ extension RunState {
     outputs(named: Set(step.question?.names ?? []), in: step.environment)
   }
 
-  func uses(_ reader: StepPath, outputOf writer: StepPath) -> Bool {
-    index.step(reader).map { outputs(usedBy: $0).contains { $0.writers.contains(writer) } } ?? false
-  }
-
-  private func outputs(usedBy step: Step) -> Set<OutputReference> {
+  func outputs(usedBy step: Step) -> Set<OutputReference> {
     let table = plan.environments[step.environment]
     let reads = StepReads(step, table)
     let names = table.meanings.keys.flatMap(NameTable.forms).filter(reads.mentions)
@@ -114,7 +110,7 @@ extension RunState {
   }
 
   /// The outputs from which the names get their values, directly or through a group.
-  private func outputs(named names: Set<String>, in environment: Int) -> Set<OutputReference> {
+  func outputs(named names: Set<String>, in environment: Int) -> Set<OutputReference> {
     let meanings = plan.environments[environment].meanings.filter {
       !names.isDisjoint(with: NameTable.forms(of: $0.key))
     }

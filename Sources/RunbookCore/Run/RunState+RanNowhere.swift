@@ -3,7 +3,7 @@ extension RunState {
   /// Whether the step runs nowhere: all its tasks were abandoned, and no other batch stands in for a deserted one.
   func hasNoHostLeft(_ step: Instance) -> Bool {
     guard hasLostHosts, let known = steps[step] else { return false }
-    if known.isLeftOut, step.batch.isEmpty, isMeantForRemovedHost(step) { return true }
+    if known.isLeftOut, isMeantForRemovedHost(step) { return true }
     // After an adoption has removed its only host, the step starts afresh and selects none.
     let hosts =
       known.isLeftOut
@@ -17,14 +17,17 @@ extension RunState {
       && !runsInAnotherBatch(step)
   }
 
-  /// Whether the step's `where` selects a host that an adoption has taken out of its group before it got there.
+  /// Whether the step's `where` selects no host, in any batch, but might have selected one that an adoption has removed.
   private func isMeantForRemovedHost(_ place: Instance) -> Bool {
-    guard let step = index.step(place.path), step.condition != nil, let group = step.group else {
-      return false
+    guard let removed = removedFromSteps[place.path], let group = index.step(place.path)?.group,
+      removed.contains(where: { isGone($0, from: group) }), selects(nil, for: place) != false
+    else { return false }
+    if place.batch.isEmpty { return true }
+    let hasRun = tasks(inBatch: itemBatch(of: place)).contains {
+      $0.step == place.path && tasks[$0]?.hasSucceeded == true
     }
-    return (removedFromGroups[group] ?? []).contains {
-      isGone($0, from: group) && host(named: $0) != nil && selects($0, for: place) == true
-    }
+    return !hasRun
+      && pool(of: group).allSatisfy { isGone($0, from: group) || selects($0, for: place) == false }
   }
 
   private func runsInAnotherBatch(_ step: Instance) -> Bool {

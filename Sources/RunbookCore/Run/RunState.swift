@@ -327,9 +327,7 @@ package struct RunState: Sendable {
     hostLedger.adopted(
       removing: edit.removedHosts, readdressed: edit.readdressedHosts, by: adoption.by,
       epoch: owner.epoch)
-    for group in before.plan.groups.map(\.id) {
-      hostLedger.remove(Set(before.pool(of: group)).subtracting(pool(of: group)), from: group)
-    }
+    hostLedger.remove(fromSteps: edit.removedFromSteps)
     let settled = adoption.reconcilesHosts ? edit.settledSkips : []
     let skipped = steps.filter { settled.contains($0.key) }
     scopeLedger.reopen(adoption.opened)
@@ -384,6 +382,7 @@ package struct RunState: Sendable {
   private mutating func rename(_ new: StepRenaming) {
     originalNames = Dictionary(new.names.map { ($1, originalName(of: $0)) }) { $1 }
       .merging(originalNames.filter { new.names[$0.key] == nil }) { name, _ in name }
+    hostLedger.rename(new)
     taskLedger.rename(new)
     attemptLedger.rename(new)
     scopeLedger.rename(new)
@@ -433,7 +432,7 @@ extension RunState {
 
   package var hosts: [Target: HostState] { hostLedger.hosts }
   package var abandonedHosts: [String: String] { hostLedger.abandoned }
-  var removedFromGroups: [GroupID: Set<String>] { hostLedger.removedFrom }
+  var removedFromSteps: [StepPath: Set<String>] { hostLedger.removedFromSteps }
   var waivedSteps: Set<StepPath> { hostLedger.waivedSteps }
   var removedBy: [String: String] { hostLedger.removed }
   package var formerMembers: Dictionary<String, String>.Keys { hostLedger.removed.keys }
