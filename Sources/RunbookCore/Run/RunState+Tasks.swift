@@ -1,6 +1,5 @@
 /// Queries about the work that a run's tasks have left.
 extension RunState {
-  /// Like `tasks.values.filter`, which is much slower when another module calls it.
   package func tasks(where isWanted: (TaskState) -> Bool) -> [TaskState] {
     tasks.values.filter(isWanted)
   }
@@ -8,7 +7,8 @@ extension RunState {
   /// Tasks whose `rollback at end` is still pending, because the block has not ended, the
   /// host failed in it, or its rollback has stopped.
   package var owedAtEnd: [TaskID] {
-    tasks.values.filter { task in
+    if index.nodes.allSatisfy(\.undoneAtEnd.isEmpty) { return [] }
+    return tasks.values.filter { task in
       guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
       return task.undo == .none && !isAbandoned(task.id.target)
         && (task.isTouched || step.action == nil && task.hasSucceeded)
@@ -18,8 +18,10 @@ extension RunState {
   /// Tasks whose `apply` (of a phase or a step) has not succeeded since a file action ran. Only the hosts
   /// know whether the files really changed.
   package var unapplied: [TaskID] {
+    let writers = Set(index.steps.filter { $0.apply != nil }.map(\.path)).union(index.applies.keys)
+    if writers.isEmpty { return [] }
     var ids: Set<TaskID> = []
-    for task in tasks.values where task.isTouched && task.undo == .none && !isUndone(task.id) {
+    for task in tasks(where: { writers.contains($0.id.step) && $0.isTouched && $0.undo == .none && !isUndone($0.id) }) {
       for id in index.applies(after: task.id) where !(tasks[id]?.outcome?.isGood ?? false) {
         ids.insert(id)
       }

@@ -49,6 +49,10 @@ extension StateTable: Packable where Value: Packable & Codable & Hashable {
 }
 
 extension StateTable: Codable where Value: Codable {
-  package init(from decoder: any Decoder) throws { self.init(try [Value](from: decoder)) }
-  package func encode(to encoder: any Encoder) throws { try Array(values).encode(to: encoder) }
+  @usableFromInline package init(from decoder: any Decoder) throws {
+    self.init(try [Value](from: decoder))
+  }
+  @usableFromInline package func encode(to encoder: any Encoder) throws {
+    try Array(values).encode(to: encoder)
+  }
 }

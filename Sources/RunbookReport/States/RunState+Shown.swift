@@ -133,15 +133,17 @@ extension RunState {
         tasks[$0]?.isUndoneWell != true && !isAbandoned($0.target)
       }
     }
-    return tasks.values.contains { task in
-      guard task.isTouched, !isUndone(task.id), !isAbandoned(task.id.target),
-        let step = index.step(task.id.step)
-      else { return false }
+    let undoable = index.steps.filter { step in
       switch step.rollback {
-      case .notNeeded, .refused, .noReturn: return false
-      case .code, .byAction: return true
+      case .notNeeded, .refused, .noReturn: false
+      case .code, .byAction: true
       }
     }
+    let paths = Set(undoable.map(\.path))
+    return !paths.isEmpty
+      && tasks.values.contains {
+        $0.isTouched && paths.contains($0.id.step) && !isUndone($0.id) && !isAbandoned($0.id.target)
+      }
   }
 
   /// Whether an action of the run started, so that a host may have been changed.
