@@ -50,6 +50,9 @@ struct UnaskedQuestionTests {
   @Test(arguments: [
     "phase p { GO }", "phase p { on failure continue\nGO }", #"for item in ["a"] { GO }"#,
     "rolling db by 1 { GO }", "rolling db by 3 { GO }",
+    #"rolling second by 1 { step go on second { confirm "Wipe?" } }"#,
+    "first of { phase a { GO } phase b { step other { run `other` rollback `-` } } }",
+    #"phase p { GO step never when mode == "b" { run `never` rollback `-` } }"#,
     #"parallel { GO step look { check `true` } }"#,
     #"phase p { step ready on db { check `ready` } step go { confirm "Wipe?" } }"#,
   ])
@@ -57,12 +60,14 @@ struct UnaskedQuestionTests {
     let question = #"step go on db where name == "db2" { confirm "Wipe?" }"#
     let run = try world.simulate(
       """
+      input mode = "a"
+      hosts second is "db2"
       on failure continue
       step prepare on db { run `prepare` no rollback "a test" }
       \(block.replacing("GO", with: question))
       step wipe on db { run `wipe` no rollback "a test" }
       """)
-    world.fail(block.contains("GO") ? "prepare@db2" : "ready@db2")
+    world.fail(block.contains("ready") ? "ready@db2" : "prepare@db2")
     #expect(try await run.drive() == .ended(.failed))
     #expect(world.log.filter { $0.hasPrefix("wipe") } == [])
     world.fail()
@@ -73,6 +78,7 @@ struct UnaskedQuestionTests {
     #"step go on db { confirm "Wipe?" }"#,
     #"step go on db where name == "db9" { confirm "Wipe?" }"#,
     #"rolling db by 1 { step go on db { confirm "Wipe?" } }"#,
+    #"for item in ["a"] { step go on db where name == item { confirm "Wipe?" } }"#,
     #"phase p { step go on db where name == "db2" { confirm "Move?" } step move on db { run `move` rollback `-` } }"#,
   ])
   func theOtherHostsContinueIfNoQuestionForThemIsLeft(_ block: String) async throws {

@@ -9,23 +9,26 @@ extension RunState {
     for question in index.questions where index.contains(node, question) {
       guard case .step(let step) = index[question].kind, !hasFailed || step.onFailure != .continue
       else { continue }
-      let known = places(of: question, in: batch).compactMap { place in
-        steps[place].map { (place, $0) }
-      }
-      let isAnswered = known.contains { place, state in
-        state.hosts.contains {
+      let whole = Instance(step.path, batch: batch)
+      let places = places(of: question, in: batch)
+      let isAnswered = places.contains { place in
+        (steps[place]?.hosts ?? []).contains {
           tasks[TaskID(place.path, on: $0, batch: place.batch)]?.outcome == .done
         }
       }
-      let place = Instance(step.path, batch: batch)
-      if isAnswered || steps[place]?.isLeftOut == true || known.isEmpty && !hasFailed { continue }
-      // Inside a `rolling` of its own, the question may be meant for a batch that was passed over.
-      let hosts: [String?] = step.group.map { group in names(in: group, at: place) } ?? [nil]
-      let isMissed = hosts.contains { host in
-        (hasFailed || isExcluded(node, batch: batch, on: host))
-          && selects(host, for: place) != false
+      if isAnswered { continue }
+      // Only a batch that was passed over can end without reaching a question that it needs.
+      let isMissed = (places.isEmpty && hasFailed ? [whole] : places).contains { place in
+        guard steps[place].map({ !$0.isLeftOut }) ?? (hasFailed || place != whole) else {
+          return false
+        }
+        let hosts: [String?] = step.group.map { names(in: $0, at: place) } ?? [nil]
+        return hosts.contains { host in
+          (hasFailed || isExcluded(node, batch: batch, on: host))
+            && selects(host, for: place) != false
+        }
       }
-      if isMissed, !hasChange(after: place, in: node) { return true }
+      if isMissed, !hasChange(after: question, in: node, batch: batch) { return true }
     }
     return false
   }
@@ -43,11 +46,21 @@ extension RunState {
     }.map { Instance(index[step].name, batch: $0) }
   }
 
-  private func hasChange(after place: Instance, in node: Int) -> Bool {
-    index.steps.contains { step in
-      let later = Instance(step.path, batch: place.batch)
-      return step.changesHost && index.encloses(Instance(index[node].name), later)
-        && index.follows(later, place)
+  /// Whether a step that would have run after the question, within the statement, changes something.
+  private func hasChange(after question: Int, in node: Int, batch: [Int]) -> Bool {
+    let around = Array(sequence(first: question) { index[$0].parent })
+    return index.nodes.contains { later in
+      guard case .step(let step) = later.kind, step.changesHost, index.contains(node, later.id)
+      else { return false }
+      // Another alternative runs instead of the question, not after it.
+      if let shared = around.first(where: { index.contains($0, later.id) }),
+        case .firstOf = index[shared].kind
+      {
+        return false
+      }
+      let place = Instance(step.path, batch: batch)
+      return index.follows(place, Instance(index[question].name, batch: batch))
+        && selects(nil, for: place) != false
     }
   }
 }
