@@ -138,16 +138,13 @@ package struct AdoptionReview: Sendable {
     }
   }
 
-  /// A new answer must take effect everywhere, or not be asked for.
+  /// An action keeps the answer that it has used, unless the operator says otherwise with `--rerun`.
   private mutating func checkAnswers() {
-    let answered = state.tasks { $0.outcome == .done && state.index.step($0.id.step)?.askedValue != nil }
-    if answered.isEmpty { return }
+    guard state.index.steps.contains(where: { $0.askedValue != nil }) else { return }
     let edited = state.assuming([.adopted(adoption)])
-    let renaming = StepRenaming(names: adoption.renamed)
-    let stuck = answered.map(\.id).filter { old in
-      let id = renaming(old)
-      guard edited.tasks[id].map(edited.isUnanswered) == true else { return false }
-      return edited.hasDecided(byAnswerTo: id) || !adoption.rerun.contains(id) && edited.hasUsed(answerTo: id)
+    let stuck = edited.askedAgain(since: state, StepRenaming(names: adoption.renamed)).filter { id in
+      let readers = AnswerReaders(of: id, in: edited)
+      return readers.isBeingRead || readers.hasActed && !adoption.rerun.contains(id)
     }
     problems += Set(stuck.map(\.step)).sorted().map(AdoptionProblem.answerUsed)
   }
@@ -359,7 +356,7 @@ package enum AdoptionProblem: Hashable, Sendable {
   case builtUpon(String)
   /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
   case uncertainHosts(String)
-  /// An `ask` would be asked again, but its answer has already decided what runs.
+  /// An `ask` would be asked again, but a step is using its answer, or an action has used it.
   case answerUsed(StepPath)
   /// An accepted task has no value for an output of the edited step.
   case noValue(TaskID, output: String)

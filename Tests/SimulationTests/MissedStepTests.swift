@@ -31,6 +31,13 @@ struct MissedStepTests {
     #expect(end == .ended(.succeeded) && world.log.contains("wipe@db1"))
   }
 
+  @Test func isCrossedIfTheHostWasRemovedBeforeAnybodyLookedAtIt() async throws {
+    world.answer("old", "false")
+    let end = try await removeDB2(
+      "step look on db { output old: bool from `old` } " + backup("old"), without: [])
+    #expect(end == .ended(.succeeded) && world.log.contains("wipe@db1"))
+  }
+
   private func removeDB2(_ steps: String, without: [String]) async throws -> DriveEnd {
     let body = #"step go { confirm "Go on?" } "# + steps + Self.wipe
     let run = try world.simulate(body)

@@ -290,45 +290,4 @@ struct ReselectionTests {
     }
     #expect(world.log.filter { $0.hasPrefix("note") } == ["note db1@local", "note db2@local"])
   }
-
-  @Test(arguments: [true, false], [true, false])
-  func anAnswerThatHasDecidedAConditionCannotBeGivenAgain(_ answer: Bool, isRerun: Bool)
-    async throws
-  {
-    func body(_ name: String) -> String {
-      """
-      input name = "\(name)"
-      step sure { ask wanted: bool "Wipe $name?" }
-      phase p when wanted { \(Self.pause) step wipe { run `wipe $name` no rollback "a test" } }
-      \(Self.pause)
-      """
-    }
-    var run = try world.simulate(body("one"))
-    run.options.answers = [PresetAnswer(.next(name: "wanted"), text: "\(answer)", by: "ada")]
-    #expect(try await run.drive() == .stopped(.waitingForPerson))
-    let review = try await run.review(
-      body("two"), rerun: isRerun ? ["sure"] : [], accept: isRerun ? [] : ["sure"])
-    #expect(review.problems == [.answerUsed("sure")])
-  }
-
-  @Test func anAnswerStaysOnceAnOutputIsDerivedFromIt() async throws {
-    func body(_ name: String) -> String {
-      """
-      input name = "\(name)"
-      step keep { ask days: int "How many days to keep in $name?" }
-      step date { output since from `since $days` }
-      \(Self.pause)
-      step wipe { run `wipe $since` no rollback "a test" }
-      """
-    }
-    world.answer("since 3", "monday")
-    var run = try world.simulate(body("one"))
-    run.options.answers = [PresetAnswer(.next(name: "days"), text: "3", by: "ada")]
-    #expect(try await run.drive() == .stopped(.waitingForPerson))
-    run.options.answers = []
-    let review = try await run.review(body("two"), accept: ["keep"])
-    #expect(
-      try await run.drive(ResumeOptions(approving: ["go"], review: review)) == .ended(.succeeded))
-    #expect(world.log == ["wipe monday@local"])
-  }
 }

@@ -121,7 +121,7 @@ package struct ErrorText {
         "keep its hosts as they were, and give new hosts a run of their own with --limit")
     case .answerUsed(let step):
       return text(
-        "\(step) would have to be asked again, but its answer has already decided what runs",
+        "\(step) would have to be asked again, but a step has started with its answer",
         "keep its question as it was, or roll the run back and start a new one")
     case .locks:
       return text(

@@ -32,12 +32,18 @@ package struct AdoptedEdit {
   /// outputs are not known later.
   var removedFromSteps: [StepPath: Set<String>] {
     var result: [StepPath: Set<String>] = [:]
-    for step in before.index.steps where step.condition != nil {
-      guard let old = step.group, let new = after.index.step(renaming(step.path))?.group else {
+    for step in before.index.steps {
+      guard let condition = step.condition, let old = step.group,
+        let new = after.index.step(renaming(step.path))?.group
+      else {
         continue
       }
-      let hosts = Set(before.pool(of: old)).subtracting(after.pool(of: new))
-        .filter { before.selects($0, for: Instance(step.path)) != false }
+      let hosts = Set(before.pool(of: old)).subtracting(after.pool(of: new)).filter { host in
+        let holds = before.decide(
+          condition, environment: step.environment, at: Instance(step.path), on: host)
+        // A host that was left behind has taken its values with it.
+        return (try? holds.get()) ?? before.isAbandoned(.host(host))
+      }
       if !hosts.isEmpty { result[renaming(step.path)] = hosts }
     }
     return result
@@ -129,8 +135,10 @@ package struct AdoptedEdit {
       if state.batchHosts(of: id) == nil, step.askedValue == nil, !guarded(widened).isEmpty {
         return true
       }
-      // What has used a value stays, and is rolled back with it.
-      if step.askedValue != nil, state.hasUsed(answerTo: id), !state.isCondition(answerTo: id) {
+      // An action that has used a value is rolled back with it.
+      if step.askedValue != nil, case let readers = AnswerReaders(of: id, in: state),
+        readers.hasActed, !readers.hasCondition
+      {
         return false
       }
       let old = TaskID(oldName(of: id.step), on: id.target, batch: id.batch)

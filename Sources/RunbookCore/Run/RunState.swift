@@ -338,7 +338,12 @@ package struct RunState: Sendable {
     scopeLedger.forget(
       leftOut: leftOutScopes.filter { !settled.contains($0) && !isStillLeftOut($0) })
     for (step, known) in skipped { scopeLedger.restore(step, as: known) }
-    if adoption.reconcilesHosts { reconcileHosts(after: edit, at: time) }
+    if adoption.reconcilesHosts {
+      reconcileHosts(after: edit, at: time)
+      for place in askedAgain(since: before, new).flatMap({ AnswerReaders(of: $0, in: self).stale }) {
+        reopen(ScopeReopening(place, in: self))
+      }
+    }
     askAgain()
   }
 
