@@ -63,6 +63,7 @@ struct UnaskedQuestionTests {
       input mode = "a"
       hosts second is "db2"
       on failure continue
+      step first on second when mode == "a" { check `true` }
       step prepare on db { run `prepare` no rollback "a test" }
       \(block.replacing("GO", with: question))
       step wipe on db { run `wipe` no rollback "a test" }
