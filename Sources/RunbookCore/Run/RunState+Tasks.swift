@@ -21,7 +21,10 @@ extension RunState {
     let writers = Set(index.steps.filter { $0.apply != nil }.map(\.path)).union(index.applies.keys)
     if writers.isEmpty { return [] }
     var ids: Set<TaskID> = []
-    for task in tasks(where: { writers.contains($0.id.step) && $0.isTouched && $0.undo == .none && !isUndone($0.id) }) {
+    for task in tasks.values
+    where writers.contains(task.id.step) && task.isTouched && task.undo == .none
+      && !isUndone(task.id)
+    {
       for id in index.applies(after: task.id) where !(tasks[id]?.outcome?.isGood ?? false) {
         ids.insert(id)
       }

@@ -74,7 +74,8 @@ extension StateTable: Sequence {
     for value in values { insert(value) }
   }
 
-  @inlinable package func makeIterator() -> LazyMapSequence<Values, (key: Value.ID, value: Value)>.Iterator {
+  @inlinable
+  package func makeIterator() -> LazyMapSequence<Values, (key: Value.ID, value: Value)>.Iterator {
     values.lazy.map { (key: $0.id, value: $0) }.makeIterator()
   }
 }
