@@ -144,7 +144,7 @@ package struct AdoptionReview: Sendable {
     let edited = state.assuming([.adopted(adoption)])
     let stuck = edited.askedAgain(since: state, StepRenaming(names: adoption.renamed)).filter { id in
       let readers = AnswerReaders(of: id, in: edited)
-      return readers.isBeingRead || readers.hasActed && !adoption.rerun.contains(id)
+      return readers.isBinding || readers.hasActed && !adoption.rerun.contains(id)
     }
     problems += Set(stuck.map(\.step)).sorted().map(AdoptionProblem.answerUsed)
   }
@@ -356,7 +356,7 @@ package enum AdoptionProblem: Hashable, Sendable {
   case builtUpon(String)
   /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
   case uncertainHosts(String)
-  /// An `ask` would be asked again, but a step is using its answer, or an action has used it.
+  /// An `ask` would be asked again, but the run is bound to its answer.
   case answerUsed(StepPath)
   /// An accepted task has no value for an output of the edited step.
   case noValue(TaskID, output: String)

@@ -27,10 +27,13 @@ struct RepeatedAskTests {
   }
 
   /// Adopts another `name`, gives the second answer, and approves everything else.
-  private func answer(_ rest: String, first: String, then second: String, isRerun: Bool)
+  private func answer(
+    _ rest: String, first: String, then second: String, isRerun: Bool, meanwhile: () -> Void = {}
+  )
     async throws -> DriveEnd
   {
     var run = try await start(rest, answering: first)
+    meanwhile()
     run.options.answers = [PresetAnswer(.next(name: "days"), text: second, by: "ada")]
     let review = try await run.review(
       body("two", rest), rerun: isRerun ? ["keep"] : [], accept: isRerun ? [] : ["keep"])
@@ -96,6 +99,61 @@ struct RepeatedAskTests {
     let rest =
       "step prepare when days > 0 { run `prepare` rollback `-` } \(Self.pause) \(Self.wipe)"
     let review = try await start(rest, answering: "3").review(body("two", rest), accept: ["keep"])
+    #expect(review.problems == [.answerUsed("keep")])
+  }
+
+  @Test func stopsAPhaseWhoseConditionIsDerivedFromIt() async throws {
+    world.answer("some 3", "true")
+    world.answer("some 0", "false")
+    let rest = """
+      step judge { output ok: bool from `some $days` }
+      phase p when ok { step prepare { run `prepare` rollback `-` } \(Self.pause) \(Self.wipe) }
+      """
+    #expect(try await answer(rest, first: "3", then: "0", isRerun: true) == .ended(.failed))
+    #expect(world.log == ["prepare@local"])
+  }
+
+  @Test func letsAPhaseFinishThatHasMadeItsOwnConditionFalse() async throws {
+    world.answer("broken", "true")
+    let run = try await start(
+      """
+      step look { output broken: bool from `broken` lasting }
+      phase p when days > 0 and broken { step fix { run `fix` rollback `-` } \(Self.pause) \(Self.wipe) }
+      """, answering: "3")
+    world.answer("broken", "false")
+    #expect(try await run.drive(ResumeOptions(approving: ["p/go"])) == .ended(.succeeded))
+    #expect(world.log == ["fix@local", "wipe one@local"])
+  }
+
+  @Test func leavesRollbacksTheValuesThatTheirActionsSaw() async throws {
+    world.answer("pool 3", "a")
+    world.answer("pool 4", "b")
+    let rest = """
+      step find { output pool from `pool $days` }
+      step drain { run `drain $days $pool` rollback at end `undrain $days $pool` }
+      \(Self.pause)
+      step wipe { run `wipe $days $pool` no rollback "a test" }
+      """
+    #expect(try await answer(rest, first: "3", then: "4", isRerun: true) == .ended(.succeeded))
+    #expect(world.log == ["drain 3 a@local", "wipe 4 b@local", "undrain 3 a@local"])
+  }
+
+  @Test func repeatsNothingIfTheAnswerIsTheSame() async throws {
+    world.answer("since 3", "first")
+    let end = try await answer(
+      "step date { output since from `since $days` } \(Self.pause) step wipe { run `wipe $since` no rollback \"a test\" }",
+      first: "3", then: "3", isRerun: true, meanwhile: { world.answer("since 3", "later") })
+    #expect(end == .ended(.succeeded))
+    #expect(world.log == ["wipe first@local"])
+  }
+
+  @Test func isRefusedIfChangesHaveBegunOnItsItems() async throws {
+    world.answer("list 3", "a")
+    let rest = """
+      step find { output files: list from `list $days` }
+      for file in files { step prepare { run `prepare $file` rollback `-` } \(Self.pause) }
+      """
+    let review = try await start(rest, answering: "3").review(body("two", rest), rerun: ["keep"])
     #expect(review.problems == [.answerUsed("keep")])
   }
 }

@@ -1,67 +1,55 @@
 /// What depends on the answer to an `ask`, directly or through other outputs. It matters when an adoption has the
 /// question asked again.
 package struct AnswerReaders {
+  /// The `ask` and the steps whose outputs depend on it.
+  private(set) var writers: Set<StepPath>
   /// A `when`, a `where`, a group or a loop reads the answer.
   private(set) var hasCondition: Bool = false
   /// An action that reads it has started.
   package private(set) var hasActed: Bool = false
-  /// A step that only looks is reading it now.
-  package private(set) var isBeingRead: Bool = false
-  /// The steps and blocks to decide or run again. None of them has changed anything.
+  /// Another answer could not take effect: a step is reading this one, or changes have begun on the hosts or items
+  /// that it selected.
+  package private(set) var isBinding: Bool = false
+  /// The outermost steps and blocks to decide or run again. None of them has changed anything.
   private(set) var stale: [Instance] = []
 
   package init(of question: TaskID, in state: RunState) {
+    writers = [question.step]
     let index = state.index
-    let reached = state.enteredScopes.union(state.leftOutScopes).union(state.steps.keys).union(
-      state.iterations.keys
-    )
-    .union(state.tasks.keys.map(\.instance))
-    .filter { $0.batch.starts(with: question.batch) && index.follows($0, question.instance) }
-    let places = Dictionary(grouping: reached, by: \.path)
-    var writers: Set<StepPath> = [question.step]
-    func isTainted(_ outputs: Set<OutputReference>) -> Bool {
-      outputs.contains { !writers.isDisjoint(with: $0.writers) }
-    }
+    let places = Dictionary(grouping: state.places(after: question), by: \.path)
     for node in index.nodes {
-      let decides = isTainted(state.outputs(deciding: node))
       let step = index.step(node.name)
+      let selects = isTainted(state.outputs(selecting: node))
+      let decides = selects || isTainted(state.outputs(inConditionsOf: node))
       // A question that shows the answer is repeated when its text changes.
-      guard
-        decides || step.map({ $0.question == nil && isTainted(state.outputs(usedBy: $0)) }) == true
-      else { continue }
+      let reads = step.map { $0.question == nil && isTainted(state.outputs(usedBy: $0)) } ?? false
+      guard decides || reads else { continue }
       hasCondition = hasCondition || decides
       writers.formUnion([node.name] + index.paths(in: node.id))
-      for place in places[node.name] ?? [] {
+      for place in (places[node.name] ?? []).sorted(by: {
+        $0.batch.lexicographicallyPrecedes($1.batch)
+      }) {
         let tasks = state.tasks(in: node.id, place).compactMap { state.tasks[$0] }
         if tasks.contains(where: { $0.isTouched && index.step($0.id.step)?.changesHost == true }) {
           hasActed = hasActed || step != nil
+          isBinding = isBinding || selects
         } else if tasks.contains(where: { $0.outcome == nil && $0.phase != .toCome }) {
-          isBeingRead = isBeingRead || step != nil && step?.question == nil
-        } else if !state.isUndone(TaskID(place.path, batch: place.batch)) {
+          isBinding = isBinding || selects || reads
+        } else if !state.isUndone(TaskID(place.path, batch: place.batch)),
+          !index.ancestry(of: place).contains(where: stale.contains)
+        {
           stale.append(place)
         }
       }
     }
   }
+
+  private func isTainted(_ outputs: Set<OutputReference>) -> Bool {
+    outputs.contains { !writers.isDisjoint(with: $0.writers) }
+  }
 }
 
 extension RunState {
-  /// The outputs that decide whether and where a step or block runs.
-  fileprivate func outputs(deciding node: PlanIndex.Node) -> Set<OutputReference> {
-    func read(_ expressions: [Expression?], _ environment: Int, _ group: GroupID?) -> Set<
-      OutputReference
-    > {
-      outputs(named: Set(expressions.flatMap { $0?.names ?? [] }), in: environment).union(
-        group.map(selectors) ?? [])
-    }
-    return switch node.kind {
-    case .step(let step): read([step.when, step.condition], step.environment, step.group)
-    case .sequence(_, let when, let environment?): read([when], environment, nil)
-    case .loop(let loop): read([loop.items?.list], loop.environment, loop.group)
-    case .sequence, .parallel, .firstOf: []
-    }
-  }
-
   /// The `ask` tasks that had an answer before an adoption and need a new one, by their new names.
   package func askedAgain(since before: RunState, _ renaming: StepRenaming) -> [TaskID] {
     guard before.index.steps.contains(where: { $0.askedValue != nil }) else { return [] }
@@ -69,26 +57,65 @@ extension RunState {
       .map { renaming($0.id) }.filter { tasks[$0].map(isUnanswered) == true }
   }
 
+  /// What must be decided or run again, now that a repeated `ask` has its answer. Nothing if that is the old one.
+  func placesOutdated(byAnswerTo id: TaskID) -> [Instance] {
+    guard let earlier = tasks[id]?.earlierOutputs, !earlier.isEmpty,
+      let name = index.step(id.step)?.askedValue?.name, case let slot = slot(of: name, by: id),
+      let old = earlier[slot], old != outputs[slot]
+    else { return [] }
+    return AnswerReaders(of: id, in: self).stale
+  }
+
   /// Why the task's action must not start: a new answer has made the `when` of a step or phase false after that
-  /// had begun.
+  /// had begun. A lasting output that changes does not count, since the phase itself may have changed it.
   func retraction(of id: TaskID) -> String? {
     guard !index.questions.isEmpty, let own = index.node(of: id.step) else { return nil }
     for node in sequence(first: own, next: { index[$0].parent }) {
-      let (when, environment): (Expression?, Int?) =
-        switch index[node].kind {
-        case .step(let step): (step.when, step.environment)
-        case .sequence(_, let when, let environment): (when, environment)
-        case .loop, .parallel, .firstOf: (nil, nil)
-        }
-      guard let when, let environment else { continue }
+      guard let (when, environment) = index[node].when else { continue }
       let place = Instance(
         index[node].name, batch: Array(id.batch.prefix(index.batchDepth(of: node))))
-      guard evaluate(when, environment: environment, at: place) == .bool(false),
-        let asked = outputs(named: Set(when.names), in: environment).flatMap(\.writers)
-          .filter({ index.step($0)?.askedValue != nil }).min()
-      else { continue }
-      return "`when \(when.text)` no longer holds; roll the run back, or answer `\(asked)` again"
+      guard evaluate(when, environment: environment, at: place) == .bool(false) else { continue }
+      let writers = outputs(named: Set(when.names), in: environment).flatMap(\.writers)
+        .filter { index.step($0)?.isLastingDiscovery == false }
+      let earlier = tasks(in: node, place).compactMap { tasks[$0]?.earlierOutputs }.joined()
+      if earlier.contains(where: { writers.contains($0.key.step) && outputs[$0.key] != $0.value }) {
+        return "`when \(when.text)` does not hold with the new answer; roll the run back"
+      }
     }
     return nil
+  }
+
+  /// The steps and blocks after the question that the run has reached.
+  fileprivate func places(after question: TaskID) -> Set<Instance> {
+    let blocks = enteredScopes.union(leftOutScopes).union(iterations.keys)
+    return blocks.union(steps.keys).union(tasks.keys.map(\.instance)).filter {
+      $0.batch.starts(with: question.batch) && index.follows($0, question.instance)
+    }
+  }
+
+  fileprivate func outputs(inConditionsOf node: PlanIndex.Node) -> Set<OutputReference> {
+    if case .step(let step) = node.kind {
+      return outputs(
+        named: Set([step.when, step.condition].flatMap { $0?.names ?? [] }), in: step.environment)
+    }
+    return node.when.map { outputs(named: Set($0.condition.names), in: $0.environment) } ?? []
+  }
+
+  /// The outputs that give a step or loop its hosts or items.
+  fileprivate func outputs(selecting node: PlanIndex.Node) -> Set<OutputReference> {
+    if case .step(let step) = node.kind { return Set(step.group.map(selectors) ?? []) }
+    guard let loop = node.loop else { return [] }
+    return outputs(named: Set(loop.items?.list.names ?? []), in: loop.environment).union(
+      loop.group.map(selectors) ?? [])
+  }
+}
+
+extension PlanIndex.Node {
+  fileprivate var when: (condition: Expression, environment: Int)? {
+    switch kind {
+    case .step(let step): step.when.map { ($0, step.environment) }
+    case .sequence(_, let when?, let environment?): (when, environment)
+    case .sequence, .loop, .parallel, .firstOf: nil
+    }
   }
 }

@@ -340,11 +340,22 @@ package struct RunState: Sendable {
     for (step, known) in skipped { scopeLedger.restore(step, as: known) }
     if adoption.reconcilesHosts {
       reconcileHosts(after: edit, at: time)
-      for place in askedAgain(since: before, new).flatMap({ AnswerReaders(of: $0, in: self).stale }) {
-        reopen(ScopeReopening(place, in: self))
-      }
+      for id in askedAgain(since: before, new) { keepValues(beforeAnswerTo: id) }
     }
     askAgain()
+  }
+
+  /// Started tasks keep the values that they saw, for their checks and rollbacks. So does the question, to tell
+  /// whether its next answer differs.
+  private mutating func keepValues(beforeAnswerTo question: TaskID) {
+    let writers = AnswerReaders(of: question, in: self).writers
+    let values = outputs.filter { writers.contains($0.key.step) }
+    taskLedger.update(question) { $0.earlierOutputs = values.filter { $0.key.step == question.step } }
+    for (id, task) in tasks
+    where (task.phase != .toCome || task.isTouched) && index.follows(id.instance, question.instance) {
+      let seen = values.filter { id.batch.starts(with: $0.key.batch) }
+      taskLedger.update(id) { $0.earlierOutputs.merge(seen) { first, _ in first } }
+    }
   }
 
   /// Gives added hosts the steps that have already started, and ends the tasks that no step has any more.

@@ -255,6 +255,7 @@ struct TaskScheduler {
       if pass.state.owner.denied == nil { pass.request(.ask(id)) }
       return .idle
     }
+    for place in pass.state.placesOutdated(byAnswerTo: id) { pass.record(.scopeReopened(place)) }
     return pass.end(id, .done)
   }
 
