@@ -38,6 +38,65 @@ struct MissedStepTests {
     #expect(end == .ended(.succeeded) && world.log.contains("wipe@db1"))
   }
 
+  @Test(arguments: blocks, [false, true])
+  func holdsForAStepThatAnAdoptionAdds(_ block: String, later: Bool) async throws {
+    let start = #"step go { confirm "Go on?" } "#
+    let edited = start + block.replacing("STEP", with: backup(#"host == "db2""#)) + Self.wipe
+    let run = try world.simulate(start + Self.wipe)
+    _ = try await run.drive()
+    if later {
+      let review = try await run.review(start + Self.wipe, hosts: ["db1", "db3"])
+      try #require(
+        try await run.drive(ResumeOptions(review: review)) == .stopped(.waitingForPerson))
+    }
+    let review = try await run.review(edited, hosts: ["db1", "db3"])
+    let end = try await run.drive(ResumeOptions(approving: ["go"], review: review))
+    #expect(end == .ended(.failed) && world.log == [])
+  }
+
+  @Test func holdsIfAnItemNamesTheRemovedHost() async throws {
+    let end = try await removeDB2(
+      #"for item in ["db1", "db2"] { \#(backup("host == item")) }"#, without: [])
+    #expect(end == .ended(.failed) && world.log == ["backup@db1"])
+  }
+
+  @Test(arguments: ["", "lasting"], [false, true])
+  func holdsIfTheRemovedHostHadTheRole(_ lasting: String, looksAgain: Bool) async throws {
+    world.answer("lead", "false")
+    world.answer("lead@db2", "true")
+    let body = """
+      step find on db { output lead: bool from `lead` \(lasting) }
+      step go { confirm "Go on?" }
+      \(backup("lead"))
+      \(Self.wipe)
+      """
+    let run = try world.simulate(body)
+    _ = try await run.drive()
+    let review = try await run.review(
+      body, hosts: ["db1", "db3"], rerun: looksAgain ? ["find"] : [],
+      accept: looksAgain ? [] : ["find"])
+    try #require(review.problems == [])
+    let end = try await run.drive(ResumeOptions(approving: ["go"], review: review))
+    #expect(end == .ended(.failed) && world.log == [])
+  }
+
+  @Test func aWaiverFollowsItsStepThroughARename() async throws {
+    let rest =
+      #"step first { run `first` point of no return "a test" } step go { confirm "Go on?" } "#
+    let body = backup(#"host == "db2""#) + rest + Self.wipe
+    let run = try world.simulate(body)
+    run.fleet.setReachable("db2", false)
+    _ = try await run.drive()
+    try #require(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.failed))
+    var options = ResumeOptions()
+    options.ignoresDrift = true
+    try #require(try await run.drive(options) == .stopped(.waitingForPerson))
+    let review = try await run.review(body.replacing("step backup", with: "step save"))
+    try #require(review.problems == [])
+    #expect(
+      try await run.drive(ResumeOptions(approving: ["go"], review: review)) == .ended(.succeeded))
+  }
+
   private func removeDB2(_ steps: String, without: [String]) async throws -> DriveEnd {
     let body = #"step go { confirm "Go on?" } "# + steps + Self.wipe
     let run = try world.simulate(body)

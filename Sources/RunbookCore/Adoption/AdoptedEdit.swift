@@ -16,37 +16,33 @@ package struct AdoptedEdit {
 
   /// The hosts that some step or `rolling` no longer selects.
   package var removedHosts: Set<String> {
-    var pairs: Set<[GroupID?]> = []
-    for node in before.index.nodes {
-      pairs.insert([
-        node.group, after.index.node(named: renaming(node.name)).flatMap { after.index[$0].group },
-      ])
-    }
-    return pairs.reduce(into: []) { hosts, pair in
-      hosts.formUnion(
-        Set(pair[0].map(before.pool) ?? []).subtracting(pair[1].map(after.pool) ?? []))
+    groupChanges.reduce(into: []) { $0.formUnion(removed(by: $1)) }
+  }
+
+  /// The inventory rows of the removed hosts, by the inventory group that their steps have now.
+  var removedRows: [GroupID: Set<Host>] {
+    groupChanges.reduce(into: [:]) { rows, change in
+      guard let group = change.new else { return }
+      rows[after.inventoryGroup(of: group), default: []].formUnion(
+        removed(by: change).compactMap(before.host(named:)))
     }
   }
 
-  /// By the new path of each step with a `where`, the removed hosts that it might have selected. Their columns and
-  /// outputs are not known later.
-  var removedFromSteps: [StepPath: Set<String>] {
-    var result: [StepPath: Set<String>] = [:]
-    for step in before.index.steps {
-      guard let condition = step.condition, let old = step.group,
-        let new = after.index.step(renaming(step.path))?.group
-      else {
-        continue
-      }
-      let hosts = Set(before.pool(of: old)).subtracting(after.pool(of: new)).filter { host in
-        let holds = before.decide(
-          condition, environment: step.environment, at: Instance(step.path), on: host)
-        // A host that was left behind has taken its values with it.
-        return (try? holds.get()) ?? before.isAbandoned(.host(host))
-      }
-      if !hosts.isEmpty { result[renaming(step.path)] = hosts }
-    }
-    return result
+  private struct GroupChange: Hashable {
+    var old: GroupID
+    var new: GroupID?
+  }
+
+  private var groupChanges: Set<GroupChange> {
+    Set(
+      before.index.nodes.compactMap { node in
+        let new = after.index.node(named: renaming(node.name)).flatMap { after.index[$0].group }
+        return node.group.map { GroupChange(old: $0, new: new) }
+      })
+  }
+
+  private func removed(by change: GroupChange) -> Set<String> {
+    Set(before.pool(of: change.old)).subtracting(change.new.map(after.pool) ?? [])
   }
 
   package var readdressedHosts: [String] {

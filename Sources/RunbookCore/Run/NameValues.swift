@@ -37,8 +37,14 @@ extension RunState {
   package func evaluate(
     _ expression: Expression, environment: Int, at place: Instance, on host: String? = nil
   ) -> Value? {
-    let variables = hostVariables(of: host)
-    return expression.evaluate { reference in
+    evaluate(expression, environment: environment, at: place, on: host, hostVariables(of: host))
+  }
+
+  func evaluate(
+    _ expression: Expression, environment: Int, at place: Instance, on host: String?,
+    _ variables: [String: String]
+  ) -> Value? {
+    expression.evaluate { reference in
       switch reference {
       case .name(let name):
         if let text = variables[name] { return .string(text) }
@@ -255,13 +261,19 @@ extension RunState {
   }
 
   func hostVariables(of name: String?) -> [String: String] {
-    guard let name, let host = self.host(named: name) else { return [:] }
+    name.flatMap(host(named:))?.variables ?? [:]
+  }
+}
+
+extension Host {
+  /// `$host`, `$host_address` and so on.
+  var variables: [String: String] {
     var values: [String: String] = [:]
-    for (column, value) in host.columns { values["host_" + column] = value }
-    values["host"] = host.name
-    values["host_address"] = host.address
-    if let user = host.user { values["host_user"] = user }
-    if let port = host.port { values["host_port"] = String(port) }
+    for (column, value) in columns { values["host_" + column] = value }
+    values["host"] = name
+    values["host_address"] = address
+    if let user { values["host_user"] = user }
+    if let port { values["host_port"] = String(port) }
     return values
   }
 }

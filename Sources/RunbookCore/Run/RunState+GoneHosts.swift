@@ -59,10 +59,13 @@ extension RunState {
 
   /// The hosts that a group may have: its members or, if it is found at run time, those it is found among.
   package func pool(of group: GroupID) -> [String] {
-    guard case .found(let within, _)? = plan.group(group)?.selection else {
-      return binding.groups[group] ?? []
-    }
-    return pool(of: within)
+    binding.groups[inventoryGroup(of: group)] ?? []
+  }
+
+  /// The group itself or, if it is found at run time, the one from the inventory that it is found in.
+  func inventoryGroup(of group: GroupID) -> GroupID {
+    guard case .found(let within, _)? = plan.group(group)?.selection else { return group }
+    return inventoryGroup(of: within)
   }
 
   /// The outputs that select a group's hosts, from the group outwards.

@@ -19,9 +19,17 @@ extension RunState {
 
   /// Whether the step's `where` selects no host, in any batch, but might have selected one that an adoption has removed.
   private func isMeantForRemovedHost(_ place: Instance) -> Bool {
-    guard let removed = removedFromSteps[place.path], let group = index.step(place.path)?.group,
-      removed.contains(where: { isGone($0, from: group) }), selects(nil, for: place) != false
+    guard let step = index.step(place.path), let condition = step.condition, let group = step.group,
+      let rows = removedRows[inventoryGroup(of: group)], selects(nil, for: place) != false
     else { return false }
+    let isMeant = rows.contains { row in
+      guard isGone(row.name, from: group) else { return false }
+      let holds = evaluate(
+        condition, environment: step.environment, at: place, on: row.name, row.variables)
+      // A host that was left behind has taken its values with it.
+      return holds.map { $0 == .bool(true) } ?? isAbandoned(.host(row.name))
+    }
+    guard isMeant else { return false }
     if place.batch.isEmpty { return true }
     let hasRun = tasks(inBatch: itemBatch(of: place)).contains {
       $0.step == place.path && tasks[$0]?.hasSucceeded == true

@@ -327,7 +327,7 @@ package struct RunState: Sendable {
     hostLedger.adopted(
       removing: edit.removedHosts, readdressed: edit.readdressedHosts, by: adoption.by,
       epoch: owner.epoch)
-    hostLedger.remove(fromSteps: edit.removedFromSteps)
+    hostLedger.remember(edit.removedRows)
     let settled = adoption.reconcilesHosts ? edit.settledSkips : []
     let skipped = steps.filter { settled.contains($0.key) }
     scopeLedger.reopen(adoption.opened)
@@ -448,7 +448,7 @@ extension RunState {
 
   package var hosts: [Target: HostState] { hostLedger.hosts }
   package var abandonedHosts: [String: String] { hostLedger.abandoned }
-  var removedFromSteps: [StepPath: Set<String>] { hostLedger.removedFromSteps }
+  var removedRows: [GroupID: Set<Host>] { hostLedger.removedRows }
   var waivedSteps: Set<StepPath> { hostLedger.waivedSteps }
   var removedBy: [String: String] { hostLedger.removed }
   package var formerMembers: Dictionary<String, String>.Keys { hostLedger.removed.keys }

@@ -7,19 +7,16 @@ struct HostLedger: Codable, Sendable {
   private(set) var removed: [String: String] = [:]
   /// For each of these two kinds, the epoch of the first owner that did without the host.
   private(set) var lostUnder: [String: Int] = [:]
-  /// By step, the hosts that its `where` might have selected, had an adoption not removed them.
-  private(set) var removedFromSteps: [StepPath: Set<String>] = [:]
+  /// By inventory group, the last rows of the removed hosts. They tell whom a `where` was meant for.
+  private(set) var removedRows: [GroupID: Set<Host>] = [:]
   /// Steps that ran nowhere, and that an operator has chosen to do without at a point of no return.
   private(set) var waivedSteps: Set<StepPath> = []
 
   mutating func waive(_ steps: Set<StepPath>) { waivedSteps.formUnion(steps) }
 
-  mutating func remove(fromSteps hosts: [StepPath: Set<String>]) {
-    removedFromSteps.merge(hosts) { $0.union($1) }
-  }
+  mutating func remember(_ rows: [GroupID: Set<Host>]) { removedRows.merge(rows) { $0.union($1) } }
 
   mutating func rename(_ new: StepRenaming) {
-    removedFromSteps = Dictionary(removedFromSteps.map { (new($0), $1) }) { $1 }
     waivedSteps = Set(waivedSteps.map { new($0) })
   }
 
