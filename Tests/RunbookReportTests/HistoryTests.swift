@@ -126,7 +126,7 @@ import Testing
   @Test func givesJSONWithTimesInUTC() {
     let rows = HistoryRows(story().facts).all
     #expect(
-      HistoryTable.json(rows[2], run: "7f3c") == """
+      HistoryRecord(rows[2], run: "7f3c").json == """
         {"run":"7f3c","time":"2023-11-14T22:13:22.000Z","kind":"attempt","step":"install","host":"b",\
         "state":"failed","durationMilliseconds":2000,"attempt":1,"exitStatus":2,\
         "note":"the action failed with exit status 2"}

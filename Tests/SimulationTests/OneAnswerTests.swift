@@ -94,8 +94,8 @@ private struct Views {
 
   init(_ state: RunState, _ facts: [Fact]) throws {
     func parse(_ text: String) throws -> JSON { try JSONReader.parse(Array(text.utf8)) }
-    show = try StepGraphText(state, now: try #require(state.lastEventAt)).json.map(parse)
-    history = try HistoryRows(facts).rows.map { try parse(HistoryTable.json($0, run: state.runID)) }
+    show = try TaskRecord.all(in: state, now: try #require(state.lastEventAt)).map(\.json).map(parse)
+    history = try HistoryRows(facts).rows.map { try parse(HistoryRecord($0, run: state.runID).json) }
     report = try parse(JSONReport.render(RunDocument(state, facts: facts), ReportWords(.en)))
     initial = RunState(plan: state.plan, binding: state.binding)
     var log = PlainLog(state: initial, clock: .utc, commands: Commands())

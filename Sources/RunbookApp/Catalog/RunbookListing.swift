@@ -3,27 +3,29 @@ import RunbookLanguage
 import RunbookReport
 
 /// A runbook as `list --json` and the API describe it.
-package enum RunbookListing {
-  package static func json(_ name: String, _ file: String, _ result: Compiler.Result) -> String {
-    JSONWriter.text {
-      $0.fields(
-        ("runbook", name), ("file", file), ("title", result.plan?.title),
-        ("documentation", result.plan?.documentation),
-        ("mistakes", result.diagnostics.count(where: \.isError)),
-        ("inputs", (result.plan?.inputs ?? []).map { ListedInput(input: $0) }))
-    }
+package struct RunbookListing: JSONRecord {
+  private struct Input: Encodable {
+    let name: String
+    let type: String
+    let `default`: String?
+    let documentation: String?
   }
 
-  private struct ListedInput: JSONWritable {
-    let input: InputDeclaration
+  private let runbook: String
+  private let file: String
+  private let title: String?
+  private let documentation: String?
+  private let mistakes: Int
+  private let inputs: [Input]
 
-    func write(to json: inout JSONWriter) {
-      json.object {
-        $0.fields(
-          ("name", input.name), ("type", input.type.rawValue),
-          ("default", input.defaultValue.map(\.inputText)),
-          ("documentation", input.documentation))
-      }
+  package init(_ name: String, _ file: String, _ result: Compiler.Result) {
+    (runbook, self.file) = (name, file)
+    (title, documentation) = (result.plan?.title, result.plan?.documentation)
+    mistakes = result.diagnostics.count(where: \.isError)
+    inputs = (result.plan?.inputs ?? []).map {
+      Input(
+        name: $0.name, type: $0.type.rawValue, default: $0.defaultValue.map(\.inputText),
+        documentation: $0.documentation)
     }
   }
 }

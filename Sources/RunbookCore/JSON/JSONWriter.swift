@@ -10,20 +10,32 @@ package struct JSONWriter {
 
   package init() { bytes.reserveCapacity(256) }
 
-  package mutating func object(_ fields: (inout JSONWriter) -> Void) {
+  enum Container { case object, array }
+
+  mutating func begin(_ container: Container) {
     separate()
-    bytes.append(UInt8(ascii: "{"))
+    bytes.append(UInt8(ascii: container == .object ? "{" : "["))
+  }
+
+  mutating func end(_ container: Container) { bytes.append(UInt8(ascii: container == .object ? "}" : "]")) }
+
+  mutating func key(_ name: String) {
+    string(name)
+    bytes.append(UInt8(ascii: ":"))
+  }
+
+  package mutating func object(_ fields: (inout JSONWriter) -> Void) {
+    begin(.object)
     fields(&self)
-    bytes.append(UInt8(ascii: "}"))
+    end(.object)
   }
 
   package mutating func array<Elements: Sequence>(
     _ elements: Elements, _ write: (inout JSONWriter, Elements.Element) -> Void
   ) {
-    separate()
-    bytes.append(UInt8(ascii: "["))
+    begin(.array)
     for element in elements { write(&self, element) }
-    bytes.append(UInt8(ascii: "]"))
+    end(.array)
   }
 
   package mutating func fields<each Part: JSONWritable>(_ fields: repeat (String, each Part)) {

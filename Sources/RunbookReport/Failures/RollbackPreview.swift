@@ -26,6 +26,16 @@ package struct RollbackPreview: Hashable, Sendable {
     package var detail: String
   }
 
+  /// A task as `rollback --dry-run --json` and the API describe it.
+  package struct Record: JSONRecord {
+    let run: String
+    let step: StepPath
+    let host: String?
+    let batch: [Int]?
+    let verdict: String
+    let detail: String
+  }
+
   /// Entries that would be undone are in the order of the rollback.
   package private(set) var entries: [Entry] = []
 
@@ -112,18 +122,14 @@ package struct RollbackPreview: Hashable, Sendable {
   }
 
   /// One JSON object per task, each on its own line.
-  package func json(run: String) -> String {
+  package func records(run: String) -> [Record] {
     entries.flatMap { entry in
-      entry.tasks.map { task in
-        var json = JSONWriter()
-        json.object {
-          $0.fields(("run", run))
-          $0.name(task)
-          $0.fields(("verdict", entry.verdict.rawValue), ("detail", entry.detail))
-        }
-        return String(decoding: json.bytes, as: UTF8.self) + "\n"
+      entry.tasks.map {
+        Record(
+          run: run, step: $0.step, host: $0.host, batch: $0.batch.unlessEmpty,
+          verdict: entry.verdict.rawValue, detail: entry.detail)
       }
-    }.joined()
+    }
   }
 
   private mutating func add(

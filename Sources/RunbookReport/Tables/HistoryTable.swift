@@ -96,17 +96,4 @@ package struct HistoryTable {
       Line(row.attempt.map(String.init) ?? ""), Line(row.status.map(String.init) ?? ""), note,
     ]
   }
-
-  /// One object a line; the fields are described in `docs/json.md`.
-  package static func json(_ row: HistoryRow, run: String) -> String {
-    JSONWriter.text {
-      $0.fields(
-        ("run", run), ("time", row.time.rfc3339), ("kind", row.kind.rawValue), ("step", row.step),
-        ("host", row.host), ("batch", row.batch.unlessEmpty), ("state", row.state?.rawValue),
-        ("durationMilliseconds", row.duration), ("attempt", row.attempt),
-        ("exitStatus", row.status),
-        ("note", row.note.isEmpty ? nil : row.note), ("by", row.by),
-        ("comment", row.comment), ("items", row.items.unlessEmpty))
-    }
-  }
 }

@@ -1,7 +1,7 @@
 import RunbookCore
 
 /// A run as `runs --json` and the API describe it; `docs/json.md` has the fields. Nil ones are left out.
-package struct RunRow: Encodable {
+package struct RunRow: JSONRecord {
   private let run: String
   private let runbook: String
   private let title: String?
@@ -41,21 +41,5 @@ package struct RunRow: Encodable {
     isRollingBack = summary.isRollingBack ? true : nil
     isPartlyRolledBack = summary.isPartlyRolledBack ? true : nil
     (without, copiedTo) = (summary.without.unlessEmpty, summary.copiedTo)
-  }
-
-  /// One line, with the fields in the order that the commands have always printed.
-  package var json: String {
-    JSONWriter.text {
-      $0.fields(("run", run), ("runbook", runbook), ("title", title), ("state", state))
-      $0.fields(
-        ("process", process), ("machine", machine), ("isStopped", isStopped), ("reason", reason))
-      $0.fields(
-        ("started", started), ("last", last), ("by", by), ("hosts", hosts),
-        ("isResumable", isResumable))
-      $0.fields(
-        ("isWaiting", isWaiting), ("isRollingBack", isRollingBack),
-        ("isPartlyRolledBack", isPartlyRolledBack),
-        ("without", without), ("copiedTo", copiedTo))
-    }
   }
 }

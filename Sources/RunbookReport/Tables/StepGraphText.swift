@@ -13,33 +13,6 @@ package struct StepGraphText {
 
   package var lines: [Line] { children(of: state.index.root, indent: 0) }
 
-  /// One object for each task, and for each step that has none yet; see `docs/json.md`.
-  package var json: [String] {
-    state.index.steps.flatMap { step -> [String] in
-      guard let node = state.index.node(of: step.path) else { return [] }
-      let own = picture.nodes[node]
-      if own.tasks.isEmpty { return [json(step, nil, own.state)] }
-      return own.tasks.map { json(step, $0, state.shown($0)) }
-    }
-  }
-
-  private func json(_ step: Step, _ task: TaskState?, _ shown: ShownState) -> String {
-    var failure: String?
-    if case .failed(let reason)? = task?.outcome {
-      failure = FailureWords.of(reason, task?.lastAnswers ?? [])
-    }
-    return JSONWriter.text {
-      $0.fields(
-        ("run", state.runID), ("step", step.path), ("host", task?.id.host),
-        ("batch", task?.id.batch.unlessEmpty),
-        // Being unwatched is a property of the run, which `runs --json` reports.
-        ("state", (shown == .unwatched ? .running : shown).rawValue),
-        ("attempts", task.map(state.attemptCount)),
-        ("durationMilliseconds", task.flatMap { state.length(of: $0, now: now) }),
-        ("failure", failure))
-    }
-  }
-
   private func children(of id: Int, indent: Int) -> [Line] {
     let ids = state.index[id].children
     let column = indent + 2 + (ids.map { state.index.shortName(of: $0).count }.max() ?? 0)

@@ -24,14 +24,16 @@ struct Paging {
     return offset
   }
 
-  /// A page of `all`. Only its own items are encoded.
-  func page<Item>(of all: [Item], json: (Item) throws -> String) throws -> Response {
+  /// A page of `all`. Only its own elements are turned into items.
+  func page<Element>(of all: [Element], item: (Element) throws -> some JSONRecord) throws
+    -> Response
+  {
     let offset = try offset()
-    let items = try all.dropFirst(offset).prefix(limit).map(json)
+    let items = try all.dropFirst(offset).prefix(limit).map { try item($0).json }
     return Self.page(items, next: offset + limit < all.count ? "\(offset + limit)" : nil)
   }
 
-  /// - Parameter items: JSON texts, as the commands print them.
+  /// - Parameter items: JSON texts. Events and previews come as such, from the journal and from `reprise plan`.
   static func page(_ items: [String], next: String?, digest: String? = nil) -> Response {
     let rest = JSONWriter.text { $0.fields(("next", next), ("digest", digest)) }.dropFirst()
     let text = "{\"items\":[\(items.joined(separator: ","))]\(rest == "}" ? "" : ",")\(rest)\n"

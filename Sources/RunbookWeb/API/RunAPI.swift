@@ -48,14 +48,14 @@ import RunbookSystem
   private func tasks(_ visit: Visit) async throws -> Response {
     let paging = try Paging(visit)
     let state = try await runs.store.state(of: visit.parameter("run"))
-    return try paging.page(of: StepGraphText(state, now: SystemClock().now()).json) { $0 }
+    return try paging.page(of: TaskRecord.all(in: state, now: SystemClock().now())) { $0 }
   }
 
   private func history(_ visit: Visit) async throws -> Response {
     let (paging, run) = try (Paging(visit), visit.parameter("run"))
     var rows = HistoryRows()
     try await runs.store.forEachFact(of: run) { rows.take($0.fact) }
-    return try paging.page(of: rows.all) { HistoryTable.json($0, run: run) }
+    return try paging.page(of: rows.all) { HistoryRecord($0, run: run) }
   }
 
   private func events(_ visit: Visit) async throws -> Response {
@@ -81,6 +81,6 @@ import RunbookSystem
       throw HTTPError(.badRequest, message: "`\(option)` must be true or false.")
     }
     let preview = try await runs.store.state(of: run).rollbackPreview(pastPointOfNoReturn: isPast)
-    return try paging.page(of: preview.json(run: run).split(separator: "\n")) { String($0) }
+    return try paging.page(of: preview.records(run: run)) { $0 }
   }
 }

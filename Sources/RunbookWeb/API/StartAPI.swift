@@ -19,7 +19,7 @@ import RunbookReport
   private func list(_ visit: Visit) throws -> Response {
     try Paging(visit).page(of: launcher.names(for: visit.guest)) { name in
       let (directory, file) = try RunbookDirectory.find(name, in: launcher.runbooks.path)
-      return RunbookListing.json(name, file, try directory.compile(file))
+      return RunbookListing(name, file, try directory.compile(file))
     }
   }
 

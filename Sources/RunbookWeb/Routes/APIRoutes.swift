@@ -20,13 +20,14 @@ import RunbookSystem
   }
 
   private func tasks(of run: String) async throws -> Response {
-    jsonLines(StepGraphText(try await runs.store.state(of: run), now: SystemClock().now()).json)
+    jsonLines(
+      TaskRecord.all(in: try await runs.store.state(of: run), now: SystemClock().now()).map(\.json))
   }
 
   private func history(of run: String) async throws -> Response {
     var rows = HistoryRows()
     try await runs.store.forEachFact(of: run) { rows.take($0.fact) }
-    return jsonLines(rows.all.map { HistoryTable.json($0, run: run) })
+    return jsonLines(rows.all.map { HistoryRecord($0, run: run).json })
   }
 
   private func events(_ visit: Visit) async throws -> Response {

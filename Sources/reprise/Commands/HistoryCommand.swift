@@ -98,7 +98,7 @@ struct HistoryCommand: Command {
     func write(_ rows: ArraySlice<HistoryRow>) {
       let wanted: [HistoryRow] = filtered(rows)
       if json {
-        let lines: [String] = wanted.map { HistoryTable.json($0, run: summary.id) + "\n" }
+        let lines: [String] = wanted.map { HistoryRecord($0, run: summary.id).json + "\n" }
         return Output.standard.write(lines.joined())
       }
       let lines: [Line] = head + table.lines(wanted)

@@ -72,7 +72,7 @@ struct ListCommand: Command {
   private func tell(_ runbook: String, _ file: String, _ result: Compiler.Result, column: Int) {
     Output.standard.write(
       json
-        ? RunbookListing.json(runbook, file, result) + "\n"
+        ? RunbookListing(runbook, file, result).json + "\n"
         : RunbookList.lines(runbook, file, result, column: column, ofSite: name != nil)
           .rendered(common.style))
   }

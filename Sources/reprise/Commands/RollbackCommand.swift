@@ -62,7 +62,7 @@ struct RollbackCommand: Command {
       let note = Line(
         "Dry run: nothing was changed, and the hosts were not checked for newer changes.")
       Output.standard.write(
-        json ? preview.json(run: summary.id) : (preview.lines + [note]).rendered(manner.style))
+        json ? preview.records(run: summary.id).map { $0.json + "\n" }.joined() : (preview.lines + [note]).rendered(manner.style))
       return .done
     }
     // With an override file the attempt is journaled, so that `resume` can continue it.

@@ -29,8 +29,8 @@ struct ShowCommand: Command {
       state.apply(Fact(time: summary.lastEvent, event: .ownerLeft(.detached)))
     }
     if json {
-      for line in StepGraphText(state, now: SystemClock().now()).json {
-        Output.standard.write(line + "\n")
+      for task in TaskRecord.all(in: state, now: SystemClock().now()) {
+        Output.standard.write(task.json + "\n")
       }
       return .done
     }

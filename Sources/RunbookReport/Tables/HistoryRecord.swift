@@ -1,0 +1,27 @@
+import RunbookCore
+
+/// A row of history as `history --json` and the API describe it; `docs/json.md` has the fields.
+package struct HistoryRecord: JSONRecord {
+  private let run: String
+  private let time: String
+  private let kind: String
+  private let step: StepPath?
+  private let host: String?
+  private let batch: [Int]?
+  private let state: String?
+  private let durationMilliseconds: Int?
+  private let attempt: Int?
+  private let exitStatus: Int?
+  private let note: String?
+  private let by: String?
+  private let comment: String?
+  private let items: [String]?
+
+  package init(_ row: HistoryRow, run: String) {
+    (self.run, time, kind) = (run, row.time.rfc3339, row.kind.rawValue)
+    (step, host, batch, state) = (row.step, row.host, row.batch.unlessEmpty, row.state?.rawValue)
+    (durationMilliseconds, attempt, exitStatus) = (row.duration, row.attempt, row.status)
+    (note, by, comment) = (row.note.isEmpty ? nil : row.note, row.by, row.comment)
+    items = row.items.unlessEmpty
+  }
+}
