@@ -114,9 +114,10 @@ class Diagnosis(unittest.TestCase):
         self.assertEqual(found, ("disk-full wal-removed", ""))
 
     def test_no_repair_if_a_member_may_have_the_only_copy(self):
-        for name in OUTAGES.keys() - {"dead-host-and-stopped-replica"}:
+        for name in OUTAGES:
+            host = "pg2" if name == "dead-host-and-stopped-replica" else "pg3"
             for facts in ({"position": 1 << 50}, {"position": 0}, {"forks": ["1 5"]}):
-                self.assertEqual(judge(name, pg3=facts)[1], "", (name, facts))
+                self.assertEqual(judge(name, **{host: facts})[1], "", (name, facts))
 
     def test_a_delayed_replica_is_left_to_a_person(self):
         found = judge("wal-removed", pg3={"apply_delay": "recovery_min_apply_delay is 8h"})

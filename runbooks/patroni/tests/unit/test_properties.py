@@ -197,4 +197,4 @@ class Properties(unittest.TestCase):
                     self.assertFalse(server.is_delayed and is_halted, seed)
                 self.assertFalse(any(s.condition == "rival" for s in world.servers.values()), seed)
         self.assertEqual(len(proposed), 5)
-        self.assertGreater(min(proposed.values()), 10)
+        self.assertGreater(min(proposed.values()), 20)
