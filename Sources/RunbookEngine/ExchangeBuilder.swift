@@ -74,6 +74,11 @@ package struct ExchangeBuilder {
       key, items, id, step, attempt: task.attempts.count, isUndoing: task.isAskingUndo)
   }
 
+  func freshOutputs(of id: TaskID, key: String) -> Exchange? {
+    guard let step = state.index.step(id.step), let task = state.tasks[id] else { return nil }
+    return exchange(key, outputs(id, step) { $0.isFresh == true }, id, step, attempt: task.attempts.count)
+  }
+
   /// The probes for a forecast: the task's guards or, for a read-only step, all its probes. A `write` or
   /// `upload` gets one more `unless` at the end, which tests whether the file would change.
   ///

@@ -61,6 +61,7 @@ enum EventSamples {
     case .conditionReopened: "conditionReopened"
     case .answered: "answered"
     case .rediscovered: "rediscovered"
+    case .refreshed: "refreshed"
     case .rollbackHalted: "rollbackHalted"
     case .scopeReopened: "scopeReopened"
     case .noReturnOverridden: "noReturnOverridden"
@@ -74,7 +75,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 58
+  static let caseCount = 59
 
   private static let runs: [Event] =
     [
@@ -225,6 +226,7 @@ enum EventSamples {
     .taskReopened(task, by: "root"), .conditionReopened(instance), .driftIgnored(by: "root"),
     .answered(local, name: "n", value: .int(3), by: "root"),
     .rediscovered(task, name: "leader", value: .string("db-2")),
+    .refreshed(task, values: ["state": .string("paused"), "lag": .int(3)]),
     .rollbackHalted(instance, at: "upgrade"), .scopeReopened(instance),
     .noReturnOverridden(by: "root"), .noReturnOverridden(by: "root", file: "/var/tmp/undo"),
     .adopted(

@@ -117,6 +117,7 @@ struct StepFacets {
     if let value = output.defaultValue { text += " = " + value.environmentText }
     if let source = output.source { text += " from " + source.text }
     if output.isLasting == true { text += " lasting" }
+    if output.isFresh == true { text += " fresh" }
     return output.isResult == true ? text + " result" : text
   }
 

@@ -145,6 +145,8 @@ package struct OutputDeclaration: Codable, Hashable, Sendable {
   package var isLasting: Bool?
   /// `result`: the text that every view shows first when the run ends or stops.
   package var isResult: Bool?
+  /// `fresh`: read again for the result, just before the run ends or stops.
+  package var isFresh: Bool?
 
   package init(
     name: String, type: ValueType = .string, defaultValue: Value? = nil, source: Code? = nil,

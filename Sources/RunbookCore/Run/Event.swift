@@ -98,6 +98,8 @@ package enum Event: Codable, Hashable, Sendable {
   indirect case rechecked(TaskID, ExchangeEnd, answers: [ProbeAnswer])
   /// A lasting output was read again and has changed.
   case rediscovered(TaskID, name: String, value: Value)
+  /// The task's `fresh` outputs were read again. Those that could not be read are missing.
+  case refreshed(TaskID, values: [String: Value])
 
   // People.
   /// - Parameter comment: the person's remark on the answer.

@@ -12,6 +12,8 @@ package struct ForecastRow: Hashable, Sendable {
   package var items: [String] = []
   /// The empty list or optional group because of which the step is left out.
   package var emptySource: String?
+  /// The outputs in a question whose values are known already.
+  package var knownOutputs: [String: String] = [:]
 
   package init(
     task: TaskID, verdict: Prediction, found: ProbeAnswer? = nil, change: FileChange? = nil,

@@ -56,6 +56,9 @@ package struct Owner: Codable, Sendable {
   package private(set) var drifted: [TaskID: [ProbeAnswer]] = [:]
   package private(set) var isDriftIgnored = false
 
+  /// The `fresh` outputs that were read again since the last attempt or task.
+  package private(set) var refreshed: [TaskID: [String: Value]] = [:]
+
   init() {}
 
   init(epoch: Int, process: Int = 0, since: Timestamp, name: String, only: [String]? = nil) {
@@ -90,6 +93,7 @@ package struct Owner: Codable, Sendable {
       denied = Denial(task: id, by: by)
     case .driftIgnored:
       isDriftIgnored = true
+    case .refreshed(let id, let values): refreshed[id] = values
     default: break
     }
   }
@@ -105,6 +109,8 @@ package struct Owner: Codable, Sendable {
     connections[.host(host)] = .givenUp(reason: "the run continues without it", remedy: nil)
     giveUpCauses[.host(host)] = nil
   }
+
+  mutating func forgetRefreshed() { refreshed = [:] }
 
   mutating func addRechecks(of ids: Set<TaskID>) { toRecheck.formUnion(ids) }
 

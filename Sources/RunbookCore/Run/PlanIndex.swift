@@ -35,6 +35,7 @@ package struct PlanIndex: Sendable {
   package private(set) var secretFlow = SecretFlow()
   private(set) var pointsOfNoReturn: [StepPath] = []
   private(set) var hasLastingDiscovery: Bool = false
+  private(set) var hasFreshOutputs: Bool = false
   /// The steps with a `confirm` or an `ask`.
   private(set) var questions: [Int] = []
   /// The steps whose question has a value in its text.
@@ -58,6 +59,7 @@ package struct PlanIndex: Sendable {
       if step.question != nil { questions.append(node.id) }
       if step.question?.names.isEmpty == false { questionsWithNames.append(node.id) }
       if step.isLastingDiscovery { hasLastingDiscovery = true }
+      if step.hasFreshOutputs { hasFreshOutputs = true }
       if step.isUndoneAtEnd ?? false { nodes[block(around: node.id)].undoneAtEnd.append(step.path) }
       guard step.isApply ?? false, let phase = node.parent else { continue }
       var inside = nodes[phase].children

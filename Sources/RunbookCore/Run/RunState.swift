@@ -67,7 +67,7 @@ package struct RunState: Sendable {
       owner.apply(fact)
       lockLedger.unlocked(host, problem: problem)
     case .ownerLeft, .cancelRequested, .closeRequested, .hostLockRefused, .hostLost, .hostGivenUp,
-      .rechecked, .denied, .stopRequested:
+      .rechecked, .refreshed, .denied, .stopRequested:
       owner.apply(fact)
     case .driftIgnored:
       hostLedger.waive(missedStepsShown)
@@ -169,6 +169,7 @@ package struct RunState: Sendable {
     case .adopted(let adoption):
       adopt(adoption, at: time)
     }
+    if !owner.refreshed.isEmpty, fact.event.outdatesFreshOutputs { owner.forgetRefreshed() }
     // Last, because `takeOver` reads the outcome that a new owner clears.
     lifecycle.apply(fact.event)
     cache.invalidate(after: fact.event, in: index)

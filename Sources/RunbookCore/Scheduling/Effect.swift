@@ -13,6 +13,8 @@ package enum Effect: Hashable, Sendable {
   case poll(TaskID)
   /// Repeat the lasting checks of a task that had succeeded.
   case recheck(TaskID)
+  /// Read the `fresh` outputs of a task again.
+  case refresh(TaskID)
   /// Before a rollback, check whether the task's files are still as the task left them.
   case compare(TaskID)
   /// Fetch the task's secret outputs again.

@@ -61,6 +61,7 @@ package enum Scheduler {
       case .underway?, nil: finish(.failed, &pass)
       }
     case .active, .idle:
+      if FreshOutputs.isStopping(pass), !FreshOutputs.areRead(&pass) { break }
       guard pass.effects.isEmpty, pass.state.yieldsLocks(at: pass.gate.barrier(in: pass.state)) else { break }
       if releasesLocks(&pass) { pass.record(.locksTaken([])) }
     }
@@ -82,7 +83,7 @@ package enum Scheduler {
   /// Records the final event, but only after the locks on the hosts are released. A crash in between leaves
   /// an open run that takes its locks again, never an ended run that still holds one.
   private static func finish(_ outcome: RunOutcome, _ pass: inout SchedulingPass) {
-    guard releasesLocks(&pass) else { return }
+    guard outcome == .closed || FreshOutputs.areRead(&pass), releasesLocks(&pass) else { return }
     pass.record(.runEnded(outcome, without: pass.state.namesLeftBehind))
   }
 

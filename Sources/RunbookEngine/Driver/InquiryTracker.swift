@@ -8,6 +8,8 @@ final class InquiryTracker {
     case poll(TaskID)
     /// The lasting checks of a task that had succeeded.
     case recheck(TaskID)
+    /// The `fresh` outputs of a task.
+    case refresh(TaskID)
     /// The secret outputs of a task.
     case reloadSecretOutputs(TaskID)
     /// Whether a task's files are still as the task left them.
@@ -21,7 +23,7 @@ final class InquiryTracker {
     var host: Target {
       switch self {
       case .poll(let id), .recheck(let id), .reloadSecretOutputs(let id), .compare(let id),
-        .upload(_, let id):
+        .refresh(let id), .upload(_, let id):
         id.target
       case .lock(let host), .unlock(let host): .host(host)
       }
@@ -31,6 +33,8 @@ final class InquiryTracker {
   private struct Question {
     var subject: Subject
     var inquiry: Inquiry
+    /// The run's `progress` when the question was sent.
+    var progress: [Int]
 
     var host: Target { subject.host }
   }
@@ -83,7 +87,8 @@ final class InquiryTracker {
     else { return }
     let key = nextKey("q")
     guard let exchange = exchange(for: subject, key: key) else { return }
-    let question = Question(subject: subject, inquiry: Inquiry(exchange, now: context.clock.now()))
+    let question = Question(
+      subject: subject, inquiry: Inquiry(exchange, now: context.clock.now()), progress: progress)
     if exchange.items.isEmpty {
       conclude(question, ExchangeEnd(verdict: .complete))
       context.requestTurn()
@@ -95,6 +100,9 @@ final class InquiryTracker {
       link.send(.exchange(exchange))
     }
   }
+
+  /// Changes whenever an attempt starts or ends.
+  private var progress: [Int] { [run.state.attempts.count, run.state.inFlight.count] }
 
   func nextKey(_ letter: String) -> String {
     questionCount += 1
@@ -112,6 +120,9 @@ final class InquiryTracker {
     case .recheck(let id):
       context.observe(.asking(id))
       return builder.poll(for: id, key: key, onlyLasting: true)
+    case .refresh(let id):
+      return ExchangeBuilder(run.state.withFreshOutputs, secrets.vault).freshOutputs(
+        of: id, key: key)
     case .reloadSecretOutputs(let id): return builder.secretOutputQuestions(for: id, key: key)
     case .compare(let id): return builder.comparison(of: id, key: key, now: context.clock.now())
     case .lock(let host): return builder.lock(on: host, key: key, isRelease: false)
@@ -159,7 +170,7 @@ final class InquiryTracker {
   private func conclude(_ question: Question, _ end: ExchangeEnd) {
     let answers: [ProbeAnswer]
     switch question.subject {
-    case .poll(let id), .recheck(let id), .reloadSecretOutputs(let id):
+    case .poll(let id), .recheck(let id), .refresh(let id), .reloadSecretOutputs(let id):
       answers = secrets.conceal(question.inquiry.answers, of: id)
     case .compare, .lock, .unlock, .upload:
       answers = question.inquiry.answers.map(secrets.vault.redactor.redact)
@@ -168,6 +179,9 @@ final class InquiryTracker {
     case .poll(let id): run.record(.polled(id, end, answers: answers))
     case .recheck(let id):
       for event in run.state.events(forRecheckOf: id, end, answers) { run.record(event) }
+    // The answer may be older than the latest action. The scheduler asks again if it still wants one.
+    case .refresh where question.progress != progress: context.requestTurn()
+    case .refresh(let id): run.record(run.state.event(forRefreshOf: id, answers))
     case .reloadSecretOutputs(let id): secrets.reloadedSecretOutputs(id, end)
     case .compare(let id): run.record(.compared(id, end, answers: answers))
     case .unlock(let host):

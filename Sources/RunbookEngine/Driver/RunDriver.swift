@@ -184,6 +184,7 @@ package actor RunDriver {
       case .follow(let key): attempts.follow(key, isFresh: fresh.contains(key))
       case .poll(let id): inquiries.ask(.poll(id))
       case .recheck(let id): inquiries.ask(.recheck(id))
+      case .refresh(let id): if !inbox.answersSome(of: effects) { inquiries.ask(.refresh(id)) }
       case .reloadSecretOutputs(let id): inquiries.ask(.reloadSecretOutputs(id))
       case .compare(let id): inquiries.ask(.compare(id))
       case .lock(let host): inquiries.ask(.lock(host))

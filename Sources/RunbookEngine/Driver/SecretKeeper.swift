@@ -32,7 +32,8 @@ final class SecretKeeper {
       case .follow(let key):
         guard !isTracked(key), let task = run.state.attempts[key]?.task else { continue }
         id = task
-      case .poll(let task), .recheck(let task), .reloadSecretOutputs(let task): id = task
+      case .poll(let task), .recheck(let task), .refresh(let task), .reloadSecretOutputs(let task):
+        id = task
       case .connect, .compare, .lock, .unlock, .readOutput, .ask, .wake: continue
       }
       do throws(SecretProblem) {

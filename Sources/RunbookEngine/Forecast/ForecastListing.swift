@@ -84,11 +84,25 @@ struct ForecastListing {
     guard let task = state.tasks[id], let outcome = task.outcome else { return unreached(id) }
     if case .failed(let failure) = outcome { return row(task, failure) }
     guard outcome == .satisfied else {
-      return ForecastRow(task: id, verdict: step.question == nil ? .holds : .wouldAsk)
+      var row = ForecastRow(task: id, verdict: step.question == nil ? .holds : .wouldAsk)
+      row.knownOutputs = knownOutputs(inQuestionOf: id, step)
+      return row
     }
     let held = task.lastAnswers.last { $0.stage == .unless && $0.answer == .holds }
     let expression = step.unless.firstIndex { !$0.isAskedOnHost && !state.isFalse($0, id, step) }
     return ForecastRow(task: id, verdict: .satisfied(held?.index ?? expression ?? 0), found: held)
+  }
+
+  private func knownOutputs(inQuestionOf id: TaskID, _ step: Step) -> [String: String] {
+    let table: NameTable = state.plan.environments[step.environment]
+    var known: [String: String] = [:]
+    for case .name(let name) in step.question?.pieces ?? [] {
+      guard case .output? = table.declaredName(of: name).flatMap({ table.meanings[$0] }),
+        run.assumptions.values.reason([name], step.environment) == nil
+      else { continue }
+      known[name] = state.text(Template([.name(name)]), for: id, environment: step.environment)
+    }
+    return known
   }
 
   private func row(_ task: TaskState, _ failure: Failure) -> ForecastRow {

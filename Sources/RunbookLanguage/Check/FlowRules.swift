@@ -1,6 +1,6 @@
 import RunbookCore
 
-/// Rules for `ask`, `output … lasting` and `point of no return`.
+/// Rules for `ask`, `output … lasting`, `output … fresh` and `point of no return`.
 struct FlowRules: FilePass {
   let scope: FileScope
 
@@ -10,6 +10,11 @@ struct FlowRules: FilePass {
       report(
         .lastingOutput, "a `lasting` output needs a read-only step", lasting,
         help: "move it to a step without an action: `output NAME from CODE lasting`")
+    }
+    if step.action != nil, let fresh = step.outputs.compactMap(\.fresh).first {
+      report(
+        .lastingOutput, "a `fresh` output needs a read-only step", fresh,
+        help: "move it to a step without an action: `output NAME from CODE fresh`")
     }
     if case .noReturn(_, let file?, _)? = step.rollback { checkOverride(file) }
   }

@@ -15,6 +15,7 @@ final class SecretOutputRules {
     var type: ValueType
     var place: Place
     var isLasting: Bool = false
+    var isFresh: Bool = false
     var isResult: Bool = false
   }
   /// Outputs that are read where their values would be journaled or shown.
@@ -44,6 +45,10 @@ final class SecretOutputRules {
         report(
           "`\(writing.name)` is derived from a secret, so it can't be `lasting`", writing.place,
           help: "remove `lasting`; every resume reads a secret output again")
+      } else if writing.isFresh, flow.contains(writing.step, writing.name) {
+        report(
+          "`\(writing.name)` is derived from a secret, so it can't be `fresh`", writing.place,
+          help: "a fresh output is journaled; compute it in code that mentions no secret")
       } else if writing.isResult, flow.contains(writing.step, writing.name) {
         report(
           "`\(writing.name)` is derived from a secret, so it can't be a `result`", writing.place,

@@ -368,8 +368,8 @@ extension DiagnosticCode {
     """,
     .lastingOutput:
       """
-    A `lasting` output is read again on every resume and after every question, so it needs \
-    `from CODE` in a step without an action.
+    A `lasting` output is read again on every resume and after every question, and a `fresh` one \
+    before the run ends or stops. So each needs `from CODE` in a step without an action.
     """,
     .outputSource:
       """

@@ -141,7 +141,7 @@ extension Keyword {
       )
     case .output:
       (
-        "output NAME [: TYPE] [= DEFAULT] [from CODE [lasting]] [result]",
+        "output NAME [: TYPE] [= DEFAULT] [from CODE [lasting] [fresh]] [result]",
         "A value for later steps: what `run` or CODE prints. A `result` is shown first when the run ends or stops."
       )
     case .keep: ("keep nothing", "Discards everything that this step prints.")

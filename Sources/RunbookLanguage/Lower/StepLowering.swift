@@ -101,7 +101,7 @@ struct StepLowering: FilePass {
         .init(
           step: path, name: name, hasSource: source != nil, type: type,
           place: Place(scope.file, output.name.range), isLasting: output.lasting != nil,
-          isResult: output.isResult))
+          isFresh: output.fresh != nil, isResult: output.isResult))
     var isByHost = false
     if let group = step.group, case .group(let symbol)? = symbols.values[group.text]?.kind {
       isByHost = !symbol.isOneByName
@@ -110,6 +110,7 @@ struct StepLowering: FilePass {
       name: name, type: type, defaultValue: output.defaultValue?.value, source: source,
       isByHost: isByHost, origin: origin(output.name.range),
       isLasting: output.lasting == nil ? nil : true)
+    if output.fresh != nil { declaration.isFresh = true }
     if output.isResult { declaration.isResult = true }
     return declaration
   }

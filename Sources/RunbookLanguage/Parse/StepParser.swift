@@ -332,6 +332,10 @@ struct StepParser: Grammar {
         output.lasting = option.range
         continue
       }
+      if option.name == "fresh" {
+        output.fresh = option.range
+        continue
+      }
       if option.name == "result" {
         output.isResult = true
         continue

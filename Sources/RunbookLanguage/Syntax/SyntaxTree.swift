@@ -508,6 +508,7 @@ struct OutputSyntax: Sendable {
   var isUntyped = false
   var source: CodeSyntax?
   var lasting: SourceRange?
+  var fresh: SourceRange?
   var isResult: Bool = false
 }
 

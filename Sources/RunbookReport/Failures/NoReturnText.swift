@@ -36,6 +36,7 @@ extension RunState {
     guard let step = pointOfNoReturn(after: id), let reason = step.reasonForNoRollback else {
       return text
     }
-    return "\(text) (point of no return ahead, at \(step.path): \(reason))"
+    let gap: String = text.utf8.contains(10) ? "\n" : " "
+    return "\(text)\(gap)(point of no return ahead, at \(step.path): \(reason))"
   }
 }

@@ -29,18 +29,17 @@ struct QuestionText {
       .sorted { $0[0].description < $1[0].description }
   }
 
-  /// One line per distinct text: a question may read differently for each host.
+  /// Each distinct text once: a question may read differently for each host.
   private func question(_ ids: [TaskID]) -> [Line] {
     Dictionary(grouping: ids) { state.prompt($0) ?? "" }
       .sorted { $0.value[0].description < $1.value[0].description }
-      .map { text, ids in
+      .flatMap { text, ids in
         var line = Line()
         line.append(ShownState.waiting.glyph)
         let all = state.inInventoryOrder(ids, by: \.host)
         line.append(" " + ids[0].step + state.place(all), .strong)
-        line.append(": " + text)
-        if let who = state.answerersText(ids[0].step) { line.append(" (\(who))") }
-        return line
+        return line.continued(
+          by: ": " + text + (state.answerersText(ids[0].step).map { " (\($0))" } ?? ""))
       }
   }
 }

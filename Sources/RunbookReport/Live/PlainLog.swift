@@ -138,11 +138,12 @@ package struct PlainLog: Sendable {
     var line = Line()
     line.append(ShownState.waiting.glyph)
     line.append(" \(id.step): ")
-    line.append(text, .strong)
+    var lines = stamped(line, now).continued(by: text, .strong)
+    line = lines.removeLast()
     if let who = state.answerersText(id.step) { line.append(" (\(who))") }
     let value = state.index.step(id.step)?.askedValue.map { "a value (\($0.type.rawValue))" }
     line.append("  type \(value ?? "y or n"), then Enter", .strong)
-    return RunInput.lines(of: state) + [stamped(line, now)]
+    return RunInput.lines(of: state) + lines + [line]
   }
 
   /// The questions of an unattended run, with the commands that answer them from elsewhere.
@@ -288,7 +289,7 @@ package struct PlainLog: Sendable {
       .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,
       .probeAnswered, .polled, .outputSet, .outputHeld, .outputLost, .outputUnreadable,
-      .conditionReopened:
+      .conditionReopened, .refreshed:
       return nil
     }
     return stamped(line, fact.time)

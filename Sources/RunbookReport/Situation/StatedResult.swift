@@ -26,7 +26,9 @@ package struct StatedResult: Sendable, Encodable {
     }
     .map(\.element).filter { $0.order >= min(latest, lastChange) && names.insert($0.name).inserted }
     text = current.map(\.text).joined(separator: "\n\n")
-    isOutdated = latest < lastChange || lastChange >= 0 && state.rollbacks[Instance("")] != nil
+    isOutdated =
+      latest != Self.now
+      && (latest < lastChange || lastChange >= 0 && state.rollbacks[Instance("")] != nil)
   }
 
   /// With a warning before it, if it is outdated.
@@ -46,8 +48,13 @@ package struct StatedResult: Sendable, Encodable {
     let tasks: [TaskState] = state.inInventoryOrder(
       ended.sorted { $0.endOrder ?? 0 < $1.endOrder ?? 0 }, by: \.id.host)
     return step.outputs.filter { $0.isResult == true }.compactMap { output in
+      let isFresh: Bool = tasks.contains { state.owner.refreshed[$0.id]?[output.name] != nil }
       let values: [(label: String, text: String)] = tasks.compactMap { task in
-        let text = state.outputs[state.slot(of: output.name, by: task.id)]?.environmentText ?? ""
+        let value: Value? =
+          isFresh
+          ? state.owner.refreshed[task.id]?[output.name]
+          : state.outputs[state.slot(of: output.name, by: task.id)]
+        let text: String = value?.environmentText ?? ""
         let label = (output.isByHost ? task.id.host ?? "" : "") + state.itemSuffix([task.id])
         return text.isEmpty ? nil : (String(label.drop { $0 == " " }), text)
       }
@@ -60,10 +67,12 @@ package struct StatedResult: Sendable, Encodable {
       if texts.isEmpty { return nil }
       let rest: [String] = texts.count > mostTexts ? ["and \(texts.count - mostTexts) more"] : []
       return Statement(
-        name: output.name, order: tasks.compactMap(\.endOrder).max() ?? 0,
+        name: output.name, order: isFresh ? now : tasks.compactMap(\.endOrder).max() ?? 0,
         text: (Array(texts.prefix(mostTexts)) + rest).joined(separator: "\n"))
     }
   }
 
+  /// The order of a `fresh` output that was read after everything else.
+  private static let now: Int = .max
   private static let mostTexts: Int = 50
 }

@@ -32,28 +32,33 @@ package struct ForecastText {
   package var lines: [Line] {
     var head = Line(plan.title ?? plan.name, .strong)
     head.append(" · dry run, " + Words.count(hosts.count, "host") + "; nothing is changed")
-    var lines = [head] + LimitText.lines(plan, binding)
-    var step: Instance?
-    for group in groups {
-      let instance = group[0].task.instance
-      if instance != step {
-        var line = Line("  ")
-        line.append(instance.path, .strong)
-        if !group[0].items.isEmpty { line.append(" " + ItemText.label(group[0].items)) }
-        if instance.batch.count > group[0].items.count {
-          line.append(" · batch " + instance.batch.map(String.init).joined(separator: "."))
-        }
-        if let title = index.step(instance.path)?.title { line.append("  " + title, .quiet) }
-        lines.append(line)
-        if let point = index.step(instance.path)?.pointOfNoReturn {
-          lines.append(Line("    point of no return: " + point.reason, .attention))
-        }
-        step = instance
-      }
-      lines += self.lines(group)
-    }
     let state = RunState(plan: plan, binding: binding)
-    return lines + UnreachableText(state: state).lines(away) + [summary]
+    let (before, after) = ([head] + LimitText.lines(plan, binding), UnreachableText(state: state).lines(away))
+    var steps: [ForecastStep] = []
+    for group in groups {
+      if steps.last?.instance != group[0].task.instance { steps.append(heading(group[0])) }
+      steps[steps.count - 1].lines += self.lines(group)
+      steps[steps.count - 1].rows += group
+    }
+    let whole: [Line] = steps.flatMap(\.lines)
+    guard !isFull, ForecastOutline.isNeeded(for: whole, index) else { return before + whole + after + [summary] }
+    return before + ForecastOutline(steps: steps, index: index).lines + after + [summary]
+      + [Line("--full shows each step.", .quiet)]
+  }
+
+  private func heading(_ row: ForecastRow) -> ForecastStep {
+    let instance = row.task.instance
+    var line = Line("  ")
+    line.append(instance.path, .strong)
+    if !row.items.isEmpty { line.append(" " + ItemText.label(row.items)) }
+    if instance.batch.count > row.items.count {
+      line.append(" · batch " + instance.batch.map(String.init).joined(separator: "."))
+    }
+    if let title = index.step(instance.path)?.title { line.append("  " + title, .quiet) }
+    let point = index.step(instance.path)?.pointOfNoReturn
+    return ForecastStep(
+      instance: instance,
+      lines: [line] + (point.map { [Line("    point of no return: " + $0.reason, .attention)] } ?? []))
   }
 
   /// One object for each task; see `docs/json.md`.
@@ -96,7 +101,7 @@ package struct ForecastText {
   private func isAlike(_ one: ForecastRow, _ other: ForecastRow) -> Bool {
     if isAway(one), isAway(other) { return true }
     return one.verdict == other.verdict && one.change == other.change && said(one) == said(other)
-      && remedy(one) == remedy(other)
+      && remedy(one) == remedy(other) && one.knownOutputs == other.knownOutputs
   }
 
   private func isAway(_ row: ForecastRow) -> Bool {
@@ -124,8 +129,8 @@ package struct ForecastText {
           + (names.count == hosts.count && names.count > 3
             ? "all \(names.count) hosts" : Words.list(names)))
     }
-    line.append((names.isEmpty ? " " : ": ") + words(row))
-    var lines = [line]
+    let text = (names.isEmpty ? " " : ": ") + words(row)
+    var lines = line.continued(by: row.verdict == .wouldAsk ? text : Printable.text(text), indent: 6)
     if showsAction(row), let action = action(row.task) {
       let isSame = group.allSatisfy { self.action($0.task) == action }
       lines.append(Line("      " + action + (isSame ? "" : ", and so on"), .quiet))
@@ -243,7 +248,10 @@ package struct ForecastText {
     guard let step = index.step(task.step), let text = step.question else {
       return nil
     }
-    return state.text(text, for: task, environment: step.environment, isAhead: true)
+    return text.pieces.map { piece in
+      if case .name(let name) = piece, let value = row.knownOutputs[name] { return value }
+      return state.text(Template([piece]), for: task, environment: step.environment, isAhead: true)
+    }.joined()
   }
 
   /// A step that has nothing but a `rollback`.

@@ -74,6 +74,18 @@ extension Line {
     append(facts)
   }
 
+  /// Appends a text that may have several lines. The further ones are indented, so that none of them can pass
+  /// for a line of ours.
+  package func continued(by text: String, _ tone: Tone? = nil, indent: Int = 4) -> [Line] {
+    let parts: [String] = text.utf8.split(separator: 10, omittingEmptySubsequences: false).map {
+      String(decoding: $0, as: UTF8.self)
+    }
+    var first: Line = self
+    first.append(parts[0], tone)
+    return [first]
+      + parts.dropFirst().map { $0.isEmpty ? Line() : Line(String(repeating: " ", count: indent) + $0, tone) }
+  }
+
   /// The screen width to assume when the real one is not known.
   private static let usualWidth = 80
 

@@ -163,6 +163,9 @@ extension Event {
       self = try .answered(json("task"), name: json("name"), value: json("value"), by: json("by"))
     case "rediscovered":
       self = try .rediscovered(json("task"), name: json("name"), value: json("value"))
+    case "refreshed":
+      let (names, values): ([String], [Value]) = try (json("names"), json("values"))
+      self = try .refreshed(json("task"), values: Dictionary(zip(names, values)) { $1 })
     case "rollbackHalted": self = try .rollbackHalted(json("scope"), at: json("point"))
     case "scopeReopened": self = try .scopeReopened(json("scope"))
     case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
@@ -301,6 +304,9 @@ extension JSONWriter {
       fields(("event", "answered"), ("task", task), ("name", name), ("value", value), ("by", by))
     case .rediscovered(let task, let name, let value):
       fields(("event", "rediscovered"), ("task", task), ("name", name), ("value", value))
+    case .refreshed(let task, let values):
+      let pairs = values.sorted { $0.key < $1.key }
+      fields(("event", "refreshed"), ("task", task), ("names", pairs.map(\.key)), ("values", pairs.map(\.value)))
     case .rollbackHalted(let scope, let point):
       fields(("event", "rollbackHalted"), ("scope", scope), ("point", point))
     case .scopeReopened(let scope): fields(("event", "scopeReopened"), ("scope", scope))

@@ -171,6 +171,6 @@ struct ApproveCommand: Command {
     line.append(deny ? ShownState.failed.glyph : ShownState.done.glyph)
     line.append(" \(path)", .strong)
     line.append(" of run \(run) is \(deny ? "denied" : value == nil ? "approved" : "answered")")
-    Output.standard.write(([line] + texts.map { Line("  " + $0) }).rendered(common.style))
+    Output.standard.write(([line] + texts.flatMap { Line("  ").continued(by: $0) }).rendered(common.style))
   }
 }

@@ -1,0 +1,94 @@
+/// Reads the `fresh` outputs again before a run ends or stops, so that its result describes the present.
+///
+/// The new values are kept apart from the run's outputs: no action, question or condition ever sees them.
+enum FreshOutputs {
+  /// Requests the next step's outputs; returns true once none is left. It waits for no host that was lost.
+  static func areRead(_ pass: inout SchedulingPass) -> Bool {
+    guard pass.waits, pass.state.index.hasFreshOutputs else { return true }
+    for step in pass.state.index.steps where step.hasFreshOutputs {
+      var isPending: Bool = false
+      for id in pass.state.latestReaders(of: step) where pass.state.owner.refreshed[id] == nil {
+        if pass.state.canRefresh(id) {
+          pass.request(.refresh(id), for: id)
+          isPending = true
+        } else {
+          pass.record(.refreshed(id, values: [:]))
+        }
+      }
+      if isPending { return false }
+    }
+    return true
+  }
+
+  /// Whether the run waits for a person, or stops as soon as its running actions have ended.
+  static func isStopping(_ pass: SchedulingPass) -> Bool {
+    guard pass.state.index.hasFreshOutputs, pass.state.owner.refusedLocks.isEmpty else {
+      return false
+    }
+    let isHeld: Bool = pass.gate.barrier(in: pass.state) != nil || !pass.state.doubts.isEmpty
+    return (isHeld || !pass.effects.isEmpty)
+      && pass.effects.allSatisfy { effect in
+        switch effect {
+        case .ask: true
+        case .follow: isHeld
+        default: false
+        }
+      }
+  }
+}
+
+extension Step {
+  var hasFreshOutputs: Bool { outputs.contains { $0.isFresh == true } }
+}
+
+extension Event {
+  var outdatesFreshOutputs: Bool {
+    switch self {
+    case .attemptStarted, .taskEnded, .rollbackTaskEnded, .adopted: true
+    default: false
+    }
+  }
+}
+
+extension RunState {
+  /// The state in which `fresh` outputs are read. One that could not be read again has its default, or is empty.
+  package var withFreshOutputs: RunState {
+    var values: [OutputSlot: Value] = [:]
+    for (id, read) in owner.refreshed {
+      for output in index.step(id.step)?.outputs ?? [] where output.isFresh == true {
+        values[slot(of: output.name, by: id)] =
+          read[output.name] ?? output.defaultValue ?? .string("")
+      }
+    }
+    return with(outputs: values)
+  }
+
+  package func event(forRefreshOf id: TaskID, _ answers: [ProbeAnswer]) -> Event {
+    let outputs: [OutputDeclaration] = index.step(id.step)?.outputs ?? []
+    var values: [String: Value] = [:]
+    for answer in answers
+    where answer.stage == .output && answer.answer == .holds
+      && outputs.indices.contains(answer.index)
+    {
+      let output: OutputDeclaration = outputs[answer.index]
+      values[output.name] = try? Value(answer: answer, as: output.type)
+    }
+    return .refreshed(id, values: values)
+  }
+
+  /// For each host, the task of the step that succeeded last.
+  fileprivate func latestReaders(of step: Step) -> [TaskID] {
+    let done: [TaskState] = tasks(where: { $0.id.step == step.path && $0.outcome == .done })
+    return Dictionary(grouping: done, by: \.id.target).values
+      .compactMap { $0.max { $0.endOrder ?? 0 < $1.endOrder ?? 0 }?.id }
+      .sorted { $0.description < $1.description }
+  }
+
+  /// Not while a secret output is missing, because the new text could not be masked.
+  fileprivate func canRefresh(_ id: TaskID) -> Bool {
+    switch owner.connections[id.target] {
+    case .up?, nil: !isGone(id) && owner.outputsToReload.isEmpty && owner.lostOutputs.isEmpty
+    case .lost?, .givenUp?: false
+    }
+  }
+}
