@@ -7,7 +7,9 @@ import Testing
 struct StoredAdoptionTests {
   /// Their local steps start here.
   private static let directory = "/tmp/reprise-changed-run"
-  private static let journals = ["f01997ac", "without"].flatMap { [$0 + ".sqlite", $0 + ".pgsql"] }
+  private static let journals = ["f01997ac", "results", "without"].flatMap {
+    [$0 + ".sqlite", $0 + ".pgsql"]
+  }
 
   /// Loads the journal, and returns a function that runs a command on it.
   private func load(_ journal: String, in place: Workplace) async throws -> (String) async throws ->
@@ -54,6 +56,14 @@ struct StoredAdoptionTests {
     let undone = try await reprise("rollback work")
     #expect(undone.status == 0, "\(undone.text)")
     #expect(takeLog() == "unprepared\n")
+  }
+
+  @Test(arguments: ["results.sqlite", "results.pgsql"])
+  func stillStateTheirResult(_ journal: String) async throws {
+    let reprise = try await load(journal, in: Workplace())
+    #expect(try await reprise("show").text.hasPrefix("The log has 3 lines.\n"))
+    #expect(try await reprise("resume work --without h1 --yes").text.contains("has 1 lines."))
+    #expect(takeLog() == "finished\n")
   }
 
   @Test(arguments: journals.suffix(2))
