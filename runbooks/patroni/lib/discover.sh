@@ -19,6 +19,9 @@ discover() {
   if [ -n "$patroni_container" ]; then discover_container; else discover_unit; fi
 }
 
+# Makes the next `discover` look again.
+forget_member() { patroni_manager=; }
+
 unit_property() { systemctl show --value -p "$1" -- "${2:-$patroni_unit}" 2>/dev/null; }
 container_property() { docker container inspect -f "$1" -- "$patroni_container"; }
 
@@ -73,7 +76,9 @@ patroni_containers() (
   listed=$(timeout 20 docker ps --all --no-trunc --format \
     '{{if not (.Label "reprise")}}{{.Names}} {{.Image}} {{.Command}}{{end}}' 2>/dev/null) || exit 0
   listed=$(filter "$listed" sed -En '/^[^ ]*(etcd|haproxy|exporter|pgbouncer)/d; /patroni/s/ .*//p')
-  filter "$listed" grep -x patroni || echo "$listed"
+  listed=$(filter "$listed" sed '/\.before-[^.]*$/d')
+  # A successor is the member only if a crash came between the two renames of `swap_container`.
+  filter "$listed" grep -x patroni || filter "$listed" grep -v '\.new-[^.]*$' || echo "$listed"
 )
 
 discover_unit() {
@@ -154,7 +159,7 @@ in_member() (
 )
 
 # beside_member COMMAND…: runs it in a new container, with the member's volumes. They are read-only
-# unless volume_mode is rw.
+# unless volume_mode is rw. With patroni_image it is of that image, and sees the member's processes.
 beside_member() (
   set -f
   IFS=$(printf '\037')
@@ -163,13 +168,19 @@ beside_member() (
     '{{range .Mounts}}{{if eq .Type "bind"}}{{.Source}}{{"\x1f"}}{{end}}{{end}}'); do
     test -e "$source" || { echo "the container mounts $source, which is missing" >&2; exit 2; }
   done
-  set -- "$(container_property '{{.Image}}')" "$@"
+  set -- "${patroni_image:-$(container_property '{{.Image}}')}" "$@"
   for assignment in $(member_variables); do
-    case $assignment in PATRONI_* | TZ=*) export "${assignment?}" && set -- --env "${assignment%%=*}" "$@" ;; esac
+    case $assignment in
+      PATRONI_* | PGBACKREST_* | TZ=*) export "${assignment?}" && set -- --env "${assignment%%=*}" "$@" ;;
+    esac
   done
   # The namespace of a container that has stopped can't be joined.
   joined=$(container_property '{{.HostConfig.NetworkMode}}')
   case $joined in container:*) joined=host ;; esac
+  if [ -n "${patroni_image:-}" ] && [ "$(container_property '{{.State.Status}}')" = running ]; then
+    joined=container:$patroni_container
+    set -- --pid "$joined" "$@"
+  fi
   exec docker run -i --rm --pull never --label reprise=inspection --network "$joined" \
     --user "$patroni_user" --entrypoint env --volumes-from "$patroni_container:${volume_mode:-ro}" "$@"
 )

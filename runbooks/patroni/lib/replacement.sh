@@ -1,9 +1,19 @@
-# Runs the commands of replacement/base.py, which restore and upgrade share. Needs root.
+# Runs the commands of replacement/command.py, which restore and upgrade share. Needs root.
 
 # replacement PLAN COMMAND [ARGUMENT…]
 replacement() {
+  discover </dev/null || return 2
+  volume_mode=rw member_program replace "$patroni_config" "$@"
+}
+
+# survey_member KIND KEEP_COPIES STANZA PATIENCE ARGUMENT…: prints the member's plan.
+survey_member() {
   discover || return 2
-  member_program replace "$patroni_config" "$@"
+  mounts=null
+  if [ "$patroni_manager" = docker ]; then mounts=$(container_property '{{json .Mounts}}'); fi
+  kind=$1 copies=$2 named=$3 seconds=${4%.*}
+  shift 4
+  replacement "$kind" survey "$@" "$reprise_run" "$copies" "$named" "$seconds" "$mounts"
 }
 
 is_systemd_service() {
@@ -12,7 +22,77 @@ is_systemd_service() {
 }
 
 # Patroni reads its directories only when it starts. PostgreSQL must be down.
+# shellcheck disable=SC2120 # the runbook passes --no-block
 restart_paused_patroni() {
   discover || return 2
-  systemctl restart "$@" -- "$patroni_unit"
+  if [ "$patroni_manager" = systemd ]; then
+    systemctl reset-failed -- "$patroni_unit" 2>/dev/null || :
+    systemctl restart "$@" -- "$patroni_unit"
+  else
+    stop_container "$patroni_container" 60
+    start_patroni >/dev/null
+  fi
+}
+
+# Patroni exits if it is resumed with other data than the DCS names.
+keep_patroni_running() { patroni_runs || restart_paused_patroni; }
+
+# is_edited PLAN PROGRAM FILE
+is_edited() {
+  wanted=$(replacement "$1" edited "$2" <"$3") || return 2
+  test "$wanted" = "$(cat -- "$3")"
+}
+
+# reconfigure PLAN: points a replica's Patroni to the new version. It is no `write` step, because no
+# replica may have to wait for another.
+reconfigure() {
+  is_changed=
+  for program in patroni pgbackrest; do
+    files=$(replacement "$1" files "$program" </dev/null)
+    while IFS= read -r file; do
+      test -n "$file" || continue
+      test -e "$file.before-$reprise_run" || ln -- "$file" "$file.before-$reprise_run"
+      cp -a -- "$file" "$file.new-$reprise_run"
+      replacement "$1" edited "$program" <"$file" >"$file.new-$reprise_run"
+      sync -- "$file.new-$reprise_run"
+      mv -- "$file.new-$reprise_run" "$file"
+      is_changed=yes
+    done <<TEXT
+$files
+TEXT
+  done
+  if has_twin new || has_twin before; then is_changed=yes; fi
+  swap_container 60
+  if [ -n "$is_changed" ]; then restart_paused_patroni; else keep_patroni_running; fi
+}
+
+# withdraw PLAN: undoes `step_aside` and `reconfigure`.
+withdraw() {
+  replacement "$1" put-back
+  is_changed=
+  files=$(replacement "$1" files patroni pgbackrest </dev/null)
+  while IFS= read -r file; do
+    test -e "$file.before-$reprise_run" || continue
+    # Somebody may have edited it since.
+    cp -a -- "$file" "$file.undone-$reprise_run"
+    mv -- "$file.before-$reprise_run" "$file" 2>/dev/null || rm -- "$file.before-$reprise_run"
+    is_changed=yes
+  done <<TEXT
+$files
+TEXT
+  if has_twin before; then is_changed=yes; fi
+  unswap_container 60
+  if [ -n "$is_changed" ]; then restart_paused_patroni; fi
+}
+
+# leftovers PLAN: on one line, what the run has kept on this host.
+leftovers() {
+  files=$(replacement "$1" files patroni pgbackrest </dev/null)
+  printf '%s' "$(replacement "$1" leftovers </dev/null)"
+  while IFS= read -r file; do
+    test ! -e "$file.before-$reprise_run" || printf ' %s' "$file.before-$reprise_run"
+  done <<TEXT
+$files
+TEXT
+  if has_twin before; then printf ' %s' "$(former_container)"; fi
 }

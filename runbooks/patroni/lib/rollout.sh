@@ -1,7 +1,13 @@
 # Runs the commands of rollout_program, a program in the package `rollout`. Needs root.
 
-# rollout SURVEY COMMAND [ARGUMENT…]
+# rollout SURVEY COMMAND [ARGUMENT…]. For a container with a successor, the successor is what is installed.
 rollout() {
   discover || return 2
-  member_program "$rollout_program" "$patroni_config" "$@" </dev/null
+  case $2 in
+    installed) if has_twin new; then in_image "$(successor_image)" roll "$@"; return; fi ;;
+    updated) if has_twin new; then echo "the container has yet to be replaced" >&2; return 1; fi ;;
+  esac
+  roll "$@"
 }
+
+roll() { member_program "$rollout_program" "$patroni_config" "$@" </dev/null; }

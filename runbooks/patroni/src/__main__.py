@@ -14,9 +14,9 @@ PROGRAMS = {
     "restart": "rollout.restart",
     "versions": "rollout.versions",
     "reclone": "replacement.recloning",
-    "replace": "replacement.base",
-    "restore": "replacement.restoring",
-    "upgrade": "replacement.upgrading",
+    "replace": "replacement.command",
+    "successor": "access.successor",
+    "condition": "diagnosis.condition",
 }
 
 if __name__ == "__main__":

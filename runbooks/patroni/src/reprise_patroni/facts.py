@@ -65,6 +65,8 @@ class Facts:
     dcs_leader: str = ""
     dcs_paused: bool = False
     initialize: str = ""
+    # "NAME<tab>RUN<tab>FORMER VALUE" for each setting that a run has yet to restore.
+    temporary: tuple[str, ...] = ()
     # What this member advertises there.
     rest_address: str = ""
     sql_address: str = ""
@@ -120,6 +122,7 @@ class Facts:
     archive_failed: bool = False
     replay_paused: bool = False
     apply_delay: str = ""
+    delay_error: str = ""
     read_only: bool = False
     awaits_standby: bool = False
     slots: tuple[str, ...] = ()

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import subprocess
 import time
 from collections.abc import Callable
+from typing import TypeVar
 
-from reprise_patroni.refusal import require
+from reprise_patroni.refusal import Refusal, require
+
+T = TypeVar("T")
 
 
 def tail(text: str, lines: int = 25) -> str:
@@ -44,6 +48,18 @@ def run(*command: str, env: dict[str, str] | None = None) -> str:
     done = attempt(*command, env=env)
     require(done.returncode == 0, f"{command[0]} failed:\n{tail(done.stdout + done.stderr)}")
     return done.stdout
+
+
+def insist(act: Callable[[], T], seconds: float) -> T:
+    """Repeats it while it is refused, and finally passes the refusal on."""
+    results: list[T] = []
+
+    def succeeds() -> bool:
+        with contextlib.suppress(Refusal):
+            results.append(act())
+        return bool(results)
+
+    return results[0] if wait_for(succeeds, seconds) else act()
 
 
 def wait_for(condition: Callable[[], object], seconds: float) -> bool:

@@ -119,6 +119,14 @@ class Diagnosis(unittest.TestCase):
             for facts in ({"position": 1 << 50}, {"position": 0}, {"forks": ["1 5"]}):
                 self.assertEqual(judge(name, **{host: facts})[1], "", (name, facts))
 
+    def test_a_replica_whose_delay_is_unknown_is_not_started(self):
+        self.assertEqual(judge("replica-stopped")[1], "start@pg3")
+        self.assertEqual(judge("replica-stopped", pg3={"delay_error": "TimeoutExpired"})[1], "")
+
+    def test_the_pause_of_a_run_is_not_ended(self):
+        self.assertEqual(judge("paused")[1], "resume@pg1")
+        self.assertEqual(judge("paused", pg1={"temporary": ["pause\tab12\tnull"]})[1], "")
+
     def test_a_delayed_replica_is_left_to_a_person(self):
         found = judge("wal-removed", pg3={"apply_delay": "recovery_min_apply_delay is 8h"})
         self.assertEqual(found, ("wal-removed delayed-replica-stranded", ""))

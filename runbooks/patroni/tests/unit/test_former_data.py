@@ -12,14 +12,15 @@ from unittest import mock
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.documents import Json
-from reprise_patroni.postgres import delay, places, server
+from reprise_patroni.postgres import delay, places, server, swap
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.replacement import base, recloning, restoring
 
 SIZES = 'pg1\t{"data": 1000}\npg2\t\n'
 PROGRAMS = {
-    "pg_controldata": 'echo "Database cluster state: $(cat "$1/global/pg_control")"',
-    "pg_basebackup": 'touch "${3#*=}/cloned"',
+    "pg_controldata": """echo "Database cluster state: $(cat "$1/global/pg_control")"
+        echo "Database system identifier: 7"; echo "Latest checkpoint's TimeLineID: 1" """,
+    "pg_basebackup": 'touch "${3#*=}/cloned"; mkdir "${3#*=}/global"',
     "pg_ctl": "exit 0",
     "postgres": "echo 0",
     "psql": "exit 0",
@@ -70,87 +71,119 @@ class OnReplica(unittest.TestCase):
 
 
 class Replacing(OnReplica):
+    ORIGIN = "pg1\n7\n1\n"
+
     def setUp(self) -> None:
         super().setUp()
-        self.cluster: Json = {"pause": True}
-        self.set_leader("pg1")
-        self.member.get = lambda _: self.cluster
+        self.set_program("psql", "echo '7|1|0/0|'")
+        self.look = base.Look("pg1", {"host": "leader"}, True, "7", {})
+        self.member.with_dcs = lambda _: self.look
+        self.member.get = lambda _: {
+            "pause": self.look.is_paused,
+            "members": [{"name": self.look.leader, "role": "leader"}],
+        }
         self.run_of = restoring.Restore.__new__(restoring.Restore)
         self.run_of.member = self.member
         self.run_of._identify = mock.Mock()
         found = places.present_directories(str(self.data))
         self.run_of.plan = {
             **dict.fromkeys(("old_bin", "new_bin"), str(self.bin)),
-            **dict.fromkeys(("system", "backup_system"), "1"),
+            **dict.fromkeys(("system", "backup_system"), "7"),
             "name": "pg2",
             "leader": "pg1",
             "role": "replica",
+            "timeline": 1,
             "patience": 0,
+            "keeps_copies": False,
             "renamed": {},
             "places": [places.place(kind, path, path, "run") for path, kind in found.items()],
         }
 
-    def set_leader(self, *names: str) -> None:
-        self.cluster["members"] = [{"name": n, "role": "leader", "host": "leader"} for n in names]
+    def see(self, **changes: object) -> None:
+        self.look = self.look._replace(**changes)
 
     def clone(self) -> None:
-        base.Replacement.clone(self.run_of, "false", "pg1")
+        self.run_of.step_aside(self.ORIGIN)
+        self.run_of.clone(self.ORIGIN)
 
     def test_a_stopped_replica_is_cloned_once(self) -> None:
         self.clone()
         self.set_program("pg_basebackup", "exit 1")
         self.clone()
         self.assertTrue((self.data / "cloned").exists())
+        self.assertEqual(self.data.stat().st_mode & 0o777, 0o750)
 
-    def test_no_clone_under_another_leader(self) -> None:
-        for name in ("pg2", "pg3"):
-            self.set_leader(name)
-            self.refuses(f"{name} is the leader now", self.clone)
+    def test_no_clone_under_a_leader_with_other_data(self) -> None:
+        self.see(leader="pg3")
+        self.set_program("psql", "echo '8|1|0/0|'")
+        self.refuses("pg3 is the leader now, with other data", self.clone)
+
+    def test_a_timeline_of_the_same_number_is_not_the_same(self) -> None:
+        self.ORIGIN = "pg1\n7\n2\n1\t0/3000000\tbefore 2026-03-01"
+        script = "case $* in *IDENTIFY*) echo '7|2|0/0|' ;; *) printf '2.history|%s\\n' '{}' ;; esac"
+        self.set_program("psql", script.format("1\t0/5000000\tno recovery target specified"))
+        self.refuses("with other data", self.clone)
+        self.see(leader="pg3", is_paused=False)
+        self.set_program("psql", script.format("1\t0/3000000\tbefore 2026-03-01"))
+        self.clone()
+        self.assertTrue((self.data / "cloned").exists())
 
     def test_no_clone_without_a_leader_that_responds(self) -> None:
         self.set_program("psql", "echo refused >&2; exit 2")
         self.refuses("can't be cloned: refused", self.clone)
-        self.set_leader()
+        self.see(leader="")
         self.refuses("has no leader", self.clone)
-        self.cluster = {"error": "down"}
-        self.refuses("does not say who leads", self.clone)
+        self.look = None
+        self.refuses("DCS can't be read", self.clone)
 
-    def test_no_clone_once_patroni_is_resumed(self) -> None:
-        del self.cluster["pause"]
-        self.refuses("no longer paused", self.clone)
+    def test_no_stop_once_patroni_is_resumed(self) -> None:
+        self.see(is_paused=False)
+        self.refuses("somebody has resumed Patroni", self.run_of.stop)
 
     def test_no_clone_over_promoted_data(self) -> None:
         for state in ("in production", "shut down"):
             self.set_state(state)
             self.refuses("is not a replica's data", self.clone)
 
+    def test_no_clone_over_another_database(self) -> None:
+        self.run_of.plan["system"] = "6"
+        self.refuses("holds another database", self.clone)
+
     def test_no_clone_under_a_server(self) -> None:
         self.start_server(self.data)
         self.refuses("PostgreSQL runs on", self.clone)
 
     def test_a_repeated_clone_looks_again(self) -> None:
-        places.set_aside(self.run_of.places)
+        swap.set_aside(self.run_of.places)
         self.start_server(Path(self.run_of.data.aside))
         self.refuses("PostgreSQL runs on", self.clone)
 
     def test_a_repeated_clone_spares_what_patroni_has_cloned(self) -> None:
         self.run_of.plan["places"][0] = places.place("data", str(self.data), f"{self.data}2", "run")
-        places.set_aside(self.run_of.places)
-        (self.data / "base").mkdir(parents=True)
-        (self.wal / "archive_status").mkdir(parents=True)
+        swap.set_aside(self.run_of.places)
+        (self.data / "base").mkdir()
         self.refuses("has been filled", self.clone)
+
+    def test_deleted_data_is_not_put_back(self) -> None:
+        self.set_program("pg_basebackup", "exit 1")
+        self.assertRaises(Refusal, self.clone)
+        self.refuses("former data was deleted", self.run_of.put_back)
 
     def test_a_promoted_replica_is_not_stopped(self) -> None:
         self.set_program("pg_ctl", f"touch {self.home}/stopped")
-        self.set_leader()
+        (self.data / "postmaster.pid").touch()
+        self.see(leader="")
         self.set_state("in production")
         self.refuses("is not a replica's data", self.run_of.stop)
 
     def test_a_deposed_primary_is_neither_set_aside_nor_replaced(self) -> None:
         self.run_of.plan.update(role="primary", leader="pg2", backup_system="2")
         self.refuses("pg1 is the leader now", self.run_of.stop)
-        places.set_aside(self.run_of.places)
-        places.stage(self.run_of.places)
+        self.see(leader="")
+        self.refuses("has been through a failover", self.run_of.stop)
+        self.see(leader="pg1")
+        swap.set_aside(self.run_of.places)
+        swap.stage(self.run_of.places)
         self.refuses("pg1 is the leader now", self.run_of.start)
         self.run_of._identify.assert_not_called()
 

@@ -1,13 +1,10 @@
 """The decisions of `upgrade` and `restore` that need no cluster."""
 
-import os
-import tempfile
 import unittest
-from pathlib import Path
 
 import yaml
 
-from reprise_patroni.postgres import backrest, carry, places
+from reprise_patroni.postgres import backrest, carry
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.replacement import restoring, upgrade_plan
 
@@ -44,28 +41,6 @@ class Paths(unittest.TestCase):
             )
 
 
-class Directories(unittest.TestCase):
-    def test_they_are_set_aside_put_back_and_replaced_any_number_of_times(self):
-        with tempfile.TemporaryDirectory() as home:
-            data, wal = Path(home, "data"), Path(home, "wal")
-            data.mkdir(), wal.mkdir()
-            (data / "pg_wal").symlink_to("../wal")
-            (wal / "segment").write_text("unarchived")
-            found = places.present_directories(str(data))
-            both = [places.place(kind, path, path, "run") for path, kind in found.items()]
-            for operation in [places.set_aside] * 2 + [places.put_back] * 2:
-                operation(both)
-                where = data if data.exists() else Path(both[0].aside)
-                self.assertEqual((where / "pg_wal/segment").read_text(), "unarchived")
-            places.stage(both)
-            os.symlink(both[1].staged, both[0].staged + "/pg_wal")
-            for operation in [places.set_aside, places.put_in_place] * 2:
-                operation(both)
-            self.assertEqual(os.readlink(data / "pg_wal"), str(wal))
-            self.assertEqual(os.listdir(wal), [])
-            self.assertEqual(os.listdir(both[0].aside + "/pg_wal"), ["segment"])
-
-
 class Backups(unittest.TestCase):
     def test_the_stanza_is_found(self):
         for command, wanted in {
@@ -95,12 +70,12 @@ class Backups(unittest.TestCase):
             def __init__(self):
                 self.plan = {"leader": "", "backrest": []}
 
-            def _survey(self, *_):
-                pass
+            def _survey(self, given, _):
+                self.plan["keeps_copies"] = given.keep_copies == "true"
 
         for keep_copies, reason in (("false", "only copy"), ("true", "stanza")):
             with self.assertRaisesRegex(Refusal, reason):
-                Leaderless().survey("run", "false", "latest", "0", keep_copies, "", "60")
+                Leaderless().survey("false", "latest", "0", "run", keep_copies, "", "60", "null")
 
     def test_the_timeline_is_the_one_that_has_the_target(self):
         histories = {

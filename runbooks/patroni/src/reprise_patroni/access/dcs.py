@@ -18,6 +18,8 @@ from reprise_patroni.documents import Json, section
 T = TypeVar("T")
 TIMEOUT = 25
 MAX_LENGTH = 300
+# The client is kept, because each one has threads of its own.
+CLIENTS: list[Any] = []
 DEFAULTS = {"ttl": 30, "loop_wait": 10, "retry_timeout": 10}
 
 
@@ -52,8 +54,9 @@ def ask_dcs(
 
     def read() -> None:
         try:
-            dcs = importlib.import_module("patroni.dcs").get_dcs(as_client)
-            results.append(work(dcs, dcs.get_cluster()))
+            if not CLIENTS:
+                CLIENTS.append(importlib.import_module("patroni.dcs").get_dcs(as_client))
+            results.append(work(CLIENTS[0], CLIENTS[0].get_cluster()))
         except (Exception, SystemExit) as error:
             complaints.messages.append(f"{type(error).__name__}: {error}")
         ended.set()
@@ -64,6 +67,7 @@ def ask_dcs(
     # Without a quorum the Raft client waits forever.
     threading.Thread(target=read, daemon=True).start()
     ended.wait(TIMEOUT)
+    logger.handlers = [logging.NullHandler()]
     if results:
         return results[0], ""
     first = next(iter(complaints.messages), f"no answer within {TIMEOUT} seconds")

@@ -7,6 +7,7 @@ import json
 import os
 from collections.abc import Callable
 from typing import Any, TypeVar
+from urllib.parse import urlsplit
 
 from reprise_patroni.access.dcs import with_dcs
 from reprise_patroni.access.rest import RestApi
@@ -21,6 +22,8 @@ SESSION = (
     "-c synchronous_commit=local -c statement_timeout=0 -c lock_timeout=0"
     " -c default_transaction_read_only=off"
 )
+# Without these, a transfer from a host that has lost power would wait for hours.
+KEEPALIVES = "keepalives_idle=10 keepalives_interval=3 keepalives_count=3"
 # What a private server shares with the cluster, and Patroni's defaults.
 SHARED_PARAMETERS = {
     "wal_level": "replica",
@@ -31,6 +34,7 @@ SHARED_PARAMETERS = {
     "max_locks_per_transaction": "64",
     "max_prepared_transactions": "0",
     "max_replication_slots": "10",
+    "max_wal_senders": "10",
     "shared_buffers": "",
     "shared_preload_libraries": "",
     "dynamic_library_path": "",
@@ -52,6 +56,11 @@ class Member:
     def api(self, port: int = 0) -> RestApi:
         """With the default port, the one that is configured."""
         return RestApi(self.settings, port)
+
+    def peer(self, url: str) -> RestApi:
+        """The API that another member advertises, with this member's credentials."""
+        parts = urlsplit(url)
+        return RestApi(self.settings, parts.port or 0, parts.hostname or "")
 
     def get(self, path: str) -> Json:
         return self.api().get(path)
@@ -83,11 +92,16 @@ class Member:
         session = {"PGOPTIONS": SESSION, "PGCLIENTENCODING": "SQL_ASCII"}
         return {**self.login(), **session, **chosen}
 
+    def superuser_login(self, leader: Json) -> dict[str, str]:
+        """The login for maintenance, at that `host` and `port`."""
+        address = {"PGHOST": str(leader["host"]), "PGPORT": str(leader.get("port") or 5432)}
+        return {**self.environment(), **address}
+
     def replication_login(self, leader: Json) -> dict[str, str]:
         """The variables for cloning the leader at that `host` and `port`, once it has accepted
         them. Its key in the DCS outlives it."""
         login = section(lookup(self.postgresql, "authentication.replication"))
-        login = {**login, "host": leader["host"], "port": leader.get("port", 5432)}
+        login = {**login, "host": leader["host"], "port": leader.get("port") or 5432}
         names = {"username": "user", "channel_binding": "channelbinding"}
         variables = {f"PG{names.get(k, k).upper()}": str(value) for k, value in login.items()}
         path = self.login()["PATH"]

@@ -19,12 +19,12 @@ LEADER_ROLES = ("primary", "master", "standby_leader")
 class RestApi:
     """The REST API at the scheme, address and port that the configuration gives."""
 
-    def __init__(self, settings: Json, port: int = 0) -> None:
+    def __init__(self, settings: Json, port: int = 0, peer: str = "") -> None:
         self.restapi = section(settings.get("restapi"))
         self.ctl = section(settings.get("ctl"))
         address = self.restapi.get("connect_address") or self.restapi.get("listen")
         name, configured_port = split_address(address or "", 8008)
-        self.address = "localhost" if name in ("", "*", "0.0.0.0", "::") else name
+        self.address = peer or ("localhost" if name in ("", "*", "0.0.0.0", "::") else name)
         self.port = port or configured_port
 
     def get(self, path: str, address: str = "") -> Json:

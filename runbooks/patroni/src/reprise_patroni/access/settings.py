@@ -38,7 +38,10 @@ def postgres_environment(settings: Json) -> dict[str, str]:
     if postgresql.get("use_unix_socket"):
         try:
             with open(f"{postgresql.get('data_dir')}/postmaster.pid") as file:
-                address = file.read().split("\n")[4] or address
+                directory = file.read().split("\n")[4]
+            # A container beside the member's does not have its socket.
+            if os.path.exists(f"{directory}/.s.PGSQL.{port}"):
+                address = directory
         except (OSError, IndexError):
             pass
     login = section(lookup(postgresql, "authentication.superuser"))

@@ -43,4 +43,18 @@ def diagnose(c: Cluster) -> list[Finding]:
         lambda m: c.is_blank and m.loop and findings and m.name in findings[0].evidence
     ):
         findings[0].evidence[m.name] += '; Patroni is "waiting for leader to bootstrap"'
-    return findings or states
+    return while_suspended(findings, c) or states
+
+
+def while_suspended(findings: list[Finding], c: Cluster) -> list[Finding]:
+    """The usual remedies would undo the precautions of an upgrade or a restore."""
+    if "pause" not in c.temporary:
+        return findings
+    run = c.temporary["pause"][0]
+    for finding in findings:
+        if finding.cause == "paused":
+            finding.remedy = (
+                f"Run {run} has paused Patroni to replace the data, which may explain the other"
+                f" findings. Do not resume Patroni by hand. Continue with `reprise show {run}`."
+            )
+    return sorted(findings, key=lambda finding: finding.cause != "paused")

@@ -109,6 +109,12 @@ class Cluster:
         return all(map(test, self.members))
 
     @property
+    def temporary(self) -> dict[str, tuple[str, str]]:
+        """The settings that a run has yet to restore, each with that run and the former value."""
+        rows = [text.split("\t") for m in self.dcs_readers for text in m.temporary]
+        return {row[0]: (row[1], row[2]) for row in rows if len(row) == 3}
+
+    @property
     def lacks_leader(self) -> bool:
         """Certainly, since every member was examined."""
         return not self.leaders and not self.unexamined

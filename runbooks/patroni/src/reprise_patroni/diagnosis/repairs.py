@@ -38,6 +38,8 @@ def choose_repairs(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]
     lock_holder = c.leaders[0].member_name if c.leaders else ""
     if not c.all(lambda m: not m.docker or (m.dcs_read and m.dcs_leader == lock_holder)):
         return []
+    if "pause" in c.temporary:
+        return []
     # A dead host may have writes of its own. Nothing that is done to another replica affects them,
     # but a new leader or the end of a pause would.
     if c.leaders and "paused" not in causes:
@@ -53,6 +55,9 @@ def choose_repairs(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]
     ]
     # A container's data can't be set aside: it is a volume, or it is out of reach once that stops.
     if c.where(lambda m: m.manager == "docker" and ("reinit", m.name) in repairs):
+        return []
+    # A start lets a delayed replica replay everything, so an unknown delay counts as one.
+    if c.where(lambda m: m.delay_error and m.data == "database" and ("start", m.name) in repairs):
         return []
     if c.leaders:
         return repairs if has_every_write(c.leaders[0], c) else []

@@ -6,7 +6,6 @@ Standard input is the service's log.
 from __future__ import annotations
 
 import argparse
-import contextlib
 import os
 import subprocess
 import sys
@@ -35,6 +34,7 @@ def main(argv: list[str]) -> None:
     parser.add_argument("--rest-port", type=int, default=0)
     parser.add_argument("--raft-port", type=int, default=0)
     parser.add_argument("--peers", nargs="*", default=[], help="addresses with the same REST port")
+    parser.add_argument("--brief", action="store_true", help="only what the overview needs")
     options = parser.parse_args(argv)
     facts = Facts()
     if not facts.add_json(options.service):
@@ -70,13 +70,16 @@ def examine(options: argparse.Namespace, log: list[str]) -> Facts:
     api = member.api(options.rest_port)
     add_configuration(facts, settings)
     add_installation(facts, settings)
-    progress = Progress(environment)
+    progress = None if options.brief else Progress(environment)
     dcs = add_dcs(facts, member)
     add_rest(facts, api)
     add_directory(facts, data)
     # After the DCS, so that no position is older than the one that the leader has published there.
     if facts.postgres or facts.state == "running":
         add_server(facts, data, environment, progress)
+    if options.brief:
+        add_wal(facts, data, environment, scan=False)
+        return facts
     add_network(
         facts, settings, dcs.members, site_addresses(facts.raft_partners, api.port, options)
     )
@@ -84,9 +87,10 @@ def examine(options: argparse.Namespace, log: list[str]) -> Facts:
     is_missing = not leads and facts.replication != "streaming"
     add_wal(facts, data, environment, scan=is_missing)
     if is_missing and not facts.apply_delay:
-        # patroni/repair asks again before a clone, and then needs an answer.
-        with contextlib.suppress(OSError, ValueError, subprocess.SubprocessError):
+        try:
             facts.apply_delay = apply_delay(settings, dcs.dynamic, environment)
+        except (OSError, ValueError, subprocess.SubprocessError) as error:
+            facts.delay_error = type(error).__name__
     logs = [plain_lines(log), *logged_in_files(data, settings, environment, options.since)]
     facts.errors = tuple(error for lines in logs for error in latest_errors(lines))
     facts.loop = sum("waiting for leader to bootstrap" in line for lines in logs for line in lines)
@@ -95,10 +99,13 @@ def examine(options: argparse.Namespace, log: list[str]) -> Facts:
     return facts
 
 
-def add_server(facts: Facts, data: Path, environment: dict[str, str], progress: Progress) -> None:
+def add_server(
+    facts: Facts, data: Path, environment: dict[str, str], progress: Progress | None
+) -> None:
     try:
         add_sql(facts, environment)
-        progress.add_to(facts)
+        if progress:
+            progress.add_to(facts)
     except SqlError as error:
         facts.sql_error = str(error)
         if "too many clients" in facts.sql_error or "connection slots" in facts.sql_error:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
+from reprise_patroni.access import temporary
 from reprise_patroni.access.dcs import ask_dcs, dynamic_configuration, leader_name
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.rest import RestApi
@@ -77,6 +78,10 @@ def address(url: str | None) -> str:
 def add_policy(facts: Facts, dynamic: Json, sync: Any) -> None:
     """The settings by which Patroni chooses the next leader."""
     facts.dcs_paused = bool(dynamic.get("pause"))
+    facts.temporary = tuple(
+        f"{name}\t{note.get('run')}\t{note.get('was')}"
+        for name, note in temporary.notes(dynamic).items()
+    )
     standby = section(dynamic.get("standby_cluster"))
     if standby.get("host") or standby.get("port"):
         facts.standby_source = "stream"

@@ -16,7 +16,7 @@ from reprise_patroni.system import attempt, read, tail, write
 
 # What is neither configuration nor a certificate. Of pg_*, only these are.
 NOT_CARRIED = """base global PG_VERSION postmaster.* backup_label* backup_manifest tablespace_map*
-    *.signal recovery.* current_logfiles lost+found *.log *.csv reprise-*""".split()
+    *.signal recovery.* current_logfiles lost+found *.log *.csv reprise-* pgsql_tmp*""".split()
 CLIENT_RULES = ("pg_hba*", "pg_ident*")
 MAX_FILE = 1 << 20
 UNKNOWN = re.compile(r'unrecognized configuration parameter "(.+)" in file "(.+)" line (\d+)')

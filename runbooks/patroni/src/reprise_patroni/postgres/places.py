@@ -1,6 +1,6 @@
-"""The directories of a member's data, and their replacement by others that are built beside them.
+"""The directories of a member's data, and where their former and their new contents are kept.
 
-The first place is the data directory. Every operation can be repeated after an interruption.
+The first place is the data directory.
 """
 
 from __future__ import annotations
@@ -13,11 +13,12 @@ import re
 import shutil
 from typing import NamedTuple
 
-from reprise_patroni.postgres.server import require_no_server
 from reprise_patroni.refusal import require
 from reprise_patroni.system import read
 
 RESERVE = 128 << 20
+# pg_basebackup and pgBackRest leave out whatever has this prefix.
+INSIDE = "pgsql_tmp"
 
 
 class Place(NamedTuple):
@@ -27,9 +28,26 @@ class Place(NamedTuple):
     staged: str
     final: str
 
+    @property
+    def spare(self) -> str:
+        """For copies that are of use only during the run."""
+        return f"{self.staged}-copy"
+
+    @property
+    def is_inside(self) -> bool:
+        return os.path.dirname(self.aside) == self.present
+
+
+def beside(kind: str, present: str, final: str, run: str) -> Place:
+    return Place(kind, present, f"{present}.before-{run}", f"{final}.new-{run}", final)
+
 
 def place(kind: str, present: str, final: str, run: str) -> Place:
-    return Place(kind, present, f"{present}.before-{run}", f"{final}.new-{run}", final)
+    """Beside the directory if files can be renamed to there, and otherwise inside it."""
+    if can_rename(present, final):
+        return beside(kind, present, final, run)
+    inside = f"{present}/{INSIDE}"
+    return Place(kind, present, f"{inside}.before-{run}", f"{inside}.new-{run}", present)
 
 
 def links(directory: str) -> dict[str, str]:
@@ -47,24 +65,20 @@ def present_directories(data_dir: str) -> dict[str, str]:
     data_dir = os.path.normpath(data_dir)
     data_dir = os.path.realpath(data_dir) if os.path.islink(data_dir) else data_dir
     found = {data_dir: "data"}
+    if "pg_wal" in mounted_in(data_dir):
+        found[f"{data_dir}/pg_wal"] = "wal"
     for link, target in links(data_dir).items():
         found[target] = "wal" if link.endswith("/pg_wal") else "tablespace"
     return found
 
 
-def existing_ancestor(path: str) -> str:
-    parent = os.path.dirname(path)
-    return parent if os.path.exists(parent) else existing_ancestor(parent)
+def nearest(path: str) -> str:
+    """The path itself, or its closest ancestor that exists."""
+    return path if os.path.exists(path) else nearest(os.path.dirname(path))
 
 
 def is_vacant(path: str) -> bool:
     return not os.path.lexists(path) or (os.path.isdir(path) and not os.listdir(path))
-
-
-def can_rename(present: str, final: str) -> bool:
-    parents = [existing_ancestor(path) for path in (present, final)]
-    is_writable = all(os.access(parent, os.W_OK) for parent in parents)
-    return is_writable and len({os.stat(parent).st_dev for parent in parents}) == 1
 
 
 def mount_points() -> list[str]:
@@ -73,10 +87,53 @@ def mount_points() -> list[str]:
     return [re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), path) for path in fields]
 
 
-def check_movable(places: list[Place]) -> None:
+def mounted_in(directory: str) -> set[str]:
+    """The mount points below it, as relative paths."""
+    prefix = os.path.realpath(directory) + "/"
+    return {mount.removeprefix(prefix) for mount in mount_points() if mount.startswith(prefix)}
+
+
+def volume(path: str) -> tuple[str, int]:
+    """A file can be renamed or linked only within one mount, and one subvolume."""
+    real = os.path.realpath(nearest(path))
+    above = [mount for mount in mount_points() if os.path.commonpath([mount, real]) == mount]
+    return max(above, key=len, default="/"), os.stat(real).st_dev
+
+
+def can_rename(present: str, final: str) -> bool:
+    parents = [nearest(os.path.dirname(path)) for path in (present, final)]
+    is_writable = all(os.access(parent, os.W_OK) for parent in parents)
+    return is_writable and len({volume(path) for path in (present, final, *parents)}) == 1
+
+
+def check_separate(places: list[Place]) -> None:
     for one in places:
         path = one.present
         require(not os.path.islink(path), f"{path} is a link to a link, which is not supported")
+        for other in places:
+            require(
+                not other.present.startswith(path + "/") or other.present == f"{path}/pg_wal",
+                f"{other.present} is inside {path}, which is not supported",
+            )
+
+
+def check_contents_movable(places: list[Place]) -> None:
+    """A mount point stays where it is, so it may be pg_wal, or hold logs or configuration."""
+    check_separate(places)
+    for one in places:
+        require(
+            os.access(nearest(one.present), os.W_OK),
+            f"Patroni's user can't write to {nearest(one.present)}",
+        )
+        for name in mounted_in(one.present) - {"pg_wal"}:
+            is_data = one.kind != "data" or re.search(r"/|^(base|global|pg_(?!log$)\w+)$", name)
+            require(not is_data, f"{one.present}/{name} is a mount point, so it can't be set aside")
+
+
+def check_renamable(places: list[Place]) -> None:
+    check_separate(places)
+    for one in places:
+        path = one.present
         for mount in mount_points():
             require(
                 not f"{mount}/".startswith(os.path.realpath(path) + "/"),
@@ -84,20 +141,15 @@ def check_movable(places: list[Place]) -> None:
             )
         require(
             can_rename(path, one.final),
-            f"to set {path} aside, Patroni's user must be able to write to {existing_ancestor(path)}",
+            f"to set {path} aside, Patroni's user must be able to write to {os.path.dirname(path)}",
         )
-        for other in places:
-            require(
-                not other.present.startswith(path + "/"),
-                f"{other.present} is inside {path}, which is not supported",
-            )
 
 
 def size(directory: str) -> int:
-    """Without the WAL."""
+    """Without the WAL, and without what a run keeps there."""
     total = 0
     for parent, directories, files in os.walk(directory):
-        directories[:] = [name for name in directories if name != "pg_wal"]
+        directories[:] = [n for n in directories if n != "pg_wal" and not n.startswith(INSIDE)]
         for name in files:
             with contextlib.suppress(FileNotFoundError):
                 total += os.lstat(f"{parent}/{name}").st_size
@@ -111,12 +163,12 @@ def sizes(places: list[Place]) -> dict[str, int]:
 def check_space(needs: dict[str, int], advice: str) -> None:
     totals: dict[int, int] = collections.defaultdict(lambda: RESERVE)
     for path, need in needs.items():
-        parent = existing_ancestor(path)
-        device, free = os.stat(parent).st_dev, shutil.disk_usage(parent).free
+        where = nearest(path)
+        device, free = os.stat(where).st_dev, shutil.disk_usage(where).free
         totals[device] += need
         require(
             totals[device] <= free,
-            f"{parent} has {free >> 20} MiB free and needs {totals[device] >> 20} MiB: {advice}",
+            f"{where} has {free >> 20} MiB free and needs {totals[device] >> 20} MiB: {advice}",
         )
 
 
@@ -147,42 +199,3 @@ def relink(directory: str, targets: dict[str, str]) -> None:
             remove(f"{directory}/reprise-link")
             os.symlink(targets[target], f"{directory}/reprise-link")
             rename(f"{directory}/reprise-link", link)
-
-
-def discard(places: list[Place]) -> None:
-    for one in places:
-        remove(one.staged)
-
-
-def stage(places: list[Place]) -> None:
-    discard(places)
-    for one in places:
-        os.makedirs(one.staged, 0o700)
-
-
-def set_aside(places: list[Place]) -> None:
-    if not os.path.exists(places[0].aside):
-        require_no_server(places[0].present)
-    for one in places:
-        if not os.path.exists(one.aside):
-            os.makedirs(one.present, 0o700, exist_ok=True)
-            rename(one.present, one.aside)
-    relink(places[0].aside, {one.present: one.aside for one in places})
-
-
-def is_replaced(places: list[Place]) -> bool:
-    return os.path.exists(places[0].aside) and not is_vacant(places[0].final)
-
-
-def put_back(places: list[Place]) -> None:
-    relink(places[0].aside, {one.aside: one.present for one in places})
-    for one in reversed(places):
-        if os.path.exists(one.aside):
-            rename(one.aside, one.present)
-
-
-def put_in_place(places: list[Place]) -> None:
-    relink(places[0].staged, {one.staged: one.final for one in places})
-    for one in reversed(places):
-        if os.path.exists(one.staged):
-            rename(one.staged, one.final)

@@ -5,9 +5,11 @@ from __future__ import annotations
 import contextlib
 import glob
 import os
+import re
 import signal
 import subprocess
 import tempfile
+import time
 from collections.abc import Iterator
 
 from reprise_patroni.refusal import Refusal, require
@@ -15,6 +17,7 @@ from reprise_patroni.system import attempt, read, run, tail, wait_for, write
 
 # A server's last processes outlive `pg_ctl stop` by a moment.
 EXIT_SECONDS = 3
+STANDBY_SECONDS = 2
 JOBS = str(min(os.cpu_count() or 1, 8))
 
 
@@ -28,24 +31,23 @@ def control_data(bin_dir: str, directory: str) -> dict[str, str]:
     return {name: value.strip() for name, _, value in (line.partition(":") for line in lines)}
 
 
-def is_running(bin_dir: str, directory: str) -> bool:
-    return attempt(f"{bin_dir}/pg_ctl", "status", "-D", directory).returncode == 0
-
-
-def has_server(directory: str) -> bool:
-    """Every process of a server works in its data directory, even if that has been renamed, or
-    its postmaster.pid removed."""
+def server_processes(directory: str) -> Iterator[str]:
+    """Their directories in /proc. Every process of a server works in its data directory, even if
+    that has been renamed, or its postmaster.pid removed."""
     for process in glob.glob("/proc/[0-9]*"):
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             try:
                 is_postgres = read(f"{process}/comm").startswith(("postgres", "postmaster"))
                 if is_postgres and os.path.samefile(f"{process}/cwd", directory):
-                    return True
+                    yield process
             except PermissionError:
                 pid = read(f"{directory}/postmaster.pid").partition("\n")[0]
                 if process == f"/proc/{pid}":
-                    return True
-    return False
+                    yield process
+
+
+def has_server(directory: str) -> bool:
+    return any(server_processes(directory))
 
 
 def require_no_server(directory: str) -> None:
@@ -64,8 +66,31 @@ def is_primary_data(bin_dir: str, directory: str) -> bool:
 
 
 def stop_server(bin_dir: str, directory: str, mode: str, seconds: int) -> None:
+    if not os.path.exists(f"{directory}/postmaster.pid"):
+        return
     done = attempt(f"{bin_dir}/pg_ctl", "stop", "-D", directory, "-m", mode, "-t", str(seconds))
-    require(done.returncode == 0 or not is_running(bin_dir, directory), tail(done.stderr))
+    require(done.returncode == 0 or not has_server(directory), tail(done.stderr))
+
+
+def stop_primary(bin_dir: str, directory: str, seconds: int) -> None:
+    """A primary would wait for a dead standby until wal_sender_timeout, while it refuses clients."""
+    deadline = time.monotonic() + seconds
+    command = (f"{bin_dir}/pg_ctl", "stop", "-D", directory, "-mfast", f"-t{STANDBY_SECONDS}")
+    previous = ""
+    while has_server(directory) and attempt(*command).returncode:
+        require(time.monotonic() < deadline, "PostgreSQL does not stop: see its log")
+        state = control_data(bin_dir, directory)["Database cluster state"]
+        # The standbys get their time after the last checkpoint, however long that takes.
+        if state == previous != "shutting down":
+            end_senders(directory)
+        previous = state
+
+
+def end_senders(directory: str) -> None:
+    for process in server_processes(directory):
+        with contextlib.suppress(OSError):
+            if re.search(r"(^|: )walsender ", read(f"{process}/cmdline")):
+                os.kill(int(os.path.basename(process)), signal.SIGTERM)
 
 
 @contextlib.contextmanager
@@ -97,7 +122,9 @@ def private_server(
 
         def has_settled() -> bool:
             with contextlib.suppress(FileNotFoundError):
-                if read(f"{directory}/postmaster.pid").split()[-1:] == ["ready"]:
+                # A server that has crashed leaves its file behind.
+                words = read(f"{directory}/postmaster.pid").split()
+                if words[:1] + words[-1:] == [str(server.pid), "ready"]:
                     return True
             return server.poll() is not None
 

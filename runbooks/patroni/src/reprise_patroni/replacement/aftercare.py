@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from reprise_patroni.postgres.server import JOBS
-from reprise_patroni.replacement.base import Replacement
+from reprise_patroni.replacement.outage import Outage
 from reprise_patroni.system import run
 
 OUTDATED = """SELECT quote_ident(name) AS name, EXISTS (SELECT FROM pg_extension_update_paths(name)
@@ -13,7 +13,7 @@ OUTDATED = """SELECT quote_ident(name) AS name, EXISTS (SELECT FROM pg_extension
     FROM pg_available_extensions WHERE installed_version <> default_version"""
 
 
-class Aftercare(Replacement):
+class Aftercare(Outage):
     def databases(self) -> str:
         """A name may be in any encoding, so a database is found by its OID."""
         items = (f"{oid} {name}" for oid, name in self.member.databases().items())
@@ -50,6 +50,9 @@ class Aftercare(Replacement):
 
     def estimate(self) -> None:
         """Rough statistics, quickly. Since version 18, pg_upgrade keeps most statistics."""
+        self._serve()
+        if self.member.execute("SELECT pg_is_in_recovery()") == "t":
+            return
         missing = ["--missing-stats-only"] if self.plan["version"] >= 18 else []
         for name in self.member.databases().values():
             self._vacuumdb(

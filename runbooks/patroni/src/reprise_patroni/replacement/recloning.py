@@ -46,7 +46,7 @@ class Recloning:
         self.member = member
         data_dir = os.path.normpath(member.postgresql["data_dir"])
         data_dir = os.path.realpath(data_dir) if os.path.islink(data_dir) else data_dir
-        self.data = places.place("data", data_dir, data_dir, run)
+        self.data = places.beside("data", data_dir, data_dir, run)
         self.places = [self.data]
         # After an interruption the former data says which directories belong to it.
         self.has_begun = os.path.exists(self.data.aside)
@@ -54,7 +54,7 @@ class Recloning:
         for link, target in places.links(self.data.aside if self.has_begun else data_dir).items():
             kind = "wal" if link.endswith("/pg_wal") else "tablespace"
             path = target.removesuffix(suffix)
-            self.places.append(places.place(kind, path, path, run))
+            self.places.append(places.beside(kind, path, path, run))
 
     def measure(self) -> str:
         """On the leader, the bytes that a clone copies: by tablespace, and the rest as "data"."""
@@ -100,7 +100,7 @@ class Recloning:
         if not self.has_begun:
             delay = apply_delay(self.member.settings, cluster.dynamic, environment)
             require(not delay, f"{delay}: a delayed replica may have the only copy of deleted data")
-        places.check_movable(self.places)
+        places.check_renamable(self.places)
         self._check_space(sizes_by_host, deletes == "true")
         self._check_methods(cluster.dynamic, environment["PATH"])
         self._check_raft()
@@ -154,7 +154,11 @@ class Recloning:
         self.check(sizes_by_host, deletes)
         require(self.member.get("/patroni").get("error") == "down", "Patroni is still running")
         require_no_server(self.data.present)
-        places.set_aside(self.places)
+        for one in self.places:
+            if not os.path.exists(one.aside):
+                os.makedirs(one.present, 0o700, exist_ok=True)
+                places.rename(one.present, one.aside)
+        places.relink(self.data.aside, {one.present: one.aside for one in self.places})
         for one in self.places:
             os.makedirs(one.present, 0o700, exist_ok=True)
             shutil.copymode(one.aside, one.present)

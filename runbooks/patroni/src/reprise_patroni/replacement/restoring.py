@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import re
@@ -9,12 +10,15 @@ import sys
 import time
 from datetime import datetime, timezone
 
+from reprise_patroni.access import temporary
 from reprise_patroni.documents import Json
-from reprise_patroni.postgres import backrest, places
+from reprise_patroni.postgres import backrest, places, swap
 from reprise_patroni.postgres.server import control_data, private_server
 from reprise_patroni.postgres.wal import lsn
 from reprise_patroni.refusal import Refusal, require
-from reprise_patroni.replacement.base import Replacement, perform
+from reprise_patroni.replacement import question
+from reprise_patroni.replacement.base import Given, plans_of
+from reprise_patroni.replacement.rejoining import Rejoining
 from reprise_patroni.system import read, run, tail
 
 TIME = re.compile(
@@ -48,43 +52,69 @@ def leads_to(backup: Json, timeline: int, histories: dict[int, Json]) -> bool:
     return own == timeline or lsn(backup.get("lsn", {}).get("stop", "0/0")) <= fork
 
 
-class Restore(Replacement):
-    def survey(
-        self,
-        run_id: str,
-        is_first: str,
-        target: str,
-        timeline: str,
-        keep_copies: str,
-        stanza: str,
-        patience: str,
-    ) -> str:
+class Restore(Rejoining):
+    def survey(self, is_first: str, target: str, timeline: str, *given: str) -> str:
         moment = time.time() if target == "latest" else parse_target(target)
         require(moment <= time.time(), f"the target {in_utc(moment)} is in the future")
-        self._survey(stanza, patience, is_first == "true")
+        self._survey(Given(*given), is_first == "true")
         plan = self.plan
         require(
-            plan["leader"] or keep_copies == "true",
+            plan["leader"] or plan["keeps_copies"],
             "without a leader, any member may have the only copy of the last writes:"
             " do not use keep_copies=false",
         )
         require(
             plan["backrest"], "archive_command does not call pgBackRest: give --input stanza=NAME"
         )
-        plan["target"] = "" if target == "latest" else in_utc(moment)
-        backup = self._choose_backup(moment, int(timeline))
+        plan.update(kind="restore", target="" if target == "latest" else in_utc(moment))
+        if self.is_primary:
+            self._survey_primary(self._choose_backup(moment, int(timeline)))
+        else:
+            backup: Json = {}
+            # It only adds tablespaces, and each member may have a repository of its own.
+            with contextlib.suppress(Refusal):
+                backup = self._choose_backup(moment, int(timeline))
+            self._choose_places(backup)
+            self._check_space_for_clone()
+        return json.dumps(plan)
+
+    def _survey_primary(self, backup: Json) -> None:
         require(
-            plan["target"] or not self._is_archiving,
+            self.plan["target"] or not self._is_archiving,
             "the cluster is running, and `latest` would discard its newest writes: give a time",
         )
-        self._choose_places(run_id, backup)
-        if self.is_primary:
-            needs = places.sizes(self.places)
-            needs[self.data.final] += max(0, backup["info"]["size"] - sum(needs.values()))
-            places.check_space(needs, "the present data is kept, so make room")
-        else:
-            self._check_space_for_clone(keep_copies)
-        return json.dumps(plan)
+        self._choose_places(backup)
+        needs = places.sizes(self.places)
+        needs[self.data.final] += max(0, backup["info"]["size"] - sum(needs.values()))
+        places.check_space(needs, "the present data is kept, so make room")
+
+    def describe(self, by_host: str) -> str:
+        plan, found = self.plan, question.objects(self.member, self.plan)
+        kept, lost = question.former_data(plans_of(by_host))
+        is_foreign = plan["system"] not in (None, plan["backup_system"])
+        return question.sections(
+            Target=[
+                f"{plan['target'] or 'the end of the archive'}, from the backup {plan['backup']}"
+                f" along timeline {plan['follow']}",
+                "the backup is of ANOTHER database than the present one" * is_foreign,
+            ],
+            Outage=[
+                f"writes stop for one restart of {plan['name']}",
+                "then they wait for the first clone (strict synchronous mode)" * plan["strict"],
+                "there is no failover until the first replica is cloned",
+            ],
+            Lost=[
+                "every write after the target",
+                question.naming("the replication slots {}", found["slots"]),
+                question.naming("the prepared transactions {}", found["prepared"]),
+                lost,
+            ],
+            Changed=[
+                "roles and passwords are those of the target",
+                question.naming("the subscriptions {} miss changes", found["subscriptions"]),
+            ],
+            Kept=[f"the present data on {plan['name']}, set aside", kept, "all parameters"],
+        )
 
     @property
     def _is_archiving(self) -> bool:
@@ -121,7 +151,7 @@ class Restore(Replacement):
         details: Json = backrest.info(command, *plan["selection"])["backup"][0]
         return details
 
-    def _choose_places(self, run_id: str, backup: Json) -> None:
+    def _choose_places(self, backup: Json) -> None:
         plan = self.plan
         directories = places.present_directories(self.member.postgresql["data_dir"])
         plan["tablespaces"] = {
@@ -136,7 +166,7 @@ class Restore(Replacement):
             )
             require(
                 is_known or not self.is_primary,
-                f"the tablespace {location} is newer than the backup {plan['backup']},"
+                f"the tablespace {location} is newer than the backup {plan.get('backup')},"
                 " so recovery can't run beside the present data: restore by hand",
             )
         for link in backup.get("link") or []:
@@ -144,10 +174,8 @@ class Restore(Replacement):
                 directories[link["destination"]] = "wal"
         directories.update(dict.fromkeys(plan["tablespaces"].values(), "tablespace"))
         plan["directories"] = list(directories)
-        plan["places"] = [
-            places.place(kind, path, path, run_id) for path, kind in directories.items()
-        ]
-        places.check_movable(self.places)
+        run_id = plan["run"]
+        self._choose([places.place(kind, path, path, run_id) for path, kind in directories.items()])
 
     def recover(self) -> str:
         """Returns what has been recovered, for the operator."""
@@ -159,7 +187,7 @@ class Restore(Replacement):
             except Refusal as error:
                 print(f"{error}; the archive may reach the target all the same", file=sys.stderr)
         self.discard()
-        places.stage(self.places)
+        swap.stage(self.places)
         run(*plan["backrest"], *plan["selection"], *self._restore_options(), "restore")
         extra = ["--archive_library="] if plan["old_version"] >= 15 else []
         with private_server(plan["new_bin"], self.data.staged, plan["parameters"], *extra) as home:
@@ -180,13 +208,9 @@ class Restore(Replacement):
             f"recovery has replayed DROP DATABASE {dropped}, which removes the files before it"
             f" commits: give a target before the last transaction, {''.join(last[-1:]) or 'if any'}",
         )
-        notes = [f"Recovered from the backup {plan['backup']} along timeline {plan['follow']}."]
-        notes += [f"The last transaction is from {moment}." for moment in last[-1:]]
-        if plan["system"] not in (None, plan["backup_system"]):
-            notes.append("The backup is of another database than the present one.")
-        if plan["strict"]:
-            notes.append("Strict synchronous mode: writes wait for the first replica's clone.")
-        return " ".join(notes)
+        if not last:
+            return "Recovery has replayed no transaction after the backup."
+        return f"The last recovered transaction is from {last[-1]}."
 
     def _half_dropped(self, home: str) -> str:
         """The databases that are in the recovered catalog, but have no files."""
@@ -208,11 +232,23 @@ class Restore(Replacement):
             options += ["--type=time", f"--target={plan['target']}", "--target-action=promote"]
         return options
 
+    def exclude(self, halted_by_host: str) -> str:
+        """A replica that the run has left behind still has the former data, with more WAL than the
+        new. Patroni would prefer it in a failover, unless it compares timelines."""
+        halted = {line.partition("\t")[2] for line in halted_by_host.splitlines()}
+        absent = sorted(set(self.plan["members"]) - halted - {self.plan["name"]})
+        if not absent:
+            return ""
+        temporary.patch(self.member, {"check_timeline": True})
+        return (
+            f"{', '.join(absent)} may still have the former data: empty the data directory there"
+            " before Patroni starts.\ncheck_timeline is on, and should stay on until then."
+        )
+
+    def name(self) -> str:
+        return str(self.plan["name"])
+
     def _put_in_place(self) -> None:
-        if self.plan["system"] != self.plan["backup_system"]:
+        if self.is_primary and self.plan["system"] != self.plan["backup_system"]:
             self._identify(self.plan["backup_system"])
         super()._put_in_place()
-
-
-def main(argv: list[str]) -> None:
-    perform(Restore, argv)

@@ -2,18 +2,27 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 import os
 import re
+import sys
 
 import yaml
 
-from reprise_patroni.documents import Json, lookup
+from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.postgres import backrest, carry, places
-from reprise_patroni.postgres.server import control_data, major_version
+from reprise_patroni.postgres.server import control_data
 from reprise_patroni.refusal import require
-from reprise_patroni.replacement.base import Replacement
-from reprise_patroni.system import read
+from reprise_patroni.replacement import question
+from reprise_patroni.replacement.base import (
+    Given,
+    Replacement,
+    has_version,
+    plans_of,
+    usual_bin_dirs,
+)
+from reprise_patroni.system import attempt, read, run, tail
 
 PROGRAMS = "postgres initdb pg_ctl pg_upgrade pg_controldata pg_basebackup psql vacuumdb".split()
 # From Patroni's release notes.
@@ -45,26 +54,24 @@ def initdb_options(template: Json, control: dict[str, str], version: int) -> lis
     return options
 
 
+def parameter_names(bin_dir: str) -> set[str]:
+    lines = run(f"{bin_dir}/postgres", "--describe-config").splitlines()
+    return {line.partition("\t")[0].lower() for line in lines}
+
+
 class UpgradePlan(Replacement):
-    def survey(
-        self,
-        run_id: str,
-        version: str,
-        bin_dir: str,
-        rename_paths: str,
-        keep_copies: str,
-        stanza: str,
-        patience: str,
-    ) -> str:
-        self._survey(stanza, patience, is_first=False)
+    def survey(self, version: str, bin_dir: str, rename_paths: str, *given: str) -> str:
+        self._survey(Given(*given), is_first=False)
         plan, member = self.plan, self.member
         require(plan["leader"], "the cluster has no leader: run patroni/diagnose")
         require(self.is_primary or self._follows(), "it does not stream: run patroni/diagnose")
-        plan["version"] = int(version)
+        plan.update(kind="upgrade", version=int(version))
         require(plan["version"] > plan["old_version"], f"it runs PostgreSQL {plan['old_version']}")
         self._find_programs(bin_dir)
-        self._choose_paths(run_id, rename_paths == "true")
+        self._choose_paths(rename_paths == "true" and plan["mounts"] is None)
         self._check_patroni()
+        self._choose_files()
+        plan["dropped"] = self._dropped_parameters()
         template = member.rows(
             "SELECT *, pg_encoding_to_char(encoding) AS encoding_name FROM pg_database"
             " WHERE datname = 'template0'"
@@ -73,27 +80,91 @@ class UpgradePlan(Replacement):
         plan["owner"] = member.execute("SELECT rolname FROM pg_roles WHERE oid = 10")
         plan["initdb"] = initdb_options(template, control, plan["version"])
         if self.is_primary:
+            plan["old_initdb"] = initdb_options(template, control, plan["old_version"])
             self.check_logical_replication()
             names = member.databases().values()
             catalogs = sum(int(member.execute(CATALOG_SIZE, name)) for name in names)
             places.check_space(
-                {**{p.final: 0 for p in self.places}, self.data.final: 2 * catalogs}, "make room"
+                {**{p.final: 0 for p in self.places}, self.data.final: 3 * catalogs}, "make room"
             )
         else:
-            self._check_space_for_clone(keep_copies)
+            plan["cloned"] = self._reason_to_clone()
+            self._check_space_for_clone()
         return json.dumps(plan)
+
+    def _reason_to_clone(self) -> str:
+        """Nothing if the replica can be upgraded in place."""
+        member = self.member
+        if member.execute("SHOW recovery_min_apply_delay") != "0" or not member.streams():
+            return "it does not replay at once"
+        login = member.superuser_login(self._look().source)
+        done = attempt("psql", "-XAtwc", "SELECT pg_read_binary_file('PG_VERSION')", env=login)
+        if done.returncode:
+            print(tail(done.stderr), file=sys.stderr)
+            return "its superuser can't log in to the primary"
+        return ""
+
+    def _dropped_parameters(self) -> list[str]:
+        """Those that are set, and that the new version has removed."""
+        member = self.member
+        removed = parameter_names(self.plan["old_bin"]) - parameter_names(self.plan["new_bin"])
+        sources = {
+            "": member.column("SELECT name FROM pg_file_settings WHERE name IS NOT NULL"),
+            " (in Patroni's file)": section(member.postgresql.get("parameters")),
+            " (in the DCS)": section(
+                lookup(member.dynamic_configuration(), "postgresql.parameters")
+            ),
+        }
+        found = {name.lower(): where for where, names in sources.items() for name in names}
+        return [name + where for name, where in sorted(found.items()) if name in removed]
+
+    def describe(self, by_host: str) -> str:
+        plan, plans = self.plan, plans_of(by_host)
+        found = question.objects(self.member, plan)
+        kept, lost = question.former_data(plans)
+        in_place = [host for host, one in plans.items() if one.get("cloned") == ""]
+        carried = found["logical"] if plan["old_version"] >= 17 else []
+        return question.sections(
+            Outage=[
+                f"writes stop while pg_upgrade runs on {plan['name']}",
+                "then they wait for the first replica (strict synchronous mode)" * plan["strict"],
+                "failover returns with the first replica",
+            ],
+            Replicas=[
+                question.naming("{} in place", in_place),
+                *(f"{h} is cloned: {p['cloned']}" for h, p in plans.items() if p.get("cloned")),
+            ],
+            Lost=[
+                question.naming(
+                    "the replication slots {}", [n for n in found["slots"] if n not in carried]
+                ),
+                question.naming(
+                    "the position of the subscriptions {}",
+                    found["subscriptions"] if plan["old_version"] < 17 else [],
+                ),
+                question.naming(
+                    "the parameters {}", sorted({n for p in plans.values() for n in p["dropped"]})
+                ),
+                "statistics, until the run has collected them again",
+                lost,
+            ],
+            Changed=[
+                *(
+                    f"{old} becomes {new}"
+                    for p in plans.values()
+                    for old, new in p["renamed"].items()
+                ),
+                question.naming("edits to {}", [f for fs in plan["files"].values() for f in fs]),
+                "extensions are updated",
+            ],
+            Kept=["all data", question.naming("the logical slots {}", carried), kept],
+        )
 
     def _find_programs(self, given: str) -> None:
         plan, version = self.plan, self.plan["version"]
-        usual = [f"/usr/lib/postgresql/{version}/bin", f"/usr/pgsql-{version}/bin"]
-        guesses = (
-            [given]
-            if given
-            else [for_version(plan["old_bin"], plan["old_version"], version), *usual]
-        )
-        found = [
-            d for d in guesses if os.path.isfile(f"{d}/postgres") and major_version(d) == version
-        ]
+        similar = for_version(plan["old_bin"], plan["old_version"], version)
+        guesses = [given] if given else [similar, *usual_bin_dirs(version), self._bin_dir]
+        found = [directory for directory in guesses if has_version(directory, version)]
         require(
             found,
             f"PostgreSQL {version} is not in {' or '.join(dict.fromkeys(guesses))}:"
@@ -103,7 +174,7 @@ class UpgradePlan(Replacement):
         missing = [name for name in PROGRAMS if not os.access(f"{found[0]}/{name}", os.X_OK)]
         require(not missing, f"{found[0]} lacks {', '.join(missing)}")
 
-    def _choose_paths(self, run_id: str, may_rename: bool) -> None:
+    def _choose_paths(self, may_rename: bool) -> None:
         """A path stays if something that this run can't edit names it."""
         plan, postgresql = self.plan, self.member.postgresql
         directories = places.present_directories(postgresql["data_dir"])
@@ -112,6 +183,7 @@ class UpgradePlan(Replacement):
         config_dir = "" if os.path.samefile(config_dir, data_dir) else config_dir
         may_rename &= not backrest.has_repository_host(plan["backrest"])
         may_rename &= not os.path.islink(os.path.normpath(postgresql["data_dir"]))
+        may_rename &= not places.mounted_in(data_dir)
         fixed = json.dumps([self.member.dynamic_configuration(), dict(os.environ)])
         for path, kind in {**directories, config_dir: "configuration"}.items():
             final = for_version(path, plan["old_version"], plan["version"])
@@ -128,15 +200,17 @@ class UpgradePlan(Replacement):
         custom = carry.translate(postgresql.get("custom_conf") or "", plan["renamed"])
         plan["base_conf"] = custom or f"{base_name}.base.conf"
         # pg_upgrade makes a directory for the new version inside each tablespace.
-        plan["places"] = [
-            places.place(kind, path, plan["renamed"].get(path, path), run_id)
-            for path, kind in directories.items()
-            if kind != "tablespace" or not self.is_primary
-        ]
-        places.check_movable(self.places)
+        self._choose(
+            [
+                places.place(kind, path, plan["renamed"].get(path, path), plan["run"])
+                for path, kind in directories.items()
+                if kind != "tablespace" or not self.is_primary
+            ]
+        )
 
     def _check_patroni(self) -> None:
-        installed = lookup(self.member.get("/patroni"), "patroni.version")
+        # Not the one that runs: Patroni is restarted, perhaps from another image.
+        installed = importlib.import_module("patroni.version").__version__
         needed = max(
             (first for major, first in FIRST_PATRONI.items() if major <= self.plan["version"]),
             default=(),
@@ -146,22 +220,43 @@ class UpgradePlan(Replacement):
             f"Patroni {installed} does not support PostgreSQL {self.plan['version']}:"
             f" install {'.'.join(map(str, needed))} or later",
         )
-        require(
-            "PATRONI_POSTGRESQL_BIN_DIR" not in os.environ,
-            "move PATRONI_POSTGRESQL_BIN_DIR into Patroni's configuration file",
-        )
-        edited = [yaml.safe_load(self.edited(file)) for file in self._patroni_files()]
-        require(
-            any(lookup(one, "postgresql.bin_dir") == self.plan["new_bin"] for one in edited),
-            "Patroni's configuration file must set postgresql.data_dir or postgresql.bin_dir",
-        )
+
+    def _choose_files(self) -> None:
+        """The configuration files that must change, as the host names them."""
+        plan = self.plan
+        files = {"patroni": [], "pgbackrest": backrest.configuration_files(plan["backrest"])}
+        if plan["renamed"] or not has_version(self._bin_dir, plan["version"]):
+            require(
+                "PATRONI_POSTGRESQL_BIN_DIR" not in os.environ,
+                "move PATRONI_POSTGRESQL_BIN_DIR into Patroni's configuration file",
+            )
+            files["patroni"] = self._patroni_files()
+            edited = [yaml.safe_load(self._edited("patroni", read(f))) for f in files["patroni"]]
+            require(
+                any(lookup(one, "postgresql.bin_dir") == plan["new_bin"] for one in edited),
+                "Patroni's configuration file must set postgresql.data_dir or postgresql.bin_dir",
+            )
+        plan["files"] = {}
+        for program, paths in files.items():
+            changing = [
+                os.path.realpath(f) for f in paths if self._edited(program, read(f)) != read(f)
+            ]
+            for path in changing:
+                require(
+                    self._on_host(path),
+                    f"{path} is part of the image: set postgresql.bin_dir to {plan['new_bin']} there",
+                )
+            plan["files"][program] = [self._on_host(path) for path in changing]
 
     def check_logical_replication(self) -> None:
+        prepared = self.member.column(question.OBJECTS["prepared"])
+        require(
+            not prepared,
+            question.naming("commit or roll back the prepared transactions {}", prepared),
+        )
         if self.plan["old_version"] >= 17:
             return
-        slots = self.member.column(
-            "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'"
-        )
+        slots = self.member.column(question.OBJECTS["logical"])
         require(
             not slots,
             f"pg_upgrade would lose the logical slots {', '.join(slots)}: drain and drop them",
@@ -182,16 +277,10 @@ class UpgradePlan(Replacement):
             ]
         return [self.config] if self.config else []
 
-    def files(self, program: str) -> str:
-        """The configuration files of patroni or pgbackrest that must change."""
-        is_patroni = program == "patroni"
-        files = (
-            self._patroni_files()
-            if is_patroni
-            else backrest.configuration_files(self.plan["backrest"])
-        )
-        return "\n".join(os.path.realpath(f) for f in files if self.edited(f, program) != read(f))
+    def edited(self, program: str) -> str:
+        """What the file on standard input becomes."""
+        return self._edited(program, sys.stdin.buffer.read().decode(errors="surrogateescape"))
 
-    def edited(self, file: str, program: str = "patroni") -> str:
-        text = carry.translate(read(file), self.plan["renamed"])
+    def _edited(self, program: str, text: str) -> str:
+        text = carry.translate(text, self.plan["renamed"])
         return carry.with_bin_dir(text, self.plan["new_bin"]) if program == "patroni" else text

@@ -18,10 +18,11 @@ import subprocess
 import sys
 from urllib.parse import urlsplit
 
+from reprise_patroni.access.dcs import ask_dcs
 from reprise_patroni.access.member import Member
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.rollout.topology import Leaderless, Topology
 
 UNREADABLE = (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError)
 INTERRUPTED = """
@@ -40,6 +41,12 @@ def numbered(version: str) -> int:
     if not match:
         raise Refusal(f"expected a version such as 16.4, not {version!r}")
     return int(match[1]) * 10000 + int(match[2])
+
+
+def with_state_of_dcs(reason: str, config: str) -> str:
+    """Patroni answers from a cache, so it shows a lost quorum only as a leader that steps down."""
+    _, error = ask_dcs(Member.from_config(config).settings, lambda *_: True)
+    return f"the DCS can't be read, so {reason}: {error}" if error else reason
 
 
 class Rollout:
@@ -62,7 +69,10 @@ class Rollout:
             print(getattr(commands, command)(*arguments) or "", end="", flush=True)
         except Exception as error:
             status = 1 if isinstance(error, Refusal) else 2
-            print(error if status == 1 else f"{type(error).__name__}: {error}", file=sys.stderr)
+            reason = str(error) if status == 1 else f"{type(error).__name__}: {error}"
+            if isinstance(error, Leaderless):
+                reason = with_state_of_dcs(reason, path)
+            print(reason, file=sys.stderr)
         # The DCS client's threads cannot be stopped, and may crash an orderly exit.
         os._exit(status)
 

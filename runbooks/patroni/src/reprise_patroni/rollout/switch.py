@@ -8,10 +8,14 @@ import time
 from collections.abc import Callable, Iterator
 from typing import TypeVar
 
+from reprise_patroni.access import temporary
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
+from reprise_patroni.system import insist
 
 T = TypeVar("T")
+COUNT = "synchronous_node_count"
+PATCH_SECONDS = 10
 
 
 def retry(attempt: Callable[[], T], seconds: float) -> T:
@@ -53,16 +57,16 @@ class Switching(Rollout):
         if cluster.leader.name == former:
             cluster.successor(wanted, int(max_lag))
 
-    def switch_back(self, former: str, max_lag: str, patience: str) -> None:
+    def switch_back(self, former: str, max_lag: str, patience: str, run: str = "") -> None:
         leader = retry(lambda: self._read().leader.name, float(patience))
         if leader != former:
-            self.switch(leader, former, max_lag, patience)
+            self.switch(leader, former, max_lag, patience, run)
 
-    def switch(self, former: str, wanted: str, max_lag: str, patience: str) -> None:
+    def switch(self, former: str, wanted: str, max_lag: str, patience: str, run: str = "") -> None:
         """Patroni refuses unless `former` still leads, so this never switches twice."""
         seconds = float(patience)
         name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
-        with self._synchronous(name, seconds):
+        with self._synchronous(name, seconds, run):
             status, text = self._change(
                 "POST", "/switchover", {"leader": former, "candidate": name}
             )
@@ -73,28 +77,33 @@ class Switching(Rollout):
         self.replaced(former, wanted)
 
     @contextlib.contextmanager
-    def _synchronous(self, name: str, seconds: float) -> Iterator[None]:
+    def _synchronous(self, name: str, seconds: float, run: str) -> Iterator[None]:
         """Patroni switches only to a synchronous standby, and chooses those itself."""
-        cluster, key = self._read(), "synchronous_node_count"
-        if not cluster.is_asynchronous(name):
-            yield
-            return
-
-        def set_count(count: object) -> None:
-            if self._change("PATCH", "/config", {key: count})[0] != 200:
-                raise Refusal(f"could not set {key} to {json.dumps(count)}")
+        cluster = self._read()
 
         def is_chosen() -> None:
             if not self._read().member(name).is_synchronous:
                 raise Refusal(f"{name} has not become a synchronous standby")
 
-        print(f"{key} was {json.dumps(cluster.config.get(key))}", flush=True)
         try:
-            set_count(len(cluster.replicas))
-            retry(is_chosen, seconds)
+            if cluster.is_asynchronous(name):
+                print(f"{COUNT} was {json.dumps(cluster.config.get(COUNT))}", flush=True)
+                temporary.change(self.member, run, COUNT, len(cluster.replicas))
+                retry(is_chosen, seconds)
             yield
         finally:
-            retry(lambda: set_count(cluster.config.get(key)), seconds)
+            # Otherwise the next step does it, from whichever member can.
+            with contextlib.suppress(Refusal):
+                self.restore_count()
+
+    def restore_count(self) -> None:
+        insist(lambda: temporary.restore(self.member, COUNT), PATCH_SECONDS)
+
+    def count_is_restored(self) -> None:
+        """A member that is down leaves it to the others."""
+        if "error" not in self.member.get("/patroni"):
+            if COUNT in temporary.notes(self._get("/config")):
+                raise Refusal(f"{COUNT} is still raised")
 
 
 def main(argv: list[str]) -> None:

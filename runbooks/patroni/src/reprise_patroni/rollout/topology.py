@@ -15,6 +15,10 @@ PRIMARY_FIRST = (
 )
 
 
+class Leaderless(Refusal):
+    """No member leads and accepts writes."""
+
+
 def is_on(value: object) -> bool:
     return str(value).lower() in ("true", "on", "yes", "1")
 
@@ -71,11 +75,11 @@ class Topology:
         for member in self.members:
             if member.leads:
                 if not member.runs:
-                    raise Refusal(f"the leader {member.name} is {member.state}")
+                    raise Leaderless(f"the leader {member.name} is {member.state}")
                 if not self.is_standby and "location" not in member.wal:
-                    raise Refusal(f"the leader {member.name} is not promoted yet")
+                    raise Leaderless(f"the leader {member.name} is not promoted yet")
                 return member
-        raise Refusal("the cluster has no leader")
+        raise Leaderless("the cluster has no leader")
 
     def require_unpaused(self) -> None:
         if self.is_paused:

@@ -1,0 +1,65 @@
+"""The cluster's condition, for the end or stop of a maintenance run.
+
+Arguments: HOSTS RUN [PRIMARY]. PRIMARY is the host whose data the run replaces first. Standard input
+holds the hosts' facts, as lines HOST<tab>JSON.
+"""
+
+from __future__ import annotations
+
+import sys
+
+from reprise_patroni.diagnosis.cluster import Cluster, cluster_of_run
+from reprise_patroni.diagnosis.outlook import failover_of
+from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, table, wrapped
+
+
+def about_settings(c: Cluster, run: str) -> list[str]:
+    if not c.dcs_readers:
+        reason = next((m.dcs_error for m in c.members if m.dcs_error), "")
+        return [f"The DCS can't be read: {reason}"] if reason else []
+    sentences = []
+    for name, (by, was) in c.temporary.items():
+        who = "this run" if by == run else f"run {by}"
+        if name == "pause":
+            sentences.append(f"Patroni is PAUSED by {who}. Do not resume it by hand.")
+        else:
+            former = "unset" if was == "null" else was
+            sentences.append(f"{name} is still CHANGED by {who}; it was {former}.")
+    if c.is_paused and "pause" not in c.temporary:
+        sentences.append("Patroni is PAUSED, but not by this run.")
+    return sentences or ["Patroni is not paused, and no setting is left changed."]
+
+
+def way_back(c: Cluster, run: str, primary: str) -> list[str]:
+    """While no other member has the new data, a resume can't do without the primary."""
+    is_absent = c.where(lambda m: m.name == primary and not m.docker)
+    if not is_absent or c.temporary.get("pause", ("",))[0] != run:
+        return []
+    return [
+        "",
+        f"If {primary} is lost for good, keep it down, and go back to the replicas' data:",
+        f"  reprise rollback {run} --without {primary} --past-point-of-no-return",
+    ]
+
+
+def way_to_a_leader(c: Cluster) -> list[str]:
+    failover = failover_of(c)
+    if c.primaries or c.is_standby or failover.blocker or failover.candidates or not failover.best:
+        return []
+    command = f"patronictl failover --candidate {failover.best.member_name}"
+    return [
+        "",
+        "If the former leader is lost for good, keep it down, and force a failover:",
+        "  " + command,
+    ]
+
+
+def condition(c: Cluster, run: str, primary: str = "") -> list[str]:
+    sentences = [about_writes(c, ENGLISH), *about_settings(c, run), about_failover(c, ENGLISH)]
+    lines = [line for sentence in sentences for line in wrapped(sentence)]
+    return [*lines, "", *table(c, ENGLISH), *way_back(c, run, primary), *way_to_a_leader(c)]
+
+
+def main(argv: list[str]) -> None:
+    text = "\n".join(condition(cluster_of_run(argv[0]), *argv[1:]))
+    sys.stdout.buffer.write(text.encode(errors="replace"))

@@ -1,0 +1,127 @@
+"""Tries the new version while the old one serves."""
+
+from __future__ import annotations
+
+import os
+import re
+import tempfile
+import time
+
+from reprise_patroni.postgres import places
+from reprise_patroni.postgres.server import JOBS, private_options, private_server
+from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.replacement.base import Replacement
+from reprise_patroni.system import attempt, read, run, tail
+
+LIBRARIES = """SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid = prolang
+    WHERE lanname = 'c' AND p.oid >= 16384"""
+DUMP = """--schema-only --no-tablespaces --no-subscriptions --no-role-passwords --no-password
+    --lock-wait-timeout=30s""".split()
+
+
+def explain(printed: str, home: str) -> str:
+    """pg_upgrade's message, and last the cause, from files that a rollback removes."""
+    causes: list[str] = []
+    for name in dict.fromkeys(re.findall(r'[^\s"]+\.(?:txt|log)\b', printed)):
+        if os.path.isfile(file := os.path.join(home, name)):
+            text = read(file)
+            errors = re.findall(r".*(?:ERROR|FATAL): .*", text)
+            causes += errors[-3:] if name.endswith(".log") else [tail(text)]
+    return "\n".join([tail(printed, 12), *causes])
+
+
+class Rehearsal(Replacement):
+    def _initdb(self, bin_dir: str, directory: str, options: list[str]) -> None:
+        is_shared = os.stat(self.data.present).st_mode & 0o040
+        options = [*options, "--auth=reject", *(["--allow-group-access"] if is_shared else [])]
+        run(f"{bin_dir}/initdb", "-D", directory, "-U", self.plan["owner"], *options)
+
+    def _rehearse(self) -> tuple[float, list[str]]:
+        """Upgrades a copy of the schema. Returns the seconds that pg_upgrade took, which do not
+        depend on the rows, and the errors in making the copy."""
+        plan, home = self.plan, self.data.spare
+        old, new, schema = (f"{home}/{name}" for name in ("old", "new", "schema.sql"))
+        os.makedirs(home, 0o700)
+        try:
+            login = self.member.environment()
+            run(f"{plan['old_bin']}/pg_dumpall", *DUMP, "--file", schema, env=login)
+            self._initdb(plan["old_bin"], old, [*plan["old_initdb"], "--no-sync"])
+            self._initdb(plan["new_bin"], new, [*plan["initdb"], "--no-sync"])
+            options = ("--archive_mode=off", "--fsync=off")
+            with private_server(plan["old_bin"], old, plan["parameters"], *options) as socket:
+                login.update(
+                    PGHOST=socket, PGPORT="5432", PGUSER=plan["owner"], PGDATABASE="postgres"
+                )
+                said = attempt(f"{plan['old_bin']}/psql", "-Xqwf", schema, env=login).stderr
+            began = time.monotonic()
+            self._pg_upgrade(old, new)
+            errors = re.findall(r"ERROR: +(.*)", said)
+            return time.monotonic() - began, [e for e in errors if not e.endswith("already exists")]
+        finally:
+            places.remove(home)
+
+    def _try_libraries(self) -> None:
+        """pg_upgrade --check looks at the primary only, and at no extension's scripts."""
+        member, libraries, extensions = self.member, set(), set()
+        for name in member.databases().values():
+            libraries.update(member.column(LIBRARIES, name))
+            extensions.update(member.column("SELECT extname FROM pg_extension", name))
+        new_bin = self.plan["new_bin"]
+        with private_server(
+            new_bin, self.data.staged, self.plan["parameters"], "--archive_mode=off"
+        ) as home:
+            psql = [
+                f"{new_bin}/psql",
+                "-XAt",
+                "-h",
+                home,
+                "-p",
+                "5432",
+                "-U",
+                self.plan["owner"],
+                "postgres",
+                "-c",
+            ]
+            available = run(*psql, "SELECT name FROM pg_available_extensions").splitlines()
+            missing = sorted(extensions.difference(available))
+            require(
+                not missing, f"install these extensions for the new version: {', '.join(missing)}"
+            )
+            for library in sorted(libraries):
+                run(*psql, "LOAD '{}'".format(library.replace("'", "''")))
+
+    def _try_backrest(self) -> None:
+        if not (command := self.plan["backrest"]):
+            return
+        with tempfile.TemporaryDirectory() as trial:
+            options = "--stanza=trial --no-config --no-online --log-level-file=off".split()
+            paths = [
+                f"--pg1-path={self.data.staged}",
+                f"--repo1-path={trial}",
+                f"--lock-path={trial}/lock",
+            ]
+            done = attempt(command[0], *options, *paths, "stanza-create")
+        require(
+            done.returncode == 0,
+            f"this pgBackRest can't archive PostgreSQL {self.plan['version']}: update it\n{tail(done.stderr, 3)}",
+        )
+        # From a container beside the member's, pgBackRest would not find the server's socket.
+        if self.is_primary and self.plan["mounts"] is None:
+            run(*command, "check")
+
+    def _pg_upgrade(self, old: str, new: str, *extra: str) -> None:
+        plan, environment = self.plan, self.member.environment()
+        kept = ("PATH", "HOME", "PGPASSWORD")
+        with private_options(plan["parameters"]) as (home, options):
+            done = attempt(
+                f"{plan['new_bin']}/pg_upgrade",
+                *("--link", "--jobs", JOBS, "-U", plan["owner"]),
+                *("-b", plan["old_bin"], "-B", plan["new_bin"], "-d", old, "-D", new),
+                *("-o", " ".join(options), "-O", " ".join([*options, "--archive_mode=off"])),
+                *(["-p", environment["PGPORT"], "-P", "50433"] if extra else []),
+                *extra,
+                env={name: environment[name] for name in kept if name in environment},
+                cwd=home,
+            )
+            if done.returncode:
+                raise Refusal(explain(done.stdout + done.stderr, home))
