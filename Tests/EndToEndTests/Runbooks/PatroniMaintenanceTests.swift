@@ -10,22 +10,45 @@ import Testing
   private static let lab = root + "/lab/patroni/lab"
   private static let hasLab = system("'\(lab)' check 2>/dev/null") == 0
 
+  /// The loss of a replica as the outage begins, and of the primary's power while the replicas are cloned.
+  private static let cells = [
+    "upgrade:convert/pg-upgrade:replica-lost", "restore:rejoined/clone:reboot",
+  ]
+
   @Test(.enabled(if: hasLab, "needs root, namespaces and cgroup2"))
   func killedRunsAreResumedAndLoseNoWrite() async throws {
+    let text = try await run("maintenance.py", Sample.isWhole ? ["test"] : ["test", "switchover"])
+    #expect(text.contains("passed: switchover:"), "\(text)")
+  }
+
+  @Test(.enabled(if: hasLab, "needs root, namespaces and cgroup2"))
+  func aFailingHostLeavesTheClusterServing() async throws {
+    let text = try await run("failures.py", Sample.isWhole ? [] : Self.cells)
+    #expect(text.contains("passed: restore:rejoined/clone:reboot: serving;"), "\(text)")
+  }
+
+  @Test(.enabled(if: hasLab && Sample.isWhole, "make soak, with the first site's lab"))
+  func eachProcedureIsResumedAtTheFirstSite() async throws {
+    let text = try await run("first_site.py", [])
+    #expect(text.contains("passed: update"), "\(text)")
+  }
+
+  private func run(_ program: String, _ arguments: [String]) async throws -> String {
     let state = NSTemporaryDirectory() + "patroni-" + UUID().uuidString
     let log = state + ".log"
     defer { unlink(log) }
+    let hours = Sample.isWhole ? 72 : 2
     let script = """
       export PATRONI_LAB='\(state)'
       trap '"$0" down' EXIT
-      timeout 2h /usr/bin/python3 -B '\(Self.fixtures)/maintenance.py' "$@"
+      timeout \(hours)h /usr/bin/python3 -B '\(Self.fixtures)/\(program)' "$@"
       """
-    let procedures = Sample.isWhole ? ["test"] : ["test", "switchover"]
     let process = try SpawnedProcess(
-      "/bin/bash", ["-c", script, Self.lab, RepriseProcess.binary] + procedures, log: log)
+      "/bin/bash", ["-c", script, Self.lab, RepriseProcess.binary] + arguments, log: log)
     defer { process.end(SIGTERM) }
-    await waitUntil(.seconds(7500)) { !process.isRunning }
+    await waitUntil(.seconds(hours * 3600 + 300)) { !process.isRunning }
     let text = try String(contentsOfFile: log, encoding: .utf8)
-    #expect(process.exitStatus == 0 && text.contains("passed: switchover:"), "\(text)")
+    #expect(process.exitStatus == 0, "\(text)")
+    return text
   }
 }

@@ -13,10 +13,11 @@ from procedures.restore import written
 from replacing import TABLESPACE, Replacing
 
 DATA, WAL = "/var/lib/postgresql/15/main", "/srv/wal/15/main"
+REPLICAS = ("pg2", "pg3")
 PG_CTL = "/usr/lib/postgresql/15/bin/pg_ctl"
-# In front of setpriv, it fails the command `clone` before that begins.
+# In front of setpriv, it fails the command `rejoin` before that begins.
 NO_CLONE = """#!/bin/sh
-for word; do test "$word" != clone || exit 1; done
+for word; do test "$word" != rejoin || exit 1; done
 exec /usr/bin/setpriv "$@"
 """
 
@@ -75,51 +76,32 @@ class Scenarios(Replacing):
         self.assert_tablespace()
 
     def restore(self) -> None:
-        """The primary is lost before the first clone, and pg2 is promoted with the former data."""
+        """The primary is down before the first clone, and somebody resumes Patroni."""
         cluster = self.cluster
         self.backrest("--type=full", "backup")
         ended = time.time()
         eventually(lambda: time.time() > ended + 1)
         target = written(time.time())
         cluster.sql("pg1", "CREATE TABLE mistake ()")
-        cluster.on("pg2", "install", "/dev/stdin", "/usr/local/bin/setpriv", input=NO_CLONE)
-        text = cluster.start(
-            "restore", status=1, target=target, keep_copies="false", backup="false"
-        )
-        assert "clone on pg2" in text, text
-        cluster.on("pg2", "rm", "/usr/local/bin/setpriv")
-
-        def refuses(host: str, reason: str) -> None:
-            identity = ("stat", "-c", "%i", f"{DATA}/global/pg_control")
-            before = cluster.on(host, *identity)
-            done = cluster.reprise("resume", "restore", "--yes", status=1)
-            text = done.stdout + done.stderr
-            assert cluster.on(host, *identity) == before, text
-            assert reason in " ".join(text.split()), text
-
+        for host in REPLICAS:
+            cluster.on(host, "install", "/dev/stdin", "/usr/local/bin/setpriv", input=NO_CLONE)
+        text = cluster.start("restore", status=1, target=target, backup="false", patience="20s")
+        assert "clone on pg2" in text and "PAUSED by this run" in text, text
+        for host in REPLICAS:
+            cluster.on(host, "rm", "/usr/local/bin/setpriv")
         cluster.on("pg1", "systemctl", "stop", "patroni")
         self.postgres("pg1", PG_CTL, "stop", "-D", DATA)
-        cluster.on("pg2", "patronictl", "resume")
-        outages.lab("eventually", "leads", "pg2")
-        cluster.sql("pg2", "CREATE TABLE only_copy AS SELECT 42")
-        for _ in range(2):
-            refuses("pg2", "pg2 is the leader now")
-            assert cluster.sql("pg2", "TABLE only_copy") == "42"
+        text = " ".join(cluster.start("diagnose", status=1).split())
+        assert "Do not resume Patroni by hand" in text, text
 
-        # The operator returns to the restored data, and does what each refusal says.
-        eventually(lambda: cluster.sql("pg3", "SELECT pg_is_in_recovery()") == "t")
-        cluster.on("pg2", "patronictl", "pause")
-        eventually(lambda: all(cluster.status(host).get("pause") for host in ("pg2", "pg3")))
-        self.postgres("pg2", PG_CTL, "stop", "-D", DATA)
-        eventually(lambda: "leader" not in cluster.rest("pg2", "/cluster"))
-        refuses("pg2", "the cluster has no leader")
+        cluster.on("pg2", "patronictl", "resume")
+        for host in REPLICAS:
+            idle = ("journalctl", "-u", "patroni", "--grep", "system ID is invalid")
+            eventually(lambda host=host, idle=idle: cluster.on(host, *idle))
+        done = cluster.reprise("resume", "restore", "--yes", status=1)
+        assert "Writes are accepted NOWHERE" in done.stdout + done.stderr, done
         cluster.on("pg1", "systemctl", "start", "patroni")
-        eventually(lambda: cluster.rest("pg1", "/restart", "POST", {}))
         eventually(lambda: cluster.rest("pg1", "/primary"))
-        refuses("pg2", "is not a replica's")
-        self.postgres("pg2", "mv", DATA, DATA + ".promoted")
-        refuses("pg3", f"PostgreSQL runs on {DATA}")
-        self.postgres("pg3", PG_CTL, "stop", "-D", DATA)
         cluster.reprise("resume", "restore", "--yes")
         assert cluster.leader() == "pg1"
         for host in cluster.hosts:

@@ -32,6 +32,9 @@ class Base:
         """Asserts the end state, as soon as the run has ended."""
         raise NotImplementedError
 
+    def discarded_since(self, leader):
+        """The time from which the run discards writes on purpose, if it has."""
+
     def kept(self, writer):
         """The ids of the writes that every member must have. The client has stopped."""
         return set(writer.acknowledged)

@@ -18,6 +18,11 @@ OPTIONS = "target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=50
 LOGIN = "dbname=postgres user=postgres password=lab-superuser-password"
 
 
+def patroni_python(cluster):
+    """It has psycopg2."""
+    return Path(cluster.on("pg1", "readlink", "/usr/local/bin/patroni")).with_name("python")
+
+
 class Writer:
     def __init__(self, cluster):
         self.cluster = cluster
@@ -29,9 +34,8 @@ class Writer:
         cluster = self.cluster
         primary = cluster.upstream or cluster.leader()
         cluster.sql(primary, f"CREATE TABLE {self.table} (id int PRIMARY KEY)")
-        patroni = Path(cluster.on("pg1", "readlink", "/usr/local/bin/patroni"))
         hosts = cluster.upstream or ",".join(cluster.hosts)
-        command = (LAB, "run", patroni.with_name("python"), "-B", __file__, hosts, self.table)
+        command = (LAB, "run", patroni_python(cluster), "-B", __file__, hosts, self.table)
         self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()

@@ -71,6 +71,10 @@ class Procedure(Replacing):
         for host in self.cluster.hosts:
             self.cluster.on(host, "sh", "-c", "ls /var/lib/postgresql/15/main.before-*/pg_wal/0*")
 
+    def discarded_since(self, leader):
+        if self.cluster.sql(leader, "SELECT to_regclass('mistake') IS NULL") == "t":
+            return self.target
+
     def kept(self, writer):
         query = "SELECT extract(epoch FROM pg_postmaster_start_time())"
         restarted = float(self.cluster.sql(self.leader, query))

@@ -1,26 +1,45 @@
 """From 14 to 15, the last version that Debian's pgBackRest supports."""
 
+import itertools
 import json
 
 from lab_cluster import LAB, eventually, run
 from replacing import Replacing
 
 DATABASES = ["app", 'it\'s a "db" $HOME', "host=elsewhere", "-café"]
+# The steps of the pg_upgrade manual, on the leader. $@ are the replicas.
 BY_HAND = """
     old=/var/lib/postgresql/14/main new=/var/lib/postgresql/15/main bin=/usr/lib/postgresql
+    ssh="ssh -i /root/key -o StrictHostKeyChecking=accept-new -l admin" replicas=$*
+    edit="sed -i s,postgresql/14/,postgresql/15/, /etc/patroni/patroni.yml /etc/pgbackrest.conf"
     as() { runuser -u postgres -- "$@"; }
+    each() { jobs=; for host in $replicas; do "$@" & jobs="$jobs $!"; done; for job in $jobs; do wait $job; done; }
+    on() { $ssh $host sudo "$@"; }
+    copy() {
+      on env -C / runuser -u postgres -- $bin/14/bin/pg_ctl stop -D $old
+      rsync -e "$ssh" --rsync-path="sudo rsync" --archive --delete --hard-links --size-only \\
+        --no-inc-recursive 14 15 $host:/var/lib/postgresql
+    }
+    start() {
+      on $edit; on touch $new/standby.signal; on systemctl restart patroni
+      until curl -fs -u patroni:lab-rest-password -d {} https://$host:8008/restart; do sleep 0.2; done
+    }
     cd /var/lib/postgresql
     as $bin/15/bin/initdb -D $new.staged --data-checksums --locale C.UTF-8
     patronictl pause --wait
-    sed -i s,postgresql/14/,postgresql/15/, /etc/patroni/patroni.yml
+    $edit
     as psql -c CHECKPOINT
     as $bin/14/bin/pg_ctl stop -D $old
     systemctl restart patroni
     as $bin/15/bin/pg_upgrade --link --jobs 2 -b $bin/14/bin -B $bin/15/bin -d $old -D $new.staged
     as cp $old/*.conf $new.staged
     mv $new.staged $new
+    each copy
     etcdctl del /service/main/initialize
-    patronictl restart --force main "$(hostname)"
+    curl -fs -u patroni:lab-rest-password -d {} https://localhost:8008/restart
+    as pgbackrest --stanza=main stanza-upgrade
+    each start
+    patronictl resume --wait
 """
 
 
@@ -29,6 +48,7 @@ class Procedure(Replacing):
     lab = {"LAB_POSTGRES": "14"}
     stride = 40
     version = 15
+    databases = DATABASES
 
     def unavailable(self):
         for version in (self.lab.get("LAB_POSTGRES", "15"), str(self.version)):
@@ -45,7 +65,7 @@ class Procedure(Replacing):
         cluster = self.cluster
         run(LAB, "install", str(self.version))
         self.leader = cluster.leader()
-        for name in DATABASES:
+        for name in self.databases:
             cluster.sql(self.leader, 'CREATE DATABASE "{}"'.format(name.replace('"', '""')))
             self.in_database(
                 self.leader,
@@ -60,24 +80,12 @@ class Procedure(Replacing):
 
     def by_hand(self, inputs):
         cluster = self.cluster
-        cluster.on(self.leader, "sh", "-ec", BY_HAND)
-        edit = ("sed", "-i", "s,postgresql/14/,postgresql/15/,", "/etc/patroni/patroni.yml")
-        eventually(lambda: cluster.rest(self.leader, "/primary"))
-        for name in DATABASES:
+        key = (cluster.directory / "key").read_text()
+        cluster.on(self.leader, "install", "-m600", "/dev/stdin", "/root/key", input=key)
+        replicas = [host for host in cluster.hosts if host != self.leader]
+        cluster.on(self.leader, "sh", "-ec", BY_HAND, "sh", *replicas)
+        for name in self.databases:
             self.in_database(self.leader, name, "ALTER EXTENSION hstore UPDATE; ANALYZE")
-        for host in cluster.hosts:
-            cluster.on(host, *edit, "/etc/pgbackrest.conf")
-            if host != self.leader:
-                self.postgres(
-                    host,
-                    "/usr/lib/postgresql/14/bin/pg_ctl",
-                    "stop",
-                    "-D",
-                    "/var/lib/postgresql/14/main",
-                )
-                cluster.on(host, "systemctl", "restart", "patroni")
-        self.postgres(self.leader, "pgbackrest", "--stanza=main", "stanza-upgrade")
-        cluster.on(self.leader, "patronictl", "resume", "--wait")
         self.backrest("backup")
 
     def verify(self):
@@ -87,9 +95,11 @@ class Procedure(Replacing):
         query = """SELECT (SELECT installed_version = default_version FROM pg_available_extensions
             WHERE name = 'hstore'), (SELECT count(*) FROM items),
             (SELECT cardinality(histogram_bounds::text::int[]) FROM pg_stats WHERE tablename = 'items')"""
-        for name in DATABASES:
+        for name in self.databases:
             assert self.in_database(self.leader, name, query) == "t|1000|101"
         assert cluster.sql(self.leader, "SHOW random_page_cost") == "1.5"
+        for host, name in itertools.product(cluster.hosts, self.databases):
+            assert self.in_database(host, name, "SELECT sum(n) FROM items") == "500500"
         self.assert_archiving()
 
     def assert_archiving(self):

@@ -1,0 +1,85 @@
+"""What can happen to a cluster during a procedure. pg1 leads at first."""
+
+from lab_cluster import LAB, run
+
+BALLAST = "/var/lib/postgresql/ballast"
+
+
+class Fault:
+    # The host that never returns.
+    lost = None
+    # An operator who reads one of these words removes the fault.
+    signs = ()
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+
+    def strike(self):
+        raise NotImplementedError
+
+    def remove(self):
+        """Most faults need no repair, or have none."""
+
+
+class Reboot(Fault):
+    def strike(self):
+        run(LAB, "power-cut", "pg1")
+
+
+class LeaderLost(Fault):
+    lost = "pg1"
+
+    def strike(self):
+        run(LAB, "lose", self.lost)
+
+
+class ReplicaLost(LeaderLost):
+    lost = "pg3"
+
+
+class NoQuorum(Fault):
+    signs = ("DCS",)
+
+    def strike(self):
+        for host in ("pg2", "pg3"):
+            self.cluster.on(host, "systemctl", "kill", "--signal=KILL", "etcd")
+            self.cluster.on(host, "systemctl", "stop", "etcd")
+
+    def remove(self):
+        for host in ("pg2", "pg3"):
+            self.cluster.on(host, "systemctl", "start", "--no-block", "etcd")
+
+
+class LeaderFull(Fault):
+    host = "pg1"
+    signs = ("No space left", "MiB free", "disk is full")
+
+    def strike(self):
+        # In pieces, since the server keeps writing.
+        fill = (
+            'for size in 64M 1M 4k; do while fallocate -l $size "$0$((n += 1))"; do :; done; done'
+        )
+        self.cluster.on(self.host, "sh", "-c", fill, BALLAST, status=None)
+
+    def remove(self):
+        self.cluster.on(self.host, "sh", "-c", 'rm -f "$0"*', BALLAST)
+
+
+class ReplicaFull(LeaderFull):
+    host = "pg3"
+
+
+class Resumed(Fault):
+    def strike(self):
+        self.cluster.rest("pg2", "/config", "PATCH", {"pause": None})
+
+
+FAULTS = {
+    "reboot": Reboot,
+    "leader-lost": LeaderLost,
+    "replica-lost": ReplicaLost,
+    "no-quorum": NoQuorum,
+    "leader-full": LeaderFull,
+    "replica-full": ReplicaFull,
+    "resumed": Resumed,
+}
