@@ -123,6 +123,17 @@ class Diagnosis(unittest.TestCase):
         self.assertEqual(judge("replica-stopped")[1], "start@pg3")
         self.assertEqual(judge("replica-stopped", pg3={"delay_error": "TimeoutExpired"})[1], "")
 
+    def test_no_repair_lets_a_delayed_replica_run(self):
+        for name in ("replica-stopped", "data-permissions", "wal-removed", "paused"):
+            for delay in ({"apply_delay": "8h"}, {"delay_error": "OSError"}):
+                is_up = name != "paused"
+                self.assertEqual(judge(name, pg3={**delay, "postgres": is_up})[1], "", name)
+
+    def test_a_replica_that_receives_nothing_is_no_source(self):
+        delayed = {"replication": "", "awaits_delay": True, "unflushed": ["pg2\t0"]}
+        found = judge("healthy", pg1={"unflushed": []}, pg3=delayed)
+        self.assertIn("replication-detached", found[0])
+
     def test_the_pause_of_a_run_is_not_ended(self):
         self.assertEqual(judge("paused")[1], "resume@pg1")
         self.assertEqual(judge("paused", pg1={"temporary": ["pause\tab12\tnull"]})[1], "")

@@ -41,6 +41,10 @@ class Logs(unittest.TestCase):
             ),
             ("2024-07-01 17:44:59 +0545", "2024-07-01 17:45:01 +0545", Clock()),
             ("2024-07-01 08:59:59 -03", "2024-07-01 09:00:01 -03", Clock()),
+            ("2024-07-01 06:59:59 EST", "2024-07-01 07:00:01 EST", Clock(named_zone("EST5"))),
+            ("2024-07-01 06:59:59 UTC", "2024-07-01 07:00:01 UTC", Clock(named_zone("UTC+5"))),
+            ("07/01/24 11:59:59", "07/01/24 12:00:01", Clock(UTC, "%x %X")),
+            ("Mon Jul  1 11:59:59 2024", "Mon Jul  1 12:00:01 2024", Clock(UTC, "%c")),
             ("2024-07-01T11:59:59Z", "2024-07-01T12:00:01Z", Clock()),
             (f"[7] {NOON - 1}.500", f"[7] {NOON + 1}.500", Clock()),
             ("01/Jul/2024 11:59:59", "01/Jul/2024 12:00:01", Clock(UTC, "%d/%b/%Y %T")),
@@ -56,7 +60,7 @@ class Logs(unittest.TestCase):
         ]
         self.assertEqual(self.errors("\n".join(map(json.dumps, records))), ['FATAL:  "new"'])
         record = {"asctime": "2024-07-02 13:00:00,000", "levelname": "CRITICAL", "message": "x"}
-        self.assertEqual(self.errors(json.dumps(record)), ["CRITICAL:  x"])
+        self.assertEqual(self.errors(json.dumps(record)), ["CRITICAL: x"])
         rows = [
             f'{at},,,1,,a.1,1,,{at},,0,FATAL,XX000,"""{word}""",,,,,,"SELECT\nFATAL: 1"'
             for word, at in times.items()
@@ -64,6 +68,28 @@ class Logs(unittest.TestCase):
         self.assertEqual(
             self.errors('torn"\n' + "\n".join(rows), name="log.csv"), ['FATAL:  "new"']
         )
+
+    def test_what_clients_have_sent_is_not_evidence(self):
+        for record in (
+            "DETAIL:  Failing row contains (null, FATAL: private).",
+            'ERROR:  invalid input syntax for type integer: "FATAL: private"',
+            "STATEMENT:  SELECT\n\t'FATAL: private'",
+            "LOG:  00000: statement: SELECT 'FATAL: private'",
+        ):
+            self.assertEqual(self.errors(f"2024-07-01 13:00:00 UTC {record}\n"), [], record)
+        record = {"error_severity": "ERROR", "message": "a\nFATAL: private"}
+        self.assertEqual(self.errors(json.dumps(record)), [])
+        old = "2024-07-01 11:00:00 UTC STATEMENT:  a\n\t'2030-01-01 00:00:00'\nOSError: old\n"
+        self.assertEqual(self.errors(old), [])
+
+    def test_patronis_format_may_be_another(self):
+        for line in ("[CRITICAL] system ID mismatch", "- ERROR - Error creating replica"):
+            self.assertEqual(len(self.errors(line)), 1, line)
+
+    def test_clients_do_not_push_out_a_replication_error(self):
+        lines = ["FATAL:  could not receive data from WAL stream"]
+        lines += [f'FATAL:  role "{"x" * length}" does not exist' for length in range(40)]
+        self.assertIn(lines[0], latest_errors(lines))
 
     def test_a_log_without_times_counts_while_it_is_written(self):
         self.assertEqual(self.errors("FATAL:  a\n"), ["FATAL:  a"])

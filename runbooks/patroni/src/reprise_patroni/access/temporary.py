@@ -7,6 +7,7 @@ diagnosis can name it, after the host that changed it is gone.
 from __future__ import annotations
 
 import json
+import re
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.documents import Json, section
@@ -41,4 +42,6 @@ def restore(member: Member, name: str) -> None:
 
 def patch(member: Member, body: Json) -> None:
     succeeded, response = member.send("PATCH", "/config", body)
-    require(succeeded, f"Patroni can't change its configuration; does the DCS work? {response}")
+    # Most of Patroni's errors are HTML pages.
+    reason = "".join(re.findall(r"explanation: (.*)</p>", response)) or response
+    require(succeeded, f"Patroni can't write to the DCS: {reason}")

@@ -16,7 +16,8 @@ from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_wr
 def about_settings(c: Cluster, run: str) -> list[str]:
     if not c.dcs_readers:
         reason = next((m.dcs_error for m in c.members if m.dcs_error), "")
-        return [f"The DCS can't be read: {reason}"] if reason else []
+        unreadable = f"The DCS can't be read, so restore its quorum first: {reason}"
+        return ["Patroni is PAUSED."] * c.is_paused + [unreadable] * bool(reason)
     sentences = []
     for name, (by, was) in c.temporary.items():
         who = "this run" if by == run else f"run {by}"

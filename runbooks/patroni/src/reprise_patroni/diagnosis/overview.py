@@ -94,7 +94,7 @@ def about_writes(c: Cluster, words: Words) -> str:
     holder = next((m.dcs_leader for m in c.dcs_readers if m.dcs_leader and not c.lock_holder), "")
     if accepting:
         key = "one" if len(accepting) == 1 else "several"
-    elif c.is_standby:
+    elif c.is_standby and not c.unexamined:
         key = "standby"
     elif holder or "silent" in obstacles.values() or c.all(lambda m: not m.is_examined):
         key = "unconfirmed"

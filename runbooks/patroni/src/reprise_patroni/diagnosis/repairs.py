@@ -33,7 +33,17 @@ def has_every_write(member: MemberFacts, c: Cluster) -> bool:
 
 
 def choose_repairs(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]:
-    """Pairs of a repair and a host. Any cause that needs a person prevents all of them."""
+    """Pairs of a repair and a host. None may let a delayed replica replay, and an unknown delay
+    counts as one."""
+    repairs = safe_for_writes(c, findings)
+    for m in c.where(lambda m: m.data == "database" and (m.apply_delay or m.delay_error)):
+        if any(not (m.postgres and m.sql) if kind == "resume" else host == m.name for kind, host in repairs):
+            return []
+    return repairs
+
+
+def safe_for_writes(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]:
+    """Any cause that needs a person prevents all repairs."""
     causes = {finding.cause for finding in findings} - CONSEQUENCES
     lock_holder = c.leaders[0].member_name if c.leaders else ""
     if not c.all(lambda m: not m.docker or (m.dcs_read and m.dcs_leader == lock_holder)):
@@ -55,9 +65,6 @@ def choose_repairs(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]
     ]
     # A container's data can't be set aside: it is a volume, or it is out of reach once that stops.
     if c.where(lambda m: m.manager == "docker" and ("reinit", m.name) in repairs):
-        return []
-    # A start lets a delayed replica replay everything, so an unknown delay counts as one.
-    if c.where(lambda m: m.delay_error and m.data == "database" and ("start", m.name) in repairs):
         return []
     if c.leaders:
         return repairs if has_every_write(c.leaders[0], c) else []

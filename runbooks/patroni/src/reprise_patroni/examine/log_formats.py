@@ -8,7 +8,7 @@ import json
 import re
 import zoneinfo
 from collections.abc import Iterable, Iterator
-from datetime import datetime, timezone, tzinfo
+from datetime import datetime, timedelta, timezone, tzinfo
 from typing import NamedTuple
 
 from reprise_patroni.documents import section
@@ -19,6 +19,16 @@ ISO_TIME = re.compile(
 # PostgreSQL's %n.
 EPOCH = re.compile(r"(?<![\d.])(\d{10})\.\d{3}\b")
 PREFIX_LENGTH = 100
+# Of strftime, in the C locale.
+SHORTHANDS = {
+    **dict.fromkeys(("%T", "%X"), "%H:%M:%S"),
+    **dict.fromkeys(("%D", "%x"), "%m/%d/%y"),
+    "%F": "%Y-%m-%d",
+    "%c": "%a %b %d %H:%M:%S %Y",
+    "%e": "%d",
+}
+# Its hours count westwards.
+POSIX_ZONE = re.compile(r"(?:[A-Za-z]+|<[^>]*>)([+-]?)(\d{1,2})(?::(\d\d))?")
 # The columns of csvlog.
 SEVERITY, MESSAGE = 11, 13
 
@@ -38,7 +48,9 @@ class Clock(NamedTuple):
                 return self._custom_time(head)
             if found := ISO_TIME.search(head):
                 day, time, utc, hours, minutes = found.groups()
-                offset = "+00:00" if utc else f"{hours}:{minutes or '00'}" if hours else ""
+                # A POSIX zone may be called UTC whatever its offset.
+                is_utc = utc == "Z" or (utc and not isinstance(self.zone, timezone))
+                offset = "+00:00" if is_utc else f"{hours}:{minutes or '00'}" if hours else ""
                 return self._seconds(datetime.fromisoformat(f"{day} {time}{offset}"))
             if found := EPOCH.search(head):
                 return float(found[1])
@@ -48,8 +60,8 @@ class Clock(NamedTuple):
         return (time if time.tzinfo else time.replace(tzinfo=self.zone)).timestamp()
 
     def _custom_time(self, head: str) -> float | None:
-        pattern = self.pattern.replace("%F", "%Y-%m-%d").replace("%T", "%H:%M:%S")
-        pieces = re.split("(%.)", pattern.replace("%e", "%d"))
+        pattern = re.sub("%.", lambda code: SHORTHANDS.get(code[0], code[0]), self.pattern)
+        pieces = re.split("(%.)", pattern)
         shape = "".join(r"[+-]?\w+" if "%" in piece else re.escape(piece) for piece in pieces)
         if not (found := re.search(shape.replace("\\ ", " +"), head)):
             return None
@@ -62,6 +74,9 @@ def named_zone(name: str) -> tzinfo | None:
         return timezone.utc
     with contextlib.suppress(KeyError, ValueError, OSError):
         return zoneinfo.ZoneInfo(name)
+    if (found := POSIX_ZONE.fullmatch(name)) and int(found[2]) < 24:
+        west = timedelta(hours=int(found[2]), minutes=int(found[3] or 0))
+        return timezone(west if found[1] == "-" else -west)
     return None
 
 
@@ -75,7 +90,14 @@ def from_json(line: str) -> list[str]:
         return [line]
     time = record.get("timestamp") or record.get("asctime") or record.get("@timestamp") or ""
     level = record.get("error_severity") or record.get("levelname") or record.get("level")
-    return f"{time} {level}:  {record['message']}\n{record.get('exc_info', '')}".splitlines()
+    if "error_severity" in record:
+        return as_postgres(time, level, str(record["message"]))
+    return f"{time} {level}: {record['message']}\n{record.get('exc_info', '')}".splitlines()
+
+
+def as_postgres(time: str, severity: object, message: str) -> list[str]:
+    first, *others = message.splitlines() or [""]
+    return [f"{time} {severity}:  {first}", *("\t" + line for line in others)]
 
 
 def from_csv(lines: Iterable[str]) -> Iterator[str]:
@@ -83,4 +105,4 @@ def from_csv(lines: Iterable[str]) -> Iterator[str]:
     for record in re.split(r"\n(?=\d{4}-\d\d-\d\d \d\d:[^,\n]*,)", "\n".join(lines)):
         with contextlib.suppress(csv.Error, IndexError, StopIteration):
             row = next(csv.reader([record]))
-            yield from f"{row[0]} {row[SEVERITY]}:  {row[MESSAGE]}".splitlines()
+            yield from as_postgres(row[0], row[SEVERITY], row[MESSAGE])

@@ -6,6 +6,7 @@ import contextlib
 import re
 import subprocess
 from collections.abc import Iterator
+from itertools import filterfalse
 from pathlib import Path
 
 from reprise_patroni.documents import Json, lookup
@@ -16,20 +17,22 @@ TAIL_BYTES = 1 << 20
 UNDATED_LINES = 40
 MAX_ERRORS = 30
 MAX_LENGTH = 400
-# Not PostgreSQL's ERROR and STATEMENT lines, which may quote data and passwords.
 ERROR = re.compile(
-    r"\b(FATAL|PANIC|CRITICAL)[:,\"]|^[\w.]+(Error|Exception): "
+    r"\b(FATAL|PANIC|CRITICAL)([:,\"\]]| -)|^[\w.]+(Error|Exception): "
     r"|(initdb|pg_basebackup|pg_rewind): (error|fatal)|could not bind"
     r"|My wal position exceeds|consider doing reinitialize"
-    r"|ERROR: +(Error creating replica|Failed to rewind|post_init script|No initialize key)"
+    r"|ERROR(:|\]| -) +(Error creating replica|Failed to rewind|post_init script|No initialize key)"
     r"|LOG: +(.*\(PID \d+\) was terminated by signal|new timeline \d+ forked off"
     r"|incorrect resource manager data checksum)"
     r"|WARNING: +(could not create listen socket|hot standby is not possible)"
 )
 NOISE = re.compile(
     "database system is (starting|shutting|in recovery|not )|administrator command"
-    "|ConnectionReset|BrokenPipe|STATEMENT:|LOG: +(statement|duration|execute)"
+    "|ConnectionReset|BrokenPipe"
 )
+# PostgreSQL puts two blanks after the first word of a message, and a tab before its further lines.
+SEVERITY = re.compile(r"\b([A-Z]+\d?):  (?:[0-9A-Z]{5}: )?(statement|duration|execute|AUDIT)?")
+OWN_SEVERITIES = ("LOG", "WARNING", "FATAL", "PANIC")
 RECEIVER = re.compile("primary server|WAL stream")
 # With the logging collector, the service's log ends at the redirection.
 STARTED = re.compile("database system is ready to accept|redirecting log output")
@@ -50,7 +53,8 @@ def lines_since(path: Path, since: int, clock: Clock) -> list[str]:
     lines = list(from_csv(raw)) if path.suffix == ".csv" else plain_lines(raw)
     current, latest = [], None
     for line in lines:
-        latest = clock.time_of(line) or latest
+        if not line.startswith("\t"):
+            latest = clock.time_of(line) or latest
         if latest is not None and latest >= since:
             current.append(line)
     return lines[-UNDATED_LINES:] if latest is None else current
@@ -95,10 +99,16 @@ def logged_in_files(
         yield [line for file in files for line in lines_since(file, since, clock)]
 
 
+def may_quote_clients(line: str) -> bool:
+    """Such a line may hold rows and passwords, and says nothing about the server."""
+    found = SEVERITY.search(line)
+    return line.startswith("\t") or bool(found and (found[2] or found[1] not in OWN_SEVERITIES))
+
+
 def latest_errors(lines: list[str]) -> list[str]:
     """Oldest first. Of lines that differ only in their numbers, the last one."""
     errors: dict[str, str] = {}
-    for line in lines:
+    for line in filterfalse(may_quote_clients, lines):
         if "starting PostgreSQL" in line:
             # The data may have been cloned in between.
             errors = {kind: text for kind, text in errors.items() if not RECEIVER.search(text)}
@@ -109,4 +119,6 @@ def latest_errors(lines: list[str]) -> list[str]:
             kind = re.sub(r"\d+", "", message)
             errors.pop(kind, None)
             errors[kind] = message
-    return list(errors.values())[-MAX_ERRORS:]
+    # Clients' errors must not push out those that matter most.
+    kept = sorted(errors.values(), key=lambda text: bool(LASTING.search(text)))[-MAX_ERRORS:]
+    return [text for text in errors.values() if text in kept]

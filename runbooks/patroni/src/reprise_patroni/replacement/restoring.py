@@ -232,13 +232,17 @@ class Restore(Rejoining):
             options += ["--type=time", f"--target={plan['target']}", "--target-action=promote"]
         return options
 
+    def _absent(self, halted_by_host: str) -> list[str]:
+        halted = {line.partition("\t")[2] for line in halted_by_host.splitlines()}
+        return sorted(set(self.plan["members"]) - halted - {self.plan["name"]})
+
+    def all_halted(self, halted_by_host: str) -> None:
+        require(not self._absent(halted_by_host), "a replica was left behind")
+
     def exclude(self, halted_by_host: str) -> str:
         """A replica that the run has left behind still has the former data, with more WAL than the
         new. Patroni would prefer it in a failover, unless it compares timelines."""
-        halted = {line.partition("\t")[2] for line in halted_by_host.splitlines()}
-        absent = sorted(set(self.plan["members"]) - halted - {self.plan["name"]})
-        if not absent:
-            return ""
+        absent = self._absent(halted_by_host)
         temporary.patch(self.member, {"check_timeline": True})
         return (
             f"{', '.join(absent)} may still have the former data: empty the data directory there"

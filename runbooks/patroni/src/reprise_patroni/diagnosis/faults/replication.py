@@ -126,10 +126,12 @@ def replication_stalled(m: MemberFacts, c: Cluster) -> object:
     "Check the tags `replicatefrom`, and `primary_conninfo` there. Some member must stream from the leader."
 )
 def replication_detached(m: MemberFacts, c: Cluster) -> object:
-    if m.replication != "streaming" or not c.leaders or not c.all(lambda one: one.segment_size):
+    if m.replication != "streaming" or not c.leaders:
         return False
-    # A member that is fed from the archive is a source too.
-    sources = c.where(lambda one: one.leads or one.replication != "streaming")
+    # A member whose senders are unknown may be a source, unless it is known to be down.
+    if c.where(lambda one: not one.segment_size and (one.postgres or not one.is_examined)):
+        return False
+    sources = c.where(lambda one: one.leads or one.follows_archive)
     for source in sources:
         fed = [one for one in c.members if value_for(one.member_name, source.unflushed)]
         sources += [one for one in fed if one not in sources]
