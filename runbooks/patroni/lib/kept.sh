@@ -5,7 +5,11 @@ list_kept() {
     gsub(/ \//, "\n/", $2)
     sub(/ container /, "\ncontainer ", $2)
     for (i = 1; i <= split($2, paths, "\n"); i++) print "  " $1 ": " paths[i]
+    if ($2 ~ /(^|\n)container /) container = 1
     if ($2 ~ /\/pgsql_tmp\.before-/) inside = 1
   }
-  END { if (inside) print "pg_rewind and `patronictl reinit` delete what is inside a data directory." }'
+  END {
+    if (inside) print "pg_rewind and `patronictl reinit` delete what is inside a data directory."
+    if (container) print "A former container must never start: remove it before you use Compose."
+  }'
 }

@@ -85,6 +85,13 @@ TEXT
   if [ -n "$is_changed" ]; then restart_paused_patroni; fi
 }
 
+# bring_back PLAN ORIGIN KEEP_COPIES TURN PRIMARY: all that a replica does to get the new data.
+bring_back() {
+  progress=$(replacement "$1" step-aside "$2")
+  if [ "$progress" = replaced ]; then keep_patroni_running; else reconfigure "$1"; fi
+  replacement "$1" rejoin "$2" "$3" "$4" "$5"
+}
+
 # leftovers PLAN: on one line, what the run has kept on this host.
 leftovers() {
   files=$(replacement "$1" files patroni pgbackrest </dev/null)

@@ -1,7 +1,7 @@
 """failures.py REPRISE [PROCEDURE[:STEP:FAULT]]...: the failure matrix of the maintenance runbooks.
 
 Each cell gets a new lab in $PATRONI_LAB, in synchronous mode and with a writing client. The fault
-strikes as the step begins. From then on the test does only what the screen says. A PROCEDURE alone
+strikes as the step begins or, for `STEP+`, when it first prints. From then on the test does only what the screen says. A PROCEDURE alone
 stands for all its cells, and no argument for all procedures. SCREENS=1 prints what the operator saw.
 """
 
@@ -27,6 +27,7 @@ PROCEDURES = ("switchover", "restart", "update", "upgrade", "restore")
 UNREPLICATED = {"upgrade": "start", "restore": "replace/halt"}
 OPTIONS = ("--reconnect-for=15s",)
 MOST_COMMANDS = 5
+ARCHIVE_CHECK = ("pgbackrest", "--stanza=main", "check")
 
 
 def procedure_of(name, cluster):
@@ -70,7 +71,9 @@ class Operator:
             self.typed.append(re.sub(r" --state \S+", "", command))
             program, *arguments = shlex.split(self.typed[-1])
             if program == "patronictl":
-                return self.cluster.on("pg2", program, *arguments, "--force")
+                self.cluster.on("pg2", program, *arguments, "--force")
+                self.screens.append(self.screens[-1].replace(command, ""))
+                continue
             done = self.cluster.reprise(*arguments, "--yes", *OPTIONS, status=None)
             self.read(f"$ {command}\n{done.stdout}{done.stderr}")
 
@@ -81,7 +84,13 @@ class Cell:
         self.procedure = procedure_of(name, cluster)
         self.fault = FAULTS[fault](cluster)
         self.operator = Operator(cluster, self.fault)
-        self.struck = None
+        self.attempts, self.struck = set(), None
+
+    def is_due(self, event):
+        if event["event"] == "attemptStarted" and event["task"]["step"] == self.step.rstrip("+"):
+            self.attempts.add(event["attempt"]["key"])
+            return not self.step.endswith("+")
+        return event["event"] == "outputReceived" and event["key"] in self.attempts
 
     def start(self, inputs):
         """Returns whether the run has reached the step."""
@@ -91,8 +100,7 @@ class Cell:
             pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": screen}
             with subprocess.Popen(command, text=True, **pipes) as engine:
                 for event in map(json.loads, engine.stdout):
-                    is_start = event["event"] == "attemptStarted"
-                    if is_start and event["task"]["step"] == self.step and not self.struck:
+                    if self.is_due(event) and not self.struck:
                         self.fault.strike()
                         self.struck = time.time()
             screen.seek(0)
@@ -149,6 +157,8 @@ class Cell:
                 config = json.loads(eventually(lambda: cluster.rest(leader, "/config"), 30))
                 assert not config.get("pause") or "PAUSED" in screen, screen
                 assert "synchronous_node_count" not in config or "CHANGED" in screen, screen
+                if not config.get("pause") and self.name in UNREPLICATED:
+                    eventually(lambda: self.procedure.postgres(leader, *ARCHIVE_CHECK) == "", 60)
                 ending = "serving, but paused" if config.get("pause") else "serving"
             else:
                 assert re.search("NOWHERE|UNKNOWN|DCS can't", screen), screen
@@ -172,6 +182,8 @@ def cells_of(name, cluster):
     steps = dict.fromkeys(json.loads(row)["step"] for row in rows)
     # Until it has looked at the cluster, a run has changed nothing and can state nothing.
     later = list(steps)[list(steps).index("condition/state") + 1 :]
+    # By then a replica has the new data, and does not stream yet.
+    later += ["rejoined/clone+"] * (name == "upgrade")
     return [f"{name}:{step}:{fault}" for step in later for fault in FAULTS]
 
 

@@ -25,6 +25,8 @@ class Facts:
     data: Contents = ""
     identifier: str = ""
     disk_paused: bool = False
+    # The unfinished runs that have put this data in place.
+    replaced_by: tuple[str, ...] = ()
     # Only quoted, in the first site's report.
     unit: str = ""
     complaint: str = ""

@@ -89,6 +89,9 @@ class Replacing(OnReplica):
         self.run_of.plan = {
             **dict.fromkeys(("old_bin", "new_bin"), str(self.bin)),
             **dict.fromkeys(("system", "backup_system"), "7"),
+            "kind": "restore",
+            "run": "run",
+            "members": ["pg1", "pg2"],
             "name": "pg2",
             "leader": "pg1",
             "role": "replica",
@@ -164,10 +167,23 @@ class Replacing(OnReplica):
         (self.data / "base").mkdir()
         self.refuses("has been filled", self.clone)
 
-    def test_deleted_data_is_not_put_back(self) -> None:
+    def test_deleted_data_is_left_for_patroni_to_clone(self) -> None:
         self.set_program("pg_basebackup", "exit 1")
         self.assertRaises(Refusal, self.clone)
-        self.refuses("former data was deleted", self.run_of.put_back)
+        self.member.peer = lambda _: mock.Mock(get=lambda _: {"error": "down"})
+        self.run_of.put_back()
+        self.assertEqual(os.listdir(self.data) + os.listdir(self.wal), [])
+
+    def test_the_last_copy_is_deleted_last(self) -> None:
+        self.run_of.step_aside(self.ORIGIN)
+        self.run_of.rejoin(self.ORIGIN, "false", "first", "present")
+        self.assertTrue(Path(self.run_of.data.aside, "global/pg_control").exists())
+
+    def test_former_data_does_not_return_beside_the_new(self) -> None:
+        self.run_of.stop()
+        for status in ({"timeline": 2}, {"database_system_identifier": "8"}):
+            self.member.peer = lambda _, status=status: mock.Mock(get=lambda _: status)
+            self.refuses("pg1 has the new data", self.run_of.put_back)
 
     def test_a_promoted_replica_is_not_stopped(self) -> None:
         self.set_program("pg_ctl", f"touch {self.home}/stopped")

@@ -10,7 +10,14 @@ import sys
 
 from reprise_patroni.diagnosis.cluster import Cluster, cluster_of_run
 from reprise_patroni.diagnosis.outlook import failover_of
-from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, table, wrapped
+from reprise_patroni.diagnosis.overview import (
+    ENGLISH,
+    about_failover,
+    about_writes,
+    listed,
+    table,
+    wrapped,
+)
 
 
 def about_settings(c: Cluster, run: str) -> list[str]:
@@ -31,16 +38,19 @@ def about_settings(c: Cluster, run: str) -> list[str]:
     return sentences or ["Patroni is not paused, and no setting is left changed."]
 
 
-def way_back(c: Cluster, run: str, primary: str) -> list[str]:
-    """While no other member has the new data, a resume can't do without the primary."""
+def way_without(primary: str, c: Cluster, run: str) -> list[str]:
+    """A resume can do without the primary only if another member has the new data."""
     is_absent = c.where(lambda m: m.name == primary and not m.docker)
     if not is_absent or c.temporary.get("pause", ("",))[0] != run:
         return []
-    return [
-        "",
-        f"If {primary} is lost for good, keep it down, and go back to the replicas' data:",
-        f"  reprise rollback {run} --without {primary} --past-point-of-no-return",
-    ]
+    lead = f"If {primary} is lost for good, keep it down. "
+    if heirs := c.where(lambda m: run in m.replaced_by):
+        text = f"Go on with the new data on {listed(heirs)}:"
+        command = f"resume {run} --without {primary}"
+    else:
+        text = "Go back to the replicas' former data, without what only it has acknowledged:"
+        command = f"rollback {run} --without {primary} --past-point-of-no-return"
+    return ["", *wrapped(lead + text), "  reprise " + command]
 
 
 def way_to_a_leader(c: Cluster) -> list[str]:
@@ -58,7 +68,7 @@ def way_to_a_leader(c: Cluster) -> list[str]:
 def condition(c: Cluster, run: str, primary: str = "") -> list[str]:
     sentences = [about_writes(c, ENGLISH), *about_settings(c, run), about_failover(c, ENGLISH)]
     lines = [line for sentence in sentences for line in wrapped(sentence)]
-    return [*lines, "", *table(c, ENGLISH), *way_back(c, run, primary), *way_to_a_leader(c)]
+    return [*lines, "", *table(c, ENGLISH), *way_without(primary, c, run), *way_to_a_leader(c)]
 
 
 def main(argv: list[str]) -> None:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from reprise_patroni.documents import section
 from reprise_patroni.facts import Contents, Facts
+from reprise_patroni.postgres.swap import NEW_DATA
 from reprise_patroni.postgres.wal import lsn
 
 SCAN_SECONDS = 15
@@ -66,6 +67,8 @@ def add_directory(facts: Facts, data: Path) -> None:
             ages.append(int(time.time() - os.stat(marker).st_mtime))
     facts.data = contents(data)
     facts.postgres = postgres_runs(data)
+    if marks := glob.glob(f"{glob.escape(str(data))}/{NEW_DATA}*"):
+        facts.replaced_by = tuple(mark.rpartition(NEW_DATA)[2] for mark in marks)
     facts.unarchived = len(ages)
     facts.unarchived_seconds = max(ages, default=0)
 

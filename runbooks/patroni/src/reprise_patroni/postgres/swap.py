@@ -26,6 +26,10 @@ from reprise_patroni.postgres.server import require_no_server
 FENCE = "reprise-has-set-this-data-aside"
 # In the staged data directory, from the moment at which it begins to move.
 COMPLETE = "reprise-complete"
+# With the run's id, in the new data until every member has it.
+NEW_DATA = "reprise-new-data-"
+# In former data of which only the configuration is left.
+DELETED = "reprise-deleted"
 
 
 def make_directory(path: str, like: str) -> None:
@@ -122,6 +126,14 @@ def put_back(places: list[Place]) -> None:
             move_contents(halfway(one), one.present, opens=True)
             os.rmdir(halfway(one))
         unfence(one.present, one.final)
+
+
+def abandon(places: list[Place]) -> None:
+    """Leaves the directories empty, for Patroni to fill."""
+    for one in reversed(places):
+        unfence(one.present, one.final)
+        if os.path.exists(one.aside):
+            rename(one.aside, f"{one.aside}.emptied")
 
 
 def put_in_place(places: list[Place]) -> None:

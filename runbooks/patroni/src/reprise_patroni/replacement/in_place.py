@@ -132,6 +132,7 @@ class InPlace(Rejoining):
         self._give_up_former_data()
 
     def tidy(self) -> None:
+        super().tidy()
         if swap.is_replaced(self.places):
             places.remove(f"{self.data.final}/{handover_file(self.plan['run'])}")
             swap.discard(self.places)

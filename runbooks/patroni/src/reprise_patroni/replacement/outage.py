@@ -131,6 +131,7 @@ class Outage(Replacement):
     def _put_in_place(self) -> None:
         if not swap.is_replaced(self.places):
             self._carry_configuration(self.data.aside, self.data.staged)
+            swap.touch(f"{self.data.staged}/{swap.NEW_DATA}{self.plan['run']}")
         swap.put_in_place(self.places)
 
     def _listing(self) -> Json:
@@ -177,15 +178,31 @@ class Outage(Replacement):
             " The guide's page of Patroni procedures says how to go back",
         )
 
+    def _require_no_new_data(self) -> None:
+        """On any member that answers: the former data must not come back beside it."""
+        plan, cluster = self.plan, self.member.get("/cluster")
+        for entry in cluster.get("members", []) if plan["leader"] else []:
+            status = self.member.peer(entry.get("api_url") or "").get("/patroni")
+            is_other = status.get("database_system_identifier") not in (None, plan["system"])
+            # Only a run changes the timeline of a paused cluster, or of the same leader.
+            is_ours = cluster.get("pause") or entry["name"] == plan["leader"]
+            is_later = is_ours and status.get("timeline", 0) > plan["timeline"]
+            require(
+                not is_other and not (is_later and plan["kind"] == "restore"),
+                f"{entry['name']} has the new data, so this is not undone: resume the run",
+            )
+
     def put_back(self) -> None:
         """Gives up the new data too: the former data may need its room."""
         self._require_unused()
-        require(
-            not os.path.exists(f"{self.data.aside}/reprise-deleted"),
-            "this member's former data was deleted, as keep_copies=false asked",
-        )
+        if not self.is_primary and swap.has_begun(self.places):
+            self._require_no_new_data()
         self._discard_data()
-        swap.put_back(self.places)
+        if os.path.exists(f"{self.data.aside}/{swap.DELETED}"):
+            print("Its former data was deleted, as keep_copies=false asked. Patroni clones it.")
+            swap.abandon(self.places)
+        else:
+            swap.put_back(self.places)
 
     def _discard_data(self) -> None:
         stop_server(self.plan["new_bin"], self.data.staged, "immediate", self.plan["patience"])
@@ -204,30 +221,26 @@ class Outage(Replacement):
         """Makes the cluster that of the former data again."""
         look = self._look()
         if self.plan["system"] and look.system != self.plan["system"]:
-            is_own = look.leader == self.plan["leader"] and not self._is_new(look.apis)
-            require(not look.leader or is_own, f"{look.leader} leads with the new data")
+            self._require_no_new_data()
             self._identify(self.plan["system"])
-
-    def _is_new(self, apis: dict[str, str]) -> bool:
-        status = self.member.peer(apis.get(self.plan["leader"], "")).get("/patroni")
-        return status.get("database_system_identifier") not in (None, self.plan["system"])
 
     def is_down(self) -> str:
         return str(not has_server(self.data.present)).lower()
 
     def revive(self) -> None:
         """Starts the former data again. Under another leader, that is left to Patroni."""
-        if not self.plan["running"] or self._is_deposed():
+        if not self._is_to_run():
             return
         self._start(self.data.present)
         require(wait_for(self._runs, self.plan["patience"]), "it is not ready: see Patroni's log")
 
-    def _is_deposed(self) -> bool:
-        if not self.is_primary or has_server(self.data.present):
+    def _is_to_run(self) -> bool:
+        if not self.plan["running"] or not os.path.exists(f"{self.data.present}/global"):
             return False
+        if not self.is_primary or has_server(self.data.present):
+            return True
         leaders = {one["name"] for one in self._listing()["members"] if one["role"] == "leader"}
-        return bool(leaders - {self.plan["name"]})
+        return leaders <= {self.plan["name"]}
 
     def revived(self) -> None:
-        is_back = not self.plan["running"] or self._runs() or self._is_deposed()
-        require(is_back, "PostgreSQL does not serve")
+        require(self._runs() or not self._is_to_run(), "PostgreSQL does not serve")

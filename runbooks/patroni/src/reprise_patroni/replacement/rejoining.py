@@ -76,7 +76,7 @@ class Rejoining(Outage):
         look = self._look()
         self._wake(origin, look)
         require(
-            look.leader, f"the cluster has no leader, so nothing is moved: {origin.name} is down"
+            look.leader, f"the cluster has no leader: {origin.name} is down"
         )
         return look.leader, Source(look.source, self.member.replication_login(look.source))
 
@@ -103,10 +103,20 @@ class Rejoining(Outage):
         swap.set_aside(self.places)
         return ""
 
-    def rejoin(self, origin: str, keep_copies: str) -> None:
+    def rejoin(self, origin: str, keep_copies: str, turn: str, primary: str) -> None:
+        """`turn` is `first` or `last`. `primary` is `absent` if the run goes on without it."""
         self.plan["keeps_copies"] = keep_copies == "true"
+        replicas = sorted(set(self.plan["members"]) - {Origin.parse(origin).name})
+        is_last_copy = not self.plan["keeps_copies"] and self.plan["name"] == replicas[-1]
+        if is_last_copy and turn == "first" and not swap.is_replaced(self.places):
+            print("It keeps its former data until the other replicas have the new data.")
+            return
         self.clone(origin)
-        self.join(origin)
+        self._start(self.data.final)
+        if primary == "absent":
+            self._take_over()
+        else:
+            self._follow(Origin.parse(origin))
 
     def clone(self, origin: str) -> None:
         """Tries once more, since the primary's host may have rebooted meanwhile."""
@@ -149,38 +159,34 @@ class Rejoining(Outage):
     def _give_up_former_data(self) -> None:
         if self.plan["keeps_copies"]:
             return
-        swap.touch(f"{self.data.aside}/reprise-deleted")
+        swap.touch(f"{self.data.aside}/{swap.DELETED}")
         for one in self.places:
             for entry in os.scandir(one.aside):
-                is_kept = carry.is_carried(entry.path) or entry.name == "reprise-deleted"
+                is_kept = carry.is_carried(entry.path) or entry.name == swap.DELETED
                 if one.kind != "data" or not is_kept:
                     places.remove(entry.path)
 
-    def join(self, origin: str) -> None:
-        """Starts the replica, and returns the failover to the cluster."""
-        self._start(self.data.final)
-
+    def _follow(self, origin: Origin) -> None:
         def is_back() -> bool:
             if self._follows() or self._leads():
                 return True
             if self._runs() and self.member.get("/patroni").get("cluster_unlocked"):
-                self._require_primary(Origin.parse(origin))
+                self._source(origin)
             return False
 
         require(wait_for(is_back, self.plan["patience"]), "it does not stream: see Patroni's log")
         self.unpause()
 
-    def _require_primary(self, origin: Origin) -> None:
-        try:
-            self._source(origin)
-        except Refusal as error:
-            raise Refusal(
-                f"{error}. This replica has the new data: if {origin.name} is lost for good, make"
-                " sure that it stays down, and run `patronictl resume`"
-            ) from None
+    def _take_over(self) -> None:
+        """Only new data can win the election."""
+        require(wait_for(self._runs, self.plan["patience"]), "it is not ready: see Patroni's log")
+        self.unpause()
+        is_back = wait_for(lambda: self._leads() or self._follows(), ABSENCE_SECONDS)
+        require(is_back, "it has the new data, but Patroni has promoted no member")
 
     def tidy(self) -> None:
-        """Removes what only the replicas needed."""
+        """Removes what only the run needed."""
+        places.remove(f"{self.data.final}/{swap.NEW_DATA}{self.plan['run']}")
 
     def resume(self) -> None:
         """For a cluster in which no replica has done it."""

@@ -243,11 +243,15 @@ class Restore(Rejoining):
         """A replica that the run has left behind still has the former data, with more WAL than the
         new. Patroni would prefer it in a failover, unless it compares timelines."""
         absent = self._absent(halted_by_host)
-        temporary.patch(self.member, {"check_timeline": True})
+        temporary.change(self.member, self.plan["run"], "check_timeline", True)
         return (
             f"{', '.join(absent)} may still have the former data: empty the data directory there"
             " before Patroni starts.\ncheck_timeline is on, and should stay on until then."
         )
+
+    def admit(self) -> None:
+        """Undoes `exclude`."""
+        temporary.restore(self.member, "check_timeline")
 
     def name(self) -> str:
         return str(self.plan["name"])

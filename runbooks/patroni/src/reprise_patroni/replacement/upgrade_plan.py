@@ -97,6 +97,8 @@ class UpgradePlan(Replacement):
         member = self.member
         if member.execute("SHOW recovery_min_apply_delay") != "0" or not member.streams():
             return "it does not replay at once"
+        if self.plan["version"] < 15 and any(one.kind == "tablespace" for one in self.places):
+            return "before version 15, pg_upgrade gives tablespaces new OIDs"
         login = member.superuser_login(self._look().source)
         done = attempt("psql", "-XAtwc", "SELECT pg_read_binary_file('PG_VERSION')", env=login)
         if done.returncode:

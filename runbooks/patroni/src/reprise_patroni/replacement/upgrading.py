@@ -16,7 +16,9 @@ from reprise_patroni.replacement.aftercare import Aftercare
 from reprise_patroni.replacement.in_place import InPlace, handover_file
 from reprise_patroni.replacement.rehearsal import Rehearsal
 from reprise_patroni.replacement.upgrade_plan import UpgradePlan
-from reprise_patroni.system import read, run, write
+from reprise_patroni.system import insist, read, run, write
+
+STANZA_SECONDS = 10
 
 
 class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
@@ -139,14 +141,30 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             if path == self.plan["config_dir"]:
                 places.remove(path)
 
-    def upgrade_stanza(self) -> None:
+    def _match_stanza(self, system: str, *options: str) -> None:
+        """Another step or member may be doing the same."""
+
+        def match() -> None:
+            databases = backrest.current_databases(backrest.info(command))
+            if {str(database["system-id"]) for database in databases} != {system}:
+                run(*command, *options, "stanza-upgrade")
+
         if command := self.plan["backrest"]:
-            known = {
-                str(db["system-id"]) for db in backrest.current_databases(backrest.info(command))
-            }
-            if known != {self._system(self.data.final)}:
-                self._serve()
-                run(*command, "stanza-upgrade")
+            insist(match, STANZA_SECONDS)
+
+    def upgrade_stanza(self) -> None:
+        self._serve()
+        if self.member.execute("SELECT pg_is_in_recovery()") == "f":
+            self._match_stanza(self._system(self.data.final))
+
+    def restore_stanza(self) -> None:
+        self._match_stanza(self.plan["system"], "--no-online")
+
+    def tidy(self) -> None:
+        """The first primary may have been lost before it had upgraded the stanza."""
+        super().tidy()
+        if self._leads():
+            self._match_stanza(self._system(self.data.final))
 
     def _leftovers(self) -> list[str]:
         inside = self._tablespace_directories(self.plan["old_version"]) if self.is_primary else []
