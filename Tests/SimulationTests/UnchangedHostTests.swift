@@ -61,6 +61,9 @@ struct UnchangedHostTests {
     run.fleet.setReachable("db2", true)
     #expect(try await run.drive() == .stopped(.waitingForPerson))
     let resumed = await run.state
-    #expect(resumed.lockNames == ["db"] && resumed.owner.lockedHosts.count == 3)
+    #expect(resumed.lockNames.isEmpty == !option.isEmpty)
+    #expect(resumed.owner.lockedHosts.count == (option.isEmpty ? 3 : 0))
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+    #expect(await run.state.owner.unlockedHosts.count == 3)
   }
 }

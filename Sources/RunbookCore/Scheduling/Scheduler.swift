@@ -5,16 +5,18 @@
 package enum Scheduler {
   /// Advances `state` by everything that follows from it at `now`.
   ///
-  /// - Parameter waits: false for a forecast, which takes the first answer of every check.
+  /// - Parameters:
+  ///   - waits: false for a forecast, which takes the first answer of every check.
+  ///   - isPausing: the owner is leaving, since nobody is there to answer a question. Nothing more starts.
   package static func advance(
-    _ state: inout RunState, at now: Timestamp, waits: Bool = true
+    _ state: inout RunState, at now: Timestamp, waits: Bool = true, isPausing: Bool = false
   ) -> Decisions {
     guard state.outcome == nil, state.description != nil else {
       return .nothing
     }
     // Moved, not copied: with a second reference the first event of a turn would copy every task.
     var pass = SchedulingPass(state: consume state, now: now)
-    pass.waits = waits
+    (pass.waits, pass.isPausing) = (waits, isPausing)
     // Each pass either records something or is the last; every event closes something that was
     // open, so the passes are bounded by what the plan holds.
     repeat {
@@ -34,6 +36,7 @@ package enum Scheduler {
     if !pass.state.owner.refusedLocks.isEmpty { _ = releasesLocks(&pass) }
     for id in pass.state.dueRechecks { pass.request(.recheck(id), for: id) }
     pass.gate = StartGate(pass.state)
+    if pass.isPausing { pass.gate.bar() }
     var blocks = BlockScheduler()
     var progress = blocks.run(
       pass.state.index.root, batch: [], mayStart: true, goesOn: false, &pass)
@@ -62,7 +65,8 @@ package enum Scheduler {
       }
     case .active, .idle:
       if FreshOutputs.isStopping(pass), !FreshOutputs.areRead(&pass) { break }
-      guard pass.effects.isEmpty, pass.state.yieldsLocks(at: pass.gate.barrier(in: pass.state)) else { break }
+      let barrier: StopReason? = pass.isPausing ? .waitingForPerson : pass.gate.barrier(in: pass.state)
+      guard pass.effects.isEmpty || pass.isPausing, pass.state.yieldsLocks(at: barrier) else { break }
       if releasesLocks(&pass) { pass.record(.locksTaken([])) }
     }
   }

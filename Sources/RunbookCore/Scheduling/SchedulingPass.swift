@@ -19,6 +19,7 @@ struct SchedulingPass {
   let now: Timestamp
   /// Whether `within`, `for` and `retry` apply.
   var waits: Bool = true
+  var isPausing: Bool = false
   var gate: StartGate = .init()
   /// The events of this pass and of the earlier passes of the turn.
   private(set) var facts: [Fact] = []

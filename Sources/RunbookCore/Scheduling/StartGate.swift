@@ -20,6 +20,8 @@ struct StartGate {
     isHeld = isBarred || !state.doubts.isEmpty
   }
 
+  mutating func bar() { (isBarred, isHeld) = (true, true) }
+
   mutating func rollbackNeeds(_ host: Target) { missingHosts.insert(host) }
 
   /// Why nothing may start, if a person has to intervene.

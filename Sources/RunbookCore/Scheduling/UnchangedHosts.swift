@@ -12,20 +12,25 @@ extension RunState {
     guard !owner.giveUpCauses.isEmpty, cancelledBy == nil, closedBy == nil,
       rollbacks[Instance("")] == nil
     else { return [] }
-    let groups: [[String]] = plan.groups.filter { $0.isDispensable == true }.map { pool(of: $0.id) }
-    let members = groups.filter { $0.contains { owner.connections[.host($0)] == .up } }.joined()
-    return Set(members).filter { host in
+    return dispensableHosts { owner.connections[.host($0)] == .up }.filter { host in
       owner.giveUpCauses[.host(host)] == .unreachable && owner.hasGivenUp(.host(host))
         && abandonedHosts[host] == nil
         && !tasks.values.contains { $0.id.host == host && mayChangeHost($0) }
     }.sorted()
   }
 
-  /// Whether to release the locks before stopping at this barrier. Neither barrier is ever lifted under one owner.
-  func yieldsLocks(at barrier: StopReason?) -> Bool {
+  /// The hosts of those `dispensable` groups in which one has answered.
+  package func dispensableHosts(hasAnswered: (String) -> Bool) -> Set<String> {
+    let groups: [[String]] = plan.groups.filter { $0.isDispensable == true }.map { pool(of: $0.id) }
+    return Set(groups.filter { $0.contains(where: hasAnswered) }.joined())
+  }
+
+  /// Whether to release the locks before stopping for this reason. None of these is ever lifted under one owner.
+  package func yieldsLocks(at barrier: StopReason?) -> Bool {
     guard !lockNames.isEmpty, plan.locks.allSatisfy({ $0.isYielding == true }) else { return false }
     switch barrier {
-    case .denied?, .hostUnreachable?: return !tasks.values.contains(where: mayChangeHost)
+    case .denied?, .hostUnreachable?, .waitingForPerson?:
+      return !tasks.values.contains(where: mayChangeHost)
     default: return false
     }
   }

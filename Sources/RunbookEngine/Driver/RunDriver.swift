@@ -108,7 +108,7 @@ package actor RunDriver {
     if run.end == nil {
       await secrets.read(for: decisions.effects, fresh: fresh, isTracked: attempts.isTracked)
     }
-    if run.end == nil, let stop = stopReason(decisions) { run.leave(stop) }
+    if run.end == nil, let stop = stopReason(decisions) { leave(stop) }
     let last = run.withholdFinalEvent()
     if let failed = await run.commit() { return .journalFailed(failed) }
     if let failed = await inbox.refuseRequests() { return .journalFailed(failed) }
@@ -120,6 +120,15 @@ package actor RunDriver {
     checkDeadlines(&group)
     await run.shareState()
     return nil
+  }
+
+  /// A denial that comes while no process drives the run could not release its `yielding` locks.
+  private func leave(_ reason: StopReason) {
+    guard reason == .waitingForPerson, !run.isPausing, run.state.yieldsLocks(at: reason) else {
+      return run.leave(reason)
+    }
+    run.isPausing = true
+    context.requestTurn()
   }
 
   /// Writes the reports before it journals the end, so that an ended run has its reports no matter when the

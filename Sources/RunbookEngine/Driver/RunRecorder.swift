@@ -2,6 +2,8 @@ import RunbookCore
 
 /// Owns the state of the run that is being driven, and holds back work until its events are committed.
 final class RunRecorder {
+  /// The owner is about to leave a question unanswered.
+  var isPausing: Bool = false
   private(set) var state: RunState
   /// Set once the driver has to stop.
   private(set) var end: DriveEnd?
@@ -31,7 +33,7 @@ final class RunRecorder {
   /// Records whatever follows from the state now. Schedules nothing once the driver is stopping.
   func advance() -> Decisions {
     guard end == nil else { return .nothing }
-    let decisions = Scheduler.advance(&state, at: context.clock.now())
+    let decisions = Scheduler.advance(&state, at: context.clock.now(), isPausing: isPausing)
     for fact in decisions.facts { entries.append(JournalEntry(fact)) }
     return decisions
   }

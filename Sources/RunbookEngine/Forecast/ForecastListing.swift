@@ -83,6 +83,9 @@ struct ForecastListing {
   private func row(_ id: TaskID, _ step: Step) -> ForecastRow {
     guard let task = state.tasks[id], let outcome = task.outcome else { return unreached(id) }
     if case .failed(let failure) = outcome { return row(task, failure) }
+    if outcome == .abandoned {
+      return ForecastRow(task: id, verdict: .noAnswer("it can't be reached"))
+    }
     guard outcome == .satisfied else {
       var row = ForecastRow(task: id, verdict: step.question == nil ? .holds : .wouldAsk)
       row.knownOutputs = knownOutputs(inQuestionOf: id, step)

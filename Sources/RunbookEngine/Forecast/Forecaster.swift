@@ -42,6 +42,11 @@ package struct Forecaster: Sendable {
       let space = await hosts.freeBytes(on: host) ?? .max
       state.suppose(.hostGreeted(host: host, bootID: "", directoryID: "", freeBytes: space))
     }
+    let away: [Target: TransportError] = await hosts.unreachable
+    for host in state.dispensableHosts(hasAnswered: { away[.host($0)] == nil }).sorted()
+    where away[.host(host)]?.isTransient == true {
+      state.suppose(.hostAbandoned(host: host, by: ""))
+    }
     var consensus = ForecastConsensus(start)
     do {
       for rotation in 0..<widestParallel {

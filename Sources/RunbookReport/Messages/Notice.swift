@@ -112,7 +112,9 @@ package struct Notices: Sendable {
     let new = state.questions.filter { $0.step == path && !asked.contains($0) }
     guard let first = new.first else { return }
     asked.formUnion(new)
-    let who = state.answerersText(path).map { " (\($0))" } ?? ""
+    let absent: String = Words.without(state.namesLeftBehind)
+    let who =
+      (state.answerersText(path).map { " (\($0))" } ?? "") + (absent.isEmpty ? "" : " (the run continues\(absent))")
     tell(.asks, "❓ " + (state.prompt(first) ?? "") + who + pending(RunSituation(asJournaled: state)) + inputs, fact)
   }
 

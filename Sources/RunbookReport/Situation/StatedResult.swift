@@ -11,15 +11,19 @@ package struct StatedResult: Sendable, Encodable {
     let name: String
     let order: Int
     let text: String
+    /// It is `fresh`, and so worse than none once the run has changed something.
+    let isAboutThePresent: Bool
   }
 
   /// A statement is replaced by a later one of the same name or, if the run has changed something since, by any.
   package init?(_ state: RunState) {
     let steps: [Step] = state.index.steps.filter { $0.outputs.contains { $0.isResult == true } }
-    let all: [Statement] = steps.flatMap { Self.statements(of: $0, in: state) }
-    guard let latest = all.map(\.order).max() else { return nil }
+    if steps.isEmpty { return nil }
     let lastChange: Int =
       state.tasks(where: state.hasChangedHost).map { $0.endOrder ?? .max }.max() ?? -1
+    let all: [Statement] = steps.flatMap { Self.statements(of: $0, in: state) }
+      .filter { !$0.isAboutThePresent || $0.order >= lastChange }
+    guard let latest = all.map(\.order).max() else { return nil }
     var names: Set<String> = []
     let current = all.enumerated().sorted {
       ($1.element.order, $0.offset) < ($0.element.order, $1.offset)
@@ -68,7 +72,8 @@ package struct StatedResult: Sendable, Encodable {
       let rest: [String] = texts.count > mostTexts ? ["and \(texts.count - mostTexts) more"] : []
       return Statement(
         name: output.name, order: isFresh ? now : tasks.compactMap(\.endOrder).max() ?? 0,
-        text: (Array(texts.prefix(mostTexts)) + rest).joined(separator: "\n"))
+        text: (Array(texts.prefix(mostTexts)) + rest).joined(separator: "\n"),
+        isAboutThePresent: output.isFresh == true)
     }
   }
 

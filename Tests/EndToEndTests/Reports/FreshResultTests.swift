@@ -27,12 +27,12 @@ struct FreshResultTests {
       """)
   }
 
-  @Test func oneThatCanNotBeReadIsMarkedAsOutdated() async throws {
+  @Test func oneThatCanNotBeReadAgainIsNotShown() async throws {
     try await Workplace().expect(
       """
       step look { output state from `test ! -e HERE/broken && echo fine` fresh result }
       step act { run `touch HERE/broken` no rollback "a test" }
-      """, #"ends 0 run work; grep -A 1 "^Before the run's latest changes" said | grep -x fine"#)
+      """, "ends 0 run work; if grep fine said; then exit 1; fi")
   }
 
   @Test func needsAReadOnlyStep() async throws {

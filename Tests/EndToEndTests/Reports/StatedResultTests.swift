@@ -85,6 +85,18 @@ struct StatedResultTests {
       """)
   }
 
+  @Test func aPlanGoesOnWithoutADispensableHost() async throws {
+    try await Site.run(hosts: 2) { site in
+      try site.writeRunbook(
+        "work",
+        #"hosts some dispensable where name != "" step look on some { check `test -d "$marks"` } step fix on all { run `true` no rollback "a test" }"#
+      )
+      try site.shell("sed -i 's/^\\(h2\\t127.0.0.1\\t\\)[0-9]*/\\19/' runbooks/servers.tsv")
+      let plan = try await site.reprise("plan", "work")
+      #expect(plan.status == 69 && plan.text.contains("h1: would run"), "\(plan.text)")
+    }
+  }
+
   @Test func aLongOutputIsCutBetweenWords() async throws {
     try await Workplace().expect(
       "step list { output paths from `yes /var/lib/postgresql | head -n 40 | xargs` }",

@@ -129,7 +129,9 @@ struct QuestionCards {
     }
     if next.isEmpty { return "" }
     let hosts = Set(next.compactMap(\.group).flatMap { state.members(of: $0, at: nil) })
-    let names = state.binding.hosts.map(\.name).filter(hosts.contains)
+    let names = state.binding.hosts.map(\.name).filter {
+      hosts.contains($0) && !state.isAbandoned(.host($0))
+    }
     var rows = next.compactMap { step -> Markup? in
       step.reasonForNoRollback.map {
         """

@@ -151,6 +151,7 @@ class Cell:
             if not self.start(self.procedure.inputs(writer)):
                 return "the step is skipped"
             operator.carry_on()
+            assert len(operator.typed) < MOST_COMMANDS, "the screen's commands lead nowhere"
             screen = " ".join(operator.screens[-1].split())
             if leader := self.serving_leader(writer):
                 self.check_writes(writer, leader)

@@ -85,7 +85,9 @@ class Scenarios(Replacing):
         cluster.sql("pg1", "CREATE TABLE mistake ()")
         for host in REPLICAS:
             cluster.on(host, "install", "/dev/stdin", "/usr/local/bin/setpriv", input=NO_CLONE)
-        text = cluster.start("restore", status=1, target=target, backup="false", patience="20s")
+        # Without copies, pg3 is cloned last, under a Patroni that is no longer paused.
+        inputs = {"target": target, "keep_copies": "false", "backup": "false", "patience": "20s"}
+        text = cluster.start("restore", status=1, **inputs)
         assert "clone on pg2" in text and "PAUSED by this run" in text, text
         for host in REPLICAS:
             cluster.on(host, "rm", "/usr/local/bin/setpriv")

@@ -61,7 +61,7 @@ class InterruptedRun:
                     self.events.append(event)
                     if event["event"] == "outputReceived" and event["offset"] == 0:
                         engine.kill()
-                    elif event["event"] == "attemptStarted" and self.every_task:
+                    elif event["event"] == "attemptStarted" and self.is_first_attempt(event):
                         timers.append(threading.Timer(HEAD_START, engine.kill))
                         timers[-1].start()
                 engine.wait()
@@ -71,6 +71,10 @@ class InterruptedRun:
                 engine.kill()
             errors.seek(0)
             return engine.wait(), errors.read()
+
+    def is_first_attempt(self, event):
+        """A lasting output is read again after each kill, and would never get its time."""
+        return self.every_task and event["attempt"]["number"] == 1
 
     def kills_in_flight(self):
         """Those between the start and the end of a task with an action."""

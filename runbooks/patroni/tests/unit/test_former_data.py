@@ -84,7 +84,7 @@ class Replacing(OnReplica):
         }
         self.run_of = restoring.Restore.__new__(restoring.Restore)
         self.run_of.member = self.member
-        self.run_of._identify = mock.Mock()
+        self.run_of._identify = self.run_of._make_standby = mock.Mock()
         found = places.present_directories(str(self.data))
         self.run_of.plan = {
             **dict.fromkeys(("old_bin", "new_bin"), str(self.bin)),

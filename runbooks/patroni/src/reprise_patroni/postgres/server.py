@@ -114,8 +114,8 @@ def private_options(parameters: dict[str, str]) -> Iterator[tuple[str, list[str]
 def private_server(
     bin_dir: str, directory: str, parameters: dict[str, str], *extra: str
 ) -> Iterator[str]:
-    """Waits until the server accepts connections, however long it recovers. Yields the directory
-    of its socket and of the file `log`."""
+    """Waits until the server accepts connections, however long it recovers, or until a standby has
+    begun to recover. Yields the directory of its socket and of the file `log`."""
     with private_options(parameters) as (home, options), open(f"{home}/log", "w") as log:
         command = [f"{bin_dir}/postgres", "-D", directory, "-k", home, "-p", "5432"]
         server = subprocess.Popen([*command, *options, *extra], stdout=log, stderr=log)
@@ -124,7 +124,8 @@ def private_server(
             with contextlib.suppress(FileNotFoundError):
                 # A server that has crashed leaves its file behind.
                 words = read(f"{directory}/postmaster.pid").split()
-                if words[:1] + words[-1:] == [str(server.pid), "ready"]:
+                is_standby = os.path.exists(f"{directory}/standby.signal")
+                if words[:1] + words[-1:] == [str(server.pid), "standby" if is_standby else "ready"]:
                     return True
             return server.poll() is not None
 

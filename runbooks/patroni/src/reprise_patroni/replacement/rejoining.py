@@ -11,7 +11,7 @@ from typing import NamedTuple
 from reprise_patroni.access.member import KEEPALIVES
 from reprise_patroni.documents import Json
 from reprise_patroni.postgres import backrest, carry, places, swap
-from reprise_patroni.postgres.server import require_no_server
+from reprise_patroni.postgres.server import private_server, require_no_server
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.base import Look
 from reprise_patroni.replacement.outage import Outage
@@ -155,6 +155,14 @@ class Rejoining(Outage):
             mapping = "=".join(path.replace("=", "\\=") for path in (one.final, one.staged))
             options.append(f"--waldir={one.staged}" if one.kind == "wal" else f"-T{mapping}")
         run(f"{self.plan['new_bin']}/pg_basebackup", *options, "-d", KEEPALIVES, env=source.login)
+        self._make_standby()
+
+    def _make_standby(self) -> None:
+        """A fresh clone looks like a primary that has crashed. A Patroni that is not paused would
+        recover it as one, and so make it diverge."""
+        swap.touch(f"{self.data.staged}/standby.signal")
+        with private_server(self.plan["new_bin"], self.data.staged, self.plan["parameters"]):
+            pass
 
     def _give_up_former_data(self) -> None:
         if self.plan["keeps_copies"]:
@@ -182,7 +190,7 @@ class Rejoining(Outage):
         require(wait_for(self._runs, self.plan["patience"]), "it is not ready: see Patroni's log")
         self.unpause()
         is_back = wait_for(lambda: self._leads() or self._follows(), ABSENCE_SECONDS)
-        require(is_back, "it has the new data, but Patroni has promoted no member")
+        require(is_back, "it has the new data, but neither leads nor streams from a leader")
 
     def tidy(self) -> None:
         """Removes what only the run needed."""
