@@ -197,7 +197,7 @@ struct AdviceTests {
       """)
     let plan = try await place.reprise("plan", "ahead")
     #expect(!plan.text.contains("unknown before ask has run"), "\(plan.text)")
-    #expect(plan.text.contains("would ask: Promote $leader?"), "\(plan.text)")
+    #expect(plan.text.contains("would ask: Promote http://there/leader?"), "\(plan.text)")
     #expect(plan.text.contains("write /tmp/$leader.conf"), "\(plan.text)")
   }
 

@@ -57,17 +57,24 @@ def build(tag, base, lines, files=()):
             with subprocess.Popen(("tar", "-chC", "/", *files), stdout=subprocess.PIPE) as tar:
                 unpack = (ROOT / "lab/exec", host, "tar", "-xC", "/root/image/added")
                 subprocess.run(unpack, stdin=tar.stdout, check=True)
-        text = "\n".join([f"FROM {base}", "USER root", "COPY added /opt/added", *lines, "USER postgres"])
+        text = "\n".join(
+            [f"FROM {base}", "USER root", "COPY added /opt/added", *lines, "USER postgres"]
+        )
         on(host, "tee", "/root/image/Dockerfile", input=text)
         on(host, "docker", "build", "-t", tag, "/root/image")
 
 
 def begin_with_15():
     programs = ["/usr/bin/pgbackrest", *map(str, Path("/usr/lib/postgresql/15/bin").iterdir())]
-    libraries = set(re.findall(r"=> /(?:usr/)?(lib/\S+)", run("ldd", *programs, status=None).stdout))
+    libraries = set(
+        re.findall(r"=> /(?:usr/)?(lib/\S+)", run("ldd", *programs, status=None).stdout)
+    )
     files = ["usr/bin/pgbackrest", "usr/lib/postgresql/15", "usr/share/postgresql/15"]
     files += ["usr/share/zoneinfo/UTC", *("usr/" + library for library in libraries)]
-    lines = ["RUN cp -rn /opt/added/usr / && ldconfig", f"RUN printf '{BACKREST}' >/etc/pgbackrest.conf"]
+    lines = [
+        "RUN cp -rn /opt/added/usr / && ldconfig",
+        f"RUN printf '{BACKREST}' >/etc/pgbackrest.conf",
+    ]
     build("site:15", SITE_IMAGE, [*lines, f"ENV PATH=/usr/lib/postgresql/15/bin:{PATH}"], files)
     for host in MEMBERS:
         on(host, "docker", "rm", "-f", "patroni")
@@ -155,7 +162,9 @@ class Procedures:
         self.interrupted("update", "replica/restart", version="16.9", image="site:16.9")
         assert self.each("SHOW server_version") == {"16.9"}
         for host in MEMBERS:
-            policy = on(host, "docker", "inspect", "-f", "{{.HostConfig.RestartPolicy.Name}}", "patroni")
+            policy = on(
+                host, "docker", "inspect", "-f", "{{.HostConfig.RestartPolicy.Name}}", "patroni"
+            )
             assert policy == "unless-stopped"
 
 

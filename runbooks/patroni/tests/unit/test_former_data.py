@@ -123,7 +123,9 @@ class Replacing(OnReplica):
 
     def test_a_timeline_of_the_same_number_is_not_the_same(self) -> None:
         self.ORIGIN = "pg1\n7\n2\n1\t0/3000000\tbefore 2026-03-01"
-        script = "case $* in *IDENTIFY*) echo '7|2|0/0|' ;; *) printf '2.history|%s\\n' '{}' ;; esac"
+        script = (
+            "case $* in *IDENTIFY*) echo '7|2|0/0|' ;; *) printf '2.history|%s\\n' '{}' ;; esac"
+        )
         self.set_program("psql", script.format("1\t0/5000000\tno recovery target specified"))
         self.refuses("with other data", self.clone)
         self.see(leader="pg3", is_paused=False)

@@ -18,7 +18,9 @@ def fill(directory, files):
 
 
 def contents(directory):
-    return {str(p.relative_to(directory)): p.read_text() for p in directory.rglob("*") if p.is_file()}
+    return {
+        str(p.relative_to(directory)): p.read_text() for p in directory.rglob("*") if p.is_file()
+    }
 
 
 class Handover(unittest.TestCase):
@@ -37,7 +39,9 @@ class Handover(unittest.TestCase):
         fill(old, files)
         new.mkdir()
         relations = handover.unpack(f"{self.home}/file", str(new))["relations"]
-        handover.adopt(relations, str(old), 14, str(new), lambda path, file: os.link(old / path, file))
+        handover.adopt(
+            relations, str(old), 14, str(new), lambda path, file: os.link(old / path, file)
+        )
         return contents(new)
 
     def test_the_standby_takes_its_own_forks_and_nothing_unlogged(self):

@@ -29,7 +29,9 @@ class Crash(Exception):
 class Member:
     def __init__(self, home, mounts, final):
         self.data, self.final = home / "data", home / final
-        self.fill(self.data, home / "space", None if "data/pg_wal" in mounts else home / "wal", "old")
+        self.fill(
+            self.data, home / "space", None if "data/pg_wal" in mounts else home / "wal", "old"
+        )
         self.data.chmod(0o750)
         (self.data / "lost+found").mkdir()
         self.places = [
@@ -80,7 +82,9 @@ class Swapping(unittest.TestCase):
             for directory in (member.data, member.final):
                 if (directory / "global").exists():
                     self.assertEqual(len(contents(directory)), 1)
-            self.assertTrue(not member.data.exists() or set(os.listdir(member.data)) - {"lost+found"})
+            self.assertTrue(
+                not member.data.exists() or set(os.listdir(member.data)) - {"lost+found"}
+            )
             if next(count) == allowed:
                 raise Crash
             rename(*paths)
@@ -99,14 +103,18 @@ class Swapping(unittest.TestCase):
             self.assertEqual(contents(member.final), {"new"})
             self.assertEqual(contents(member.places[0].aside), {"old"})
             self.assertEqual(member.final.stat().st_mode & 0o777, 0o750)
-            self.assertEqual([n for n in os.listdir(member.final) if "reprise" in n or ".new" in n], [])
+            self.assertEqual(
+                [n for n in os.listdir(member.final) if "reprise" in n or ".new" in n], []
+            )
 
         self.interrupted([swap.set_aside, swap.put_in_place, swap.set_aside], check)
 
     def test_the_former_data_is_put_back(self):
         def check(member):
             self.assertEqual(contents(member.data), {"old"})
-            left = [p for p in member.data.parent.rglob("*") if "-run" in p.name or "reprise" in p.name]
+            left = [
+                p for p in member.data.parent.rglob("*") if "-run" in p.name or "reprise" in p.name
+            ]
             self.assertEqual(left, [])
 
         self.interrupted([swap.set_aside, swap.discard, swap.put_back], check)

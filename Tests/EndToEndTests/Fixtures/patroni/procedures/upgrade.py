@@ -3,7 +3,7 @@
 import itertools
 import json
 
-from lab_cluster import LAB, eventually, run
+from lab_cluster import LAB, run
 from replacing import Replacing
 
 DATABASES = ["app", 'it\'s a "db" $HOME', "host=elsewhere", "-café"]

@@ -26,7 +26,9 @@ class Procedure(upgrade.Procedure):
         cluster = self.cluster
         super().prepare()
         self.add_tablespace()
-        cluster.sql(self.leader, "CREATE TABLE emptied (); CREATE UNLOGGED TABLE unlogged AS SELECT 1")
+        cluster.sql(
+            self.leader, "CREATE TABLE emptied (); CREATE UNLOGGED TABLE unlogged AS SELECT 1"
+        )
         cluster.sql(self.leader, "SELECT pg_create_physical_replication_slot('forgotten')")
         for host in cluster.hosts:
             cluster.on(host, "sh", "-c", MOUNT_WAL)
@@ -55,15 +57,23 @@ class Procedure(upgrade.Procedure):
     def assert_layout(self):
         self.assert_tablespace()
         for host in self.cluster.hosts:
-            paths = (DATA, f"{DATA}/pg_wal", f"{DATA}/base", TABLESPACE, f"{DATA}/global/pg_control")
+            paths = (
+                DATA,
+                f"{DATA}/pg_wal",
+                f"{DATA}/base",
+                TABLESPACE,
+                f"{DATA}/global/pg_control",
+            )
             assert self.cluster.on(host, "stat", "-c%a", *paths).split() == ["750"] * 4 + ["640"]
 
     def afterwards(self):
         cluster = self.cluster
         self.assert_layout()
         # A replica's former data is whole, although the new version has written since.
-        cluster.sql(self.leader, "UPDATE spaced SET \"?column?\" = 42; CHECKPOINT")
-        assert not cluster.on("pg2", "sh", "-c", f"find {DATA}/pgsql_tmp.before-* -type f -links +1")
+        cluster.sql(self.leader, 'UPDATE spaced SET "?column?" = 42; CHECKPOINT')
+        assert not cluster.on(
+            "pg2", "sh", "-c", f"find {DATA}/pgsql_tmp.before-* -type f -links +1"
+        )
         cluster.on(self.leader, "patronictl", "switchover", "--force")
         leader = cluster.leader()
         assert cluster.sql(leader, "SELECT count(*) FROM unlogged") == "0"

@@ -31,7 +31,9 @@ class Procedure(upgrade.Procedure):
         # pg_upgrade --check does not notice that this column is gone, but the rehearsal does.
         cluster.sql(self.leader, "CREATE VIEW outdated AS SELECT datlastsysoid FROM pg_database")
         self.fails_and_changes_nothing("datlastsysoid does not exist", **inputs)
-        assert not any("pause" in e.get("task", {}).get("step", "") for e in cluster.events("upgrade"))
+        assert not any(
+            "pause" in e.get("task", {}).get("step", "") for e in cluster.events("upgrade")
+        )
         cluster.sql(self.leader, "DROP VIEW outdated")
 
         script = "ls /var/lib/postgresql/14/main.before-*/global/pg_control.old; ! pgrep pg_upgrade"

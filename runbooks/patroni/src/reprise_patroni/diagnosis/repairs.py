@@ -37,7 +37,10 @@ def choose_repairs(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]
     counts as one."""
     repairs = safe_for_writes(c, findings)
     for m in c.where(lambda m: m.data == "database" and (m.apply_delay or m.delay_error)):
-        if any(not (m.postgres and m.sql) if kind == "resume" else host == m.name for kind, host in repairs):
+        if any(
+            not (m.postgres and m.sql) if kind == "resume" else host == m.name
+            for kind, host in repairs
+        ):
             return []
     return repairs
 

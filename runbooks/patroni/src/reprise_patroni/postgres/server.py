@@ -125,7 +125,10 @@ def private_server(
                 # A server that has crashed leaves its file behind.
                 words = read(f"{directory}/postmaster.pid").split()
                 is_standby = os.path.exists(f"{directory}/standby.signal")
-                if words[:1] + words[-1:] == [str(server.pid), "standby" if is_standby else "ready"]:
+                if words[:1] + words[-1:] == [
+                    str(server.pid),
+                    "standby" if is_standby else "ready",
+                ]:
                     return True
             return server.poll() is not None
 

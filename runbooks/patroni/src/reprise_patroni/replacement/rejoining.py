@@ -75,9 +75,7 @@ class Rejoining(Outage):
     def _find_leader(self, origin: Origin) -> tuple[str, Source]:
         look = self._look()
         self._wake(origin, look)
-        require(
-            look.leader, f"the cluster has no leader: {origin.name} is down"
-        )
+        require(look.leader, f"the cluster has no leader: {origin.name} is down")
         return look.leader, Source(look.source, self.member.replication_login(look.source))
 
     def _wake(self, origin: Origin, look: Look) -> None:
