@@ -21,7 +21,7 @@ BY_HAND = """
         --no-inc-recursive 14 15 $host:/var/lib/postgresql
     }
     start() {
-      on $edit; on touch $new/standby.signal; on systemctl restart patroni
+      on $edit; on install -o postgres /dev/null $new/standby.signal; on systemctl restart patroni
       until curl -fs -u patroni:lab-rest-password -d {} https://$host:8008/restart; do sleep 0.2; done
     }
     cd /var/lib/postgresql
