@@ -82,6 +82,14 @@ class Logs(unittest.TestCase):
         old = "2024-07-01 11:00:00 UTC STATEMENT:  a\n\t'2030-01-01 00:00:00'\nOSError: old\n"
         self.assertEqual(self.errors(old), [])
 
+    def test_a_tool_may_quote_the_server(self):
+        for line in (
+            "2024-07-02 13:00:00,000 INFO:  stderr=pg_rewind: error: target server needs checksums",
+            "pg_basebackup: error: could not send command: ERROR:  all replication slots are in use",
+        ):
+            self.assertEqual(len(self.errors(line)), 1, line)
+        self.assertEqual(self.errors("DETAIL:  Failing row contains (pg_rewind: error: a)."), [])
+
     def test_patronis_format_may_be_another(self):
         for line in ("[CRITICAL] system ID mismatch", "- ERROR - Error creating replica"):
             self.assertEqual(len(self.errors(line)), 1, line)

@@ -76,7 +76,7 @@ class Replacing(OnReplica):
     def setUp(self) -> None:
         super().setUp()
         self.set_program("psql", "echo '7|1|0/0|'")
-        self.look = base.Look("pg1", {"host": "leader"}, True, "7", {})
+        self.look = base.Look("pg1", {"host": "leader"}, True, "7", {"pg1": "url"})
         self.member.with_dcs = lambda _: self.look
         self.member.get = lambda _: {
             "pause": self.look.is_paused,
@@ -96,6 +96,7 @@ class Replacing(OnReplica):
             "leader": "pg1",
             "role": "replica",
             "timeline": 1,
+            "leader_timeline": 1,
             "patience": 0,
             "keeps_copies": False,
             "renamed": {},
@@ -186,6 +187,29 @@ class Replacing(OnReplica):
         for status in ({"timeline": 2}, {"database_system_identifier": "8"}):
             self.member.peer = lambda _, status=status: mock.Mock(get=lambda _: status)
             self.refuses("pg1 has the new data", self.run_of.put_back)
+
+    def test_a_replica_that_was_down_can_be_rolled_back(self) -> None:
+        self.run_of.plan.update(timeline=0, system=None)
+        self.run_of.stop()
+        former = {"timeline": 1, "database_system_identifier": "7"}
+        self.member.peer = lambda _: mock.Mock(get=lambda _: former)
+        self.run_of.put_back()
+        self.assertTrue((self.data / "global/pg_control").exists())
+
+    def test_the_identifier_stays_under_a_leader_although_this_patroni_is_down(self) -> None:
+        self.member.get = lambda _: {"error": "down"}
+        self.see(leader="pg3", system="8", apis={"pg3": "url"})
+        for status in ({"database_system_identifier": "8"}, {"error": "down"}):
+            self.member.peer = lambda _, status=status: mock.Mock(get=lambda _: status)
+            self.refuses("pg3 (has|leads with) the new data", self.run_of.reidentify)
+
+    def test_deleted_data_in_a_mount_point_is_left_to_a_person(self) -> None:
+        with mock.patch.object(places, "mount_points", return_value=["/", str(self.data)]):
+            self.run_of.plan["places"][0] = places.place("data", *[str(self.data)] * 2, "run")
+        self.set_program("pg_basebackup", "exit 1")
+        self.assertRaises(Refusal, self.clone)
+        self.member.peer = lambda _: mock.Mock(get=lambda _: {"error": "down"})
+        self.refuses("pgsql_tmp.before-run away", self.run_of.put_back)
 
     def test_a_promoted_replica_is_not_stopped(self) -> None:
         self.set_program("pg_ctl", f"touch {self.home}/stopped")

@@ -48,7 +48,10 @@ def way_without(primary: str, c: Cluster, run: str) -> list[str]:
         text = f"Go on with the new data on {listed(heirs)}:"
         command = f"resume {run} --without {primary}"
     else:
-        text = "Go back to the replicas' former data, without what only it has acknowledged:"
+        text = (
+            "If a replica has kept its former data, go back to that, and lose what only"
+            f" {primary} has acknowledged:"
+        )
         command = f"rollback {run} --without {primary} --past-point-of-no-return"
     return ["", *wrapped(lead + text), "  reprise " + command]
 

@@ -32,6 +32,8 @@ NOISE = re.compile(
 )
 # PostgreSQL puts two blanks after the first word of a message, and a tab before its further lines.
 SEVERITY = re.compile(r"\b([A-Z]+\d?):  (?:[0-9A-Z]{5}: )?(statement|duration|execute|AUDIT)?")
+# These quote the server, and Patroni quotes them after `stderr=`.
+TOOL = re.compile("(initdb|pg_basebackup|pg_rewind): (error|fatal)")
 OWN_SEVERITIES = ("LOG", "WARNING", "FATAL", "PANIC")
 RECEIVER = re.compile("primary server|WAL stream")
 # With the logging collector, the service's log ends at the redirection.
@@ -102,7 +104,13 @@ def logged_in_files(
 def may_quote_clients(line: str) -> bool:
     """Such a line may hold rows and passwords, and says nothing about the server."""
     found = SEVERITY.search(line)
-    return line.startswith("\t") or bool(found and (found[2] or found[1] not in OWN_SEVERITIES))
+    if (
+        not found
+        or TOOL.search(line, 0, found.start())
+        or line.startswith("INFO:  stderr=", found.start())
+    ):
+        return line.startswith("\t")
+    return line.startswith("\t") or bool(found[2]) or found[1] not in OWN_SEVERITIES
 
 
 def latest_errors(lines: list[str]) -> list[str]:

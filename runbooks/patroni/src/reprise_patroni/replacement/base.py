@@ -120,6 +120,9 @@ class Replacement:
             "running": status.get("state") == "running",
             "system": status.get("database_system_identifier"),
             "timeline": status.get("timeline", 0),
+            "leader_timeline": max(
+                entry.get("timeline") or 0 for entry in [status, *cluster["members"]]
+            ),
             "strict": bool(
                 dynamic.get("synchronous_mode") and dynamic.get("synchronous_mode_strict")
             ),

@@ -15,7 +15,7 @@ from reprise_patroni.postgres.server import (
     stop_server,
 )
 from reprise_patroni.refusal import require
-from reprise_patroni.replacement.base import NO_DCS, Replacement
+from reprise_patroni.replacement.base import NO_DCS, Look, Replacement
 from reprise_patroni.system import insist, wait_for
 
 # Several members change the configuration at once, and Patroni may just be starting.
@@ -178,27 +178,34 @@ class Outage(Replacement):
             " The guide's page of Patroni procedures says how to go back",
         )
 
-    def _require_no_new_data(self) -> None:
+    def _require_no_new_data(self, look: Look) -> None:
         """On any member that answers: the former data must not come back beside it."""
-        plan, cluster = self.plan, self.member.get("/cluster")
-        for entry in cluster.get("members", []) if plan["leader"] else []:
-            status = self.member.peer(entry.get("api_url") or "").get("/patroni")
-            is_other = status.get("database_system_identifier") not in (None, plan["system"])
+        plan = self.plan
+        for name, url in look.apis.items() if plan["leader"] else ():
+            status = self.member.peer(url).get("/patroni")
+            system = status.get("database_system_identifier")
+            is_other = plan["system"] and system not in (None, plan["system"])
             # Only a run changes the timeline of a paused cluster, or of the same leader.
-            is_ours = cluster.get("pause") or entry["name"] == plan["leader"]
-            is_later = is_ours and status.get("timeline", 0) > plan["timeline"]
+            is_ours = look.is_paused or name == plan["leader"]
+            is_later = is_ours and 0 < plan["leader_timeline"] < (status.get("timeline") or 0)
             require(
                 not is_other and not (is_later and plan["kind"] == "restore"),
-                f"{entry['name']} has the new data, so this is not undone: resume the run",
+                f"{name} has the new data, so this is not undone: resume the run",
             )
 
     def put_back(self) -> None:
         """Gives up the new data too: the former data may need its room."""
         self._require_unused()
         if not self.is_primary and swap.has_begun(self.places):
-            self._require_no_new_data()
+            self._require_no_new_data(self._look())
         self._discard_data()
         if os.path.exists(f"{self.data.aside}/{swap.DELETED}"):
+            inside = [one.aside for one in self.places if one.is_inside]
+            require(
+                not inside,
+                "its former data was deleted, as keep_copies=false asked. Patroni clones only into"
+                f" empty directories: move {' and '.join(inside)} away, and resume",
+            )
             print("Its former data was deleted, as keep_copies=false asked. Patroni clones it.")
             swap.abandon(self.places)
         else:
@@ -221,7 +228,10 @@ class Outage(Replacement):
         """Makes the cluster that of the former data again."""
         look = self._look()
         if self.plan["system"] and look.system != self.plan["system"]:
-            self._require_no_new_data()
+            self._require_no_new_data(look)
+            require(
+                look.leader in ("", self.plan["leader"]), f"{look.leader} leads with the new data"
+            )
             self._identify(self.plan["system"])
 
     def is_down(self) -> str:

@@ -158,7 +158,14 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             self._match_stanza(self._system(self.data.final))
 
     def restore_stanza(self) -> None:
-        self._match_stanza(self.plan["system"], "--no-online")
+        """After a rollback, makes pgBackRest accept the former data's WAL again."""
+        try:
+            if command := self.plan["backrest"]:
+                backrest.info(command)
+        except Refusal as error:
+            print(f"The stanza can't be checked from this member: {error}", file=sys.stderr)
+        else:
+            self._match_stanza(self.plan["system"], "--no-online")
 
     def tidy(self) -> None:
         """The first primary may have been lost before it had upgraded the stanza."""
