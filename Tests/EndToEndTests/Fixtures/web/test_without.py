@@ -16,7 +16,8 @@ class Without(ServedTest):
             step here { run `touch here` rollback `rm here` }
             step there on db { run `true` rollback `true` }""",
         )
-        place.reprise("run", "two", "--reconnect-for=1s", status=69)
+        # With retries, the run may stop for one host while the other is between two tries.
+        place.reprise("run", "two", "--reconnect-for=0s", status=69)
         place.serve()
         self.ada = place.invite("ada")
         self.stopped = self.ada.wait(place.runs()[0], "stopped")
