@@ -16,11 +16,6 @@ survey_member() {
   replacement "$kind" survey "$@" "$reprise_run" "$copies" "$named" "$seconds" "$mounts"
 }
 
-is_systemd_service() {
-  discover || return 2
-  test "$patroni_manager" = systemd
-}
-
 # Patroni reads its directories only when it starts. PostgreSQL must be down.
 # shellcheck disable=SC2120 # the runbook passes --no-block
 restart_paused_patroni() {
@@ -35,7 +30,12 @@ restart_paused_patroni() {
 }
 
 # Patroni exits if it is resumed with other data than the DCS names.
-keep_patroni_running() { patroni_runs || restart_paused_patroni; }
+keep_patroni_running() {
+  patroni_runs && return
+  # An unknown state is no reason for a restart.
+  test $? = 1 || return 2
+  restart_paused_patroni
+}
 
 # is_edited PLAN PROGRAM FILE
 is_edited() {
@@ -75,7 +75,12 @@ withdraw() {
     test -e "$file.before-$reprise_run" || continue
     # Somebody may have edited it since.
     cp -a -- "$file" "$file.undone-$reprise_run"
-    mv -- "$file.before-$reprise_run" "$file" 2>/dev/null || rm -- "$file.before-$reprise_run"
+    # mv refuses two names of one file, which these are until `reconfigure` has replaced it.
+    if cmp -s -- "$file.before-$reprise_run" "$file"; then
+      rm -- "$file.before-$reprise_run"
+    else
+      mv -- "$file.before-$reprise_run" "$file"
+    fi
     is_changed=yes
   done <<TEXT
 $files
@@ -95,7 +100,7 @@ bring_back() {
 # leftovers PLAN: on one line, what the run has kept on this host.
 leftovers() {
   files=$(replacement "$1" files patroni pgbackrest </dev/null)
-  printf '%s' "$(replacement "$1" leftovers </dev/null)"
+  replacement "$1" leftovers </dev/null || return
   while IFS= read -r file; do
     test ! -e "$file.before-$reprise_run" || printf ' %s' "$file.before-$reprise_run"
   done <<TEXT

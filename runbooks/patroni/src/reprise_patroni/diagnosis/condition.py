@@ -23,7 +23,7 @@ from reprise_patroni.diagnosis.overview import (
 def about_settings(c: Cluster, run: str) -> list[str]:
     if not c.dcs_readers:
         reason = next((m.dcs_error for m in c.members if m.dcs_error), "")
-        unreadable = f"The DCS can't be read, so restore its quorum first: {reason}"
+        unreadable = f"The DCS can't be read, so fix that first: {reason}"
         return ["Patroni is PAUSED."] * c.is_paused + [unreadable] * bool(reason)
     sentences = []
     for name, (by, was) in c.temporary.items():

@@ -20,7 +20,7 @@ from reprise_patroni.postgres.server import control_data, has_server, major_vers
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.system import read, wait_for
 
-NO_DCS = "the DCS can't be read, so nothing is moved: restore its quorum"
+NO_DCS = "the DCS can't be read, so nothing is moved: run patroni/diagnose"
 
 
 class Look(NamedTuple):
