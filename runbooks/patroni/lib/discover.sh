@@ -105,11 +105,18 @@ discover_container() {
 find_files() {
   # shellcheck disable=SC2016 # expanded by the inner shell
   located=$(inspecting in_member sh -fc '
-    program=$(command -v patroni) file= previous= wrapped=
+    program=$(command -v patroni) file= previous= wrapped= interpreter= python=
     for word in $1; do
       case $previous:$word in
         patroni:/* | */patroni:/* | *.yml | *.yaml) test ! -e "$word" || file=$word ;;
         */patroni) test ! -f "$word" || program=$word ;;
+      esac
+      # An interpreter that is named before the program wins over the first line of the program.
+      case ${word##*/} in
+        python | python[0-9]* | platform-python*) interpreter=$word ;;
+        patroni | patroni.py) python=${interpreter:-$python} interpreter= ;;
+        -*) ;;
+        *) interpreter= ;;
       esac
       previous=$word
     done
@@ -118,7 +125,8 @@ find_files() {
     for word in /etc/patroni/patroni.yml /etc/patroni/config.yml /etc/patroni.yml; do
       test -n "$file" || test -z "$wrapped" || test ! -e "$word" || file=$word
     done
-    python=$(sed -n "1s,^#! *\(/[^ ]*python[^ ]*\).*,\1,p" "${program:-/dev/null}")
+    test -n "$python" ||
+      python=$(sed -En "1s,^#! *(/[^ ]*/env +(-S +)?)?([^ ]*python[^ ]*).*,\3,p" "${program:-/dev/null}")
     echo "${python:-python3} $file"' sh "$1" </dev/null) ||
     { patroni_manager=; return 2; }
   patroni_python=${located%% *} patroni_config=${config:-${located#* }}
@@ -129,9 +137,19 @@ member_variables() (
   if [ "$patroni_manager" = docker ]; then
     container_property '{{range .Config.Env}}{{.}}{{"\x1f"}}{{end}}'
   elif ! tr '\0' '\037' 2>/dev/null <"/proc/$(unit_property MainPID)/environ"; then
-    declared=$(systemctl show -p Environment -p EnvironmentFiles -- "$patroni_unit")
-    test "$declared" = Environment= || filter "$declared" python3 -IB "$patroni_code" unit-environment
+    unit_variables
   fi
+)
+
+# Those that a unit which is stopped would get.
+unit_variables() (
+  declared=$(systemctl show -p Environment -p EnvironmentFiles -- "$patroni_unit")
+  set +f
+  IFS='
+'
+  # shellcheck disable=SC2046 # one pattern on each line
+  set -- $(filter "$declared" sed -n 's/^EnvironmentFiles=\(.*\) (ignore_errors.*/\1/p')
+  filter "$declared" env LC_ALL=C awk -f "$patroni_code/unit_environment.awk" "$@"
 )
 
 # in_member COMMAND…: runs it as Patroni's user, with Patroni's variables, in its container if it has one.

@@ -1,12 +1,15 @@
-"""python3 DIRECTORY PROGRAM [ARGUMENT...]: runs one program of the Patroni runbooks."""
+"""python3 DIRECTORY PROGRAM [ARGUMENT...]: runs one program of the Patroni runbooks.
+
+With --usable it only tests the interpreter. Any Python 3 must be able to parse this file.
+"""
 
 import importlib
 import sys
 
+OLDEST_PYTHON = (3, 9)
 # Only the chosen module is imported: the machine that runs Reprise may have no PyYAML.
 PROGRAMS = {
     "access": "access.command",
-    "unit-environment": "access.unit_environment",
     "examine": "examine.command",
     "diagnose": "diagnosis.report",
     "survey": "rollout.survey",
@@ -20,6 +23,12 @@ PROGRAMS = {
 }
 
 if __name__ == "__main__":
+    if sys.version_info < OLDEST_PYTHON:
+        said = "{} is Python {}.{}, and the Patroni runbooks need {}.{} or later"
+        print(said.format(sys.executable, *sys.version_info[:2], *OLDEST_PYTHON), file=sys.stderr)
+        sys.exit(2)
+    if sys.argv[1:] == ["--usable"]:
+        sys.exit(0)
     if len(sys.argv) < 2 or sys.argv[1] not in PROGRAMS:
         print("expected a program:", ", ".join(PROGRAMS), file=sys.stderr)
         sys.exit(2)

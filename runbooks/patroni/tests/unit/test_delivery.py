@@ -39,12 +39,11 @@ class Programs(unittest.TestCase):
         site = [RUNBOOKS / "src", PATRONI / "src", "verdict", "db", "192.0.2.1", ""]
         for arguments, expected in (
             ([PATRONI / "src", "diagnose", "pg1"], "causes:host-unreachable"),
-            ([PATRONI / "src", "unit-environment"], "A=1"),
             (site, "cause : host-unreachable"),
         ):
             # -S leaves out the installed packages.
             command = [sys.executable, "-BIS", *arguments]
-            printed = subprocess.check_output(command, input="Environment=A=1", text=True)
+            printed = subprocess.check_output(command, input="", text=True)
             self.assertIn(expected, printed)
 
 

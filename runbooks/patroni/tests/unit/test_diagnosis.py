@@ -5,7 +5,6 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from reprise_patroni.access.unit_environment import variables
 from reprise_patroni.diagnosis.causes import FAULTS, diagnose
 from reprise_patroni.diagnosis.cluster import read_cluster
 from reprise_patroni.diagnosis.outlook import failover_of
@@ -73,18 +72,6 @@ class Diagnosis(unittest.TestCase):
         seen = (HERE / "facts/public/rewind-role-missing.tsv").read_text()
         failover = failover_of(read_cluster(dict.fromkeys(["pg1", "pg2", "pg3"], ""), seen))
         self.assertEqual([m.name for m in failover.candidates], ["pg2"])
-
-    def test_variables_of_a_stopped_unit(self):
-        with tempfile.NamedTemporaryFile("w") as file:
-            file.write('# A=0\nA = a b \nB=\'x\ny: "1"\'\nC="\\$1 \\n"\nD=one\\\ntwo\n')
-            file.flush()
-            found = variables(
-                'Environment=A=old E=a=b "F=p\\$ \\"q\\""\n'
-                f"EnvironmentFiles={file.name} (ignore_errors=no)\n"
-                "EnvironmentFiles=/missing (ignore_errors=yes)\n"
-            )
-        expected = ["a b", 'x\ny: "1"', "$1 \\n", "onetwo", "a=b", 'p$ "q"']
-        self.assertEqual(found, dict(zip("ABCDEF", expected)))
 
     def test_healthy_needs_every_source(self):
         for facts, cause in (
