@@ -81,12 +81,17 @@ class Facts:
     # From SQL, over a new connection. `sql` is empty unless that has answered.
     sql: Literal["", "primary", "replica"] = ""
     received: int = 0
+    # Where replay has come to. The `position` of a member that does not stream is where its last
+    # record starts, which for a switch of the WAL segment is up to a segment earlier.
+    replayed: int = 0
     has_restore_command: bool = False
     awaits_delay: bool = False
     # Its synchronous_commit lets a commit return before a standby has it.
     commits_locally: bool = False
     connections_full: bool = False
     wraparound: str = ""
+    # With fewer transaction IDs left, PostgreSQL refuses writes.
+    last_transactions: int = 3_000_000
     invalid_settings: tuple[str, ...] = ()
     segment_size: int = 0
     # Where the oldest segment in pg_wal begins, and the last one that was archived.

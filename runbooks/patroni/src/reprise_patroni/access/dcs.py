@@ -79,6 +79,9 @@ def readable(message: str, settings: Json) -> str:
     message = re.sub(r'MaxRetryError\(.*?\(Caused by (.*)\)["\']\)', r"\1", message)
     message = re.sub(r"<[\w.]+ object at \w+>[:,] |HTTPS?Connection\(host=.*?\): ", "", message)
     message = re.sub(r"//[^/@\s]*@", "//", message)
+    if "etcd3" in settings and "etcd" not in settings:
+        # Before 3.0.4, Patroni names API v2 whichever it has asked.
+        message = message.replace("/v2:", "/v3:")
     for name in ("etcd", "etcd3", "consul", "zookeeper", "raft"):
         for key in ("password", "token"):
             if secret := section(settings.get(name)).get(key):

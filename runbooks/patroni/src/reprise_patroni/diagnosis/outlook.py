@@ -6,9 +6,6 @@ from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 
-# With fewer transaction IDs left, PostgreSQL refuses writes.
-LAST_TRANSACTIONS = 3_000_000
-
 
 def write_obstacle(m: MemberFacts) -> str:
     """Why a new client of this primary can't commit a write, as a key of the overview's words."""
@@ -17,7 +14,7 @@ def write_obstacle(m: MemberFacts) -> str:
         "full": m.connections_full,
         "silent": not m.sql,
         "read-only": m.read_only,
-        "wraparound": words and int(words[-1]) <= LAST_TRANSACTIONS,
+        "wraparound": words and int(words[-1]) <= m.last_transactions,
         "waiting": m.awaits_standby or m.commits_hang,
     }
     return next((key for key, applies in obstacles.items() if applies), "")
@@ -43,7 +40,7 @@ class Failover(NamedTuple):
 
 
 def reached(m: MemberFacts) -> int:
-    return max(m.position, m.received)
+    return max(m.position, m.replayed, m.received)
 
 
 def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:

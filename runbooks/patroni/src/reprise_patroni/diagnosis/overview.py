@@ -153,7 +153,7 @@ def lag_of(m: MemberFacts, c: Cluster) -> int | None:
             return int(text)
     latest = max([m.dcs_position, *(leader.position for leader in c.leaders)])
     is_comparable = latest and m.position and m.identifier == c.initialize
-    return max(0, latest - m.position) if is_comparable else None
+    return max(0, latest - max(m.position, m.replayed)) if is_comparable else None
 
 
 def rows_of(c: Cluster) -> list[Row]:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import glob
-import importlib
 import os
 import re
 import shutil
 import subprocess
 
+from reprise_patroni import releases
 from reprise_patroni.documents import Json, is_true, lookup, section
 from reprise_patroni.facts import Facts
 
@@ -26,7 +26,7 @@ def add_configuration(facts: Facts, settings: Json) -> None:
     facts.namespace = str(settings.get("namespace", "/service/"))
     facts.bootstrap = "usable" if bootstrap else "empty" if "bootstrap" in settings else "absent"
     facts.bootstrap_nested = any("bootstrap" in section(value) for value in settings.values())
-    tags = section(settings.get("tags"))
+    tags = releases.obeyed_tags(settings.get("tags"), releases.installed())
     facts.nofailover = forbids_failover(tags)
     facts.nostream = is_true(tags.get("nostream"))
     wal_directory = f"{postgresql.get('data_dir')}/pg_wal"
@@ -50,7 +50,7 @@ def forbids_failover(tags: Json) -> bool:
 
 def add_installation(facts: Facts, settings: Json) -> None:
     facts.member_name = str(settings.get("name", ""))
-    facts.version = importlib.import_module("patroni.version").__version__
+    facts.version = releases.installed()
     name = lookup(settings, "postgresql.bin_name.pg_ctl") or "pg_ctl"
     # Without bin_dir it depends on the service's PATH, which a stopped unit does not show.
     directory = lookup(settings, "postgresql.bin_dir")

@@ -22,6 +22,9 @@ SELECT json_strip_nulls(json_build_object(
   'sql', CASE WHEN writes THEN 'primary' ELSE 'replica' END,
   'position', lsn - '0/0',
   'received', CASE WHEN NOT writes THEN pg_last_wal_receive_lsn() - '0/0' END,
+  'replayed', CASE WHEN NOT writes THEN lsn - '0/0' END,
+  -- Patroni reports this only from 3.0.4.
+  'replication', (SELECT status FROM pg_stat_wal_receiver WHERE status = 'streaming'),
   'segment_size', segment,
   'oldest_position', (SELECT min(start) FROM segments WHERE is_here),
   'archived_position', (SELECT start FROM segments WHERE NOT is_here),
@@ -38,14 +41,16 @@ SELECT json_strip_nulls(json_build_object(
   'connections_full', (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend')
     > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
       - coalesce(current_setting('reserved_connections', true)::int, 0),
-  -- PostgreSQL warns from 40 million, and refuses writes from 3 million.
+  'last_transactions', CASE WHEN current_setting('server_version_num')::int < 140000 THEN 1000000 END,
+  -- PostgreSQL warns from 40 million.
   'wraparound', (SELECT format('database %s has %s transaction IDs left', datname, remaining)
     FROM pg_database, LATERAL (SELECT 2147483647 - greatest(age(datfrozenxid), mxid_age(datminmxid))) ids(remaining)
     WHERE writes AND remaining < 40000000 ORDER BY remaining LIMIT 1),
   -- Not the text of a pg_hba.conf error, which may quote a password. Not a change that awaits a restart.
   'invalid_settings', (SELECT json_agg(problem) FROM (
-    SELECT format('line %s of %s is invalid', line_number, current_setting('hba_file'))
-      FROM pg_hba_file_rules WHERE error IS NOT NULL AND type IS NULL
+    SELECT format('line %s of %s is invalid', line_number,
+        coalesce(to_json(rules) ->> 'file_name', current_setting('hba_file')))
+      FROM pg_hba_file_rules rules WHERE error IS NOT NULL AND type IS NULL
     UNION ALL SELECT format('%s, line %s: %s', sourcefile, sourceline, error) FROM pg_file_settings
       WHERE error <> 'setting could not be applied' AND error !~ 'without restarting' LIMIT 5) problems(problem)),
   'replay_paused', CASE WHEN NOT writes THEN pg_is_wal_replay_paused() END,

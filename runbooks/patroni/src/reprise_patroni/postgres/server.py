@@ -26,6 +26,11 @@ def major_version(bin_dir: str) -> int:
     return int(version[:2].rstrip("."))
 
 
+def parameter_names(bin_dir: str) -> set[str]:
+    lines = run(f"{bin_dir}/postgres", "--describe-config").splitlines()
+    return {line.partition("\t")[0].lower() for line in lines}
+
+
 def control_data(bin_dir: str, directory: str) -> dict[str, str]:
     lines = run(f"{bin_dir}/pg_controldata", directory).splitlines()
     return {name: value.strip() for name, _, value in (line.partition(":") for line in lines)}

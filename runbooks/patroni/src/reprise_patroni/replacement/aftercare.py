@@ -37,7 +37,9 @@ class Aftercare(Outage):
         escaped = re.sub(r"['\\]", r"\\\g<0>", database)
         options += (f"--dbname=dbname='{escaped}'",)
         environment = self.member.environment()
-        environment["PGOPTIONS"] += session
+        environment["PGOPTIONS"] += session + " -c transaction_timeout=0" * (
+            self.plan["version"] >= 17
+        )
         run(
             f"{self.plan['new_bin']}/vacuumdb",
             "--analyze-only",

@@ -11,16 +11,19 @@ import os
 import shutil
 from typing import Any, NamedTuple
 
+from reprise_patroni import releases
 from reprise_patroni.access.dcs import dynamic_configuration, leader_name
 from reprise_patroni.access.member import SHARED_PARAMETERS, Member
-from reprise_patroni.documents import Json, lookup
+from reprise_patroni.documents import Json, is_true, lookup, section
 from reprise_patroni.postgres import backrest, places
 from reprise_patroni.postgres.places import Place
-from reprise_patroni.postgres.server import control_data, has_server, major_version
+from reprise_patroni.postgres.server import control_data, has_server, major_version, parameter_names
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.system import read, wait_for
 
 NO_DCS = "the DCS can't be read, so nothing is moved: run patroni/diagnose"
+# Only recent versions have these. Without them, a private server would reject slots or subscriptions.
+RECENT_PARAMETERS = ("max_active_replication_origins", "output_plugin_libraries")
 
 
 class Look(NamedTuple):
@@ -111,6 +114,12 @@ class Replacement:
             " An image for an upgrade needs both versions",
         )
         parameters, mounts = member.parameters(), json.loads(given.mounts)
+        # Patroni's configuration may already have one that only the new version knows.
+        wanted = {
+            **section(lookup(dynamic, "postgresql.parameters")),
+            **section(member.postgresql.get("parameters")),
+            **parameters,
+        }
         self.plan = {
             "run": given.run,
             "name": name,
@@ -134,10 +143,17 @@ class Replacement:
             "new_bin": found[0],
             "renamed": {},
             "parameters": {n: parameters[n] for n in SHARED_PARAMETERS if parameters.get(n)},
+            "recent": {n: str(wanted[n]) for n in RECENT_PARAMETERS if wanted.get(n)},
             "backrest": backrest.find_command(parameters.get("archive_command", ""), given.stanza),
         }
         if self.is_primary:
             self._look()
+
+    def _parameters(self, bin_dir: str) -> dict[str, str]:
+        """For a private server of that version."""
+        recent = self.plan.get("recent", {})
+        known = parameter_names(bin_dir) if recent else set()
+        return {**self.plan["parameters"], **{n: v for n, v in recent.items() if n in known}}
 
     def _on_host(self, path: str) -> str:
         """Where the host has a member's path; empty if it is in a container's own layer."""
@@ -232,8 +248,9 @@ class Replacement:
         return self.member.get("/patroni").get("state") == "running"
 
     def _follows(self) -> bool:
-        is_exempt = lookup(self.member.settings, "tags.nostream")
-        return self._runs() and bool(is_exempt or self.member.streams() or self._is_delaying())
+        tags = releases.obeyed_tags(self.member.settings.get("tags"), releases.installed())
+        is_exempt = is_true(tags.get("nostream"))
+        return self._runs() and (is_exempt or self.member.streams() or self._is_delaying())
 
     def _is_delaying(self) -> bool:
         """After a start, a delayed replica streams only once it has replayed what it has."""

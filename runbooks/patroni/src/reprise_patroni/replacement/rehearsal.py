@@ -48,7 +48,8 @@ class Rehearsal(Replacement):
             self._initdb(plan["old_bin"], old, [*plan["old_initdb"], "--no-sync"])
             self._initdb(plan["new_bin"], new, [*plan["initdb"], "--no-sync"])
             options = ("--archive_mode=off", "--fsync=off")
-            with private_server(plan["old_bin"], old, plan["parameters"], *options) as socket:
+            parameters = self._parameters(plan["old_bin"])
+            with private_server(plan["old_bin"], old, parameters, *options) as socket:
                 login.update(
                     PGHOST=socket, PGPORT="5432", PGUSER=plan["owner"], PGDATABASE="postgres"
                 )
@@ -68,7 +69,7 @@ class Rehearsal(Replacement):
             extensions.update(member.column("SELECT extname FROM pg_extension", name))
         new_bin = self.plan["new_bin"]
         with private_server(
-            new_bin, self.data.staged, self.plan["parameters"], "--archive_mode=off"
+            new_bin, self.data.staged, self._parameters(new_bin), "--archive_mode=off"
         ) as home:
             psql = [
                 f"{new_bin}/psql",
@@ -112,12 +113,15 @@ class Rehearsal(Replacement):
     def _pg_upgrade(self, old: str, new: str, *extra: str) -> None:
         plan, environment = self.plan, self.member.environment()
         kept = ("PATH", "HOME", "PGPASSWORD")
-        with private_options(plan["parameters"]) as (home, options):
+        for_old, for_new = (
+            private_options(self._parameters(plan[n])) for n in ("old_bin", "new_bin")
+        )
+        with for_old as (home, options), for_new as (_, new_options):
             done = attempt(
                 f"{plan['new_bin']}/pg_upgrade",
                 *("--link", "--jobs", JOBS, "-U", plan["owner"]),
                 *("-b", plan["old_bin"], "-B", plan["new_bin"], "-d", old, "-D", new),
-                *("-o", " ".join(options), "-O", " ".join([*options, "--archive_mode=off"])),
+                *("-o", " ".join(options), "-O", " ".join([*new_options, "--archive_mode=off"])),
                 *(["-p", environment["PGPORT"], "-P", "50433"] if extra else []),
                 *extra,
                 env={name: environment[name] for name in kept if name in environment},

@@ -159,7 +159,8 @@ class Rejoining(Outage):
         """A fresh clone looks like a primary that has crashed. A Patroni that is not paused would
         recover it as one, and so make it diverge."""
         swap.touch(f"{self.data.staged}/standby.signal")
-        with private_server(self.plan["new_bin"], self.data.staged, self.plan["parameters"]):
+        new_bin = self.plan["new_bin"]
+        with private_server(new_bin, self.data.staged, self._parameters(new_bin)):
             pass
 
     def _give_up_former_data(self) -> None:

@@ -190,7 +190,8 @@ class Restore(Rejoining):
         swap.stage(self.places)
         run(*plan["backrest"], *plan["selection"], *self._restore_options(), "restore")
         extra = ["--archive_library="] if plan["old_version"] >= 15 else []
-        with private_server(plan["new_bin"], self.data.staged, plan["parameters"], *extra) as home:
+        parameters = self._parameters(plan["new_bin"])
+        with private_server(plan["new_bin"], self.data.staged, parameters, *extra) as home:
             log = read(f"{home}/log")
             dropped = self._half_dropped(home) if plan["target"] else ""
         # Before version 13, PostgreSQL starts even if the WAL ends too early.

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 import json
 import os
 import re
@@ -10,11 +9,12 @@ import sys
 
 import yaml
 
+from reprise_patroni import releases
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.postgres import backrest, carry, places
-from reprise_patroni.postgres.server import control_data
+from reprise_patroni.postgres.server import control_data, parameter_names
 from reprise_patroni.refusal import require
-from reprise_patroni.replacement import question
+from reprise_patroni.replacement import question, slots
 from reprise_patroni.replacement.base import (
     Given,
     Replacement,
@@ -22,11 +22,9 @@ from reprise_patroni.replacement.base import (
     plans_of,
     usual_bin_dirs,
 )
-from reprise_patroni.system import attempt, read, run, tail
+from reprise_patroni.system import attempt, read, tail
 
 PROGRAMS = "postgres initdb pg_ctl pg_upgrade pg_controldata pg_basebackup psql vacuumdb".split()
-# From Patroni's release notes.
-FIRST_PATRONI = {16: (3, 0, 3), 17: (4, 0, 0), 18: (4, 0, 7)}
 CATALOG_SIZE = """SELECT sum(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r'
     AND relnamespace = 'pg_catalog'::regnamespace AND relname <> 'pg_largeobject'"""
 
@@ -47,16 +45,13 @@ def initdb_options(template: Json, control: dict[str, str], version: int) -> lis
     if provider := {"i": "icu", "b": "builtin"}.get(template.get("datlocprovider", "")):
         locale = template.get("datlocale") or template["daticulocale"]
         options += [f"--locale-provider={provider}", f"--{provider}-locale={locale}"]
+    if rules := template.get("daticurules"):
+        options.append(f"--icu-rules={rules}")
     if control["Data page checksum version"] != "0":
         options.append("--data-checksums")
     elif version >= 18:
         options.append("--no-data-checksums")
     return options
-
-
-def parameter_names(bin_dir: str) -> set[str]:
-    lines = run(f"{bin_dir}/postgres", "--describe-config").splitlines()
-    return {line.partition("\t")[0].lower() for line in lines}
 
 
 class UpgradePlan(Replacement):
@@ -147,7 +142,8 @@ class UpgradePlan(Replacement):
                 question.naming(
                     "the parameters {}", sorted({n for p in plans.values() for n in p["dropped"]})
                 ),
-                "statistics, until the run has collected them again",
+                "some " * (plan["version"] >= 18)
+                + "statistics, until the run has collected them again",
                 lost,
             ],
             Changed=[
@@ -212,13 +208,9 @@ class UpgradePlan(Replacement):
 
     def _check_patroni(self) -> None:
         # Not the one that runs: Patroni is restarted, perhaps from another image.
-        installed = importlib.import_module("patroni.version").__version__
-        needed = max(
-            (first for major, first in FIRST_PATRONI.items() if major <= self.plan["version"]),
-            default=(),
-        )
+        installed, needed = releases.installed(), releases.first_for_postgres(self.plan["version"])
         require(
-            tuple(map(int, re.findall(r"\d+", installed))) >= needed,
+            releases.is_at_least(installed, needed),
             f"Patroni {installed} does not support PostgreSQL {self.plan['version']}:"
             f" install {'.'.join(map(str, needed))} or later",
         )
@@ -257,11 +249,11 @@ class UpgradePlan(Replacement):
             question.naming("commit or roll back the prepared transactions {}", prepared),
         )
         if self.plan["old_version"] >= 17:
-            return
-        slots = self.member.column(question.OBJECTS["logical"])
+            return slots.require_consumers(self.member)
+        lost = self.member.column(question.OBJECTS["logical"])
         require(
-            not slots,
-            f"pg_upgrade would lose the logical slots {', '.join(slots)}: drain and drop them",
+            not lost,
+            f"pg_upgrade would lose the logical slots {', '.join(lost)}: drain and drop them",
         )
         enabled = self.member.column("SELECT subname FROM pg_subscription WHERE subenabled")
         require(

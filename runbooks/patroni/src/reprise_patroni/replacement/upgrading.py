@@ -92,7 +92,7 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
         if not os.path.exists(file):
             write(file, control["Latest checkpoint location"] if is_clean else "")
         if not is_clean:
-            with private_server(plan["old_bin"], old, plan["parameters"]):
+            with private_server(plan["old_bin"], old, self._parameters(plan["old_bin"])):
                 print("The old version has recovered from a crash.", flush=True)
         return read(file)
 

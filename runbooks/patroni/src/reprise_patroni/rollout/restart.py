@@ -8,6 +8,7 @@ import socket
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import Rollout, dotted
 from reprise_patroni.rollout.quorum import require_quorum
+from reprise_patroni.rollout.topology import Topology
 
 
 class Restarting(Rollout):
@@ -19,7 +20,7 @@ class Restarting(Rollout):
         cluster, words = self._read(), []
         cluster.require_unpaused()
         if cluster.leader.name in self.surveyed:
-            if goal == "restarted" and cluster.replicas and cluster.lowered():
+            if goal == "restarted" and cluster.replicas and self._lowered(cluster):
                 words.append("first")
             if not words or reboot == "true":
                 is_alone = all(map(cluster.never_leads, cluster.replicas))
@@ -27,6 +28,9 @@ class Restarting(Rollout):
         if any(cluster.commits_need(m) for m in cluster.replicas if m.name in self.surveyed):
             words.append("blocking")
         return " ".join(words)
+
+    def _lowered(self, cluster: Topology) -> list[str]:
+        return cluster.lowered(self.surveyed[cluster.leader.name].get("pending"))
 
     def proposal(self, strategy: str) -> str:
         cluster = self._read()
@@ -36,7 +40,7 @@ class Restarting(Rollout):
         words = strategy.split()
         sentences = [
             "first" in words
-            and f"To lower {', '.join(cluster.lowered())}, the leader {leader} restarts first, "
+            and f"To lower {', '.join(self._lowered(cluster))}, the leader {leader} restarts first, "
             "in place: writes stop meanwhile.",
             replicas and f"One replica at a time: {replicas}.",
             "switch" in words and f"Then one switchover, and {leader}.",

@@ -4,9 +4,15 @@ from __future__ import annotations
 
 import json
 
-from reprise_patroni.documents import lookup
+from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import Rollout
+from reprise_patroni.rollout.topology import PRIMARY_FIRST
+
+# Patroni passes these on the command line, so what it has written to its own file is what it will pass next.
+PENDING = f"""
+    SELECT json_object_agg(name, json_build_object('old_value', current_setting(name), 'new_value', setting))
+    FROM pg_file_settings WHERE sourcefile = current_setting('config_file') AND name IN {PRIMARY_FIRST}"""
 
 
 class Survey(Rollout):
@@ -28,7 +34,15 @@ class Survey(Rollout):
             "started": me.status.get("postmaster_start_time"),
             "version": me.status.get("server_version"),
         }
+        is_unexplained = (
+            me.status.get("pending_restart") and "pending_restart_reason" not in me.status
+        )
+        if me.leads and is_unexplained:
+            facts["pending"] = self._pending()
         return ("leader " if me.leads else "replica ") + json.dumps(facts)
+
+    def _pending(self) -> Json:
+        return section(json.loads(self._output("psql", "-XAtwc", PENDING) or "{}"))
 
     def leader(self) -> str:
         """The leader's name, if the hosts agree on it."""

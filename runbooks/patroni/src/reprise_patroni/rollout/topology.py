@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from reprise_patroni.documents import Json, section
+from reprise_patroni import releases
+from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
 
 # A standby can't run with less of these than its primary, so Patroni postpones a decrease there.
@@ -41,7 +42,9 @@ class Node:
         self.is_synchronous = entry.get("role") in ("sync_standby", "quorum_standby")
         self.state = str(status.get("state") or f"unreachable ({status.get('error')})")
         self.runs = self.state == "running"
-        self.tags = section(entry.get("tags") if "error" in status else status.get("tags"))
+        self.version = lookup(status, "patroni.version")
+        tags = entry.get("tags") if "error" in status else status.get("tags")
+        self.tags = releases.obeyed_tags(tags, self.version)
         self.priority = integer(self.tags.get("failover_priority"), 1)
         self.senders = {
             str(sender.get("application_name")): sender
@@ -60,7 +63,11 @@ class Topology:
         self.is_paused = bool(listing.get("pause"))
         self.is_standby = any(entry.get("role") == "standby_leader" for entry in listing["members"])
         mode = None if self.is_standby else config.get("synchronous_mode")
-        self.has_quorum_commit = str(mode).lower() == "quorum"
+        self.has_quorum_commit = str(mode).lower() == "quorum" and all(
+            releases.is_at_least(member.version, releases.FIRST_WITH_QUORUM)
+            for member in self.members
+            if member.leads
+        )
         self.is_synchronous = self.has_quorum_commit or is_on(mode)
 
     def member(self, name: str) -> Node:
@@ -160,9 +167,10 @@ class Topology:
         is_awaited = states.pop(member.name, "") in ("sync", "quorum")
         return is_awaited and not {"potential", "quorum"}.intersection(states.values())
 
-    def lowered(self) -> list[str]:
-        """The parameters whose pending decrease the leader must apply before its replicas."""
-        pending = section(self.leader.status.get("pending_restart_reason"))
+    def lowered(self, surveyed: object = None) -> list[str]:
+        """The parameters whose pending decrease the leader must apply before its replicas.
+        `surveyed` stands in for `pending_restart_reason`, which Patroni has only from 3.3."""
+        pending = section(self.leader.status.get("pending_restart_reason") or surveyed)
         changes = {name: section(pending.get(name)) for name in PRIMARY_FIRST}
         return [
             name

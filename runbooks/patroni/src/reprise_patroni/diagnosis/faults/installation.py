@@ -52,7 +52,8 @@ def bad_parameter(m: MemberFacts, c: Cluster) -> object:
         not m.serves
         and m.state != "running"
         and m.logged(
-            "FATAL.*(could not (access file|load library)|contains errors|invalid value for parameter|requires wal_level)"
+            "FATAL.*(could not (access file|load library)|contains errors|invalid value for parameter"
+            '|(requires|cannot be enabled when|cannot be summarized when) "?wal_level)'
         )
     )
 

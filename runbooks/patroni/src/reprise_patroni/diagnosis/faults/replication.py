@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
+from reprise_patroni.diagnosis.outlook import reached
 from reprise_patroni.diagnosis.rules import Rules
 from reprise_patroni.diagnosis.states import OPEN_PORT
 
@@ -70,7 +71,7 @@ def replication_role(m: MemberFacts, c: Cluster) -> object:
 
 @rule("End the backups or subscriptions that use them, or raise `max_wal_senders` and restart.")
 def wal_senders_exhausted(m: MemberFacts, c: Cluster) -> object:
-    return replication_error(m, "exceeds max_wal_senders")
+    return replication_error(m, 'exceeds "?max_wal_senders')
 
 
 @rule(
@@ -145,7 +146,7 @@ def archive_recovery_stalled(m: MemberFacts, c: Cluster) -> object:
     if not m.has_restore_command:
         return "it must not stream, and has no restore_command"
     for leader in c.leaders:
-        gap = leader.archived_position - max(m.position, m.received)
+        gap = leader.archived_position - reached(m)
         is_due = (
             leader.archived_seconds > RESTORE_SECONDS or gap > RESTORE_SEGMENTS * m.segment_size
         )

@@ -27,7 +27,7 @@ def connections_exhausted(m: MemberFacts, c: Cluster) -> object:
 
 @rule(
     "End old transactions, drop stale prepared transactions and slots, then run `VACUUM` in that "
-    "database. PostgreSQL refuses writes when 3 million are left.",
+    "database. PostgreSQL refuses writes when 3 million are left (before version 14: 1 million).",
     explains=False,
 )
 def wraparound(m: MemberFacts, c: Cluster) -> object:
