@@ -9,6 +9,7 @@ import Testing
   private static let fixtures = root + "/Tests/EndToEndTests/Fixtures/patroni"
   private static let lab = root + "/lab/patroni/lab"
   private static let hasLab = system("'\(lab)' check 2>/dev/null") == 0
+  private static let hasMicromamba = system("command -v micromamba >/dev/null") == 0
 
   /// The loss of a replica as the outage begins, and of the primary's power while the replicas are cloned.
   private static let cells = [
@@ -25,6 +26,13 @@ import Testing
   func aFailingHostLeavesTheClusterServing() async throws {
     let text = try await run("failures.py", Sample.isWhole ? [] : Self.cells)
     #expect(text.contains("passed: restore:rejoined/clone:reboot: serving;"), "\(text)")
+  }
+
+  @Test(.enabled(if: hasLab && hasMicromamba, "needs root, namespaces, cgroup2 and micromamba"))
+  func theOldestAndTheNewestVersionsWork() async throws {
+    let names = Sample.of(["oldest", "newest"], 1, for: "Patroni versions")
+    let text = try await run("versions.py", Sample.isWhole ? names : ["--sample"] + names)
+    for name in names { #expect(text.contains("passed: \(name):"), "\(text)") }
   }
 
   @Test(.enabled(if: hasLab && Sample.isWhole, "make soak, with the first site's lab"))

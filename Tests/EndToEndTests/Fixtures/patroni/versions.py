@@ -1,0 +1,152 @@
+"""versions.py REPRISE [--sample] [NAME...]: repair, restart and upgrade on the oldest and newest versions.
+
+Each NAME is a key of STACKS (default: all), and gets a new lab in $PATRONI_LAB. With --sample,
+the restart that switches over is left out.
+"""
+
+import signal
+import subprocess
+import sys
+import time
+from typing import NamedTuple
+
+from lab_cluster import LAB, Cluster, eventually, run
+from writer import Writer
+
+
+class Stack(NamedTuple):
+    # Variables for `lab up`.
+    lab: dict
+    upgrade_to: int
+    # Of the new version.
+    data: str
+    bin: str
+
+
+STACKS = {
+    "oldest": Stack(
+        {"LAB_PATRONI": "3.0.0", "LAB_PYTHON": "3.9", "LAB_POSTGRES": "13", "LAB_VARIANTS": "pgdg"},
+        14,
+        "/var/lib/pgsql/14/data",
+        "/usr/pgsql-14/bin",
+    ),
+    "newest": Stack(
+        {"LAB_POSTGRES": "17", "LAB_VARIANTS": "sid"},
+        18,
+        "/var/lib/postgresql/18/main",
+        "/usr/lib/postgresql/18/bin",
+    ),
+}
+
+
+def repair_starts_a_stopped_member(cluster, stack):
+    cluster.on("pg3", "systemctl", "stop", "patroni")
+    text = cluster.start("repair")
+    assert "patroni-stopped" in text, text
+    cluster.leader()
+
+
+def restart_lowers_a_limit(cluster, stack):
+    timeline = cluster.timeline()
+    # Logical decoding is for the upgrade.
+    cluster.configure(postgresql={"parameters": {"max_connections": 50, "wal_level": "logical"}})
+    eventually(lambda: all(cluster.each("pending_restart")))
+    cluster.start("restart")
+    assert {cluster.sql(host, "SHOW max_connections") for host in cluster.hosts} == {"50"}
+    assert cluster.timeline() == timeline
+
+
+def restart_switches_over(cluster, stack):
+    former = cluster.leader()
+    cluster.start("restart")
+    assert cluster.leader() != former
+
+
+def upgrade(cluster, stack):
+    leader = cluster.leader()
+    text = cluster.start("upgrade", version=stack.upgrade_to)
+    assert "is cloned" not in text and cluster.leader() == leader, text
+    assert {number // 10000 for number in cluster.each("server_version")} == {stack.upgrade_to}
+    assert {cluster.sql(host, "SHOW data_directory") for host in cluster.hosts} == {stack.data}
+
+
+def upgrade_keeps_only_a_slot_that_is_read(cluster, stack):
+    leader = cluster.leader()
+    cluster.configure(ignore_slots=[{"type": "logical"}])
+    eventually(lambda: "ignore_slots" in cluster.on(leader, "cat", dynamic_file(cluster, leader)))
+    cluster.sql(leader, "CREATE PUBLICATION everything FOR ALL TABLES")
+    cluster.sql(leader, "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
+    cluster.refuses("no consumer reads the logical slots feed", "upgrade", version=stack.upgrade_to)
+    consumer = f"""{stack.bin}/pg_recvlogical -h /run/postgresql -d postgres --slot feed --start --no-loop
+        -f /dev/null --fsync-interval 1 --status-interval 1 -o proto_version=1 -o publication_names=everything"""
+    command = (LAB, "exec", leader, "runuser", "-u", "postgres", "--", *consumer.split())
+    # It ends with the old version's server, or with the lab.
+    subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    query = "SELECT active FROM pg_replication_slots WHERE slot_name = 'feed'"
+    eventually(lambda: cluster.sql(leader, query) == "t")
+    upgrade(cluster, stack)
+    assert cluster.sql(leader, query) == "f"
+
+
+def dynamic_file(cluster, host):
+    return cluster.sql(host, "SHOW data_directory") + "/patroni.dynamic.json"
+
+
+def diagnosis_is_healthy(cluster, stack):
+    cluster.start("diagnose")
+
+
+# The order lets both 13 and 18 see a repair and a restart.
+STEPS = {
+    "oldest": (
+        repair_starts_a_stopped_member,
+        restart_lowers_a_limit,
+        restart_switches_over,
+        upgrade,
+        diagnosis_is_healthy,
+    ),
+    "newest": (
+        restart_lowers_a_limit,
+        upgrade_keeps_only_a_slot_that_is_read,
+        repair_starts_a_stopped_member,
+        restart_switches_over,
+    ),
+}
+
+
+def versions(cluster):
+    status = cluster.status("pg1")
+    major, minor = divmod(status["server_version"], 10000)
+    etcd = cluster.on("pg1", "etcd", "--version").split()[2]
+    backrest = cluster.on("pg1", "pgbackrest", "version")
+    return f"Patroni {status['patroni']['version']}, PostgreSQL {major}.{minor}, etcd {etcd}, {backrest}"
+
+
+def test(cluster, name, is_sample):
+    stack = STACKS[name]
+    with cluster.running(stack.lab):
+        run(LAB, "install", str(stack.upgrade_to))
+        print(versions(cluster))
+        with Writer(cluster) as writer:
+            for step in STEPS[name]:
+                if is_sample and step is restart_switches_over:
+                    continue
+                began = time.monotonic()
+                step(cluster, stack)
+                writer.wait()
+                print(f"{step.__name__}: {time.monotonic() - began:.0f} s")
+        for host in cluster.hosts:
+            eventually(lambda host=host: writer.acknowledged.keys() <= writer.stored(host))
+        print(f"passed: {name}: {versions(cluster)}, {len(writer.acknowledged)} writes")
+
+
+def main(reprise, *words):
+    # An exit takes the lab down.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    sys.stdout.reconfigure(line_buffering=True)
+    for name in [word for word in words if word != "--sample"] or STACKS:
+        test(Cluster(reprise), name, "--sample" in words)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
