@@ -96,7 +96,8 @@ class Cluster:
             assert len(leaders) == 1, statuses
             self.rest(leaders[0], "/leader")
             senders = statuses[leaders[0]].get("replication", [])
-            streaming = [sender for sender in senders if sender["state"] == "streaming"]
+            standbys = [one for one in senders if one["application_name"] != "pg_recvlogical"]
+            streaming = [sender for sender in standbys if sender["state"] == "streaming"]
             assert len(streaming) == len(self.hosts) - 1, statuses
             return leaders[0]
 
