@@ -51,7 +51,8 @@ def restart_lowers_a_limit(cluster, stack):
     # Logical decoding is for the upgrade.
     cluster.configure(postgresql={"parameters": {"max_connections": 50, "wal_level": "logical"}})
     eventually(lambda: all(cluster.each("pending_restart")))
-    cluster.start("restart")
+    text = cluster.start("restart")
+    assert "streaming" in text and "not streaming" not in text, text
     assert {cluster.sql(host, "SHOW max_connections") for host in cluster.hosts} == {"50"}
     assert cluster.timeline() == timeline
 
@@ -72,7 +73,9 @@ def upgrade(cluster, stack):
 
 def upgrade_keeps_only_a_slot_that_is_read(cluster, stack):
     leader = cluster.leader()
-    cluster.configure(ignore_slots=[{"type": "logical"}])
+    # Only the new version knows this parameter.
+    early = {"parameters": {"max_active_replication_origins": 20}}
+    cluster.configure(ignore_slots=[{"type": "logical"}], postgresql=early)
     eventually(lambda: "ignore_slots" in cluster.on(leader, "cat", dynamic_file(cluster, leader)))
     cluster.sql(leader, "CREATE PUBLICATION everything FOR ALL TABLES")
     cluster.sql(leader, "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
@@ -86,6 +89,7 @@ def upgrade_keeps_only_a_slot_that_is_read(cluster, stack):
     eventually(lambda: cluster.sql(leader, query) == "t")
     upgrade(cluster, stack)
     assert cluster.sql(leader, query) == "f"
+    assert cluster.sql(leader, "SHOW max_active_replication_origins") == "20"
 
 
 def dynamic_file(cluster, host):
