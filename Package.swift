@@ -45,6 +45,7 @@ let package = Package(
       name: "RunbookTransport",
       dependencies: [
         "RunbookCore", "RunbookEngine", "RunbookReport", "RunbookSystem", "CLibSSH2", "CSpawn",
+        "CCrypto",
         .product(name: "Logging", package: "swift-log"),
       ],
       resources: [

@@ -62,7 +62,7 @@ package final class AutoDialer: Dialer {
     return channel
   }
 
-  /// Prefers `ssh`, because libssh2 1.10 has no AES-GCM and encrypts 16 bytes at a time. That must cost
+  /// Prefers `ssh`, because libssh2 encrypts 16 bytes at a time. That must cost
   /// neither a prompt nor a failed login, so it is only for operators whose keys have been enough so far.
   package func dialForBulk(
     _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void

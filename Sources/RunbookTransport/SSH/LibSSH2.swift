@@ -1,9 +1,24 @@
+import CCrypto
 import CLibSSH2
 import Glibc
 
 /// The library as a whole: started once, before its first use.
-enum LibSSH2 {
-  private static let status: Int32 = libssh2_init(0)
+package enum LibSSH2 {
+  /// The release has its own OpenSSL, which would look for openssl.cnf in a directory of the machine that built it.
+  private static let status: Int32 = start_crypto_without_configuration() == 1 ? libssh2_init(0) : -1
+
+  package static var version: String { String(cString: libssh2_version(0)) }
+  package static var cryptoVersion: String { String(cString: OpenSSL_version(OPENSSL_VERSION)) }
+
+  /// Whether it is 1.11 or later, with rsa-sha2 signatures and AEAD ciphers.
+  static let hasRSASHA2: Bool = libssh2_version(0x01_0B00) != nil
+  /// Whether it resists prefix truncation (CVE-2023-48795).
+  package static let hasStrictKeyExchange: Bool = libssh2_version(0x01_0B01) != nil
+
+  /// The algorithms with which it signs or verifies for a type of key, the best first.
+  static func signatures(for keyType: String) -> [String] {
+    keyType == "ssh-rsa" && hasRSASHA2 ? ["rsa-sha2-512", "rsa-sha2-256", keyType] : [keyType]
+  }
 
   /// A new non-blocking session. Nil: no memory, or no cryptography.
   static func makeSession() -> OpaquePointer? {

@@ -35,7 +35,7 @@ enum LibSSH2Support {
     }
   }
 
-  /// Not RSA, for which libssh2 1.10 only has SHA-1; no certificates and no security keys.
+  /// No certificates and no security keys. Not RSA: libssh2 ignores `RequiredRSASize`, and 1.10 only has SHA-1.
   static func isSupported(keyType type: String) -> Bool {
     type == "ssh-ed25519" || type.hasPrefix("ecdsa-sha2-") && !type.contains("-cert-")
   }
@@ -45,7 +45,7 @@ enum LibSSH2Support {
     "hostkeyalgorithms", "hostkeyalias", "hostname", "identitiesonly", "identityagent",
     "identityfile",
     "kbdinteractiveauthentication", "kexalgorithms", "macs", "numberofpasswordprompts",
-    "passwordauthentication", "port", "pubkeyacceptedalgorithms", "sendenv", "setenv",
+    "passwordauthentication", "port", "pubkeyacceptedalgorithms", "pubkeyacceptedkeytypes", "sendenv", "setenv",
     "stricthostkeychecking", "user", "userknownhostsfile",
   ]
 

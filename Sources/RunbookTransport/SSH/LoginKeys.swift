@@ -36,7 +36,7 @@ struct LoginKeys {
   private let target: SSHTarget
   private let deadline: Deadline
   private var candidates: [Candidate] = []
-  /// Offered last, and only if the configuration allows SHA-1: libssh2 has no other RSA signature.
+  /// Offered last, since libssh2 may have to sign with SHA-1.
   private var rsaCandidates: [Candidate] = []
   /// Files that only the agent can use.
   private var locked: [PrivateKeyFile] = []
@@ -144,11 +144,7 @@ struct LoginKeys {
   private mutating func add(_ candidate: Candidate, named name: String) {
     guard let key = candidate.publicKey else { return notes.append("\(name) is not a valid key") }
     guard used.insert(key).inserted else { return }
-    // libssh2 signs with the algorithm that has the name of the key's type.
-    let accepted =
-      target.configuration.list("pubkeyacceptedalgorithms")
-      ?? target.configuration.list("pubkeyacceptedkeytypes")
-    let isAllowed = accepted?.contains(key.type) ?? true
+    let isAllowed = !target.configuration.acceptedSignatures(for: key.type).isEmpty
     let isSupported = LibSSH2Support.isSupported(keyType: key.type)
     if !isSupported { needsOpenSSH.append("sign with the \(key.shortType) key \(name)") }
     if !isAllowed {

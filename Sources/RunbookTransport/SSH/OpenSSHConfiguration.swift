@@ -55,6 +55,12 @@ struct OpenSSHConfiguration: Hashable, Sendable {
     return Set(value.split(separator: ",").map(String.init))
   }
 
+  /// The algorithms that libssh2 has for a user's key of this type, and may use.
+  func acceptedSignatures(for keyType: String) -> [String] {
+    let accepted = list("pubkeyacceptedalgorithms") ?? list("pubkeyacceptedkeytypes")
+    return LibSSH2.signatures(for: keyType).filter { accepted?.contains($0) ?? true }
+  }
+
   /// Files of an option that lists several on one line.
   func files(_ option: String) -> [String] {
     (self[option] ?? "").split(separator: " ").map { Self.expandTilde(String($0)) }

@@ -19,6 +19,8 @@ final class SSHAgent {
   /// Listing keys needs nobody's consent, so an agent that is silent for this long is stuck.
   static let listLimit = Duration.seconds(2)
   private static let answerLimit = 256 << 10
+  /// What makes an agent sign with another hash than SHA-1.
+  private static let flags: [String: Int] = ["rsa-sha2-256": 2, "rsa-sha2-512": 4]
   private let descriptor: Int32
   private let deadline: Deadline
 
@@ -62,7 +64,9 @@ final class SSHAgent {
 
   /// The bare signature of `data`, without the type in front of it.
   func sign(_ data: [UInt8], with key: HostKey) throws(Failure) -> [UInt8] {
-    let request = wireString(key.blob) + wireString(data) + wireNumber(0)
+    // The data of a login ends with the algorithm and the key (RFC 4252, section 7).
+    let flag = Self.flags.first { data.reversed().starts(with: (wireString(Array($0.key.utf8)) + wireString(key.blob)).reversed()) }
+    let request = wireString(key.blob) + wireString(data) + wireNumber(flag?.value ?? 0)
     var answer = WireReader(try ask(13, request, expecting: 14, by: deadline))
     guard let signature = answer.string() else { throw Failure("malformed response") }
     var reader = WireReader(signature)

@@ -138,20 +138,25 @@ extension SSHConnection {
       (LIBSSH2_METHOD_MAC_SC, "macs"),
     ] {
       guard let allowed = target.configuration.list(option) else { continue }
-      try set(kind, LibSSH2.algorithms(kind, of: session).filter(allowed.contains), option)
+      let names = LibSSH2.algorithms(kind, of: session).filter(allowed.contains)
+      // libssh2 prefers ChaCha20, which it computes in portable C.
+      try set(kind, names.filter { $0.contains("gcm") } + names.filter { !$0.contains("gcm") }, option)
     }
     let allowed = target.configuration.list("hostkeyalgorithms")
     let types = LibSSH2.algorithms(LIBSSH2_METHOD_HOSTKEY, of: session)
       .filter { allowed?.contains($0) ?? true }
       .filter { !$0.contains("-cert-") }
-    let preferred =
-      types.filter { known.types.contains($0) && $0 == "ssh-ed25519" }
-      + types.filter { known.types.contains($0) && $0 != "ssh-ed25519" }
-    let others =
-      types.filter { !known.types.contains($0) && $0 == "ssh-ed25519" }
-      + types.filter { !known.types.contains($0) && $0 != "ssh-ed25519" }
-    try set(LIBSSH2_METHOD_HOSTKEY, preferred + others, "hostkeyalgorithms")
+    let verifiable = Set(known.types.flatMap(LibSSH2.signatures))
+    let ordered = types.filter { $0 == "ssh-ed25519" } + types.filter { $0 != "ssh-ed25519" }
+    try set(
+      LIBSSH2_METHOD_HOSTKEY, ordered.filter(verifiable.contains) + ordered.filter { !verifiable.contains($0) },
+      "hostkeyalgorithms")
+    let rsa = target.configuration.acceptedSignatures(for: "ssh-rsa")
+    if LibSSH2.hasRSASHA2, !rsa.isEmpty { try set(Self.signatureMethod, rsa, "pubkeyacceptedalgorithms") }
   }
+
+  /// `LIBSSH2_METHOD_SIGN_ALGO`, which the header of 1.10 lacks.
+  private static let signatureMethod: Int32 = 10
 
   private func set(_ kind: Int32, _ names: [String], _ option: String) throws(SSHFailure) {
     let list = names.joined(separator: ",")
@@ -219,7 +224,7 @@ extension SSHConnection {
   }
 
   private func reasonNotToTrust(_ known: KnownHostKeys, _ presented: HostKey) -> String? {
-    if known.keys.isEmpty { return "verify the host against its certificate authority" }
+    if !known.authorities.isEmpty { return "verify the host against its certificate authority" }
     let types = Set(LibSSH2.algorithms(LIBSSH2_METHOD_HOSTKEY, of: session))
     let beyond = known.keys.filter { $0.type == "ssh-rsa" || !types.contains($0.type) }
     guard !known.types.contains(presented.type), let key = beyond.first else { return nil }

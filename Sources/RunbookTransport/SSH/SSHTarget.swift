@@ -18,8 +18,8 @@ struct SSHTarget: Sendable {
   /// The inventory's address, user and port win over the configuration.
   init(host: Host, configuration: OpenSSHConfiguration, options: SSHOptions) {
     name = host.name
-    // A cached configuration may have been read for another host; then its `hostname` does not apply.
-    let isAlias = configuration["host"] == host.address || configuration.destination != nil
+    // The `hostname` of a configuration that all hosts share does not apply. `ssh -G` prints `host` only since 9.2.
+    let isAlias = configuration["hostname"] != HostBlocks.anyHost
     address = isAlias ? configuration["hostname"] ?? host.address : host.address
     port = host.port ?? configuration["port"].flatMap { Int($0) } ?? 22
     hasPortOfColumn = host.port != nil && host.columns["port"] == String(port)

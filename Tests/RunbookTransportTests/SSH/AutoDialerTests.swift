@@ -23,13 +23,10 @@ import Testing
     }
   }
 
-  @Test(arguments: [
-    "Ciphers aes128-gcm@openssh.com,chacha20-poly1305@openssh.com",
-    "MACs hmac-sha2-256-etm@openssh.com",
-    "KexAlgorithms sntrup761x25519-sha512@openssh.com",
-  ])
+  @Test(arguments: ["Ciphers aes128-ctr\nMACs umac-128-etm@openssh.com", "KexAlgorithms sntrup*"])
   func algorithmsThatLibSSH2LacksAreServedByOpenSSH(_ line: String) async throws {
-    try await LoopbackSSHD.run(options: .init(configuration: [line])) { servers in
+    let postQuantum = try Shell.output("ssh -Q kex | grep -m 1 sntrup").trimmingCharacters(in: .newlines)
+    try await LoopbackSSHD.run(options: .init(configuration: [line.replacing("sntrup*", with: postQuantum)])) { servers in
       let notices = try await dial(servers[0], servers[0].options)
       #expect(notices.count == 1)
       let (reason, remedy) = try await SSHImplementation.libssh2.refusal(
@@ -50,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func aHostKnownByAnAuthorityIsServedByOpenSSH() async throws {
+  @Test(arguments: [false, true]) func aHostKnownByAnAuthorityIsServedByOpenSSH(hasOldKey: Bool) async throws {
     try await LoopbackSSHD.run(options: .init(hostKeyTypes: ["ed25519"])) { servers in
       let server = servers[0]
       let authority = server.directory + "/authority"
@@ -65,11 +62,16 @@ import Testing
       let key = try String(contentsOfFile: authority + ".pub", encoding: .utf8)
       var options = server.options
       options.knownHostsFile = server.directory + "/authorities"
-      try "@cert-authority [127.0.0.1]:* \(key)".write(to: options.knownHostsFile!)
+      let old = hasOldKey ? "\(server.lookedUpName) \(key)" : ""
+      try "@cert-authority [127.0.0.1]:* \(key)\(old)".write(to: options.knownHostsFile!)
       let notices = try await dial(server, options)
       #expect(notices.first?.contains("certificate authority") == true)
       let (reason, _) = try await SSHImplementation.libssh2.refusal(server, options)
       #expect(reason.contains("certificate authority"))
+      // Another authority does not excuse a changed key.
+      let stranger = try String(contentsOfFile: server.identity + ".pub", encoding: .utf8)
+      try "@cert-authority [127.0.0.1]:* \(stranger)\(old)".write(to: options.knownHostsFile!)
+      #expect(await SSHImplementation.auto.failure(server, options) != nil)
     }
   }
 

@@ -143,12 +143,33 @@ import Testing
     #expect(expand("/k/${NOT_SET_AT_ALL}") == nil)
   }
 
-  @Test func anRSAKeyIsNotEnoughForLibSSH2AndSaysSo() async throws {
+  @Test(arguments: [false, true]) func anRSAKeyNeedsALibSSH2WithSHA2(isInAgent: Bool) async throws {
     try await LoopbackSSHD.withRSAIdentity { server, options in
-      let (reason, remedy) = try await SSHImplementation.libssh2.refusal(server, options)
-      #expect(reason.contains("RSA"))
-      #expect(remedy.contains("--transport openssh"))
       #expect(await SSHImplementation.openssh.failure(server, options) == nil)
+      var options = options
+      let agent = try await LoopbackAgent(directory: server.directory)
+      defer { agent.stop() }
+      if isInAgent {
+        try await agent.add(options.identities[0])
+        (options.identities, options.usesAgent, options.agentSocket) = ([server.directory + "/none"], true, agent.socket)
+      }
+      if LibSSH2.hasRSASHA2 {
+        #expect(await SSHImplementation.libssh2.failure(server, options) == nil)
+      } else {
+        let (reason, remedy) = try await SSHImplementation.libssh2.refusal(server, options)
+        #expect(reason.contains("RSA") && remedy.contains("--transport openssh"))
+      }
+    }
+  }
+
+  @Test func libSSH2NegotiatesWhatItsVersionHas() async throws {
+    try await LoopbackSSHD.run(options: .init(hostKeyTypes: ["ed25519", "rsa"], configuration: ["LogLevel DEBUG3"])) { servers in
+      let known = try servers[0].knownHostsLine(LibSSH2.hasRSASHA2 ? "rsa" : "ed25519")
+      #expect(await SSHImplementation.libssh2.failure(servers[0], knownHosts: known) == nil)
+      let log = try String(contentsOfFile: servers[0].log, encoding: .utf8)
+      #expect(log.contains("strict KEX") == LibSSH2.hasStrictKeyExchange)
+      #expect(log.contains("cipher: aes256-gcm") == LibSSH2.hasRSASHA2)
+      #expect(log.contains("host key algorithm: rsa-sha2-512") == LibSSH2.hasRSASHA2)
     }
   }
 }
@@ -172,7 +193,7 @@ extension LoopbackSSHD {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let key = directory + "/rsa"
     try await makeKey(key, type: "rsa")
-    try await run(options: .init(authorizedKeys: [key + ".pub"])) { servers in
+    try await run(options: .init(configuration: ["PubkeyAcceptedKeyTypes rsa-sha2-256"], authorizedKeys: [key + ".pub"])) { servers in
       var options = servers[0].options
       options.identities = [key]
       try await body(servers[0], options)

@@ -33,9 +33,10 @@ import Testing
     let setup = try #require(SSHSetup.withKeys.first { $0.server.contains("+ssh-rsa") })
     try await withServer(setup) { server in
       let options = SSHOptions(configurationFile: server.directory + "/config")
+      _ = try await shell("echo PubkeyAcceptedKeyTypes ssh-ed25519 >>config", server)
       let (reason, _) = try await SSHImplementation.libssh2.refusal(server, options)
       #expect(reason.contains("forbids ssh-rsa"))
-      _ = try await shell("echo PubkeyAcceptedAlgorithms +ssh-rsa >>config", server)
+      _ = try await shell("sed -i '$s/ed25519/rsa/' config", server)
       #expect(await SSHImplementation.libssh2.failure(server, options) == nil)
     }
   }

@@ -98,7 +98,7 @@ struct SSHSetup: CustomTestStringConvertible {
       prepare: rsa + "key stranger; ssh-add rsa", fallback: "RSA"),
     .init(
       name: "RSA as PKCS#8, and a server that takes SHA-1", client: "IdentityFile DIR/rsa",
-      server: "PubkeyAcceptedAlgorithms +ssh-rsa",
+      server: "PubkeyAcceptedKeyTypes +ssh-rsa",
       prepare: "key rsa -t rsa -b 1024 -m PKCS8; allow rsa; rm rsa.pub", fallback: "RSA"),
     .init(
       name: "IdentitiesOnly hides the agent's RSA key", client: agent + "; IdentitiesOnly yes",
@@ -108,7 +108,7 @@ struct SSHSetup: CustomTestStringConvertible {
       server: "MaxAuthTries 1", prepare: "key stranger; ssh-add identity"),
     .init(
       name: "a forbidden key type",
-      client: "PubkeyAcceptedAlgorithms ecdsa*; IdentityFile DIR/identity; IdentityFile DIR/ec",
+      client: "PubkeyAcceptedKeyTypes ecdsa*; IdentityFile DIR/identity; IdentityFile DIR/ec",
       prepare: "key ec -t ecdsa; allow ec", shows: "publickey ecdsa"),
     .init(name: "-i beside IdentityFile", prepare: "key stranger", identities: ["DIR/stranger"]),
     .init(
@@ -122,8 +122,7 @@ struct SSHSetup: CustomTestStringConvertible {
       name: "HostKeyAlias", client: "HostKeyAlias alias",
       prepare: "sed -i 's/^[^ ]*/alias/' known_hosts"),
     .init(
-      name: "a cipher that libssh2 lacks", client: "Ciphers chacha20-poly1305@openssh.com",
-      fallback: "ciphers"),
+      name: "a MAC that libssh2 lacks", client: "MACs umac-128-etm@openssh.com", fallback: "macs"),
     .init(
       name: "a passphrase", prepare: "ssh-keygen -p -N $SECRET -f identity", fallback: "passphrase",
       prompts: 1),
