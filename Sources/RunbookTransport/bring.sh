@@ -15,7 +15,7 @@ _bring() {
   _find_base "$2/$3/id" && cd "$_base/$2/$3" 2>/dev/null ||
     _say F 'its state directory is gone'
   _have=0
-  [ ! -e "$_f" ] || _have=$(wc -c <"$_f") || _say F "$_f can't be read"
+  [ ! -e "$_f" ] || _have=$(stat -c %s "$_f") || _say F "$_f can't be read"
   [ "$_have" -le "$_size" ] || _have=0
   _have=$((_have / 65536))
   _rest=$((_size - _have * 65536))
@@ -37,7 +37,7 @@ _bring() {
   fi
   _x=$?
   _have=0
-  [ ! -e "$_f" ] || _have=$(wc -c <"$_f")
+  [ ! -e "$_f" ] || _have=$(stat -c %s "$_f")
   [ $((_have)) -ne "$_size" ] || _say D
   [ "$_x" != 0 ] || _say B
   rm -f -- "$_f"

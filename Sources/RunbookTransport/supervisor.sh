@@ -449,7 +449,7 @@ _release_fifos() {
 
 # _copy STREAM: starts a copier to a new file, named in _copy. It outlives loop, link and wrapper. The file
 # and the first FIFO are opened before the fork: otherwise a status request could take the copier for dead,
-# and a short script could end before it starts. Inherited descriptors are closed, so later FIFOs open as 3.
+# and a short script could end before it starts. Inherited descriptors are closed, so later FIFOs open as 3 or just above.
 _copy() {
   _count=$((_count + 1)) _copy=s$_wrapper.$_count.$1
   _text=/proc/${_wrapper%.*}/cwd/$_fifos
@@ -521,8 +521,14 @@ _drain() {
   } >/dev/null 2>&1 8<>"$1" 3<"$1"
 }
 
-# _has_copied PID STREAM: the copier has moved on to this turn's FIFO, or has exited.
-_has_copied() { [ "/proc/$1/fd/3" -ef "$_fifos.$_turn.$2" ] || [ ! -e "/proc/$1/exe" ]; }
+# _has_copied PID STREAM: the copier has moved on to this turn's FIFO, or has exited. Its standard input does not
+# count: that is the FIFO of its first turn. uutils' cat opens a pipe of its own before the FIFOs.
+_has_copied() {
+  for _text in 3 5 4 6 7 8 9; do
+    [ ! "/proc/$1/fd/$_text" -ef "$_fifos.$_turn.$2" ] || return 0
+  done
+  [ ! -e "/proc/$1/exe" ]
+}
 
 # _end_copier PID
 _end_copier() {
@@ -825,7 +831,7 @@ fi
 unset OLDPWD _claim _wrapper _boot _start _made _umask _cd
 if [ "$_user" ]; then
   set -- -n
-  [ ! "$_ask" ] || { export SUDO_ASKPASS=/bin/cat; set -- -A -k -p "$_ask"; }
+  [ ! "$_ask" ] || set -- -A -k -p "$_ask"
   exec sudo "$@" -H -u "$_user" -- /bin/sh -c "${_tag}IFS= read -r _l; eval \"\$_l\""
 fi
 set --

@@ -4,16 +4,20 @@ import RunbookCore
 enum SudoAdvice {
   private static let remedies: [(message: String, remedy: String)] = [
     ("a password is required", "add --ask-sudo-password, or declare `secret sudo_password`"),
+    ("authentication is required", "add --ask-sudo-password, or declare `secret sudo_password`"),
+    ("askpass program could not", "sudo-rs needs a home directory that is not full or mounted noexec; or use NOPASSWD"),
+    ("invalid option", "a password needs sudo-rs 0.2.11 or later; upgrade it, or use NOPASSWD"),
     ("incorrect password", "resume with the right password; it was not retried on this host"),
     ("must have a tty", "add `Defaults:LOGIN !requiretty` with `sudo visudo` on the host"),
     ("not allowed to run", "allow it with `sudo visudo` on the host: `LOGIN ALL=(USER) ALL`"),
     ("unknown user", "create the user on the host, or correct the step's `as`"),
+    ("user '", "create the user on the host, or correct the step's `as`"),
     ("sudo: not found", "install sudo on the host, or log in as that user and remove `as`"),
   ]
 
   /// The remedy line for a message from a host; none if it is not one of sudo's known refusals.
   static func lines(for message: String) -> [Line] {
-    guard message.contains("sudo: "),
+    guard message.contains("sudo: ") || message.contains("sudo-rs: "),
       let known = remedies.first(where: { message.contains($0.message) })
     else { return [] }
     return [CheckText.line("do", known.remedy)]

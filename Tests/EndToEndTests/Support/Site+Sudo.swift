@@ -5,6 +5,10 @@ import RunbookTestSupport
 extension Site {
   static let sudoPassword = #"it's a $ecret \ %s"#
   static let canIsolateSudo = getuid() == 0 && system("unshare --mount true 2>/dev/null") == 0
+  static let hasSudoRS = system("sudo -V 2>&1 | grep -q sudo-rs") == 0
+
+  /// sudo-rs has none of the settings that the tests vary.
+  static func isUnderstood(_ sudoers: String) -> Bool { !hasSudoRS || !sudoers.contains("Defaults") }
 
   /// - Parameters:
   ///   - setUp: shell code, run in the host's directory.
@@ -20,7 +24,8 @@ extension Site {
       try? FileManager.default.removeItem(atPath: host)
     }
     try await SpawnedProcess.run(script, ["create", host, sudoPassword], log: "/dev/null")
-    try "Defaults !syslog,use_pty,iolog_dir=\(host)/io,!compress_io\n\(sudoers)\n"
+    let logging = hasSudoRS ? "" : "Defaults !syslog,iolog_dir=\(host)/io,!compress_io\n"
+    try "\(logging)Defaults use_pty\n\(sudoers)\n"
       .write(toFile: host + "/sudoers", atomically: true, encoding: .utf8)
     try await run(hosts: 1, configuration: ["ForceCommand \(script) login \(host)"]) { site in
       try site.shell("cd \(host); \(setUp)")
