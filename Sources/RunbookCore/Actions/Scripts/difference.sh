@@ -40,7 +40,7 @@ reprise_foresee_rights() {
 
 # Prints how standard input differs from the file $1. Fails if they differ.
 reprise_differ() {
-  if [ "$(($(wc -c < "$1")))" -gt 4000000 ]; then
+  if [ "$(stat -L -c %s -- "$1")" -gt 4000000 ]; then
     echo '\ Too large to diff.'
   elif ! command -v diff > /dev/null; then
     echo '\ diff is not installed on this host.'

@@ -21,7 +21,7 @@
 # Starting processes is most of an action's cost. So the functions that every `write` calls set variables instead of
 # printing, and test with a builtin whether a command is needed.
 
-_digested='' _has_gnu_cp='' _measured_store=''
+_digested='' _has_gnu_cp='' _measured_store='' _tools=''
 _newline='
 '
 reprise_uid=
@@ -96,11 +96,19 @@ reprise_owner_of() {
   ls -ld -- "$1" | awk '{ print ($3 ~ /^[0-9]+$/ ? "#" : "") $3; exit }'
 }
 
-# Whether cp can copy extended attributes: if it accepts the options, it only misses the operands.
+# Sets _tools to gnu, uutils or other.
+reprise_has_gnu_tools() {
+  if [ -z "$_tools" ]; then
+    case $(sync --version 2> /dev/null) in *GNU*) _tools=gnu ;; *uutils*) _tools=uutils ;; *) _tools=other ;; esac
+  fi
+  [ "$_tools" = gnu ]
+}
+
+# Whether cp can copy extended attributes, as GNU's and uutils' can: if it accepts the options, it only misses the operands.
 reprise_has_gnu_cp() {
   if [ -z "$_has_gnu_cp" ]; then
     case $(LC_ALL=C cp --attributes-only --preserve=xattr 2>&1) in
-      *'missing file operand'*) _has_gnu_cp=yes ;;
+      *'missing file operand'* | *'required arguments'*) _has_gnu_cp=yes ;;
       *) _has_gnu_cp=no ;;
     esac
   fi
@@ -128,7 +136,8 @@ reprise_is_swappable() {
       [ "$_owner" -ne 0 ]
       ;;
     ????????w* | ?????w????+) return 0 ;;
-    ?????w*) [ "$_group" -ne 0 ] ;;
+    # BusyBox's ls shows no ACL.
+    ?????w*) [ "$_group" -ne 0 ] || ! reprise_has_gnu_cp ;;
     *) return 1 ;;
   esac
 }
@@ -230,6 +239,8 @@ reprise_require_same_directory() {
   reprise_look "$1"
   if [ "$_owner" -ne 0 ] && [ "$_owner" -eq "$(stat -c %u -- "$1/..")" ]; then return 0; fi
   _born=$(stat -c %.3W -- "$1" | tr -cd 0-9)
+  # uutils prints whole seconds.
+  case $_born in ??????????) _born=${_born}000 ;; esac
   if [ "${_born:-0}" -gt "$(stat -c %.3Y -- "$_kept/inode" | tr -cd 0-9)" ]; then return 0; fi
   reprise_refuse "$2 is not the directory that the step changed. To roll back into it anyway:  rm $_kept/inode"
 }
@@ -271,8 +282,16 @@ reprise_enter_closed() {
   fi
   cd -P -- "./$_closed" || exit
   _mode=drwx------
-  if [ "$reprise_uid" -eq 0 ]; then reprise_look .; fi
-  if [ ! -O . ] || ! reprise_is_outside .. || reprise_any_exists ./* ./.[!.]* ./..?*; then _mode=other; fi
+  if [ ! -O . ] || ! reprise_is_outside .. || reprise_any_exists ./* ./.[!.]* ./..?*; then
+    _mode=other
+  elif ! reprise_has_gnu_tools; then
+    # BusyBox's mkdir drops an inherited set-group-ID bit, and that of uutils 0.8 adds the bits of a default ACL.
+    reprise_look .
+    case $_mode in *+) chmod go-rwx . && reprise_look . ;; esac
+    if [ -g .. ] && [ ! -g . ]; then chmod g+s .; fi
+  elif [ "$reprise_uid" -eq 0 ]; then
+    reprise_look .
+  fi
   case $_mode in
     drwx--[-S]---*) ;;
     *)
@@ -377,6 +396,8 @@ reprise_is_of_run() {
 # does. NFS and thin volumes may report only now that they can't store the data. Any other failure, such as an
 # unreadable file or an old `sync`, falls back to a plain sync.
 reprise_sync() {
+  # Without an option, uutils' sync ignores its operands: it flushes every filesystem, and reports no error.
+  if ! reprise_has_gnu_tools && [ "$_tools" = uutils ] && [ "$1" != -f ]; then set -- -d "$@"; fi
   if _sync_error=$(LC_ALL=C sync "$@" 2>&1); then return 0; fi
   case $_sync_error in
     *': Input/output error'* | *': I/O error'* | *': No space left'* | *'uota exceeded'*)

@@ -62,7 +62,9 @@ reprise_list_sources() (
 # Prints SIZE SHA256. A log that keeps growing is copied up to this size.
 reprise_describe_source() {
   reprise_require_source
-  _size=$(wc -c < "$reprise_path")
+  # The files of /proc and /sys must be counted. A large one must not: BusyBox's wc may stop at 32 bits.
+  _size=$(stat -L -c %s -- "$reprise_path")
+  if [ "$_size" -lt 1048576 ]; then _size=$(wc -c < "$reprise_path"); fi
   _sum=$(head -c "$((_size))" < "$reprise_path" | reprise_sha256_of)
   echo "$((_size)) ${_sum%% *}"
 }

@@ -1,5 +1,5 @@
 # Carries a file's metadata over to the file that replaces it: owner, group, mode, ACL, extended attributes,
-# capabilities, security label and flags. Needs files.sh before it.
+# capabilities, security label and flags. Needs files.sh and acl.sh before it.
 #
 # A function that can't preserve something sets _obstacle to the reason. The caller refuses with
 # reprise_require_no_obstacle once it knows that the file has to change.
@@ -33,6 +33,11 @@ reprise_create() {
   if [ -n "$2" ] && ! chattr "+$2" "$1"; then _obstacle="its flags ($2) would be lost"; fi
 }
 
+# In a private directory, before a file is built there that takes the place of another.
+reprise_inherit_nothing() {
+  reprise_stop_inheriting || _obstacle="it would inherit the default ACL of its directory; install acl or attr"
+}
+
 # Prints all extended attributes of $1 as NAME=HEX, except those that sign its content.
 reprise_xattrs_of() {
   { getfattr -h -d -m - -e hex -- "$1" 2> /dev/null || :; } | sed '/^#/d; /^$/d; /^security\.ima=/d; /^security\.evm=/d' | sort
@@ -51,6 +56,10 @@ reprise_copy_permissions() {
     [ -w "$2" ] || chmod -- u+w "$2"
     cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2"
     return
+  fi
+  if ! reprise_has_getfattr && reprise_has_getfacl; then
+    _acl=$(getfacl -c -n -p -- "$1") || return
+    [ "$_acl" = "$(getfacl -c -n -p -- "$2")" ] || printf '%s\n' "$_acl" | setfacl --set-file=- -- "$2" || return
   fi
   _xattrs=$(reprise_xattrs_of "$1")
   if [ "$_xattrs" != "$(reprise_xattrs_of "$2")" ]; then
@@ -114,6 +123,7 @@ reprise_owner_obstacle() {
 # ./.reprise-old and in _flags. Later steps read that snapshot, which no other user can swap.
 reprise_snapshot() {
   reprise_readable "../$_name"
+  reprise_inherit_nothing
   reprise_create ./.reprise-old ''
   reprise_copy_metadata "../$_name" ./.reprise-old
   reprise_read_attributes "../$_name"
@@ -139,6 +149,7 @@ reprise_check_rename() {
     *i*) _obstacle="it is immutable (chattr -i removes the flag)" ;;
     *a*) _obstacle="it is append-only (chattr -a removes the flag)" ;;
   esac
+  if reprise_may_hide_acl "$1"; then _obstacle="its group's permissions may be the mask of an ACL; install acl or attr"; fi
   if reprise_is_mount_point "$1"; then _obstacle="it is a mount point; change it in place with \`run\`"; fi
 }
 

@@ -156,7 +156,7 @@ reprise_describe() (
 
 # Backs up the files _old, and gives their metadata to the new ones. Fails unless cp can do both exactly.
 reprise_keep_plain() {
-  reprise_has_gnu_cp && ! reprise_is_mount_point "$_directory/" || return 1
+  reprise_has_gnu_cp && ! reprise_copies_inherit_acl && ! reprise_is_mount_point "$_directory/" || return 1
   case $(cd .. && reprise_with "$_old" lsattr -d -- 2> /dev/null | cut -d ' ' -f 1) in *[AacCdijmsStux]*) return 1 ;; esac
   _described=$(reprise_with "$_old" reprise_describe ..) || return 1
   printf '%s\n' "$_described" | LC_ALL=C awk '$1 !~ /^-[-rwx]*$/ || $4 != 1 { exit 1 }' &&
@@ -270,7 +270,11 @@ reprise_install_lot() {
   fi
   if [ -n "$_displaced" ]; then
     reprise_make_private "$_was"
+    if (cd .. && reprise_with "$_displaced" reprise_may_hide_acl); then
+      reprise_refuse "a link would replace a file of $_directory that may have an ACL; install acl or attr"
+    fi
     reprise_with "$_displaced" reprise_copy_from .. "$_was" -a
+    (_from=$PWD/.. && cd -P -- "$_was" && reprise_with "$_displaced" reprise_complete_copies "$_from")
   fi
   if [ -n "$_odd" ]; then reprise_with "$_lot" reprise_for_entries reprise_write_odd_entry; fi
   _all=$_new$_old$_symbolic
@@ -372,9 +376,11 @@ reprise_undo_lot() {
     reprise_key=${reprise_key%-l*}
     reprise_directory
     reprise_begin
+    reprise_stop_inheriting || reprise_refuse "the files of $_directory would inherit a default ACL; install acl or attr"
     _options=-a
     if reprise_has_gnu_cp; then _options='-a --preserve=xattr'; fi
     reprise_with "$_restore" reprise_copy_from "$_was" . "$_options"
+    reprise_with "$_restore" reprise_complete_copies "$_was"
     # Backups in /var/tmp have access times in the future.
     reprise_with "$_restore" touch -a -c -h -- 2> /dev/null || :
     reprise_with "$_restore" reprise_sync_entries .

@@ -110,10 +110,12 @@ reprise_nearest() {
   done
 }
 
-# Device and mount point of $1, or of where it will be.
+# The mount and mount point of $1, or of where it will be. BusyBox's df overlooks bind mounts.
 reprise_device() {
   reprise_nearest "$1"
-  df -P -- "$nearest" | awk 'NR == 2 { print $1 " " $6 }'
+  awk '$1 == "mnt_id:" { id = $2 } FNR != NR && $1 == id { print $1 " " $5; found = 1 } END { exit !found }' \
+    /proc/self/fdinfo/0 /proc/self/mountinfo 2> /dev/null < "$nearest" ||
+    df -P -- "$nearest" | awk 'NR == 2 { print $1 " " $6 }'
 }
 
 reprise_check() {
@@ -210,15 +212,18 @@ reprise_carry() {
     return
   fi
   source=${1%/*}
+  if [ -n "${is_stashing-}" ] && ! reprise_has_gnu_tools; then reprise_require_way_back "$@"; fi
   cd -P -- "$carry_into" || exit
   reprise_clear_closed .reprise-part
   reprise_enter_closed .reprise-part
+  reprise_require_no_default_acl
   # Only an explicit --preserve makes cp fail when it can't copy an attribute.
   if [ -n "${is_stashing-}" ] && reprise_has_gnu_cp; then cp -a --preserve=xattr -- "$@" .; else cp -a -- "$@" .; fi
   for carried in "$@"; do
     shift
     set -- "$@" "./${carried##*/}"
   done
+  reprise_complete_copies "$source" "$@"
   if [ "$(reprise_sum "$source" "$@")" != "$(reprise_sum . "$@")" ]; then
     echo "the copy of the files of $directory differs in content, owner or mode: the originals were not removed" >&2
     exit 74
@@ -240,6 +245,23 @@ reprise_carry() {
   mv -- "$@" . || carry_status=$?
   reprise_leave_closed
   return "$carry_status"
+}
+
+reprise_require_no_default_acl() {
+  reprise_stop_inheriting && return
+  reprise_leave_closed
+  reprise_refuse "copies of the files of $directory would inherit a default ACL; install acl or attr"
+}
+
+# Refuses to copy the arguments, entries of `source`, unless a rollback can copy them back with the same permissions.
+reprise_require_way_back() {
+  if reprise_may_hide_acl "$@"; then
+    reprise_refuse "group permissions in $directory may be the masks of ACLs, which a copy would lose; install acl or attr"
+  fi
+  cd -P -- "$source" || exit
+  reprise_enter_closed .reprise-gone
+  reprise_require_no_default_acl
+  reprise_leave_closed
 }
 
 # Prints a checksum of the names and contents of the other arguments, relative to the directory $1. When

@@ -38,8 +38,10 @@ reprise_keep_gaps() {
 
 # Rebuilds the old file from its backup, in the private directory.
 reprise_rebuild() {
+  reprise_inherit_nothing
   reprise_create "./$_name" "$(cat -- "$_kept/flags" 2> /dev/null)"
-  cp -- "$_kept/was/$_name" "./$_name"
+  # Not cp: Alpine's would create the file anew, without its flags.
+  cat -- "$_kept/was/$_name" > "./$_name"
   touch -m -r "$_kept/was/$_name" "./$_name"
   touch -a "./$_name"
   # The backup itself lacks a group that the file only inherited from its directory.

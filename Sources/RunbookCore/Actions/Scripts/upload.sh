@@ -38,7 +38,7 @@ reprise_is_it() {
     echo "$1 can't be read" >&2
     exit 77
   fi
-  [ -f "$1" ] && [ "$(($(wc -c < "$1")))" -eq "$reprise_size" ] || return 1
+  [ -f "$1" ] && [ "$(stat -L -c %s -- "$1")" -eq "$reprise_size" ] || return 1
   # shellcheck disable=SC2119
   sum=$(reprise_sha256_of < "$1") || exit 69
   [ "${sum%% *}" = "$reprise_sha256" ]
@@ -93,7 +93,7 @@ reprise_verify() {
   if [ "$_verdict" -gt 1 ]; then exit "$_verdict"; fi
   if [ "$_verdict" -eq 1 ]; then
     echo "the received file differs from $reprise_local as it was when the upload started" \
-      "($(($(wc -c < "./$_name"))) bytes of $reprise_size); $_path was not changed" >&2
+      "($(stat -c %s -- "./$_name") bytes of $reprise_size); $_path was not changed" >&2
     exit 74
   fi
 }

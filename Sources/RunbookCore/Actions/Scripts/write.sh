@@ -114,6 +114,7 @@ reprise_examine() {
   _before="$_mode $_owner $_group" _before_bytes=$_bytes
   reprise_check_rename "$_path" "$_links"
   reprise_pick_flags
+  reprise_inherit_nothing
   if [ -n "${reprise_edits-}" ]; then
     reprise_digest_file "../$_name"
     _seen=$_digest

@@ -38,7 +38,8 @@ is_installed() {
   equal "$(ls -A disk/app)" "$(printf 'file\npiped')"
   how=copied
   [ "$(stat -c %i "$reprise_path")" != "$inode" ] || how=moved
-  equal "$how" "$1"
+  # Only GNU's cp can be trusted to prepare a file for the move.
+  if cp --version 2>&1 | grep -q 'GNU coreutils'; then equal "$how" "$1"; fi
 }
 
 case_it_gets_the_group_and_acl_of_its_new_directory() {

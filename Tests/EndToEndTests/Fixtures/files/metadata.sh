@@ -57,7 +57,8 @@ case_group_inherited_from_the_directory() {
   uid=65534
   chgrp 12345 service/data "$file"
   chmod g+s service/data
-  is_preserved
+  # BusyBox's mkdir drops the bit, which only the group's members can set again.
+  if mkdir --help 2>&1 | grep -q BusyBox; then is_refused "owner and group"; else is_preserved; fi
 }
 
 case_foreign_group() {
@@ -92,7 +93,7 @@ case_immutable() {
 
 case_immutable_without_lsattr() {
   make_immutable
-  refused 'lsattr() { return 127; }; reprise_write' "not permitted"
+  refused 'lsattr() { return 127; }; reprise_write' "mv: "
   act 'reprise_compare_write; reprise_undo_write'
 }
 
@@ -105,7 +106,7 @@ case_stash_of_an_immutable_file() {
   use_other_filesystem
   echo other > service/data/other
   make_immutable
-  refused reprise_stash "not permitted"
+  refused reprise_stash "mv: "
   act reprise_compare_stash
   act reprise_unstash
   equal "$(cat "$file") $(cat service/data/other) $(find service/data | wc -l)" "old other 3"

@@ -1,0 +1,47 @@
+# Preserves ACLs where cp is not GNU's. That of uutils copies an ACL, but leaves an inherited one in place; BusyBox's
+# knows none. The group bits of a file with an ACL are its mask, so a copy without the ACL would give the group what was
+# meant for named users. Needs files.sh before it.
+#
+# shellcheck shell=sh disable=SC2154
+
+# BusyBox has a getfattr too, which can't list all attributes.
+reprise_has_getfattr() { getfattr -d -m - -e hex / > /dev/null 2>&1; }
+
+reprise_has_getfacl() { command -v getfacl > /dev/null && command -v setfacl > /dev/null; }
+
+# Whether no tool here shows an ACL, and losing one could widen access to the arguments or what is below them: their
+# group bits allow more than everyone may do.
+reprise_may_hide_acl() {
+  if reprise_has_gnu_tools || reprise_has_gnu_cp || reprise_has_getfattr || reprise_has_getfacl; then return 1; fi
+  [ -n "$(find "$@" ! -type l \( -perm -040 ! -perm -004 -o -perm -020 ! -perm -002 -o -perm -010 ! -perm -001 \))" ]
+}
+
+# In a private directory: whether a copy made here would keep the directory's default ACL, which overrides the umask.
+reprise_copies_inherit_acl() {
+  if reprise_has_gnu_tools; then return 1; fi
+  (umask 777 && : > ./.reprise-probe) || exit
+  set -- "$(stat -c %a ./.reprise-probe)"
+  rm -f ./.reprise-probe
+  case $1$(cp --version 2>&1) in 0* | *'GNU coreutils'*) return 1 ;; esac
+}
+
+# Removes that default ACL from the private directory, or fails.
+reprise_stop_inheriting() {
+  reprise_copies_inherit_acl || return 0
+  setfacl -k . 2> /dev/null || setfattr -x system.posix_acl_default . 2> /dev/null || :
+  ! reprise_copies_inherit_acl
+}
+
+# Gives the copies $2… in this directory the ACLs and extended attributes of their originals in the directory $1.
+reprise_complete_copies() (
+  if reprise_has_gnu_cp; then exit 0; fi
+  _from=$1
+  shift
+  if reprise_has_getfattr; then
+    _listing=$(cd -P -- "$_from" && getfattr -R -P -h -d -m - -e hex -- "$@") || exit
+    [ -z "$_listing" ] || printf '%s\n' "$_listing" | setfattr -h --restore=-
+  elif reprise_has_getfacl; then
+    _listing=$(cd -P -- "$_from" && getfacl -R -P -s -n -- "$@") || exit
+    [ -z "$_listing" ] || printf '%s\n' "$_listing" | setfacl --restore=-
+  fi
+)
