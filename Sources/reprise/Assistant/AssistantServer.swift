@@ -48,9 +48,8 @@ struct AssistantServer {
   }
 
   private func handle(_ request: RPC.Request) throws(RPC.Failure) {
-    if let version = try request.parameters(MCP.Metadata.self).version,
-      !Self.versions.contains(version)
-    {
+    let stated = try request.parameters(MCP.Metadata.self).version
+    if let version = stated, !Self.versions.contains(version) {
       throw RPC.Failure(
         code: -32022, message: "unsupported protocol version",
         data: .init(supported: Self.versions, requested: version))
@@ -65,7 +64,9 @@ struct AssistantServer {
       let version = Self.versions.dropFirst().first { $0 == wanted } ?? Self.versions[1]
       respond(
         request.id, MCP.InitializeResult(protocolVersion: version, instructions: Self.instructions))
-    case "ping": respond(request.id, MCP.Empty())
+    case "ping" where stated == Self.versions[0]: respond(request.id, MCP.Empty())
+    // The versions with a handshake require an empty result.
+    case "ping": wire.answer(request.id, MCP.Empty())
     case "tools/list":
       respond(request.id, MCP.ListToolsResult(tools: AssistantTool.all.map(\.listing)))
     case "tools/call": if let id = request.id { try call(id, request) }

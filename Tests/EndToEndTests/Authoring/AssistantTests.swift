@@ -36,6 +36,8 @@ struct AssistantTests {
       #expect(answer["protocolVersion"] as? String == given)
     }
     try await server.tell("notifications/initialized")
+    #expect(try await server.ask("ping").isEmpty)
+    #expect(try await server.ask("ping", meta("2026-07-28"))["resultType"] as? String == "complete")
     let tools = try #require(try await server.ask("tools/list")["tools"] as? [Message])
     #expect(tools.count >= 8)
     for tool in tools {
