@@ -1,7 +1,7 @@
 # make demo corrects the reported cluster in the lab, with a kill and a resume in the middle (where the
 # machine can't carry the lab it says why and does the same with hello); make test runs the tests, make soak
 # all that they sample; make release builds the one file that is copied to a site, make install puts it in
-# place here, make package makes a .deb of it; make bench measures reprise against other tools (Python 3.11,
+# place here, make package makes packages of it; make bench measures reprise against other tools (Python 3.11,
 # the network once); make lab brings up the reported environment (root, Debian 12).
 
 .PHONY: demo test soak soak-runs fuzz-host release install package bench fuzz lint \
@@ -24,35 +24,13 @@ test:
 
 # The same with everything of which make test takes a sample, as often as somebody has time for it.
 soak: export REPRISE_SOAK := 1
-soak: test fuzz-host soak-runs
+soak: test fuzz-host soak-runs package
 
-# One file to copy to a machine that has nothing but Debian's glibc: Swift's libraries, libssh2, SQLite
-# and libcrypto are linked in, the runbooks of RUNBOOKS appended. The linker takes a static library only
-# where it finds no other one, so a directory that holds nothing else comes first, by pkg-config. lld
-# packs the addresses that are adjusted at each start, a tenth of the file; Debian 12's glibc reads that.
+# One file to copy to a machine that has nothing but glibc, with the runbooks of RUNBOOKS in it.
 RUNBOOKS := runbooks
-STATIC := $(CURDIR)/.build/static
 release:
-	.ci/packages build
-	mkdir -p $(STATIC)
-	for name in ssh2 sqlite3 crypto z stdc++; do \
-	  ln -sf "$$(gcc -print-file-name=lib$$name.a)" $(STATIC) || exit; \
-	done
-	ln -sf "$$(gcc -print-file-name=libgcc_eh.a)" $(STATIC)/libgcc_s.a
-	for name in libssh2 libcrypto sqlite3; do \
-	  sed 's,^libdir=.*,libdir=$(STATIC),' \
-	    "$$(pkg-config --variable=pcfiledir $$name)/$$name.pc" >$(STATIC)/$$name.pc || exit; \
-	done
-	PKG_CONFIG_PATH=$(STATIC) swift build -c release --product reprise --static-swift-stdlib \
-	  -debug-info-format none \
-	  $(foreach name,ssh2 crypto z sqlite3,-Xlinker -l$(name)) -Xswiftc -use-ld=lld -Xswiftc -Osize \
-	  $(foreach word,--no-export-dynamic -z pack-relative-relocs,-Xlinker $(word))
-	cp .build/release/reprise .build/reprise
-	strip .build/reprise
-	@if ldd .build/reprise | grep -E 'ssh2|sqlite3|crypto'; then \
-	  echo "the program needs these libraries, which a site may lack" >&2; exit 1; fi
-	.ci/add-runbooks .build/reprise $(RUNBOOKS)
-	@echo "Copy it where it is needed: .build/reprise"
+	.ci/packages build release
+	.ci/release/build $(RUNBOOKS)
 
 # What make release built, with man pages, completions and documents; DESTDIR goes before PREFIX.
 PREFIX := /usr/local
@@ -60,9 +38,11 @@ install:
 	@test -e .build/reprise || { echo "make release comes first" >&2; exit 69; }
 	DESTDIR=$(DESTDIR) .ci/install .build/reprise $(PREFIX)
 
-# A package for Debian 12, of the same file.
+# A .deb, an .rpm and a tarball of the same file, which is then tried under the oldest glibc.
 package: release
-	.ci/package .build/reprise
+	.ci/packages package
+	.ci/release/package .build/reprise
+	.ci/release/prove
 
 bench:
 	Benchmarks/run

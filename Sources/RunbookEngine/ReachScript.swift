@@ -78,6 +78,7 @@ enum ReachScript {
           wget -nv -T 30 -O /dev/null -- "$target" 2>&1 | tail -n 1
           exit 1
         fi
+        test "$code" != 4 || said=$(LC_ALL=C wget -t 1 -T 30 -O /dev/null -- "$target" 2>&1 | tail -n 1)
         printf '%s\\n' "$said"
         case $said in *refused* | *"server returned error"*) exit 1 ;; esac
         exit 3

@@ -30,7 +30,7 @@ package struct ChildProcess: Sendable {
     }
     posix_spawn_file_actions_adddup2(&actions, output, 1)
     posix_spawn_file_actions_adddup2(&actions, errors, 2)
-    posix_spawn_file_actions_addclosefrom_np(&actions, 3)
+    DescriptorClosing.best.add(to: &actions)
 
     var attributes = posix_spawnattr_t()
     posix_spawnattr_init(&attributes)

@@ -5,7 +5,7 @@ import RunbookSystem
 
 /// Checks that this machine has the tools and keys that the engine needs.
 package enum MachineHealth {
-  package static var findings: [Finding] { [shell, ssh, agent] + keys + [knownHosts, dot] }
+  package static var findings: [Finding] { [shell, ssh, agent] + keys + [knownHosts, dot] + LibraryHealth.findings }
 
   private static var shell: Finding {
     do throws(Program.Failure) {

@@ -75,3 +75,8 @@ package struct StateLocation: Sendable {
     return hosts.filter { servers.contains($0.name) || servers.contains($0.address) }.map(\.name)
   }
 }
+
+extension StateLocation {
+  /// The library that reads a state directory.
+  static var sqlite: SQLiteVersion { .current }
+}

@@ -3,6 +3,8 @@ import Foundation
 import Glibc
 import Synchronization
 
+@testable import RunbookSystem
+
 /// A program that a test started: ended by its pid and reaped, never by its name.
 ///
 /// Not Foundation's `Process`: that one sees an end by a socket, which programs that are started at
@@ -34,7 +36,7 @@ package final class SpawnedProcess: Sendable {
     } else {
       posix_spawn_file_actions_adddup2(&actions, 1, 2)
     }
-    posix_spawn_file_actions_addclosefrom_np(&actions, 3)
+    DescriptorClosing.best.add(to: &actions)
     if let directory { posix_spawn_file_actions_addchdir_np(&actions, directory) }
     var attributes = posix_spawnattr_t()
     posix_spawnattr_init(&attributes)
