@@ -1,7 +1,7 @@
 """versions.py REPRISE [--sample] [NAME...]: repair, restart and upgrade on the oldest and newest versions.
 
 Each NAME is a key of STACKS (default: all), and gets a new lab in $PATRONI_LAB. With --sample,
-the restart that switches over is left out.
+the repair and the restart that switches over are left out.
 """
 
 import signal
@@ -114,6 +114,7 @@ STEPS = {
         upgrade_keeps_only_a_slot_that_is_read,
         repair_starts_a_stopped_member,
         restart_switches_over,
+        diagnosis_is_healthy,
     ),
 }
 
@@ -133,7 +134,7 @@ def test(cluster, name, is_sample):
         print(versions(cluster))
         with Writer(cluster) as writer:
             for step in STEPS[name]:
-                if is_sample and step is restart_switches_over:
+                if is_sample and step in (repair_starts_a_stopped_member, restart_switches_over):
                     continue
                 began = time.monotonic()
                 step(cluster, stack)
