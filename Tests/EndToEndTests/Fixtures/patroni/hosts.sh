@@ -13,7 +13,7 @@ on() { "$lab" exec "$@"; }
 each() { for host in pg3 pg2 pg1; do on "$host" "$@"; done; }
 start() { for host; do on "$host" systemctl start $unit; done; }
 stop() { for host; do on "$host" systemctl stop $unit; done; }
-sql() { on "$1" env -C / runuser -u postgres -- "$bin/psql" -XAtqc "$2"; }
+sql() { on "$1" env -C / runuser -u postgres -- "$bin/psql" -h /run/postgresql -XAtqc "$2"; }
 holds() { [[ $(sql "$1" "SELECT $2") == t ]]; }
 rest() { on "$1" curl -fsS -u patroni:lab-rest-password "$scheme://$1:8008$2" "${@:3}"; }
 reports() { on "$1" curl -s "$scheme://$1:8008/patroni" | grep -q "$2"; }

@@ -68,7 +68,7 @@ wal-senders-exhausted() {
   hold pg1 9 "$bin/psql" "$replicator replication=true"
   eventually holds pg1 'count(*) = 10 FROM pg_stat_replication'
   start pg3
-  logs pg3 'exceeds max_wal_senders'
+  logs pg3 'exceeds "?max_wal_senders'
 }
 fix-wal-senders-exhausted() { release pg1; }
 

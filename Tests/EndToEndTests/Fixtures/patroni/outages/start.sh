@@ -10,7 +10,7 @@ shared-memory() { fails_with 'shared_buffers: 8000GB' 'could not map anonymous';
 tls-files() { fails_with 'ssl: "on"' 'could not load server certificate'; }
 socket-directory() { fails_with 'unix_socket_directories: /run/missing' 'is defined in unix_socket'; exits pg3; }
 log-directory() { fails_with 'logging_collector: "on", log_directory: /var/log/closed' 'could not open log file'; }
-hba-invalid() { edit '/^postgresql:/a\  pg_hba: [host all all all scram]'; logs pg3 'could not load pg_hba'; }
+hba-invalid() { edit '/^postgresql:/a\  pg_hba: [host all all all scram]'; logs pg3 'could not load .*pg_hba'; }
 listen-address() { edit 's/0.0.0.0:5432/192.0.2.99:5432/'; logs pg3 'Cannot assign'; }
 pgpass-unwritable() { edit '/^postgresql:/a\  pgpass: /etc/pgpass'; exits pg3; }
 dcs-wrong-api() { edit 's/^etcd3:/etcd:/'; logs pg3 'Failed to get list of machines'; }
