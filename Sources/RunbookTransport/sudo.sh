@@ -28,6 +28,7 @@ _with_password() {
 
 # sudo-rs puts words around the prompt, so this program finds the pipe's name among them. Where it can't be written
 # or executed (noexec), `cat` takes its place, which is enough for the original sudo.
+# shellcheck disable=SC2016
 _install_askpass() {
   printf '%s\n' '#!/bin/sh' 'p=${1#*/proc/}' 'exec cat "/proc/${p%%/*}/fd/8"' >"ask.$_link" && chmod 700 "ask.$_link" &&
     [ "$(echo . | "./ask.$_link" /proc/self/ 8<&0)" = . ] || rm -f "ask.$_link"

@@ -40,7 +40,8 @@ import Testing
   /// Fails if a file breaks the layout that the linker relies on.
   @Test func theShellSeesTheSameFunctionsInTheEnginesFiles() async throws {
     let files = [
-      PackageResources.files_sh, PackageResources.acl_sh, PackageResources.inode_sh, PackageResources.write_sh,
+      PackageResources.files_sh, PackageResources.acl_sh, PackageResources.inode_sh,
+      PackageResources.write_sh,
       PackageResources.upload_sh, PackageResources.tree_sh, PackageResources.line_sh,
       PackageResources.difference_sh, PackageResources.stash_sh, PackageResources.lock_sh,
       PackageResources.history_sh, PackageResources.compare_sh, PackageResources.undo_sh,

@@ -45,7 +45,8 @@ enum LibSSH2Support {
     "hostkeyalgorithms", "hostkeyalias", "hostname", "identitiesonly", "identityagent",
     "identityfile",
     "kbdinteractiveauthentication", "kexalgorithms", "macs", "numberofpasswordprompts",
-    "passwordauthentication", "port", "pubkeyacceptedalgorithms", "pubkeyacceptedkeytypes", "sendenv", "setenv",
+    "passwordauthentication", "port", "pubkeyacceptedalgorithms", "pubkeyacceptedkeytypes",
+    "sendenv", "setenv",
     "stricthostkeychecking", "user", "userknownhostsfile",
   ]
 

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import RunbookSystem
 import Synchronization
 
 @testable import RunbookCore
@@ -36,6 +37,12 @@ package final class LoopbackSSHD: Sendable {
       self.home = home
     }
   }
+
+  /// Of OpenSSH: 902 for 9.2. It differs under lab/host.
+  package static let version: Int = {
+    let said = (try? Program.run("ssh", ["-V"]))?.errors.firstMatch(of: /OpenSSH_(\d+)\.(\d+)/)
+    return said.flatMap { found in Int(found.1).flatMap { major in Int(found.2).map { major * 100 + $0 } } } ?? 0
+  }()
 
   package let directory: String
   package let port: Int

@@ -23,10 +23,11 @@ import Testing
     }
   }
 
-  @Test(arguments: ["Ciphers aes128-ctr\nMACs umac-128-etm@openssh.com", "KexAlgorithms sntrup*"])
+  @Test(
+    arguments: ["Ciphers aes128-ctr\nMACs umac-128-etm@openssh.com"]
+      + (LoopbackSSHD.version >= 902 ? ["KexAlgorithms sntrup761x25519-sha512@openssh.com"] : []))
   func algorithmsThatLibSSH2LacksAreServedByOpenSSH(_ line: String) async throws {
-    let postQuantum = try Shell.output("ssh -Q kex | grep -m 1 sntrup").trimmingCharacters(in: .newlines)
-    try await LoopbackSSHD.run(options: .init(configuration: [line.replacing("sntrup*", with: postQuantum)])) { servers in
+    try await LoopbackSSHD.run(options: .init(configuration: [line])) { servers in
       let notices = try await dial(servers[0], servers[0].options)
       #expect(notices.count == 1)
       let (reason, remedy) = try await SSHImplementation.libssh2.refusal(
@@ -54,7 +55,7 @@ import Testing
       try await LoopbackSSHD.makeKey(authority)
       try await SpawnedProcess.run(
         "/usr/bin/ssh-keygen",
-        ["-q", "-s", authority, "-h", "-I", "host", server.directory + "/host_ed25519.pub"],
+        ["-q", "-s", authority, "-h", "-I", "host", "-n", "127.0.0.1", server.directory + "/host_ed25519.pub"],
         log: server.log)
       let certificate = server.directory + "/host_ed25519-cert.pub"
       try server.stop(appending: ["HostCertificate \(certificate)"])

@@ -7,7 +7,9 @@ import Testing
 @testable import RunbookTransport
 
 @Suite(.serialized) struct BulkChannelTests {
-  /// The cipher of a bulk channel, from the server's log. libssh2 chooses aes128-ctr.
+  private let ofLibSSH2 = LibSSH2.hasRSASHA2 ? "aes256-gcm@openssh.com" : "aes128-ctr"
+
+  /// The cipher of a bulk channel, from the server's log.
   private func cipher(
     _ kind: SSHImplementation, configuration: String = "", server lines: [String] = [],
     prompter: LoginPrompter? = nil
@@ -39,7 +41,7 @@ import Testing
   }
 
   @Test func keepsToTheTransportThatWasAskedFor() async throws {
-    #expect(try await cipher(.libssh2) == "aes128-ctr")
+    #expect(try await cipher(.libssh2) == ofLibSSH2)
   }
 
   @Test func keepsToTheCiphersThatBothSidesAllow() async throws {
@@ -59,6 +61,6 @@ import Testing
   @Test func doesNotTrySSHOnceALoginHasNeededThePrompt() async throws {
     let prompter = LoginPrompter(askpass: "/bin/false") { _, _ in Array("sesame".utf8) }
     _ = LoginPrompter.Login(prompter).answer(.init(text: "ada@db's password: "))
-    #expect(try await cipher(.auto, prompter: prompter) == "aes128-ctr")
+    #expect(try await cipher(.auto, prompter: prompter) == ofLibSSH2)
   }
 }

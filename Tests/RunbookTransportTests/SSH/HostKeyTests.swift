@@ -13,7 +13,7 @@ import Testing
   @Test(arguments: both) func anUnknownHostIsRefusedWithItsFingerprint(
     _ kind: SSHImplementation
   ) async throws {
-    try await LoopbackSSHD.run { servers in
+    try await LoopbackSSHD.run(options: .init(hostKeyTypes: ["ed25519"])) { servers in
       let server = servers[0]
       let error = await kind.failure(server, knownHosts: "")
       guard case .hostKeyUnknown(let fingerprint, let remedy) = error else {
@@ -86,7 +86,7 @@ import Testing
   func patternsAndNamesWithoutPortAreHonoured(
     _ kind: SSHImplementation, name: String
   ) async throws {
-    try await LoopbackSSHD.run { servers in
+    try await LoopbackSSHD.run(options: .init(hostKeyTypes: ["ed25519"])) { servers in
       let line = try servers[0].knownHostsLine("ed25519", name: name)
       #expect(await kind.failure(servers[0], knownHosts: line) == nil)
     }

@@ -89,7 +89,7 @@ import Testing
 
   @Test func anAnswerThatSeveralHostsShareKeepsTheirAddresses() throws {
     let configuration = OpenSSHConfiguration(
-      lines: ["host first", "hostname first", "user alice", "port 22"])
+      lines: ["hostname _", "user alice", "port 22"])
     let target = SSHTarget(
       host: Host(name: "n", address: "Second"), configuration: configuration,
       options: SSHOptions())

@@ -213,7 +213,8 @@ import Testing
     }
   }
 
-  @Test(arguments: both) func anIdleChannelThatTheServerEndsIsTold(
+  @Test(.enabled(if: LoopbackSSHD.version >= 902, "this host's sshd has no ChannelTimeout"), arguments: both)
+  func anIdleChannelThatTheServerEndsIsTold(
     _ kind: SSHImplementation
   ) async throws {
     let options = LoopbackSSHD.Options(configuration: ["ChannelTimeout session:*=1"])

@@ -193,7 +193,7 @@ extension LoopbackSSHD {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let key = directory + "/rsa"
     try await makeKey(key, type: "rsa")
-    try await run(options: .init(configuration: ["PubkeyAcceptedKeyTypes rsa-sha2-256"], authorizedKeys: [key + ".pub"])) { servers in
+    try await run(options: .init(configuration: ["PubkeyAcceptedKeyTypes rsa-sha2-256,rsa-sha2-512"], authorizedKeys: [key + ".pub"])) { servers in
       var options = servers[0].options
       options.identities = [key]
       try await body(servers[0], options)

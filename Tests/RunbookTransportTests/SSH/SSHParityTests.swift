@@ -160,7 +160,9 @@ import Testing
         "SSH_ASKPASS": server.directory + "/askpass", "SSH_ASKPASS_REQUIRE": "force",
       ]) { $1 })
     guard done.status == 0 else { throw TestFailure(done.text) }
-    return done.text
+    // Debian now builds ssh without GSSAPI.
+    return done.text.replacing(
+      /config line \d+: Unsupported option [^\n]*\n/.matchingSemantics(.unicodeScalar), with: "")
   }
 }
 

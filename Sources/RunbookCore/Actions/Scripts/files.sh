@@ -115,6 +115,13 @@ reprise_has_gnu_cp() {
   [ "$_has_gnu_cp" = yes ]
 }
 
+# A cp that fails if it complains: that of uutils succeeds although it could not copy an attribute.
+reprise_copy_exactly() {
+  if _complaint=$(cp "$@" 2>&1) && [ -z "$_complaint" ]; then return 0; fi
+  printf '%s\n' "$_complaint" >&2
+  return 1
+}
+
 # Requires that $1, which is the file _path or a copy of it, is a regular file.
 reprise_regular() {
   if [ -L "$1" ] || [ ! -f "$1" ]; then

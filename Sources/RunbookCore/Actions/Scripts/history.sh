@@ -144,7 +144,7 @@ reprise_keep_old() {
   _copy=$_kept/was/$_name
   # Only an explicit --preserve makes cp fail when it can't copy an attribute. It drops set-ID bits silently.
   if [ "$_has_gnu_cp" != yes ] || [ -u "../$_name" ] || [ -g "../$_name" ] ||
-    ! cp -a --preserve=xattr -- "../$_name" "$_kept/was/" 2> /dev/null; then
+    ! reprise_copy_exactly -a --preserve=xattr -- "../$_name" "$_kept/was/" 2> /dev/null; then
     rm -rf -- "$_copy"
     cp -a -- "../$_name" "$_kept/was/"
     reprise_regular "$_copy"

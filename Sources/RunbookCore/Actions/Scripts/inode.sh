@@ -48,13 +48,13 @@ reprise_xattrs_of() {
 reprise_copy_permissions() {
   [ -w "$2" ] || chmod -- u+w "$2"
   # Ask which cp this is only if it fails.
-  if [ -z "$_has_gnu_cp" ] && cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2" 2> /dev/null; then
+  if [ -z "$_has_gnu_cp" ] && reprise_copy_exactly -P --attributes-only --preserve=mode,xattr -- "$1" "$2" 2> /dev/null; then
     _has_gnu_cp=yes
     return 0
   fi
   if reprise_has_gnu_cp; then
     [ -w "$2" ] || chmod -- u+w "$2"
-    cp -P --attributes-only --preserve=mode,xattr -- "$1" "$2"
+    reprise_copy_exactly -P --attributes-only --preserve=mode,xattr -- "$1" "$2"
     return
   fi
   if ! reprise_has_getfattr && reprise_has_getfacl; then

@@ -142,7 +142,7 @@ reprise_copy_from() (
     set -- "$@" "$_from/$_entry"
   done
   # shellcheck disable=SC2086 # split on purpose
-  cp $_options -- "$@" "$_to"
+  reprise_copy_exactly $_options -- "$@" "$_to"
 )
 
 reprise_move_out() { mv -f -- "$@" ..; }

@@ -1,4 +1,4 @@
-# Moves files aside under the run's name, and back. Needs files.sh before it.
+# Moves files aside under the run's name, and back. Needs files.sh and acl.sh before it.
 #
 # In:  reprise_globs    one absolute pattern a line
 #      reprise_to       the destination, or empty: beside the pattern's directory
@@ -218,7 +218,11 @@ reprise_carry() {
   reprise_enter_closed .reprise-part
   reprise_require_no_default_acl
   # Only an explicit --preserve makes cp fail when it can't copy an attribute.
-  if [ -n "${is_stashing-}" ] && reprise_has_gnu_cp; then cp -a --preserve=xattr -- "$@" .; else cp -a -- "$@" .; fi
+  if [ -n "${is_stashing-}" ] && reprise_has_gnu_cp; then
+    reprise_copy_exactly -a --preserve=xattr -- "$@" .
+  else
+    cp -a -- "$@" .
+  fi
   for carried in "$@"; do
     shift
     set -- "$@" "./${carried##*/}"
