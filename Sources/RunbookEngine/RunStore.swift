@@ -10,6 +10,12 @@ package protocol RunStore: ArchiveSource {
   /// Runs that have not ended, oldest first.
   func openRuns() async throws(JournalError) -> [RunSummary]
 
+  /// A mark for every run, newest first. Far cheaper than `runs`.
+  func marks() async throws(JournalError) -> [RunMark]
+
+  /// These runs as they are now; nil for one that has been archived.
+  func summaries(of marks: [RunMark]) async throws(JournalError) -> [RunSummary?]
+
   /// One run, by its whole id.
   func summary(of run: String) async throws(JournalError) -> RunSummary
 
@@ -167,6 +173,17 @@ package enum RunID {
       && id.utf8.allSatisfy {
         (0x30...0x39).contains($0) || (0x61...0x7A).contains($0) || $0 == 0x2D
       }
+  }
+}
+
+/// Identifies a run at one length of its journal. While the mark is the same, only the run's owner can differ.
+package struct RunMark: Hashable, Sendable {
+  package let number: Int
+  private let started: Int
+  private let events: Int
+
+  package init(number: Int, started: Int, events: Int) {
+    (self.number, self.started, self.events) = (number, started, events)
   }
 }
 

@@ -46,6 +46,16 @@ package final class DatabaseStore: RunStore {
     try await withOwners(read { db in try SummaryRows.open(db) })
   }
 
+  package func marks() async throws(JournalError) -> [RunMark] {
+    try await read { db in try SummaryRows.marks(db) }
+  }
+
+  package func summaries(of marks: [RunMark]) async throws(JournalError) -> [RunSummary?] {
+    let found = try await read { db in try marks.map { try SummaryRows.one(number: $0.number, db) } }
+    var owned = try await withOwners(found.compactMap(\.self))[...]
+    return found.map { $0 == nil ? nil : owned.popFirst() }
+  }
+
   package func summary(of run: String) async throws(JournalError) -> RunSummary {
     let found = try await read { db in try SummaryRows.one(run, db) }
     guard let summary = try await withOwners(found.map { [$0] } ?? []).first else {

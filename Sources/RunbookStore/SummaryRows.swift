@@ -17,6 +17,16 @@ enum SummaryRows {
     try db.first(columns + " WHERE run.id = ?", run) { try summary($0) }
   }
 
+  static func one(number: Int, _ db: any Database) throws -> RunSummary? {
+    try db.first(columns + " WHERE summary.run = ?", number) { try summary($0) }
+  }
+
+  static func marks(_ db: any Database) throws -> [RunMark] {
+    try db.all(
+      "SELECT summary.run, summary.started, head.events FROM summary JOIN head ON head.run = summary.run ORDER BY summary.run DESC"
+    ) { RunMark(number: try $0.int(0), started: try $0.int(1), events: try $0.int(2)) }
+  }
+
   private static let columns = """
     SELECT run.id, summary.runbook, summary.title, summary.operator, summary.machine,
       summary.hosts, summary.started, summary.ended, summary.outcome, summary.stopped,
@@ -33,13 +43,20 @@ enum SummaryRows {
   private static func summary(_ row: Row) throws -> RunSummary {
     let id = try row.text(0)
     if row.isNull(11) { throw Damage(detail: ChainBreach.missing(try row.count(10)).detail(id)) }
+    let state: RunSummary.State?
+    do {
+      state = try self.state(row, run: id)
+    } catch EventCodingError.unknown {
+      state = nil
+    }
     var summary = RunSummary(
       id: id, runbook: try row.text(1), title: try row.optional(2, row.text),
-      state: try state(row, run: id),
+      state: state ?? .interrupted,
       started: Timestamp(milliseconds: try row.int(6)),
       ended: try row.optional(7, row.int).map(Timestamp.init(milliseconds:)),
       lastEvent: Timestamp(milliseconds: try row.int(11)), operator: try row.text(3),
       machine: try row.text(4), hostCount: try row.count(5), eventCount: try row.count(10))
+    summary.needsNewerVersion = state == nil
     // Only a `runCopied` may follow the run's `runEnded`.
     for column: CInt in [12, 13] where !row.isNull(column) {
       let event = try? EventCoding.decode(row.bytes(column))

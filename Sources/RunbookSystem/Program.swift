@@ -160,8 +160,8 @@ package final class DetachedProgram: Sendable {
 
   package var hasEnded: Bool { end.withLock { $0 != nil } }
 
-  /// Whether it has exited with this status, and was not killed.
-  package func hasExited(with status: Int32) -> Bool { end.withLock { $0 == status << 8 } }
+  /// Nil while it runs, and if it was killed.
+  package var exitStatus: Int32? { end.withLock { $0.flatMap { $0 & 0x7f == 0 ? $0 >> 8 : nil } } }
 
   /// The beginning of what it wrote to its standard error.
   package var complaint: String {

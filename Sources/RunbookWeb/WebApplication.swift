@@ -6,14 +6,11 @@ import RunbookEngine
 /// The pages and the API of `reprise serve`. It reads runs, leaves requests for their owners and starts
 /// processes that outlive it, so stopping it never harms a run.
 package struct WebApplication: Sendable {
-  /// A reverse proxy that authenticates users and names them in a request header.
-  package typealias TrustedProxy = (address: String, header: String)
-
   private let responder: SubPathResponder
 
   @MainActor package init(
     store: any RunStore, location: StateLocation, launcher: RunLauncher, publicURL: PublicURL?,
-    proxy: TrustedProxy?
+    proxy: TrustedProxy?, accessLog: LogFile? = nil
   ) {
     let authenticator = Authenticator(
       invitations: InvitationStore(store, state: location.state), proxy: proxy,
@@ -22,16 +19,18 @@ package struct WebApplication: Sendable {
     let control = RunControl(store: store, launcher: launcher)
     let router = Router(context: WebContext.self, options: .autoGenerateHeadEndpoints)
     let routes = RouteTable()
+    if let accessLog { router.add(middleware: AccessLog(file: accessLog)) }
     router.add(middleware: ResponsePolicy(commands: location.commands))
     router.add(middleware: RequestValidator(publicURL: publicURL, routes: routes))
-    PublicRoutes(authenticator: authenticator).register(on: router)
+    PublicRoutes(authenticator: authenticator, store: store).register(on: router)
 
     // Middleware applies to every route that is registered after it, and to unknown paths.
     router.add(middleware: authenticator)
     router.add(middleware: WriteGuard(publicURL: publicURL))
     let guests = router.group(context: Visit.self)
+    guests.post("sign-out") { request, _ in authenticator.signOut(request) }
     RunListRoutes(runs: runs).register(on: guests)
-    StartRoutes(launcher: launcher).register(on: guests)
+    StartRoutes(runs: runs, launcher: launcher).register(on: guests)
     APIRoutes(runs: runs).register(on: guests.group("api"))
     MetricsRoutes(runs: runs).register(on: guests)
 
@@ -40,6 +39,7 @@ package struct WebApplication: Sendable {
     OutputRoutes(runs: runs).register(on: run)
     EventRoutes(runs: runs, authenticator: authenticator).register(on: run)
     DecisionRoutes(control: control).register(on: run)
+    CorrectionRoutes(runs: runs, control: control).register(on: run)
 
     let api = guests.group("api/v1")
     let apiRun = api.group("runs/:run").add(middleware: RunAccess(runs: runs, redirects: false))

@@ -21,8 +21,7 @@ package struct EditedRunbook: Sendable {
   package static func of(
     _ state: RunState, inputs given: [String: String], inventory: String?, runsAnsible: Bool = true
   ) throws(CommandError) -> EditedRunbook {
-    let file = file(of: state)
-    let loaded = try RunbookDirectory(of: file).load(file)
+    let loaded = try loaded(for: state)
     var inputs: [String: String] = [:]
     for input in loaded.plan.inputs {
       guard let value = state.binding.inputs[input.name] else { continue }
@@ -48,6 +47,16 @@ package struct EditedRunbook: Sendable {
     AdoptionReview(
       state, plan: plan, binding: binding, sources: sources, inventory: inventory, rerun: rerun,
       accepted: accepted, without: without, by: Person.current.description)
+  }
+
+  /// Identifies the changes that a person has seen, for `--seen`.
+  package func mark(of review: AdoptionReview) -> String {
+    Mark.of([String(describing: review.difference)] + sources.values.sorted() + binding.hosts.map(\.account))
+  }
+
+  static func loaded(for state: RunState) throws(CommandError) -> RunbookDirectory.Loaded {
+    let file = file(of: state)
+    return try RunbookDirectory(of: file).load(file)
   }
 
   /// The runbook's recorded path, if that still leads to the same file from here; otherwise its

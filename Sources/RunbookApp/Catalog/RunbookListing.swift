@@ -9,6 +9,11 @@ package struct RunbookListing: JSONRecord {
     let type: String
     let `default`: String?
     let documentation: String?
+    let choices: [String]?
+    let pattern: String?
+    let least: String?
+    let most: String?
+    let access: InputConstraint.Access?
   }
 
   private let runbook: String
@@ -25,7 +30,10 @@ package struct RunbookListing: JSONRecord {
     inputs = (result.plan?.inputs ?? []).map {
       Input(
         name: $0.name, type: $0.type.rawValue, default: $0.defaultValue.map(\.inputText),
-        documentation: $0.documentation)
+        documentation: $0.documentation, choices: $0.constraint?.choices,
+        pattern: $0.constraint?.pattern,
+        least: $0.constraint?.least?.inputText, most: $0.constraint?.most?.inputText,
+        access: $0.constraint?.access)
     }
   }
 }

@@ -1,6 +1,8 @@
 /// One thing that `doctor` looked at.
 package struct Finding {
-  package enum Area: String { case shell, ssh, agent, keys, hosts, graphs, runbooks, disk, state, library }
+  package enum Area: String {
+    case shell, ssh, agent, keys, hosts, graphs, runbooks, disk, state, library
+  }
   package enum Grade: String { case good, note, bad }
   package var area: Area
   package var grade: Grade

@@ -14,10 +14,13 @@ enum LibraryHealth {
 
   private static var sqlite: Finding {
     let text = "SQLite \(StateLocation.sqlite)"
-    guard StateLocation.sqlite.hasWALResetBug else { return Finding(area: .library, grade: .good, text: text) }
+    guard StateLocation.sqlite.hasWALResetBug else {
+      return Finding(area: .library, grade: .good, text: text)
+    }
     return Finding(
       area: .library, grade: .note,
-      text: text + ": its WAL-reset bug can, rarely, damage a state that two processes write at once",
+      text: text
+        + ": its WAL-reset bug can, rarely, damage a state that two processes write at once",
       help: "use the file that `make release` builds")
   }
 }

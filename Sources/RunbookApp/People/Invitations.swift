@@ -6,9 +6,9 @@ import RunbookSystem
 package struct Invitations: Equatable, Sendable {
   package struct Guest: Hashable, Sendable {
     package var name: String
-    package var mayWrite: Bool = true
-    /// The only runbooks that the guest may see, by their names in `reprise list`. Empty means all.
-    package var runbooks: [String] = []
+    package var rights: Rights = .full
+    /// It stands for the members of a proxy's group, and its secret admits nobody.
+    package var isGroup: Bool = false
     package var expires: Timestamp?
     package var secret: String
 
@@ -16,10 +16,6 @@ package struct Invitations: Equatable, Sendable {
     package var token: String { SHA256.hash(Array("form \(secret)".utf8)).prefix(16).hexadecimal }
 
     package var hasExpired: Bool { expires.map { $0 <= SystemClock().now() } ?? false }
-
-    package func maySee(runbook name: String) -> Bool {
-      runbooks.isEmpty || runbooks.contains(name)
-    }
   }
 
   /// The server's base URL, as last recorded by `serve`.
@@ -30,25 +26,23 @@ package struct Invitations: Equatable, Sendable {
   /// Names whose link was revoked. A machine that is merged later must not bring it back.
   private var revoked: Set<String> = []
 
+  /// For the CSRF tokens of guests whom a proxy has authenticated, where nobody is invited.
+  private var salt: String?
+
   /// 160 bits.
   package static let secretLength = 32
 
-  /// Parses tab-separated lines. Released versions skip a guest with more than three fields, so they
-  /// never admit a limited one with full rights.
+  /// Parses tab-separated lines.
   init(text: String) {
     for line in text.split(separator: "\n") {
       let fields = line.split(separator: "\t", omittingEmptySubsequences: false).map(String.init)
       switch (fields[0], fields.count) {
       case ("address", 2): address = fields[1]
+      case ("salt", 2): salt = fields[1]
       case ("merged", 2): merged.insert(fields[1])
       case ("revoked", 2): revoked.insert(fields[1])
       case (let secret, 3...) where secret.utf8.count == Self.secretLength:
-        var guest = Guest(name: fields[2], mayWrite: fields[1] == "write", secret: secret)
-        if fields.count > 3, fields[3] != "never" {
-          guest.expires = Timestamp(milliseconds: Int(fields[3]) ?? 0)
-        }
-        guest.runbooks = Array(fields.dropFirst(4))
-        guests.append(guest)
+        guests.append(Guest(fields: fields))
       default: break
       }
     }
@@ -56,12 +50,8 @@ package struct Invitations: Equatable, Sendable {
 
   var text: String {
     var lines: [[String]] = address.map { [["address", $0]] } ?? []
-    for guest in guests {
-      let limits = [guest.expires.map { String($0.milliseconds) } ?? "never"] + guest.runbooks
-      lines.append(
-        [guest.secret, guest.mayWrite ? "write" : "read", guest.name]
-          + (limits == ["never"] ? [] : limits))
-    }
+    lines += guests.map(\.fields)
+    if let salt { lines.append(["salt", salt]) }
     lines += merged.sorted().map { ["merged", $0] }
     if !merged.isEmpty { lines += revoked.sorted().map { ["revoked", $0] } }
     return lines.map { $0.joined(separator: "\t") + "\n" }.joined()
@@ -84,19 +74,39 @@ package struct Invitations: Equatable, Sendable {
     guard given.count == Self.secretLength else { return nil }
     return guests.reduce(nil) { found, guest in
       let difference = zip(guest.secret.utf8, given).reduce(UInt8(0)) { $0 | ($1.0 ^ $1.1) }
-      return difference == 0 && !guest.hasExpired ? guest : found
+      return difference == 0 && !guest.hasExpired && !guest.isGroup ? guest : found
     }
   }
 
   /// The invitation of this name, expired or not.
   package func guest(named name: String) -> Guest? { guests.first { $0.name == name } }
 
-  /// A guest whom the proxy has authenticated. The limits of an invitation of that name still apply.
-  package func known(_ name: String) -> Guest? {
-    var guest = self.guest(named: name) ?? Guest(name: name, secret: "")
+  /// The name under which a proxy's group is invited.
+  package static func name(ofGroup group: String) -> String { "group " + group }
+
+  /// A guest whom the proxy has authenticated; nil if they may do nothing.
+  ///
+  /// - Parameter groups: if the proxy names them, the guest has the rights of these and of their own invitation. If it
+  ///   does not, they may do everything that their own invitation does not rule out.
+  package func known(_ name: String, groups: [String]?) -> Guest? {
+    let own = guest(named: name).flatMap { $0.isGroup ? nil : $0 }
+    var guest = own ?? Guest(name: name, rights: groups == nil ? .full : Rights([]), secret: "")
+    for group in (groups ?? []).compactMap({ self.guest(named: Self.name(ofGroup: $0)) })
+    where group.isGroup && !group.hasExpired {
+      guest.rights.grants += group.rights.grants
+    }
     // Used only to derive a CSRF token that no other site can know.
-    guest.secret = name + (guests.first?.secret ?? "")
-    return guest.hasExpired ? nil : guest
+    guest.secret = name + (salt ?? guests.first?.secret ?? "")
+    return guest.hasExpired || guest.rights.grants.isEmpty ? nil : guest
+  }
+
+  /// For a server that invites nobody itself.
+  package mutating func ensureSalt() { salt = salt ?? Self.newSecret() }
+
+  private static func newSecret() -> String {
+    var random = SystemRandomNumberGenerator()
+    let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
+    return String((0..<secretLength).map { _ in alphabet[Int.random(in: alphabet.indices, using: &random)] })
   }
 
   /// Invites a guest, who may do everything until `change` says otherwise. An existing invitation keeps its
@@ -106,17 +116,14 @@ package struct Invitations: Equatable, Sendable {
     var guest = old ?? Guest(name: name, secret: "")
     change(&guest)
     if guest == old { return guest }
-    if let old, !old.hasExpired, old.mayWrite == guest.mayWrite, old.runbooks == guest.runbooks {
+    if let old, !old.hasExpired, old.rights == guest.rights {
       for index in guests.indices where guests[index].name == name {
         guests[index].expires = guest.expires
       }
       return guest
     }
     if old != nil { remove(name) }
-    var random = SystemRandomNumberGenerator()
-    let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
-    guest.secret = String(
-      (0..<Self.secretLength).map { _ in alphabet.randomElement(using: &random)! })
+    guest.secret = Self.newSecret()
     guests.append(guest)
     return guest
   }

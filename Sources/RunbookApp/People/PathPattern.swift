@@ -33,8 +33,11 @@ struct PathPattern {
   let pieces: [Piece]
 
   /// Nil if the path stays in its directory with every given value.
-  var escape: Escape? {
+  ///
+  /// - Parameter mayChooseAll: a path that begins with a value names no directory, and may be anything.
+  func escape(mayChooseAll: Bool) -> Escape? {
     guard let first = pieces.firstIndex(where: \.isGiven) else { return nil }
+    if mayChooseAll, !pieces[..<first].contains(where: \.namesSomething) { return nil }
     do throws(Escape) {
       var positions: Set<Position> = [.start]
       for piece in pieces[..<first] {
@@ -96,7 +99,7 @@ struct PathPattern {
 }
 
 extension PathPattern.Piece {
-  fileprivate var isGiven: Bool {
+  var isGiven: Bool {
     if case .given = self { true } else { false }
   }
 

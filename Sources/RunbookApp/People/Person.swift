@@ -23,17 +23,23 @@ package struct Person: CustomStringConvertible, Sendable {
 
   /// The environment variable with an invitation's secret, or with its whole address.
   package static let variable = "REPRISE_TOKEN"
+  /// The guest for whom `reprise serve` has started this process, after checking their rights.
+  static let servedVariable = "REPRISE_SERVED_FOR"
   package static let help =
     "identify yourself: set \(variable) to the link that `reprise invite` printed for you"
 
   /// Sets `current` to the invited guest, if `REPRISE_TOKEN` has the secret of one who may answer.
   @MainActor package static func identify(in location: StateLocation) async {
+    if let name = Terminal.environment(servedVariable) {
+      unsetenv(servedVariable)
+      return invited.withLock { $0 = Person(name: name, machine: user.machine, isKnown: true) }
+    }
     guard !isStandby, let given = Terminal.environment(variable),
       let secret = given.split(separator: "/").last
     else { return }
     let store = location.isDatabase ? try? await location.openStore() : nil
     let invitations = try? await InvitationStore(store, state: location.state).read()
-    guard let guest = invitations?.guest(secret: String(secret)), guest.mayWrite else { return }
+    guard let guest = invitations?.guest(secret: String(secret)), !guest.rights.isReadOnly else { return }
     invited.withLock { $0 = Person(name: guest.name, machine: user.machine, isKnown: true) }
   }
 

@@ -23,8 +23,9 @@ import RunbookSystem
     case noSuchHost(String)
     case notAsked
     case notApprover
+    case lacks(Role)
     case invalidValue(String)
-    /// A limited guest's answer would lead a path on the server out of its directory.
+    /// The answer would lead a path out of its directory, or change the host of an address.
     case forbiddenPath(String)
   }
 
@@ -60,10 +61,10 @@ import RunbookSystem
 
   /// - Parameter seen: the run's `Revision` when the person decided; nil accepts any.
   package func decide(
-    _ decision: RunDecision, on id: String, seen: String?, by person: String
+    _ decision: RunDecision, on id: String, seen: String?, by guest: Invitations.Guest
   ) async throws -> Outcome {
-    let seen = try revision(seen)
-    let (run, state) = try await load(id, seen: seen)
+    let (person, seen) = try (guest.name, revision(seen))
+    let (run, state) = try await load(id, seen: seen, for: guest, roles: [Role(for: decision)])
     guard decision.applies(to: run, state) else { throw Refusal.notAvailable }
     if let host = Set(decision.hostsToLeave).subtracting(state.hostNames).min() {
       throw Refusal.noSuchHost(host)
@@ -93,7 +94,8 @@ import RunbookSystem
     _ answer: Answer, on id: String, seen: String?, by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
-    let (run, state) = try await load(id, seen: seen)
+    let roles: [Role] = answer.resumes && answer.isYes ? [.approve, .operate] : [.approve]
+    let (run, state) = try await load(id, seen: seen, for: guest, roles: roles)
     guard !run.isOver, let task = state.questions.first(where: { $0.description == answer.task })
     else { throw Refusal.notAsked }
     guard state.mayAnswer(task.step, person, isKnown: true) else { throw Refusal.notApprover }
@@ -108,11 +110,10 @@ import RunbookSystem
       } catch {
         throw Refusal.invalidValue(error.text)
       }
-      let paths = ServerPaths(
-        of: state.plan, given: [.answer(task.step): value], inputs: state.binding.inputs)
-      if !guest.runbooks.isEmpty, let problem = paths.problem {
-        throw Refusal.forbiddenPath(problem)
-      }
+      let values = GuestValues(
+        plan: state.plan, given: [.answer(task.step): value], inputs: state.binding.inputs,
+        isLimited: !guest.rights.isFull)
+      if let problem = values.problem { throw Refusal.forbiddenPath(problem) }
     }
     let approval = Approval(
       of: task.instance, mark: seen == nil ? nil : mark, isGranted: answer.isYes, comment: text,
@@ -128,6 +129,29 @@ import RunbookSystem
       if answer.isYes, answer.resumes { try await resume(id, after: state, by: person) }
       return .recorded
     }
+  }
+
+  /// What other inputs would change of a stopped run. Nothing is changed.
+  package func correction(
+    of id: String, inputs: [String: String], choices: InputCorrection.Choices,
+    by guest: Invitations.Guest
+  ) async throws -> InputCorrection {
+    let roles: [Role] = InputCorrection.roles + (choices.isEmpty ? [] : [.force])
+    let (run, state) = try await load(id, seen: nil, for: guest, roles: roles)
+    guard RunDecision.resume(ignoresDrift: false).applies(to: run, state) else {
+      throw Refusal.notAvailable
+    }
+    _ = try launcher.inputs(of: state.listedName, for: guest)
+    return try await blocking {
+      Result {
+        try InputCorrection(of: run, state, inputs: inputs, choices: choices, rights: guest.rights)
+      }
+    }.get()
+  }
+
+  /// Resumes the run with the correction, unless the run or its runbook has changed since that was made.
+  package func apply(_ correction: InputCorrection, by guest: Invitations.Guest) async throws {
+    try await launcher.takeOver(correction.run, correction.arguments, as: guest.name)
   }
 
   /// Resumes a run after an answer, unless a standby will or somebody else already has.
@@ -147,11 +171,15 @@ import RunbookSystem
   }
 
   /// Waits for a takeover to be journaled, because a new owner refuses all earlier requests.
-  private func load(_ id: String, seen: Revision?) async throws -> (RunSummary, RunState) {
+  private func load(
+    _ id: String, seen: Revision?, for guest: Invitations.Guest, roles: [Role]
+  ) async throws -> (RunSummary, RunState) {
     let clock = SystemClock()
     let deadline = clock.now() + Self.patience
     while true {
       let (run, state) = try await (store.summary(of: id), store.state(of: id))
+      let granted = guest.rights.roles(on: state)
+      if let role = roles.first(where: { !granted.contains($0) }) { throw Refusal.lacks(role) }
       if let seen, seen.base != Revision(run, state).base { throw Refusal.stale }
       guard run.isBeingTakenOver(state) else { return (run, state) }
       guard clock.now() < deadline else { throw Refusal.beingTakenOver }

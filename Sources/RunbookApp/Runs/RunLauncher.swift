@@ -12,6 +12,8 @@ import RunbookSystem
   package struct Request: Sendable {
     /// The caller's words as arguments, without the server's own options.
     package let words: [String]
+    /// Who asks for what, without credentials.
+    let record: String
   }
 
   /// What `reprise plan` has printed.
@@ -24,7 +26,7 @@ import RunbookSystem
   /// Why nothing has started.
   package struct Refusal: Error {
     package enum Kind: Sendable {
-      case invalid, keyReused, busy, failed
+      case invalid, invalidRunbook, forbidden, lockHeld, keyReused, busy, failed
       /// The run would differ from its preview.
       case changed
     }
@@ -35,6 +37,16 @@ import RunbookSystem
       self.kind = kind
       self.reason = reason
     }
+
+    /// The refusal of a command that has exited with this status.
+    package init(status: Int32?, reason: String) {
+      let kinds: [ExitStatus: Kind] = [
+        .usage: .invalid, .runbook: .invalidRunbook, .locked: .lockHeld,
+      ]
+      self.init(
+        kind: status.flatMap(ExitStatus.init(rawValue:)).flatMap { kinds[$0] } ?? .failed,
+        reason: reason)
+    }
   }
 
   package let runbooks: RunbookDirectory
@@ -42,6 +54,10 @@ import RunbookSystem
   private let location: StateLocation
   private let hostFlags: [String]
   private let inventory: String?
+  private let offered: [RunbookPattern]
+  private let previewLog: LogFile
+  /// Resolved at the start: an upgrade replaces the file, and /proc then knows no path for it.
+  private let executable: String = RunLauncher.ownPath
   /// Processes that have not taken up their run yet, by their arguments. A second click joins the first.
   private var starting: [[String]: DetachedProgram] = [:]
   private var previews: Int = 0
@@ -51,10 +67,15 @@ import RunbookSystem
   /// - Parameters:
   ///   - hostFlags: the command-line options for connecting to hosts.
   ///   - inventory: replaces the inventory that a runbook declares.
+  ///   - offered: the runbooks that guests can start; empty means all.
   package init(
     store: any RunStore, location: StateLocation, runbooks: RunbookDirectory, hostFlags: [String],
-    inventory: String? = nil
+    inventory: String? = nil, offered: [RunbookPattern] = []
   ) {
+    self.offered = offered.isEmpty ? [.all] : offered
+    previewLog =
+      location.isDatabase
+      ? .standardError : LogFile(path: Path.join(location.state, "previews.log"))
     self.store = store
     self.location = location
     self.runbooks = runbooks
@@ -62,65 +83,42 @@ import RunbookSystem
     self.inventory = inventory
   }
 
-  package func names(for guest: Invitations.Guest) -> [String] {
-    runbooks.startableNames.filter(guest.maySee)
+  package func names(for guest: Invitations.Guest, role: Role) -> [String] {
+    runbooks.startableNames.filter { name in
+      offered.contains { $0.matches(name) } && guest.rights.has(role, for: name)
+    }
   }
 
-  /// Compiles a runbook. Accepts only the guest's `names`, never a path.
-  package func plan(named name: String, for guest: Invitations.Guest) throws(CommandError) -> Plan {
-    let names = names(for: guest)
+  /// Compiles a runbook that the guest may start. Accepts only a name, never a path.
+  package func inputs(of name: String, for guest: Invitations.Guest) throws -> GuestInputs {
+    let names = names(for: guest, role: .view)
     guard names.contains(name) else {
-      throw .noSuchRunbook(name, directory: runbooks.path, known: names)
+      throw CommandError.noSuchRunbook(name, directory: runbooks.path, known: names)
+    }
+    guard guest.rights.has(.start, for: name) else {
+      throw Refusal(kind: .forbidden, reason: Role.start.lack)
     }
     let (directory, file) = try RunbookDirectory.find(name, in: runbooks.path)
-    return try directory.load(file).plan
+    return GuestInputs(try directory.load(file).plan, name: name, rights: guest.rights)
   }
 
   package func request(
-    for name: String, inputs: [String: String], limit: String?, by guest: Invitations.Guest
+    for name: String, inputs given: [String: String], limit: String?, by guest: Invitations.Guest
   ) throws -> Request {
-    let plan = try plan(named: name, for: guest)
-    var words = [name]
-    var chosen: [String: String] = [:]
-    for (input, value) in inputs.sorted(by: { $0.key < $1.key }) {
-      guard let declaration = plan.inputs.first(where: { $0.name == input }) else {
-        throw Refusal(kind: .invalid, reason: "\(name) has no input `\(input)`.")
-      }
-      if value == declaration.defaultValue?.inputText { continue }
-      words.append("--input=\(input)=\(value)")
-      chosen[input] = value
-    }
-    if let limit, !limit.isEmpty { words.append("--limit=" + limit) }
-    // An argument would silently end at the NUL.
-    if words.contains(where: { $0.utf8.contains(0) }) {
+    let inputs = try inputs(of: name, for: guest)
+    let passed = try inputs.admit(given)
+    if limit?.utf8.contains(0) == true {
       throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
     }
-    if !guest.runbooks.isEmpty { try checkServerPaths(of: plan, with: chosen) }
-    return Request(words: words)
-  }
-
-  private func checkServerPaths(of plan: Plan, with inputs: [String: String]) throws(Refusal) {
-    var given: [ServerPaths.Source: Value] = [:]
-    for input in plan.inputs {
-      guard let text = inputs[input.name] else { continue }
-      given[.input(input.name)] =
-        input.type == .list ? .list(try items(text, of: input, plan)) : .string(text)
+    func words(_ shown: (String) -> String) -> [String] {
+      [name] + passed.sorted { $0.key < $1.key }.map { "--input=\($0.key)=\(shown($0.value))" }
+        + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? [])
     }
-    if let problem = ServerPaths(of: plan, given: given).problem {
-      throw Refusal(kind: .invalid, reason: problem)
-    }
-  }
-
-  private func items(_ text: String, of input: InputDeclaration, _ plan: Plan) throws(Refusal)
-    -> [String]
-  {
-    var bare = plan
-    (bare.inputs, bare.groups, bare.questions, bare.body) = ([input], [], [], [])
-    let binding = Binder.bind(bare, inventory: nil, inputs: [input.name: text]).binding
-    guard case .list(let items)? = binding?.inputs[input.name] else {
-      throw Refusal(kind: .invalid, reason: "The list `\(input.name)` is too long.")
-    }
-    return items
+    let mask = CredentialMask(
+      inputs.plan, Binding(hosts: [], groups: [:], inputs: passed.mapValues(Value.string)))
+    let record = ([guest.name, "previewed"] + words { mask($0) }).map(Commands.quoted).joined(
+      separator: " ")
+    return Request(words: words { $0 }, record: record)
   }
 
   /// Runs `reprise plan`, with colours or as JSON.
@@ -128,10 +126,14 @@ import RunbookSystem
     guard previews < Self.mostPreviews else {
       throw Refusal(kind: .busy, reason: "\(Self.mostPreviews) previews are already running.")
     }
+    // A preview runs checks on the hosts, and leaves no run.
+    if let problem = previewLog.append(request.record) {
+      throw Refusal(reason: "The preview can't be recorded: \(problem)")
+    }
     previews += 1
     defer { previews -= 1 }
     let command =
-      ["LC_ALL=C.UTF-8", Self.executable, "plan", asJSON ? "--json" : "--color=always"]
+      ["LC_ALL=C.UTF-8", executable, "plan", asJSON ? "--json" : "--color=always"]
       + ["--with-digest"] + arguments(request) + location.stateFlags
     var program = try await blocking { () -> Result<Program, Refusal> in
       do throws(Program.Failure) {
@@ -167,7 +169,7 @@ import RunbookSystem
       ["run", mode, "--start-key", key.description] + arguments(request)
       + (previewed.map { ["--previewed=\($0)"] } ?? [])
     return try await launch(command, as: person) { program in
-      let hasStopped = program.hasExited(with: ExitStatus.stopped.rawValue)
+      let hasStopped = program.exitStatus == ExitStatus.stopped.rawValue
       if let run = try await started() { return run }
       // Only a different digest makes it stop before there is a run.
       if hasStopped { throw Refusal(kind: .changed, reason: program.complaint) }
@@ -197,12 +199,10 @@ import RunbookSystem
   private func launch(
     _ arguments: [String], as person: String, run: (DetachedProgram) async throws -> String?
   ) async throws -> (run: String, isNew: Bool) {
-    // A guest whom the proxy has authenticated may have no invitation yet.
-    let guest = try await InvitationStore(store, state: location.state).update { $0.invite(person) }
     let name = [person] + arguments
     // No `await` until the process is noted, so that no other request can start it too.
     let isNew = starting[name] == nil
-    let program = try starting[name] ?? spawn(arguments, token: guest.secret)
+    let program = try starting[name] ?? spawn(arguments, for: person)
     starting[name] = program
     defer { if isNew { starting[name] = nil } }
     let clock = SystemClock()
@@ -212,6 +212,7 @@ import RunbookSystem
       if let id = try await run(program) { return (id, isNew) }
       if hasExited {
         throw Refusal(
+          status: program.exitStatus,
           reason: program.complaint.isEmpty ? "Nothing was started." : program.complaint)
       }
       await clock.sleep(until: clock.now() + 100)
@@ -220,21 +221,22 @@ import RunbookSystem
       reason: "The process is still starting. Look at the list of runs before you try again.")
   }
 
-  private func spawn(_ arguments: [String], token: String) throws -> DetachedProgram {
+  private func spawn(_ arguments: [String], for person: String) throws -> DetachedProgram {
     // Not arguments, which every user of the machine can read.
     let environment = [
-      StateLocation.stateVariable: location.state, Person.variable: token, "LC_ALL": "C.UTF-8",
+      StateLocation.stateVariable: location.state, Person.servedVariable: person,
+      "LC_ALL": "C.UTF-8",
     ]
     do {
-      return try DetachedProgram(Self.executable, arguments, environment: environment)
+      return try DetachedProgram(executable, arguments, environment: environment)
     } catch {
       throw CommandError.usage(
-        "cannot start \(Self.executable): \(error)", help: "restart `reprise serve`")
+        "cannot start \(executable): \(error)", help: "restart `reprise serve`")
     }
   }
 
   /// The path of this executable, even if it was started through PATH.
-  private static let executable: String = {
+  private static let ownPath: String = {
     guard let path = realpath("/proc/self/exe", nil) else { return CommandLine.arguments[0] }
     defer { free(path) }
     return String(cString: path)

@@ -50,8 +50,10 @@ extension RunStore {
     if let known {
       run.addDetails(of: known)
     } else if run.hasDetails, run.eventCount <= 100_000 {
-      do {
+      do throws(JournalError) {
         run.addDetails(of: try await state(of: run.id))
+      } catch .newerVersion {
+        run.needsNewerVersion = true
       } catch {
         // The summary of a run that is over is still worth listing.
         if !run.isOver { throw error }

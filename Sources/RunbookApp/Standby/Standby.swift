@@ -48,7 +48,9 @@ import Synchronization
   }
 
   /// Resumes runs until a signal arrives, then makes the child processes detach from theirs.
-  package func stand() async throws {
+  ///
+  /// - Parameter leavesRunning: the children continue instead.
+  package func stand(leavesRunning: Bool) async throws {
     let isEnding = Ending()
     say("Standing by" + (serves.isEmpty ? "" : " for " + serves.sorted().joined(separator: ", ")))
     while !isEnding.isAsked {
@@ -69,6 +71,7 @@ import Synchronization
         await clock.sleep(until: clock.now() + 100)
       }
     }
+    if leavesRunning { return }
     for work in atWork.values { work.process.end() }
     let deadline = clock.now() + 30_000
     while !atWork.isEmpty {
@@ -114,7 +117,12 @@ import Synchronization
     {
       return
     }
-    guard try await isForUs(run), let reservation = try await store.reserve(run.id) else { return }
+    guard try await isForUs(run) else { return }
+    if try await store.detailed(run).needsNewerVersion {
+      refused[run.id] = (run.eventCount, clock.now() + Self.memory)
+      return say("run \(run.id) of \(run.runbook): left alone, because a newer reprise has written it")
+    }
+    guard let reservation = try await store.reserve(run.id) else { return }
     // Since the list was read, another standby may have resumed the run and left it for a person.
     guard try await store.summary(of: run.id).eventCount == run.eventCount else {
       return reservation.giveUp()

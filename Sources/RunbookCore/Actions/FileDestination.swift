@@ -1,7 +1,8 @@
 /// What all actions share that replace one file through `write.sh`.
 struct FileDestination: Sendable {
   static let library: [[UInt8]] = [
-    PackageResources.files_sh, PackageResources.acl_sh, PackageResources.inode_sh, PackageResources.history_sh,
+    PackageResources.files_sh, PackageResources.acl_sh, PackageResources.inode_sh,
+    PackageResources.history_sh,
     PackageResources.write_sh,
     PackageResources.edit_sh, PackageResources.compare_sh, PackageResources.undo_sh,
   ]

@@ -35,6 +35,8 @@ struct StashAction: ActionKind {
   var recovery: RecoveryRule { .undoableAtAnyPoint }
 
   private func call(_ function: String) -> ActionProgram {
-    .builtIn(function, library: [PackageResources.files_sh, PackageResources.acl_sh, PackageResources.stash_sh])
+    .builtIn(
+      function,
+      library: [PackageResources.files_sh, PackageResources.acl_sh, PackageResources.stash_sh])
   }
 }

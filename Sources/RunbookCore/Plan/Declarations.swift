@@ -26,12 +26,15 @@ package struct InputDeclaration: Codable, Hashable, Sendable {
   package var type: ValueType
   package var defaultValue: Value?
   package var documentation = ""
+  /// Nil if anyone may give any value of the type.
+  package var constraint: InputConstraint?
   package var origin: Origin
 
   package init(
     name: String, type: ValueType, defaultValue: Value? = nil, documentation: String = "",
-    origin: Origin
+    constraint: InputConstraint? = nil, origin: Origin
   ) {
+    self.constraint = constraint
     self.name = name
     self.type = type
     self.defaultValue = defaultValue

@@ -38,6 +38,8 @@ package struct RunSummary: Hashable, Sendable {
   package var without: [String] = []
   /// The state to which the run was copied after its final outcome. Only that copy can roll it back.
   package var copiedTo: String?
+  /// It has events that only a later release knows. This one must leave it alone.
+  package var needsNewerVersion: Bool = false
   /// The `--limit` arguments of the last owner.
   package var limit: [String] = []
 
@@ -68,7 +70,7 @@ package struct RunSummary: Hashable, Sendable {
   /// Whether `resume` would continue the run.
   package var isResumable: Bool {
     if case .stopped(.copied) = state { return false }
-    return owner == nil && !isOver && !isDeadEnd
+    return owner == nil && !isOver && !isDeadEnd && !needsNewerVersion
   }
 
   /// The outcome is final: the run succeeded, was rolled back completely, or was closed.

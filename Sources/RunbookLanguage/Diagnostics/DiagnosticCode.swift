@@ -99,6 +99,8 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case unknownInput = "R501"
   case missingInput = "R502"
   case badInput = "R503"
+  case badConstraint = "R504"
+  case openInput = "R505"
 }
 
 /// The texts of `reprise check --explain CODE`.
@@ -202,7 +204,17 @@ extension DiagnosticCode {
     .badInput:
       """
     The value does not match the input's type: `true` or `false`, an integer, or a number with \
-    one of the units `ms`, `s`, `m`, `h`.
+    one of the units `ms`, `s`, `m`, `h`. Or it is outside the input's `in`, `matching`, `from` or `to`.
+    """,
+    .badConstraint:
+      """
+    `in` lists the choices of a string, list or int. `matching` gives a pattern for the whole of a string, or for \
+    each item of a list. `from` and `to` bound an int or a duration. The default must be allowed, or empty.
+    """,
+    .openInput:
+      """
+    A warning of `reprise check`. Whoever may start the runbook from the page or the API chooses this value, and with \
+    it a file, a server or hosts. Limit it with `in` or `matching`, or mark it `restricted` or `reserved`.
     """,
   ]
 }

@@ -10,7 +10,10 @@ extension Keyword {
         "The file that lists the hosts."
       )
     case .input:
-      ("input NAME [: TYPE] [= DEFAULT]", "A value that you set with `--input NAME=VALUE`.")
+      (
+        "input NAME [: TYPE] [= DEFAULT] [in LIST] [matching PATTERN] [from N] [to N] [restricted | reserved]",
+        "A value that you set with `--input NAME=VALUE`."
+      )
     case .secret:
       (
         "secret NAME from env \"VAR\" | file \"F\" [key \"K\"] | command CODE | prompt",

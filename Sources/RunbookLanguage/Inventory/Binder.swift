@@ -15,7 +15,7 @@ package struct Binder {
   /// Whether the plan has all its groups. If not, the warning about unselected rows could be false.
   var isWhole = true
 
-  private init(_ plan: Plan, _ inventory: Inventory?, _ sources: [SourceFile]) {
+  init(_ plan: Plan, _ inventory: Inventory?, _ sources: [SourceFile]) {
     self.plan = plan
     self.inventory = inventory
     self.sources = sources
@@ -113,7 +113,7 @@ package struct Binder {
               : "it takes \(names.map { "`\($0)`" }.joined(separator: ", "))"))
         continue
       }
-      guard let value = Self.value(text, input.type) else {
+      guard let value = input.value(of: text) else {
         report(
           .badInput, "input `\(name)` can't be `\(text)`", at: input.origin,
           help: help(input.type))
@@ -123,6 +123,11 @@ package struct Binder {
         report(
           .badList, "input `\(name)`: \(problem)", at: input.origin,
           help: "split the work into several runs")
+      }
+      if !input.allows(value) {
+        report(
+          .badInput, "input `\(name)` can't be `\(text)`", at: input.origin,
+          help: "\(input.type == .list ? "each item" : "it") must be \(input.constraint?.rule ?? "")")
       }
       inputs[name] = value
     }
@@ -154,21 +159,6 @@ package struct Binder {
           help: "give a duration longer than nothing, as `30s`")
       case .string?, .bool?, .list?, nil: continue
       }
-    }
-  }
-
-  /// Parses an input value from the command line.
-  private static func value(_ text: String, _ type: ValueType) -> Value? {
-    switch type {
-    case .string: return text.utf8.contains(0) ? nil : .string(text)
-    case .list: return text.utf8.contains(0) ? nil : .list(ListText.items(ofInput: text))
-    case .bool: return text == "true" ? .bool(true) : text == "false" ? .bool(false) : nil
-    case .int:
-      guard let number = Int(text), number.magnitude <= Amounts.limit else { return nil }
-      return .int(number)
-    case .duration:
-      guard case .milliseconds(let count) = Amounts.duration(text), count >= 0 else { return nil }
-      return .duration(count)
     }
   }
 

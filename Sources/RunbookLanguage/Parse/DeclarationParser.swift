@@ -78,6 +78,20 @@ struct DeclarationParser: Grammar {
     guard let name = nameParser.valueName("the name of an input") else { return nil }
     var input = InputSyntax(keyword: keyword, name: name, documentation: documentation)
     (input.type, input.defaultValue, input.isUntyped) = literalParser.typeAndDefault(name)
+    var options = FormOptions("in", "matching", "from", "to", "restricted", "reserved")
+    while let option = optionParser.option(&options) {
+      if let access = InputConstraint.Access(rawValue: option.name) {
+        input.access = access
+      } else if let literal = literalParser.literal() {
+        input.limits[option.name] = literal
+      } else {
+        errors.expected(
+          ["in": "a list of choices", "matching": "a pattern"][option.name]
+            ?? "a number or a duration")
+        errors.recover()
+        break
+      }
+    }
     return input
   }
 

@@ -40,7 +40,10 @@ struct Declarer: FilePass {
     builder.add(
       InputDeclaration(
         name: input.name.text, type: type, defaultValue: input.defaultValue?.value,
-        documentation: input.documentation, origin: origin(input.name.range)))
+        documentation: input.documentation,
+        constraint: input.isUntyped
+          ? nil : ConstraintRules(scope: scope).constraint(of: input, type),
+        origin: origin(input.name.range)))
   }
 
   func checkDefault(_ value: LiteralSyntax?, _ type: ValueType) {

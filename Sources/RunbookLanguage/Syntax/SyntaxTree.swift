@@ -195,6 +195,9 @@ struct InputSyntax: Sendable {
   /// Whether an error in its type or default, already reported, left its type unknown.
   var isUntyped = false
   var documentation: String
+  /// The values of `in`, `matching`, `from` and `to`, by that word.
+  var limits: [String: LiteralSyntax] = [:]
+  var access: InputConstraint.Access?
 }
 
 struct SecretSyntax: Sendable {

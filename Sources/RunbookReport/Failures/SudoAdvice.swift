@@ -5,7 +5,10 @@ enum SudoAdvice {
   private static let remedies: [(message: String, remedy: String)] = [
     ("a password is required", "add --ask-sudo-password, or declare `secret sudo_password`"),
     ("authentication is required", "add --ask-sudo-password, or declare `secret sudo_password`"),
-    ("askpass program could not", "sudo-rs needs a home directory that is not full or mounted noexec; or use NOPASSWD"),
+    (
+      "askpass program could not",
+      "sudo-rs needs a home directory that is not full or mounted noexec; or use NOPASSWD"
+    ),
     ("invalid option", "a password needs sudo-rs 0.2.11 or later; upgrade it, or use NOPASSWD"),
     ("incorrect password", "resume with the right password; it was not retried on this host"),
     ("must have a tty", "add `Defaults:LOGIN !requiretty` with `sudo visudo` on the host"),

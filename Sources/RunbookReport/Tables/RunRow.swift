@@ -20,26 +20,35 @@ package struct RunRow: JSONRecord {
   private let isPartlyRolledBack: Bool?
   private let without: [String]?
   private let copiedTo: String?
+  private let needsNewerVersion: Bool?
 
   package init(_ summary: RunSummary) {
     (run, runbook, title) = (summary.id, summary.runbook, summary.title)
-    switch summary.state {
-    case .running:
-      state = "running"
+    state = summary.stateName
+    if summary.state == .running {
       process = summary.owner?.process ?? 0
       machine = summary.owner?.machine
       isStopped = summary.owner?.isStopped ?? false
-    case .interrupted: state = "interrupted"
-    case .stopped(let cause):
-      state = "stopped"
-      reason = FailureWords.of(cause)
-    case .ended(let outcome): state = outcome.rawValue
     }
+    if case .stopped(let cause) = summary.state { reason = FailureWords.of(cause) }
     (started, last) = (summary.started.rfc3339, summary.last.rfc3339)
     (by, hosts, isResumable) = (summary.by, summary.hostCount, summary.isResumable)
     isWaiting = summary.isWaiting ? true : nil
     isRollingBack = summary.isRollingBack ? true : nil
     isPartlyRolledBack = summary.isPartlyRolledBack ? true : nil
+    needsNewerVersion = summary.needsNewerVersion ? true : nil
     (without, copiedTo) = (summary.without.unlessEmpty, summary.copiedTo)
+  }
+}
+
+extension RunSummary {
+  /// The `state` of its JSON.
+  package var stateName: String {
+    switch state {
+    case .running: "running"
+    case .interrupted: "interrupted"
+    case .stopped: "stopped"
+    case .ended(let outcome): outcome.rawValue
+    }
   }
 }

@@ -24,6 +24,7 @@ extension RunSummary {
 
   package var word: String {
     switch state {
+    case _ where needsNewerVersion: "needs a newer reprise"
     case .running where owner?.isStopped ?? false:
       "running, but process \(owner?.process ?? 0) is stopped"
     case .running:

@@ -47,6 +47,7 @@ extension ReportWords {
   /// A run in the list of runs.
   package func status(_ run: RunSummary) -> String {
     switch run.state {
+    case _ where run.needsNewerVersion: self("? needs a newer reprise", "? demande un reprise plus récent")
     case .running where run.owner?.isStopped ?? false:
       self("⏸ its process is stopped", "⏸ son processus est suspendu")
     case .running where run.isWaiting: "? " + shown(.waiting)

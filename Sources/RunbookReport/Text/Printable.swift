@@ -29,14 +29,15 @@ package enum Printable {
   }
 
   /// A line that an action printed. A shell's error message starts with the supervisor's internal file names
-  /// and line numbers. They mean nothing to the operator, so they are removed.
+  /// and line numbers. They mean nothing to the operator, so they are removed, as are colours.
   ///
   ///     ./run.0000000004294967297.8612: 5: /…/t.0000000004294967297.8612.1: psql: not found
   package static func line(_ bytes: some Collection<UInt8>) -> String {
     line(String(decoding: bytes, as: UTF8.self)[...])
   }
 
-  private static func line(_ line: Substring) -> String {
+  private static func line(_ printed: Substring) -> String {
+    let line = printed.utf8.contains(0x1B) ? ColouredText(printed).plain[...] : printed
     var parts = line.split(separator: ": ", omittingEmptySubsequences: false)[...]
     guard parts.count > 1, parts.first.map(isOurFile) ?? false else { return text(line) }
     while parts.count > 1, let part = parts.first, isOurFile(part) || isLineNumber(part) {

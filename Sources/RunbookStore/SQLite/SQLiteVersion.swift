@@ -6,7 +6,9 @@ package struct SQLiteVersion: CustomStringConvertible {
 
   package static var current: SQLiteVersion { SQLiteVersion(number: sqlite3_libversion_number()) }
 
-  package var description: String { "\(number / 1_000_000).\(number / 1000 % 1000).\(number % 1000)" }
+  package var description: String {
+    "\(number / 1_000_000).\(number / 1000 % 1000).\(number % 1000)"
+  }
 
   /// 3.51.3 fixed it, with backports to 3.44.6 and 3.50.7: https://sqlite.org/wal.html#walresetbug
   package var hasWALResetBug: Bool {

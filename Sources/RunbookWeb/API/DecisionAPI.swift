@@ -52,7 +52,7 @@ import RunbookReport
         without: body.strings("without"))
     else { throw RunControl.Refusal.notAvailable }
     let outcome = try await control.decide(
-      decision, on: visit.parameter("run"), seen: seen, by: visit.guest.name)
+      decision, on: visit.parameter("run"), seen: seen, by: visit.guest)
     return try await response(to: outcome, visit)
   }
 

@@ -40,3 +40,14 @@ struct Paging {
     return .content(text, type: "application/json")
   }
 }
+
+extension [RunIndex.Run] {
+  /// The runs after the one with this id; all of them for nil.
+  @MainActor func following(_ id: String?) throws -> ArraySlice<RunIndex.Run> {
+    guard let id else { return self[...] }
+    guard let position = firstIndex(where: { $0.summary.id == id }) else {
+      throw HTTPError(.notFound, message: "`after` names no run.")
+    }
+    return self[(position + 1)...]
+  }
+}

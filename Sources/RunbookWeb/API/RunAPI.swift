@@ -27,20 +27,10 @@ import RunbookSystem
   /// The cursor is a run's id, so runs that start meanwhile don't shift the pages.
   private func list(_ visit: Visit) async throws -> Response {
     let paging = try Paging(visit)
-    var rest = try await runs.visible(to: visit.guest, limit: .max)[...]
-    if let after = paging.after {
-      guard let position = rest.firstIndex(where: { $0.id == after }) else {
-        throw HTTPError(.notFound, message: "`after` names no run.")
-      }
-      rest = rest[(position + 1)...]
-    }
-    var found: [RunSummary] = []
-    for run in rest {
-      if found.count > paging.limit { break }
-      if let name = visit.query["runbook"], try await runs.listedName(of: run) != name { continue }
-      found.append(run)
-    }
-    let page = try await runs.detailed(found.prefix(paging.limit))
+    let filter = try RunFilter(visit.query, .api, others: ["limit", "after"])
+    let rest = try await runs.index.runs(visibleTo: visit.guest).following(paging.after)
+    let found = try await filter.first(paging.limit + 1, of: rest, in: runs.index)
+    let page = try await runs.index.detailed(found.prefix(paging.limit))
     return Paging.page(
       page.map { RunRow($0).json }, next: found.count > paging.limit ? page.last?.id : nil)
   }

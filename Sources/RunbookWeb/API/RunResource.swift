@@ -15,18 +15,19 @@ struct RunResource: Encodable {
     run.addDetails(of: state)
     let situation = RunSituation(
       state, status: run.state, owner: run.owner, evidence: await runs.store.evidence(of: state))
+    let reader = RunPage.Reader(guest, of: state, language: .en)
     row = RunRow(run)
     details = Details(
-      listedName: state.description?.listedName ?? run.runbook,
+      listedName: state.listedName,
       revision: Revision(run, state).description,
-      questions: run.isOver ? [] : Question.all(in: state, for: guest),
+      questions: run.isOver ? [] : Question.all(in: state, for: reader),
       doubts: state.unsettled.map { Doubt($0, state) },
       failures: situation.failures.filter { !$0.isCancelled }.prefix(Self.mostFailures).map {
         Failure($0, result: situation.result)
       },
       notUndoneYet: situation.stillChanged.temporary.map(\.description),
       notAppliedYet: situation.stillChanged.unapplied.map(\.description),
-      decisions: guest.mayWrite ? situation.decisions.map(Decision.init) : [],
+      decisions: situation.decisions.filter(reader.mayMake).map(Decision.init),
       leftBehind: situation.leftBehind.map(LeftBehind.init), result: situation.result)
   }
 
@@ -58,7 +59,7 @@ struct RunResource: Encodable {
     let type: String
     let mayAnswer: Bool
 
-    static func all(in state: RunState, for guest: Invitations.Guest) -> [Question] {
+    static func all(in state: RunState, for reader: RunPage.Reader) -> [Question] {
       let ids = state.questions
       let marks = Dictionary(
         uniqueKeysWithValues: Set(ids.map(\.instance)).map { ($0, state.mark(of: $0)) })
@@ -66,7 +67,7 @@ struct RunResource: Encodable {
         Question(
           task: id.description, text: state.questionText(id) ?? "", mark: marks[id.instance] ?? "",
           type: state.index.step(id.step)?.askedValue?.type.rawValue ?? "confirm",
-          mayAnswer: guest.mayWrite && state.mayAnswer(id.step, guest.name, isKnown: true))
+          mayAnswer: reader.answerable.contains(id.step))
       }
     }
   }

@@ -17,7 +17,7 @@ import RunbookReport
   }
 
   private func list(_ visit: Visit) throws -> Response {
-    try Paging(visit).page(of: launcher.names(for: visit.guest)) { name in
+    try Paging(visit).page(of: launcher.names(for: visit.guest, role: .view)) { name in
       let (directory, file) = try RunbookDirectory.find(name, in: launcher.runbooks.path)
       return RunbookListing(name, file, try directory.compile(file))
     }
@@ -29,7 +29,7 @@ import RunbookReport
     let done = preview.program
     let statuses: [ExitStatus] = [.done, .failed, .unreachable]
     guard statuses.map(\.rawValue).contains(done.exitStatus) else {
-      throw RunLauncher.Refusal(reason: done.errors)
+      throw RunLauncher.Refusal(status: done.exitStatus, reason: done.errors)
     }
     return Paging.page(done.lines.map(String.init), next: nil, digest: preview.digest?.description)
   }

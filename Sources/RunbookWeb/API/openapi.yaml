@@ -43,11 +43,20 @@ paths:
   /runs:
     get:
       operationId: listRuns
-      summary: Runs, newest first
+      summary: Runs, newest first. Any other parameter is refused as `invalidFilter`.
       parameters:
         - $ref: "#/components/parameters/limit"
         - {name: after, in: query, description: The `next` of the previous page, schema: {type: string}}
         - {name: runbook, in: query, description: A name from `/runbooks`, schema: {type: string}}
+        - name: state
+          in: query
+          description: A run's `state`; or `open` if it has no final outcome, or `waiting` if it needs an answer or is in doubt
+          schema:
+            type: string
+            enum: [open, waiting, running, interrupted, stopped, succeeded, failed, cancelled, rolledBack, rollbackFailed, closed]
+        - {name: person, in: query, description: Who started it, schema: {type: string}}
+        - {name: host, in: query, description: One of its hosts, schema: {type: string}}
+        - {name: input, in: query, description: "`NAME=VALUE`", schema: {type: string, pattern: "^[a-z][a-z0-9_]*="}}
       responses:
         "200":
           description: A page of `reprise runs --json`
@@ -457,9 +466,9 @@ components:
               next: {$ref: "#/components/schemas/Next"}
     Error:
       description: |
-        400 `invalidRequest`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
+        400 `invalidRequest`, `invalidFilter`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
         409 `stale`, `notAvailable`, `notAsked`, `invalidValue`, `invalidInput`, `invalidRunbook`, `keyReused`,
-        `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
+        `lockHeld`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
       content:
         application/json:
           schema:
@@ -507,6 +516,11 @@ components:
               type: {type: string}
               default: {type: string}
               documentation: {type: string}
+              choices: {type: array, items: {type: string}}
+              pattern: {type: string}
+              least: {type: string}
+              most: {type: string}
+              access: {type: string, enum: [restricted, reserved]}
     RunSummary:
       type: object
       required: [run, runbook, state, started, last, by, hosts, isResumable]
@@ -526,6 +540,7 @@ components:
         isWaiting: {type: boolean}
         isRollingBack: {type: boolean}
         isPartlyRolledBack: {type: boolean}
+        needsNewerVersion: {type: boolean, description: "A later release has written it, and this server leaves it alone"}
         copiedTo: {type: string, description: The state to which the run was copied after it had ended}
         without: {$ref: "#/components/schemas/Without"}
     Run:

@@ -8,13 +8,13 @@ import RunbookSystem
 /// Identifies the caller by a bearer token, the trusted proxy's header or a cookie, and limits their rate.
 struct Authenticator: RouterMiddleware {
   private let invitations: InvitationStore
-  private let proxy: WebApplication.TrustedProxy?
+  private let proxy: TrustedProxy?
   private let publicURL: PublicURL?
   private let reads: RateLimiter = RateLimiter(WebLimits.reads)
   private let writes: RateLimiter = RateLimiter(WebLimits.writes)
   private let strangers: RateLimiter = RateLimiter(WebLimits.strangers)
 
-  init(invitations: InvitationStore, proxy: WebApplication.TrustedProxy?, publicURL: PublicURL?) {
+  init(invitations: InvitationStore, proxy: TrustedProxy?, publicURL: PublicURL?) {
     self.invitations = invitations
     self.proxy = proxy
     self.publicURL = publicURL
@@ -29,6 +29,10 @@ struct Authenticator: RouterMiddleware {
     try (request.changesSomething ? writes : reads).admit(caller.guest.name)
     var context = context
     (context.guest, context.hasToken) = caller
+    if let proxy, context.peer == proxy.address {
+      context.signOut = proxy.signOutURL.map { .link($0) } ?? .impossible
+    }
+    context.visitor.name.withLock { $0 = caller.guest.name }
     return try await next(request, context)
   }
 
@@ -45,12 +49,8 @@ struct Authenticator: RouterMiddleware {
       return try await invitations.read().guest(secret: String(words[1])).map { ($0, true) }
     }
     if isFromProxy {
-      // If the header occurs twice, one of them is not from the proxy.
-      let names = request.headers.filter { $0.name.canonicalName == proxy?.header }.map(\.value)
-      guard names.count == 1, (1...256).contains(names[0].count), !names[0].contains("\t") else {
-        return nil
-      }
-      return try await invitations.read().known(names[0]).map { ($0, false) }
+      guard let user = proxy?.user(of: request) else { return nil }
+      return try await invitations.read().known(user.name, groups: user.groups).map { ($0, false) }
     }
     guard let secret = request.cookies[cookieName(request)]?.value else { return nil }
     return try await invitations.read().guest(secret: secret).map { ($0, false) }
@@ -62,16 +62,25 @@ struct Authenticator: RouterMiddleware {
     guard let guest = try await invitations.read().guest(secret: secret) else {
       return try unauthorized(request, context)
     }
+    context.visitor.name.withLock { $0 = guest.name }
+    return .redirect(to: Markup.address()).with(
+      .setCookie, cookie(guest.secret, seconds: 31_536_000, for: request))
+  }
+
+  /// Removes the cookie. The invitation's link stays valid.
+  func signOut(_ request: Request) -> Response {
+    .redirect(to: Markup.address()).with(.setCookie, cookie("", seconds: 0, for: request))
+  }
+
+  private func cookie(_ value: String, seconds: Int, for request: Request) -> String {
     let isSecure =
       request.header("X-Forwarded-Proto") == "https"
       || publicURL.map { $0.isSecure && $0.isAddressed(by: request) } ?? false
     let root = Markup.root.get()
     // Lax: a link in a chat opens the page, but another site's form brings no cookie.
-    let attributes =
-      "Path=\(root.isEmpty ? "/" : root); HttpOnly; SameSite=Lax; Max-Age=31536000"
+    return
+      "\(cookieName(request))=\(value); Path=\(root.isEmpty ? "/" : root); HttpOnly; SameSite=Lax; Max-Age=\(seconds)"
       + (isSecure ? "; Secure" : "")
-    return .redirect(to: Markup.address()).with(
-      .setCookie, "\(cookieName(request))=\(guest.secret); \(attributes)")
   }
 
   /// Includes the port, because browsers send a cookie to every port of a machine.
@@ -92,6 +101,9 @@ struct Authenticator: RouterMiddleware {
     }
     let frame = PageFrame(
       language: context.language, title: "reprise", now: SystemClock().now(), clock: .local)
-    return .html(frame.page(RunsPage.forStrangers(context.language)).text, status: .unauthorized)
+    let isFromProxy = proxy != nil && context.peer == proxy?.address
+    let body = RefusalPage.forStrangers(
+      named: isFromProxy ? proxy?.user(of: request)?.name : nil, context.language)
+    return .html(frame.page(body).text, status: .unauthorized)
   }
 }

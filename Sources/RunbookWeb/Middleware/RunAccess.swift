@@ -27,7 +27,9 @@ struct RunAccess: RouterMiddleware {
   }
 
   private func maySee(_ run: RunSummary, _ guest: Invitations.Guest) async throws -> Bool {
-    guest.runbooks.isEmpty ? true : guest.maySee(runbook: try await runs.listedName(of: run))
+    if guest.rights.seesEverything { return true }
+    return guest.rights.has(
+      .view, for: try await runs.store.description(of: run.id)?.listedName ?? run.runbook)
   }
 
   private func summary(of id: String) async throws(JournalError) -> RunSummary? {
@@ -38,8 +40,10 @@ struct RunAccess: RouterMiddleware {
     }
   }
 
-  private func latest(_ name: String, for guest: Invitations.Guest) async throws -> RunSummary? {
-    if guest.runbooks.isEmpty { return try await runs.store.find(name) }
-    return try await runs.visible(to: guest, limit: .max).first { $0.runbook == name }
+  @MainActor private func latest(_ name: String, for guest: Invitations.Guest) async throws
+    -> RunSummary?
+  {
+    if guest.rights.seesEverything { return try await runs.store.find(name) }
+    return try await runs.index.runs(visibleTo: guest).first { $0.summary.runbook == name }?.summary
   }
 }

@@ -4,9 +4,10 @@ import NIOCore
 import RunbookApp
 
 /// Admits a request that changes something only from a writer: with their own form on one of our pages, or
-/// with their bearer token for the API.
+/// with their bearer token for the API. The routes check the particular role.
 struct WriteGuard: RouterMiddleware {
-  static let readOnly: HTTPError = HTTPError(.forbidden, message: "Your invitation is read-only.")
+  private static let readOnly: HTTPError = HTTPError(
+    .forbidden, message: "Your invitation is read-only.")
 
   let publicURL: PublicURL?
 
@@ -32,7 +33,9 @@ struct WriteGuard: RouterMiddleware {
             + "proxy, check `reprise serve --url`.")
       }
     }
-    guard context.guest?.mayWrite == true else { throw Self.readOnly }
+    guard context.guest?.rights.isReadOnly == false || context.path == ["sign-out"] else {
+      throw Self.readOnly
+    }
     return try await next(request, context)
   }
 

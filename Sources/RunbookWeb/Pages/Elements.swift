@@ -8,6 +8,11 @@ extension Markup {
     content.isEmpty ? "" : "<div class=\"panel\"><h2>\(title)</h2>\(content)</div>"
   }
 
+  /// Why a form has come back.
+  static func alert(_ title: String, _ reason: String) -> Markup {
+    "<div class=\"note\" role=\"alert\"><b>\(title)</b><pre>\(reason)</pre></div>"
+  }
+
   static func definitions(_ items: [(term: String, value: Markup)]) -> Markup {
     items.isEmpty ? "" : "<dl>\(items.map { "<dt>\($0.term)</dt><dd>\($0.value)</dd>" })</dl>"
   }

@@ -6,15 +6,16 @@ enum HistoryPage {
   private static let mostRows: Int = 1000
 
   static func body(
-    _ rows: [HistoryRow], _ state: RunState, _ words: ReportWords, clock: ClockText
+    _ rows: [HistoryRow], _ view: RunView
   ) -> Markup {
+    let (state, words, clock) = (view.state, view.words, view.context.clock)
     var day = ""
     let lines = rows.suffix(mostRows).reversed().map { row -> Markup in
       let date = String(clock.dateAndTime(row.time).prefix(10))
       let heading: Markup = date == day ? "" : "<tr><th colspan=\"5\">\(date)</th></tr>"
       day = date
       let by =
-        (row.by.map { words("by ", "par ") + $0 } ?? "")
+        (row.by.map { words("by ", "par ") + view.person($0) } ?? "")
         + (row.comment.map { words.colon + " " + $0 } ?? "")
       let undoing = row.kind == .rollback ? words("rollback", "retour arrière") : ""
       return """

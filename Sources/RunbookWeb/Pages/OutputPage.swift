@@ -59,7 +59,7 @@ struct OutputPage {
     let more: Markup? = next.map { " data-more=\"\(place.address(at: $0, isMore: true))\"" }
     let text = pieces.map { piece -> Markup in
       switch piece {
-      case .text(let bytes): return marked(bytes)
+      case .text(let bytes): return ColouredText(Self.text(bytes[...])).markup { marked(Array($0.utf8)) }
       case .missing(let count):
         return
           "<span class=\"attention\">[\(words("\(count) bytes are missing here", "\(count) octets manquent ici"))]</span>\n"
@@ -98,7 +98,7 @@ struct OutputPage {
     let checks = RunDocument.checks(of: task, step).map { check -> Markup in
       let sign = check.answer == .holds ? ShownState.done : .failed
       let found = check.found.isEmpty ? words.found(check) : check.found
-      let printed: Markup = found.isEmpty ? "" : "<pre>\(found)</pre>"
+      let printed: Markup = found.isEmpty ? "" : "<pre>\(ColouredText(found).markup)</pre>"
       return "<li>\(Markup.sign(sign, words))<div><code>\(check.text)</code>\(printed)</div></li>"
     }
     let evidence: Markup = checks.isEmpty ? "" : "<ul class=\"signed\">\(checks)</ul>"

@@ -3,6 +3,16 @@ import RunbookReport
 
 /// The HTML frame that all pages share.
 struct PageFrame {
+  enum SignOut: Sendable {
+    case form
+    /// The proxy's own page.
+    case link(String)
+    case impossible
+  }
+
+  var signOut: SignOut = .impossible
+  /// The viewer's CSRF token.
+  var token: String = ""
   /// The viewer's name; empty if not authenticated.
   var person = ""
   var language: ReportWords.Language
@@ -45,7 +55,7 @@ struct PageFrame {
       <body data-name="\(title)" data-now="\(now.milliseconds)" data-asof="\(clock.time(now))" \
       data-lost="\(lost)" data-ignored="\(ignored)"\(live)>
       <header><a class="brand" href="\(Markup.address())">Reprise</a>
-      <a href="\(Markup.address())">\(words.runs)</a><span class="person">\(person)</span>
+      <a href="\(Markup.address())">\(words.runs)</a><span class="person">\(person)</span>\(signOutControl(words))
       <a lang="\(other.rawValue)" href="\(Markup.address("language", other.rawValue, query: [("back", place)]))">\
       \(other == .en ? "English" : "Français")</a></header>
       <div id="link" role="status"></div>
@@ -54,6 +64,18 @@ struct PageFrame {
       </body></html>
 
       """
+  }
+
+  private func signOutControl(_ words: ReportWords) -> Markup {
+    let label = words("Sign out", "Quitter")
+    return switch signOut {
+    case .form:
+      """
+      <form method="post" action="\(Markup.address("sign-out"))">\(Markup.hidden("token", token))<button>\(label)</button></form>
+      """
+    case .link(let address): "<a href=\"\(address)\">\(label)</a>"
+    case .impossible: ""
+    }
   }
 }
 

@@ -13,6 +13,25 @@ enum RefusalPage {
       """
   }
 
+  /// - Parameter name: of a person whom the proxy has authenticated.
+  static func forStrangers(named name: String?, _ language: ReportWords.Language) -> Markup {
+    let words = ReportWords(language)
+    let text =
+      name.map {
+        words(
+          "\($0) has no role here. Someone with access to the server can grant one with",
+          "\($0) n'a aucun rôle ici. Quelqu'un qui travaille sur cette machine peut en donner un avec"
+        )
+      }
+      ?? words(
+        "Ask someone with access to the server to create a link for you with",
+        "Demandez votre adresse : quelqu'un qui travaille sur cette machine l'obtient avec")
+    return """
+      <div class="panel narrow"><h1>\(words("Invitation required", "Qui êtes-vous ?"))</h1>
+      <p>\(text) <code>reprise invite NAME</code></p></div>
+      """
+  }
+
   static func title(_ language: ReportWords.Language) -> String {
     ReportWords(language)("Nothing was started", "Rien n'a été lancé")
   }

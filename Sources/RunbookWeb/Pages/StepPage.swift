@@ -15,11 +15,12 @@ enum StepPage {
       words("Details", "Détails"),
     ]
     let table: Markup? = rows.isEmpty ? nil : .table(headings, rows, class: "stacked")
+    let log: Markup? = picture.tasks.count { !$0.attempts.isEmpty } > 1 ? " · \(view.logLink(path))" : nil
     let documentation: Markup? = step.documentation.isEmpty ? nil : "<p>\(step.documentation)</p>"
     return """
       \(RunHeader.markup(state, current: nil, words))
       <div class="heading"><h1>\(Markup.sign(picture.state, words)) \(step.title ?? step.name)</h1>
-      <p class="quiet">\(words.shown(picture.state)) · \(path) · \(step.origin.place)</p>\(documentation)</div>
+      <p class="quiet">\(words.shown(picture.state)) · \(path) · \(step.origin.place)\(log)</p>\(documentation)</div>
       \(table)\(Markup.panel(words("Definition", "Définition"), definition(step, words)))
       """
   }

@@ -10,13 +10,18 @@ import RunbookSystem
   let runs: RunCache
 
   func register(on routes: RouterGroup<Visit>) {
-    routes.get("runs") { _, visit in
-      try await jsonLines(runs.recent(for: visit.guest).map { RunRow($0).json })
-    }
+    routes.get("runs") { try await list($1) }
     let run = routes.group("run/:run").add(middleware: RunAccess(runs: runs, redirects: false))
     run.get { try await tasks(of: $1.parameter("run")) }
     run.get("history") { try await history(of: $1.parameter("run")) }
     run.get("events") { try await events($1) }
+  }
+
+  /// The latest 1,000, and the open ones before those.
+  private func list(_ visit: Visit) async throws -> Response {
+    let all = try await runs.index.runs(visibleTo: visit.guest)
+    let listed = all.prefix(1000) + all.dropFirst(1000).filter(\.summary.isOpen)
+    return try await jsonLines(runs.index.detailed(listed).map { RunRow($0).json })
   }
 
   private func tasks(of run: String) async throws -> Response {

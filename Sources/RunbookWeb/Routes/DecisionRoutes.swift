@@ -38,7 +38,7 @@ import RunbookReport
       throw HTTPError(.badRequest, message: "This form is incomplete. Reload the page.")
     }
     return try await redirect(visit, askingAgainAt: decision) {
-      try await control.decide(decision, on: $0, seen: seen, by: visit.guest.name)
+      try await control.decide(decision, on: $0, seen: seen, by: visit.guest)
     }
   }
 
@@ -62,6 +62,7 @@ import RunbookReport
           return .redirect(to: Markup.address("run", run, decision.name, query: query))
         }
         note = "reworded"
+      case .lacks: throw refusal
       case .forbiddenPath: note = "path"
       case .beingTakenOver: note = "takeover"
       case .notAsked: note = "answered"

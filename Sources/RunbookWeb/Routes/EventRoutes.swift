@@ -73,6 +73,6 @@ struct EventRoutes {
     let run = try await runs.facts(of: visit.parameter("run"))
     // A takeover changes the page before it adds an event.
     let isDriven = run.summary.owner != nil && !run.summary.isBeingTakenOver(run.state)
-    return (run.event, isDriven, run.parts(for: visit.reader))
+    return (run.event, isDriven, run.parts(for: visit.reader(of: run.state)))
   }
 }

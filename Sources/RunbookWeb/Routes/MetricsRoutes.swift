@@ -2,11 +2,15 @@ import Hummingbird
 import RunbookCore
 
 /// Metrics in the Prometheus text format.
-struct MetricsRoutes {
+@MainActor struct MetricsRoutes {
   let runs: RunCache
 
   func register(on routes: RouterGroup<Visit>) {
-    routes.get("metrics") { Response.text(metrics(of: try await runs.all(for: $1.guest))) }
+    routes.get("metrics") { try await scrape($1) }
+  }
+
+  private func scrape(_ visit: Visit) async throws -> Response {
+    .text(metrics(of: try await runs.index.detailed(runs.index.runs(visibleTo: visit.guest))))
   }
 
   private func metrics(of runs: [RunSummary]) -> String {

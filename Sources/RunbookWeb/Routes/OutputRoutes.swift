@@ -9,6 +9,15 @@ import RunbookReport
   func register(on routes: RouterGroup<Visit>) {
     routes.get("output") { try await page($1) }
     routes.get("download") { try await download($1) }
+    routes.get("log") { try await log($1) }
+  }
+
+  private func log(_ visit: Visit) async throws -> Response {
+    let view = try await runs.facts(of: visit.parameter("run")).view(for: visit)
+    guard let step = visit.query["step"].flatMap(view.state.index.step) else {
+      throw HTTPError(.notFound, message: "The run has no such step.")
+    }
+    return try await visit.page(StepLogPage(step, view, reading: runs.store).body, title: step.path)
   }
 
   private func page(_ visit: Visit) async throws -> Response {

@@ -1,10 +1,12 @@
 import Hummingbird
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 
 /// The routes that need no invitation.
 struct PublicRoutes {
   let authenticator: Authenticator
+  let store: any RunStore
 
   func register(on router: Router<WebContext>) {
     router.get("page.css") { _, _ in asset(PageAssets.style, type: "text/css") }
@@ -13,9 +15,16 @@ struct PublicRoutes {
       Response.content(
         String(decoding: PackageResources.openapi_yaml, as: UTF8.self), type: "application/yaml")
     }
+    router.get("health") { _, _ in await health() }
     router.get("favicon.ico") { _, _ in Response(status: .noContent) }
     router.get("language/:language") { try chooseLanguage($1) }
     router.get("enter/:secret", use: authenticator.signIn)
+  }
+
+  /// Says no more than whether the runs can be read, since anyone may ask.
+  private func health() async -> Response {
+    (try? await store.runs(limit: 1)) == nil
+      ? .text("the state can't be read", status: .serviceUnavailable) : .text("ok")
   }
 
   /// An asset's URL changes with its content, so it can be cached forever.

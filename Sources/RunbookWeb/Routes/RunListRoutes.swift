@@ -1,4 +1,5 @@
 import Hummingbird
+import RunbookApp
 import RunbookCore
 import RunbookSystem
 
@@ -10,19 +11,31 @@ import RunbookSystem
     routes.get { try await list($1) }
   }
 
+  /// Without a state to filter by, the open runs come first and the pages go through the others.
   private func list(_ visit: Visit) async throws -> Response {
-    let filter = RunsPage.Filter(visit.query)
-    let all = try await runs.recent(for: visit.guest)
-    var matching: [RunSummary] = []
-    for run in all where filter.fits(run) {
-      if !filter.host.isEmpty {
-        let bindings = try await runs.store.bindings(of: run.id)
-        guard bindings.contains(where: { $0.host(filter.host) != nil }) else { continue }
+    let filter = try RunFilter(visit.query, .page, others: ["after"])
+    let (index, most) = (runs.index, RunsPage.most)
+    let all = try await index.runs(visibleTo: visit.guest)
+    var (open, rest) = try ([RunIndex.Run](), all.following(visit.query["after"]))
+    if filter.fields["state"] == nil {
+      if visit.query["after"] == nil {
+        // However many have failed since, a run that has not ended is on the first page.
+        let unended = all.filter { $0.summary.isOpen && $0.summary.ended == nil }
+        open = try await filter.first(
+          most + 1, of: unended + all.filter { $0.summary.isOpen && $0.summary.ended != nil },
+          in: index)
       }
-      matching.append(run)
+      rest = rest.filter { !$0.summary.isOpen }[...]
     }
-    let body = RunsPage.markup(
-      matching, of: all, filter, for: visit.reader, now: SystemClock().now(), clock: .local)
-    return visit.page(body, title: visit.words.runs)
+    let others = try await filter.first(most + 1, of: rest, in: index)
+    let page = try await RunsPage(
+      open: index.detailed(open.prefix(most)), hasMoreOpen: open.count > most,
+      others: index.detailed(others.prefix(most)), hasOlder: others.count > most,
+      isFirst: visit.query["after"] == nil, filter: filter,
+      runbooks: all.reduce(into: []) { $0.insert($1.summary.runbook) },
+      people: all.reduce(into: []) { $0.insert($1.summary.operator) },
+      mayStart: visit.guest.rights.has(.start, for: nil), words: visit.words,
+      now: SystemClock().now())
+    return visit.page(page.body, title: visit.words.runs)
   }
 }

@@ -29,7 +29,7 @@ import RunbookSystem
     let id = try visit.parameter("run")
     let run = try await runs.facts(of: id)
     let body = RunPage.body(
-      run.parts(for: visit.reader, hasClocks: false), of: run.state,
+      run.parts(for: visit.reader(of: run.state), hasClocks: false), of: run.state,
       note: visit.query["note"] ?? "", visit.words)
     let stream = (Markup.address("run", id, "events"), run.event)
     return visit.page(visit.personalized(body), title: run.title, stream: stream)
@@ -38,15 +38,16 @@ import RunbookSystem
   private func step(_ visit: Visit) async throws -> Response {
     let run = try await runs.facts(of: visit.parameter("run"))
     guard let path = visit.query["step"],
-      let body = StepPage.body(path, run.view(for: visit.reader))
+      let body = StepPage.body(path, run.view(for: visit))
     else { throw HTTPError(.notFound, message: "The run has no such step.") }
     return visit.page(body, title: path)
   }
 
   private func confirmation(of name: String, _ visit: Visit) async throws -> Response {
-    guard visit.guest.mayWrite else { throw WriteGuard.readOnly }
-    let view = try await runs.facts(of: visit.parameter("run")).view(for: visit.reader)
-    guard let decision = RunDecision(name: name, fields: visit.query) else {
+    let view = try await runs.facts(of: visit.parameter("run")).view(for: visit)
+    let decision = RunDecision(name: name, fields: visit.query)
+    try visit.require([decision.map(Role.init) ?? .operate], on: view.state)
+    guard let decision else {
       throw HTTPError(.notFound, message: "There is no such decision to confirm.")
     }
     guard let option = DecisionOption(decision, view) else {
@@ -62,7 +63,7 @@ import RunbookSystem
     let run = try await runs.facts(of: visit.parameter("run"))
     var rows = HistoryRows(visit.language)
     try await runs.store.forEachFact(of: run.summary.id) { rows.take($0.fact) }
-    let body = HistoryPage.body(rows.all, run.state, visit.words, clock: .local)
+    let body = HistoryPage.body(rows.all, run.view(for: visit))
     return visit.page(body, title: run.title)
   }
 

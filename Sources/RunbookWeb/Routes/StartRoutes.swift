@@ -1,56 +1,70 @@
 import Hummingbird
 import RunbookApp
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 import RunbookSystem
 
 /// Choosing a runbook, previewing it and starting it.
 @MainActor struct StartRoutes {
+  let runs: RunCache
   let launcher: RunLauncher
 
   func register(on routes: RouterGroup<Visit>) {
     routes.get("start") { try await list($1) }
     // A proxy may decode the slash in `patroni%2Fdiagnose`.
     for path: RouterPath in ["start/:runbook", "start/:runbook/:nested"] {
-      routes.get(path) { try await form($1, preview: nil) }
+      routes.get(path) { try await form($1, given: earlierValues($1)) }
       routes.post(path) { try await submit($1) }
     }
   }
 
   private func list(_ visit: Visit) throws -> Response {
-    guard visit.guest.mayWrite else { throw WriteGuard.readOnly }
-    let all = launcher.names(for: visit.guest).map {
+    guard visit.guest.rights.has(.start, for: nil) else { throw RunControl.Refusal.lacks(.start) }
+    let all = launcher.names(for: visit.guest, role: .start).map {
       (name: $0, title: launcher.runbooks.title(of: $0))
     }
     return visit.page(StartPage.list(all, language: visit.language), title: visit.words.runs)
   }
 
-  private func form(_ visit: Visit, preview: RunLauncher.Preview?, isOutdated: Bool = false) throws
-    -> Response
-  {
-    guard visit.guest.mayWrite else { throw WriteGuard.readOnly }
-    var plan = try launcher.plan(named: name(visit), for: visit.guest)
-    // The form is sent back to this name.
-    plan.name = name(visit)
+  /// For "Run again": the fields as the run `from` had them.
+  private func earlierValues(_ visit: Visit) async throws -> [String: String] {
+    guard let id = visit.query["from"] else { return [:] }
+    _ = try launcher.inputs(of: name(visit), for: visit.guest)
+    guard RunID.isValid(id), let description = try await runs.store.description(of: id),
+      description.listedName ?? description.runbook == name(visit)
+    else { throw JournalError.noSuchRun(id, suggestions: []) }
+    let fields = InputFields.values(of: try await runs.store.state(of: id), onlyGiven: true)
+    return fields.merging(["limit": description.limit.joined(separator: ",")]) { $1 }
+  }
+
+  /// - Parameter refusal: why the form's values have started nothing.
+  private func form(
+    _ visit: Visit, given: [String: String], preview: RunLauncher.Preview? = nil,
+    refusal: String? = nil
+  ) throws -> Response {
+    let inputs = try launcher.inputs(of: name(visit), for: visit.guest)
     let body = StartPage.form(
-      plan, given: visit.form, preview: preview, isOutdated: isOutdated, language: visit.language)
-    return visit.page(visit.personalized(body), title: plan.title ?? plan.name)
+      name(visit), inputs, given: given, preview: preview, refusal: refusal,
+      language: visit.language)
+    var response = visit.page(visit.personalized(body), title: inputs.plan.title ?? name(visit))
+    if refusal != nil { response.status = .conflict }
+    return response
   }
 
   private func submit(_ visit: Visit) async throws -> Response {
-    var inputs: [String: String] = [:]
-    for input in try launcher.plan(named: name(visit), for: visit.guest).inputs {
-      inputs[input.name] = visit.form["input-" + input.name]
-    }
+    let plan = try launcher.inputs(of: name(visit), for: visit.guest).plan
     do {
       let request = try launcher.request(
-        for: name(visit), inputs: inputs, limit: visit.form["limit"], by: visit.guest)
+        for: name(visit), inputs: InputFields.read(visit.form, plan), limit: visit.form["limit"],
+        by: visit.guest)
       guard visit.form["do"] == "run" else {
-        return try await form(visit, preview: launcher.forecast(request, asJSON: false))
+        return try await form(
+          visit, given: visit.form, preview: launcher.forecast(request, asJSON: false))
       }
       return try await start(request, visit)
     } catch let refusal as RunLauncher.Refusal where refusal.kind != .busy {
-      return visit.page(refusing: refusal.reason, back: Markup.address("start", name(visit)))
+      return try form(visit, given: visit.form, refusal: refusal.reason)
     }
   }
 
@@ -69,10 +83,12 @@ import RunbookSystem
         request, previewed: digest, as: visit.guest.name, idempotencyKey: key)
       return .redirect(to: Markup.address("run", started.run))
     } catch let refusal as RunLauncher.Refusal where refusal.kind == .changed {
-      var response = try await form(
-        visit, preview: launcher.forecast(request, asJSON: false), isOutdated: true)
-      response.status = .conflict
-      return response
+      let text = visit.words(
+        "The runbook, its inputs or its hosts had changed since the preview. This is the new one.",
+        "La procédure, ses paramètres ou ses hôtes avaient changé depuis l'aperçu. Voici le nouveau."
+      )
+      return try await form(
+        visit, given: visit.form, preview: launcher.forecast(request, asJSON: false), refusal: text)
     }
   }
 

@@ -18,11 +18,16 @@ struct RequestFailure {
       (status, message) = (error.status, error.body ?? error.status.reasonPhrase)
       code = Self.codes[error.status] ?? "invalidRequest"
       headers = error.headers
+    case let problem as RunFilter.Problem:
+      (status, code, message) = (.badRequest, "invalidFilter", problem.text)
     case let refusal as RunControl.Refusal: (status, code, message) = Self.parts(of: refusal)
     case let refusal as RunLauncher.Refusal:
       message = refusal.reason
       switch refusal.kind {
       case .invalid: (status, code) = (.conflict, "invalidInput")
+      case .invalidRunbook: (status, code) = (.conflict, "invalidRunbook")
+      case .forbidden: (status, code) = (.forbidden, "forbidden")
+      case .lockHeld: (status, code) = (.conflict, "lockHeld")
       case .keyReused: (status, code) = (.conflict, "keyReused")
       case .changed: (status, code) = (.conflict, "stale")
       case .failed: (status, code) = (.conflict, "notStarted")
@@ -38,6 +43,7 @@ struct RequestFailure {
         (status, code) = (.notFound, "notFound")
       case .journal(.owned), .journal(.superseded): (status, code) = (.conflict, "stale")
       case .journal(.copied), .journal(.outdated): (status, code) = (.conflict, "notAvailable")
+      case .journal(.newerVersion): (status, code) = (.conflict, "newerVersion")
       case .mistakes: (status, code) = (.conflict, "invalidRunbook")
       case .journal(.away), .journal(.busy): (status, code) = (.serviceUnavailable, "unavailable")
       default: (status, code) = (.internalServerError, "internal")
@@ -80,6 +86,7 @@ struct RequestFailure {
       (.conflict, "invalidValue", "The run has no host `\(name.prefix(64))`.")
     case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
+    case .lacks(let role): (.forbidden, "forbidden", role.lack)
     case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)
     case .invalidValue(let reason): (.conflict, "invalidValue", "Invalid answer: \(reason).")
     }

@@ -24,7 +24,17 @@ struct Visit: ChildRequestContext {
   var body: [UInt8] { parent.body }
   var language: ReportWords.Language { parent.language }
   var words: ReportWords { ReportWords(language) }
-  var reader: RunPage.Reader { RunPage.Reader(language: language, mayWrite: guest.mayWrite) }
+
+  func reader(of run: RunState) -> RunPage.Reader {
+    RunPage.Reader(guest, of: run, language: language)
+  }
+
+  func require(_ roles: [Role], on run: RunState) throws {
+    let granted = guest.rights.roles(on: run)
+    if let role = roles.first(where: { !granted.contains($0) }) {
+      throw RunControl.Refusal.lacks(role)
+    }
+  }
 
   /// The decoded value of a `:name` component of the route.
   func parameter(_ name: String) throws -> String {
@@ -39,6 +49,8 @@ struct Visit: ChildRequestContext {
     frame.person = guest.name
     frame.place = Markup.address(path, query: query)
     frame.stream = stream
+    frame.signOut = parent.signOut
+    frame.token = guest.token
     return .html(frame.page(body).text)
   }
 

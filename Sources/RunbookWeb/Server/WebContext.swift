@@ -20,6 +20,8 @@ struct WebContext: RequestContext {
   var guest: Invitations.Guest?
   /// The guest sent a bearer token. Unlike a cookie, a browser never adds one by itself.
   var hasToken: Bool = false
+  var signOut: PageFrame.SignOut = .form
+  let visitor: AccessLog.Visitor = AccessLog.Visitor()
 
   init(source: ApplicationRequestContextSource) {
     coreContext = CoreRequestContextStorage(source: source)

@@ -69,7 +69,9 @@ import RunbookSystem
     return parts
   }
 
-  func view(for reader: RunPage.Reader, hasClocks: Bool = false) -> RunView {
+  func view(for visit: Visit) -> RunView { view(for: visit.reader(of: state), hasClocks: false) }
+
+  private func view(for reader: RunPage.Reader, hasClocks: Bool) -> RunView {
     let context = RunView.Context(
       summary: summary, decisions: decisions.all, timeline: timeline, liveProgress: liveProgress,
       evidence: evidence, commands: commands, clock: .local, now: clock.now())

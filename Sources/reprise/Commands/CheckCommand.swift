@@ -52,8 +52,10 @@ struct CheckCommand: Command {
       compiled.append((file, try directory.compile(file)))
     }
     var review = Self.review(compiled.flatMap(\.result.sources))
+    var open: Set<Origin?> = []
     for (file, result) in compiled {
       let files = Set(result.sources.map(\.name))
+      for warning in Binder.openInputs(of: result) where open.insert(warning.origin).inserted { review.append(warning) }
       let ofCode = review.filter { $0.origin.map { files.contains($0.file) } ?? false }
       // Repeat a part's errors for every runbook that uses it, but show each warning only once.
       review.removeAll { !$0.isError && $0.origin.map { files.contains($0.file) } ?? false }

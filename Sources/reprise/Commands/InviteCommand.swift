@@ -13,6 +13,8 @@ struct InviteCommand: Command {
       reprise invite audit --read-only   view only
       reprise invite ada --expires 8h    for one shift
       reprise invite alerts --runbook patroni/diagnose --token
+      reprise invite bob --role approve --role start:deploy --input env=staging
+      reprise invite --group dba --role start,approve,force --runbook 'patroni/*'
       reprise invite ada --remove        revoke her link
       reprise invite                     who is invited
 
@@ -21,13 +23,8 @@ struct InviteCommand: Command {
       """)
 
   @Argument(help: "The person's name, as recorded in the history.") var name: String?
-  @Flag(help: "Allow viewing only.") var readOnly = false
-  @Flag(help: "Let a read-only guest answer and start runs, with a new link.")
-  var readWrite = false
-  @Option(
-    help: ArgumentHelp("Allow only this runbook and its runs; may be repeated.", valueName: "name"))
-  var runbook: [String] = []
-  @Flag(help: "Remove the limit to named runbooks.") var allRunbooks = false
+  @Flag(help: "The name is that of a group in `serve --groups-header`. It gets no link.") var group: Bool = false
+  @OptionGroup var rights: RightsOptions
   @Option(
     help: ArgumentHelp("How long it is valid, such as 8h or 30d, or never.", valueName: "duration"))
   var expires: String?
@@ -37,19 +34,12 @@ struct InviteCommand: Command {
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
-    if readOnly, readWrite { throw ValidationError("use --read-only or --read-write, not both") }
-    if allRunbooks, !runbook.isEmpty {
-      throw ValidationError("use --runbook or --all-runbooks, not both")
-    }
-    // `--runbook "$UNSET"` must not mean all runbooks.
-    guard runbook.allSatisfy({ $0.wholeMatch(of: /[\w.\-]+(\/[\w.\-]+)?/) != nil }) else {
-      throw ValidationError("--runbook takes one name from `reprise list`")
-    }
+    if group, token { throw ValidationError("a group has no token") }
     if let expires, expires != "never", lifetime == nil {
       throw ValidationError("--expires takes a number with a unit, such as 8h or 30d, or never")
     }
     guard let name else {
-      if runbook.isEmpty, !allRunbooks, expires == nil, !token { return }
+      if !rights.limitsSomething, expires == nil, !token, !group { return }
       throw ValidationError("name the person or program to invite")
     }
     guard (1...64).contains(name.count), name == Printable.text(name), !name.contains("\t") else {
@@ -60,7 +50,7 @@ struct InviteCommand: Command {
   @MainActor func execute() async throws -> ExitStatus {
     let store = InvitationStore(
       try await common.location.openStore(forNewRun: true), state: common.location.state)
-    guard let name else {
+    guard let name = group ? name.map(Invitations.name(ofGroup:)) : name else {
       for guest in try await store.read().guests {
         Output.standard.write(([guest.name] + limits(of: guest)).joined(separator: "  ") + "\n")
       }
@@ -73,9 +63,9 @@ struct InviteCommand: Command {
         return invitations.guest(named: name)
       }
       if let removed {
-        if !limits(of: removed).isEmpty {
+        if !limits(of: removed).isEmpty, !removed.isGroup {
           Output.error.write(
-            "If a proxy still admits \(name) (`serve --user-header`), they now have full rights.\n")
+            "If a proxy still admits \(name) (`serve --user-header`), they now have full rights, or those of their groups.\n")
         }
         return .done
       }
@@ -88,11 +78,20 @@ struct InviteCommand: Command {
           "the invitation for `\(name)` has expired",
           help: "renew it with --expires 30d or --expires never")
       }
-      let guest = invitations.invite(name, change: change)
+      let old = invitations.guest(named: name)
+      if group, old == nil, !rights.setsRoles {
+        throw CommandError.usage("what may the members of \(name) do?", help: "add --role, such as --role view")
+      }
+      let new = try rights.applied(to: old?.rights ?? .full)
+      let guest = invitations.invite(name) { guest in
+        (guest.rights, guest.isGroup) = (new, group || guest.isGroup)
+        if expires != nil { guest.expires = lifetime.map { SystemClock().now() + $0 } }
+      }
       return (guest, invitations.address(of: guest))
     }
     warn(about: guest)
-    Output.standard.write((token ? guest.secret : link) + "\n")
+    let summary = ([guest.name] + limits(of: guest)).joined(separator: "  ")
+    Output.standard.write((guest.isGroup ? summary : token ? guest.secret : link) + "\n")
     return .done
   }
 
@@ -106,15 +105,15 @@ struct InviteCommand: Command {
     return isDays ? length * 24 : length
   }
 
-  private func change(_ guest: inout Invitations.Guest) {
-    if readOnly || readWrite { guest.mayWrite = readWrite }
-    if allRunbooks || !runbook.isEmpty { guest.runbooks = Set(runbook).sorted() }
-    if expires != nil { guest.expires = lifetime.map { SystemClock().now() + $0 } }
-  }
-
   private func limits(of guest: Invitations.Guest) -> [String] {
-    var words = guest.mayWrite ? [] : ["read-only"]
-    if !guest.runbooks.isEmpty { words.append("only " + guest.runbooks.joined(separator: ", ")) }
+    let grants = guest.rights.grants
+    var words = guest.rights.isReadOnly ? ["read-only"] : []
+    if !guest.rights.isReadOnly, grants.contains(where: { $0.roles.count < Role.allCases.count }) {
+      words = grants.map { $0.roleNames + ($0.runbooks == .all ? "" : ":\($0.runbooks)") }
+    } else if !guest.rights.seesEverything {
+      words.append("only " + grants.map(\.runbooks.description).joined(separator: ", "))
+    }
+    words += (grants.first?.inputs ?? [:]).map { Commands.quoted("\($0.key)=\($0.value)") }.sorted()
     if let time = guest.expires.map(ClockText.local.dateAndMinute) {
       words.append((guest.hasExpired ? "expired " : "expires ") + time)
     }
@@ -122,21 +121,36 @@ struct InviteCommand: Command {
   }
 
   private func warn(about guest: Invitations.Guest) {
-    if !readOnly, !guest.mayWrite {
+    let grants = guest.rights.grants
+    if !rights.setsRoles, guest.rights.isReadOnly {
       Output.error.write("\(guest.name) remains read-only; use --read-write to change that.\n")
+    } else if !rights.setsRoles, grants.contains(where: { $0.roles.count < Role.allCases.count }) {
+      Output.error.write("\(guest.name) keeps their roles; use --role or --read-write to change that.\n")
     }
-    if runbook.isEmpty, !guest.runbooks.isEmpty {
-      Output.error.write(
-        "\(guest.name) remains limited to \(Words.list(guest.runbooks)); use --all-runbooks to change that.\n"
-      )
+    if rights.named.isEmpty, !guest.rights.seesEverything {
+      let names = Words.list(grants.map(\.runbooks.description))
+      Output.error.write("\(guest.name) remains limited to \(names); use --all-runbooks to change that.\n")
+    }
+    if rights.input.isEmpty, let fixed = grants.first?.inputs, !fixed.isEmpty {
+      Output.error.write("\(Words.list(fixed.keys.sorted())) remains fixed; use --any-inputs to change that.\n")
     }
     if expires == nil, let time = guest.expires.map(ClockText.local.dateAndMinute) {
       Output.error.write("It still expires at \(time); use --expires to change that.\n")
     }
     // Only a warning: the server may have other runbooks than this directory.
-    let known = runbook.isEmpty ? [] : RunbookDirectory(path: place.directory).startableNames
-    for name in runbook where !known.contains(name) {
-      Output.error.write("warning: `reprise list` shows no runbook named `\(name)` here\n")
+    if rights.named.isEmpty, rights.input.isEmpty { return }
+    let known = RunbookDirectory(path: place.directory).startableNames
+    for pattern in rights.named where !known.contains(where: pattern.matches) {
+      Output.error.write("warning: `reprise list` shows no runbook named `\(pattern)` here\n")
+    }
+    if rights.input.isEmpty { return }
+    // A misspelt input would fix nothing.
+    let declared = known.filter { guest.rights.has(.view, for: $0) }.flatMap { name -> [String] in
+      guard let (directory, file) = try? RunbookDirectory.find(name, in: place.directory) else { return [] }
+      return (try? directory.load(file))?.plan.inputs.map(\.name) ?? []
+    }
+    for name in Set((grants.first?.inputs ?? [:]).keys).subtracting(declared).sorted() {
+      Output.error.write("warning: none of these runbooks has an input `\(name)` here\n")
     }
   }
 }

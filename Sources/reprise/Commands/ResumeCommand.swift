@@ -301,9 +301,7 @@ struct ResumeCommand: Command {
       }
       return .stopped
     }
-    let mark = Mark.of(
-      [String(describing: review.difference)] + edited.sources.values.sorted()
-        + edited.binding.hosts.map(\.account))
+    let mark = edited.mark(of: review)
     let isAsSeen = seen ?? mark == mark
     if !isAsSeen { manner.output.write("These are not the changes that you saw.\n") }
     if isAsSeen, review.difference.isEmpty || consent.confirmsAll { return nil }

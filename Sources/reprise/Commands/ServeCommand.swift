@@ -1,11 +1,12 @@
 import ArgumentParser
+import Glibc
 import RunbookApp
 import RunbookCore
 import RunbookSystem
 import RunbookWeb
 
 /// `reprise serve`
-struct ServeCommand: Command {
+struct ServeCommand: ServiceCommand {
   static let configuration = CommandConfiguration(
     commandName: "serve", abstract: "Serve a web page and an API for handling runs.",
     discussion: """
@@ -14,7 +15,8 @@ struct ServeCommand: Command {
       ssh -L 7171:localhost:7171 HOST    from your own machine, when it serves on HOST
 
       Each run has a process of its own, so you can stop the server (Ctrl-C) and restart it at any \
-      time without affecting runs. The API is described at /api/v1/openapi.yaml. Traffic is not encrypted: use an \
+      time without affecting runs. A systemd unit needs KillMode=process for that, as the packaged \
+      reprise-serve.service has. The API is described at /api/v1/openapi.yaml. Traffic is not encrypted: use an \
       SSH tunnel, or put a TLS proxy in front and pass the public address with --url.
       """)
 
@@ -34,6 +36,23 @@ struct ServeCommand: Command {
   var userHeader: String?
   @Option(
     help: ArgumentHelp(
+      "The header in which that proxy lists the user's groups. People then have only the roles that `reprise invite` gives them or their groups.",
+      valueName: "header"))
+  var groupsHeader: String?
+  @Option(help: ArgumentHelp("Where that proxy signs people out.", valueName: "address"))
+  var signOutUrl: String?
+  @Option(
+    help: ArgumentHelp(
+      "A runbook that can be started here, or DIR/* for several; may be repeated (default: all, also built-in ones).",
+      valueName: "name"))
+  var offer: [RunbookPattern] = []
+  @Option(help: ArgumentHelp("Append a line for each request to this file; - is standard error.", valueName: "file"))
+  var accessLog: String?
+  @Flag(help: "Create and print no sign-in link. Implied if the output goes to systemd's journal.")
+  var noLink: Bool = false
+  @OptionGroup var service: ServiceOptions
+  @Option(
+    help: ArgumentHelp(
       "Override the declared inventory of every run started here.", valueName: "file"))
   var inventory: String?
   @OptionGroup(title: "For runs started in the browser") var hosts: HostOptions
@@ -44,12 +63,27 @@ struct ServeCommand: Command {
     if userHeader != nil, proxy == nil {
       throw ValidationError("--user-header takes ADDRESS=HEADER, such as 10.0.0.5=X-Remote-User")
     }
+    // With --config, the rest may be in the file.
+    if userHeader == nil, service.config == nil, let problem = proxyProblem { throw ValidationError(problem) }
     if let url, let problem = PublicURL.problem(with: url) {
       throw ValidationError("--url " + problem)
     }
   }
 
-  @MainActor func execute() async throws -> ExitStatus {
+  private var proxyProblem: String? {
+    userHeader == nil && (groupsHeader ?? signOutUrl) != nil ? "--groups-header and --sign-out-url need --user-header" : nil
+  }
+
+  @MainActor func serve() async throws -> ExitStatus {
+    if let proxyProblem { throw CommandError.usage(proxyProblem, help: "add it, such as 10.0.0.5=X-Remote-User") }
+    let directory = RunbookDirectory(path: runbooks.directory)
+    if let unknown = offer.first(where: { !directory.startableNames.contains(where: $0.matches) }) {
+      Output.error.write("warning: --offer \(unknown) matches no runbook of `reprise list`\n")
+    }
+    let log = accessLog.map(LogFile.init)
+    if let problem = log?.append("started") {
+      throw CommandError.usage("can't write the access log \(problem)", help: "check --access-log")
+    }
     guard let colon = listen.lastIndex(of: ":"),
       let port = Int(listen[listen.index(after: colon)...]),
       (0...65_535).contains(port)
@@ -65,11 +99,11 @@ struct ServeCommand: Command {
     let publicURL = url.flatMap(PublicURL.init)
     let store = try await common.location.openStore(forNewRun: true)
     let launcher = RunLauncher(
-      store: store, location: common.location, runbooks: RunbookDirectory(path: runbooks.directory),
-      hostFlags: hosts.flags, inventory: inventory)
+      store: store, location: common.location, runbooks: directory,
+      hostFlags: hosts.flags, inventory: inventory, offered: offer)
     let application = WebApplication(
       store: store, location: common.location, launcher: launcher, publicURL: publicURL,
-      proxy: proxy)
+      proxy: proxy, accessLog: log)
     let server: WebServer
     do {
       server = try await application.listen(on: host.isEmpty ? "127.0.0.1" : host, port: port)
@@ -84,6 +118,10 @@ struct ServeCommand: Command {
       let isPrivate = url == nil && common.location.isDatabase && list.isPublic
       let address = publicURL?.description ?? "http://\(shown):\(server.port)"
       if !isPrivate { list.listens(on: address) }
+      if noLink || Self.isOutputJournaled {
+        list.ensureSalt()
+        return "Serving \(address). For a sign-in link:  reprise invite NAME"
+      }
       let guest = list.invite(Person.current.name) { if $0.hasExpired { $0.expires = nil } }
       return list.address(of: guest, on: address)
     }
@@ -95,9 +133,15 @@ struct ServeCommand: Command {
     return .failed
   }
 
-  /// The address of the proxy that is trusted to identify users, and the header with the user's name.
-  var proxy: (address: String, header: String)? {
+  private var proxy: TrustedProxy? {
     let parts = userHeader?.split(separator: "=", maxSplits: 1) ?? []
-    return parts.count == 2 ? (String(parts[0]), parts[1].lowercased()) : nil
+    guard parts.count == 2 else { return nil }
+    return TrustedProxy(address: String(parts[0]), userHeader: String(parts[1]), groupsHeader: groupsHeader, signOutURL: signOutUrl)
+  }
+
+  /// systemd names the device and inode of the stream that it connects to the journal.
+  private static var isOutputJournaled: Bool {
+    var facts = stat()
+    return fstat(1, &facts) == 0 && Terminal.environment("JOURNAL_STREAM") == "\(facts.st_dev):\(facts.st_ino)"
   }
 }

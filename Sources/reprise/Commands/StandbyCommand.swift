@@ -5,7 +5,7 @@ import RunbookEngine
 import RunbookSystem
 
 /// `reprise standby`
-struct StandbyCommand: Command {
+struct StandbyCommand: ServiceCommand {
   static let configuration = CommandConfiguration(
     commandName: "standby",
     abstract: "Take over runs whose machine has failed.",
@@ -32,6 +32,8 @@ struct StandbyCommand: Command {
       "A location that this machine serves, as passed to `run --for`; may be repeated.",
       valueName: "place"))
   var serves: [String] = []
+  @Flag(help: "On SIGTERM, let the runs continue here instead of releasing them.") var leaveRunning: Bool = false
+  @OptionGroup var service: ServiceOptions
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
   @OptionGroup var common: CommonOptions
@@ -40,7 +42,7 @@ struct StandbyCommand: Command {
     if atMost < 1 { throw ValidationError("--at-most must be at least 1") }
   }
 
-  @MainActor func execute() async throws -> ExitStatus {
+  @MainActor func serve() async throws -> ExitStatus {
     var words = hosts.flags
     if hosts.acceptNewHostKeys { words.append("--accept-new-host-keys") }
     if let patience = driving.reconnectFor { words += ["--reconnect-for", patience] }
@@ -52,7 +54,7 @@ struct StandbyCommand: Command {
       Output.error.write($0 + "\n")
     }
     messenger.start(isUrgent: true)
-    try await standby.stand()
+    try await standby.stand(leavesRunning: leaveRunning)
     return .done
   }
 

@@ -8,13 +8,14 @@ struct SudoTests {
   private let secret = "secret sudo_password from env \"PASSWORD\"\n"
   private let right = ["PASSWORD": Site.sudoPassword]
 
-  @Test(arguments: [
-    all, "ada ALL=(ALL) NOPASSWD: ALL", "ada ALL=(root) /bin/sh",
-    "Defaults log_input,log_output\n" + all,
-    "Defaults log_input\nada ALL=(ALL) NOPASSWD: ALL",
-    "Defaults !env_reset,timestamp_timeout=0,lecture=always,passprompt=PIN,passprompt_override\n"
-      + all,
-  ].filter(Site.isUnderstood))
+  @Test(
+    arguments: [
+      all, "ada ALL=(ALL) NOPASSWD: ALL", "ada ALL=(root) /bin/sh",
+      "Defaults log_input,log_output\n" + all,
+      "Defaults log_input\nada ALL=(ALL) NOPASSWD: ALL",
+      "Defaults !env_reset,timestamp_timeout=0,lecture=always,passprompt=PIN,passprompt_override\n"
+        + all,
+    ].filter(Site.isUnderstood))
   func runsAndLeavesThePasswordNowhere(_ sudoers: String) async throws {
     try await Site.withSudo(sudoers) { site, host in
       try site.writeWork(
@@ -35,10 +36,11 @@ struct SudoTests {
     }
   }
 
-  @Test(arguments: [
-    (all, false, "--ask-sudo-password"), ("Defaults requiretty\n" + all, true, "!requiretty"),
-    ("ada ALL=(daemon) ALL", true, "ALL=(USER) ALL"), ("", true, "ALL=(USER) ALL"),
-  ].filter { Site.isUnderstood($0.0) })
+  @Test(
+    arguments: [
+      (all, false, "--ask-sudo-password"), ("Defaults requiretty\n" + all, true, "!requiretty"),
+      ("ada ALL=(daemon) ALL", true, "ALL=(USER) ALL"), ("", true, "ALL=(USER) ALL"),
+    ].filter { Site.isUnderstood($0.0) })
   func aRefusalHasARemedyAndNothingToUndo(_ sudoers: String, hasPassword: Bool, remedy: String)
     async throws
   {
@@ -59,7 +61,8 @@ struct SudoTests {
     }
   }
 
-  @Test(arguments: ["", "Defaults passwd_tries=1,authfail_message=nope\n"].filter(Site.isUnderstood))
+  @Test(
+    arguments: ["", "Defaults passwd_tries=1,authfail_message=nope\n"].filter(Site.isUnderstood))
   func aWrongPasswordIsTriedOnce(_ defaults: String) async throws {
     try await Site.withSudo(defaults + Self.all) { site, host in
       try site.writeWork(
@@ -113,10 +116,14 @@ struct SudoTests {
   }
 
   @Test func aHomeThatExecutesNothingIsEnoughForTheOriginalSudo() async throws {
-    try await Site.withSudo(setUp: "mount -t tmpfs -o noexec none home; install -d -o 4711 home/ada") { site, _ in
+    try await Site.withSudo(
+      setUp: "mount -t tmpfs -o noexec none home; install -d -o 4711 home/ada"
+    ) { site, _ in
       try site.writeWork(secret + "step s on all { check `true` as \"root\" }")
       let result = try await site.reprise("run", "work", environment: right)
-      #expect(Site.hasSudoRS ? result.text.contains("mounted noexec") : result.status == 0, "\(result.bothStreams)")
+      #expect(
+        Site.hasSudoRS ? result.text.contains("mounted noexec") : result.status == 0,
+        "\(result.bothStreams)")
     }
   }
 

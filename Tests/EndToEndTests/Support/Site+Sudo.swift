@@ -8,7 +8,9 @@ extension Site {
   static let hasSudoRS = system("sudo -V 2>&1 | grep -q sudo-rs") == 0
 
   /// sudo-rs has none of the settings that the tests vary.
-  static func isUnderstood(_ sudoers: String) -> Bool { !hasSudoRS || !sudoers.contains("Defaults") }
+  static func isUnderstood(_ sudoers: String) -> Bool {
+    !hasSudoRS || !sudoers.contains("Defaults")
+  }
 
   /// - Parameters:
   ///   - setUp: shell code, run in the host's directory.

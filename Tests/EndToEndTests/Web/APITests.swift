@@ -5,7 +5,7 @@ import Testing
 /// The API and the guards of `reprise serve`, as scripts use them. The tests are in `Fixtures/web`.
 @Suite("The API", .serialized, .timeLimit(.minutes(15)))
 struct APITests {
-  private func run(_ module: String, state: String = "") async throws {
+  static func run(_ module: String, state: String = "") async throws {
     let log = NSTemporaryDirectory() + "api-" + UUID().uuidString
     defer { unlink(log) }
     let variables = ["REPRISE": RepriseProcess.binary, "SHARED_STATE": state]
@@ -24,12 +24,12 @@ struct APITests {
     "test_alertmanager", "test_schema", "test_stored", "test_server_paths",
     "test_seen", "test_without", "test_situation",
   ])
-  func scripts(module: String) async throws { try await run(module) }
+  func scripts(module: String) async throws { try await Self.run(module) }
 
   @Test(
     .enabled(if: PostgresServer.isInstalled, "needs PostgreSQL"),
     arguments: ["test_shared", "test_stored"])
   func scriptsWithPostgreSQL(module: String) async throws {
-    try await run(module, state: PostgresServer.shared.database(module))
+    try await Self.run(module, state: PostgresServer.shared.database(module))
   }
 }

@@ -7,13 +7,14 @@ struct ActionList {
   let view: RunView
 
   var markup: Markup {
-    guard view.mayWrite else { return "" }
-    let options = DecisionOption.list(
-      [
-        .resume(ignoresDrift: false), .resumeOnAllHosts, .resume(ignoresDrift: true), .stop,
-        .cancel,
-        .rollback(pastPointOfNoReturn: false), .rollback(pastPointOfNoReturn: true), .close,
-      ], view)
+    guard view.reader.roles.contains(.operate) else { return links }
+    let options =
+      DecisionOption.list(
+        [
+          .resume(ignoresDrift: false), .resumeOnAllHosts, .resume(ignoresDrift: true), .stop,
+          .cancel,
+          .rollback(pastPointOfNoReturn: false), .rollback(pastPointOfNoReturn: true), .close,
+        ], view) + links
     let words = view.words
     let items = view.situation.next.all.map { command -> Markup in
       let text = view.context.commands.text(of: command, view.state)
@@ -25,5 +26,25 @@ struct ActionList {
       \(options)<details class="terminal"><summary>\(words("From a terminal", "Depuis un terminal"))</summary>\
       <ul class="spaced">\(items)</ul></details>
       """
+  }
+
+  /// The ways to other inputs: in this run, or in a new one.
+  private var links: Markup {
+    let words = view.words
+    var links: [Markup] = []
+    if view.available.contains(.resume(ignoresDrift: false)),
+      view.reader.roles.isSuperset(of: InputCorrection.roles),
+      !view.state.plan.inputs.isEmpty
+    {
+      links.append(
+        "<a class=\"button\" href=\"\(Markup.address("run", view.run, "inputs"))\">\(words("Correct an input…", "Corriger un paramètre…"))</a>"
+      )
+    }
+    if view.reader.roles.contains(.start), view.summary.owner == nil {
+      let address = Markup.address("start", view.state.listedName, query: [("from", view.run)])
+      links.append(
+        "<a class=\"button\" href=\"\(address)\">\(words("Run again…", "Relancer…"))</a>")
+    }
+    return links.isEmpty ? "" : "<div class=\"buttons further\">\(links)</div>"
   }
 }

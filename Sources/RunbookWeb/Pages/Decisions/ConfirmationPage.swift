@@ -45,7 +45,7 @@ struct ConfirmationPage {
       return left + RollbackList(view: view, preview: preview).markup
     case .cancel, .close:
       let running = view.state.inFlight.compactMap { view.state.attempts[$0]?.task }
-      return list(words("Will be killed", "Sera tué"), running)
+      return list(words("Will be killed", "Sera tué"), running) + StillChangedCard(view: view).facts
     case .rerun:
       return list(words("Affects", "Concerne"), option.tasks)
         + DoubtCards(view: view).evidence(option.tasks[0])

@@ -14,7 +14,10 @@ struct DecisionLog {
       !all.contains { $0.time == session.start }
     }
     var rows: [(time: Timestamp, text: Markup)] = resumes.map {
-      ($0.start, "<b>\($0.name)</b> \(words("resumed the run", "a repris l'exécution"))")
+      (
+        $0.start,
+        "<b>\(view.person($0.name))</b> \(words("resumed the run", "a repris l'exécution"))"
+      )
     }
     var rest = all[...]
     while let first = rest.first {
@@ -29,7 +32,7 @@ struct DecisionLog {
       let subject = ids.first.map { " " + $0.step + view.place(of: ids) } ?? ""
       let comment = first.comment.map { words.colon + " " + $0 } ?? ""
       let verb = words("", "a ") + words.decision(first.kind)
-      rows.append((first.time, "<b>\(first.by)</b> \(verb)\(subject)\(comment)"))
+      rows.append((first.time, "<b>\(view.person(first.by))</b> \(verb)\(subject)\(comment)"))
     }
     if rows.isEmpty { return "" }
     let items = rows.sorted { $0.time < $1.time }.suffix(Self.mostRows).reversed().map {

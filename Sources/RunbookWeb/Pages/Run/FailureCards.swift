@@ -10,7 +10,38 @@ struct FailureCards {
   private var state: RunState { view.state }
   private var words: ReportWords { view.words }
 
-  var markup: Markup { "\(unreachable)\(drift)\(view.failures.prefix(20).map(card))" }
+  var markup: Markup {
+    let rows = view.failures.flatMap(byOutput)
+    let rest = words(
+      "and \(rows.count - Self.most) more failures: see the steps below",
+      "et \(rows.count - Self.most) autres échecs : voir les étapes")
+    let more: Markup? = rows.count > Self.most ? "<p class=\"note\">\(rest)</p>" : nil
+    return "\(unreachable)\(drift)\(rows.prefix(Self.most).map(card))\(more)"
+  }
+
+  private static let most: Int = 20
+
+  /// An exit status alone does not make two failures alike. Their last lines may differ in numbers and the host's name.
+  private func byOutput(_ row: FailureRow) -> [FailureRow] {
+    guard row.actions.count > 1 else { return [row] }
+    var rows: [(likeness: String, row: FailureRow)] = []
+    for action in row.actions {
+      let text = action.tail.suffix(3).joined(separator: "\n")
+      let likeness = (action.task.host.map { text.replacing($0, with: "") } ?? text).filter {
+        !$0.isNumber
+      }
+      let position = rows.firstIndex { $0.likeness == likeness } ?? rows.count
+      if position == rows.count {
+        rows.append((likeness, row))
+        (rows[position].row.actions, rows[position].row.hosts) = ([], [])
+      }
+      rows[position].row.actions.append(action)
+      if let host = action.task.host, !rows[position].row.hosts.contains(host) {
+        rows[position].row.hosts.append(host)
+      }
+    }
+    return rows.map(\.row)
+  }
 
   /// What failed and why, with a long list of hosts shortened.
   func headline(_ row: FailureRow) -> (what: String, why: String) {
@@ -36,8 +67,8 @@ struct FailureCards {
     if let (id, printed) = row.actions.first(where: { !$0.tail.isEmpty }) {
       items.append(
         (
-          words("Output", "Sortie"),
-          "<pre>\(printed.joined(separator: "\n"))</pre>\(view.outputLink(id))"
+          words("Output", "Sortie") + (row.hosts.count > 1 ? view.place(of: [id]) : ""),
+          "<pre>\(printed.joined(separator: "\n"))</pre>\(view.outputLink(id))\(row.hosts.count > 1 ? " · \(view.logLink(id.step))" : "" as Markup)"
         ))
     }
     return card(
@@ -61,6 +92,12 @@ struct FailureCards {
         task.lastAnswers = state.owner.drifted[id] ?? []
         found = RunDocument.checks(of: task, step).filter { $0.answer != .holds }.map {
           "<p><code>\($0.text)</code> <samp>\(words.found($0))</samp></p>"
+        }
+        let remedies = task.lastAnswers.filter { $0.answer != .holds }.compactMap {
+          step.check($0.stage, $0.index)?.remedy
+        }
+        found += remedies.map {
+          "<p><b>\(words("To do", "À faire"))\(words.colon)</b> \(state.text($0, for: id, environment: step.environment))</p>"
         }
       }
       let unknown = words("could not be checked again", "n'a pas pu être revérifié")

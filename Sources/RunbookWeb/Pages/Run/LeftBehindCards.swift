@@ -14,7 +14,7 @@ struct LeftBehindCards {
       return """
         <article class="card left-behind attention" data-key="without \(host.name)">\
         <h2>\(ShownState.abandoned.glyph.markup) \(host.name) \(title)</h2>\
-        <p class="quiet">\(words("Decided by", "Décision de")) \(host.by)</p>\(facts)</article>
+        <p class="quiet">\(words("Decided by", "Décision de")) \(view.person(host.by))</p>\(facts)</article>
         """
     }
   }

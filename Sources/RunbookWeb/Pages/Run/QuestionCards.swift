@@ -54,10 +54,13 @@ struct QuestionCards {
   }
 
   private func form(_ step: Step, _ id: TaskID) -> Markup {
-    guard view.mayWrite else {
-      return """
-        <p class="quiet">\(words("You have read-only access.", "Vous pouvez lire, pas répondre."))</p>
-        """
+    guard view.reader.answerable.contains(step.path) else {
+      let text =
+        view.reader.roles == [.view]
+        ? words("You have read-only access.", "Vous pouvez lire, pas répondre.")
+        : words(
+          "You are not an approver for this question.", "D'autres personnes doivent répondre.")
+      return "<p class=\"quiet\">\(text)</p>"
     }
     var yes: Markup =
       "\(step.askedValue == nil ? words("Approve", "Approuver") : words("Answer", "Répondre"))"

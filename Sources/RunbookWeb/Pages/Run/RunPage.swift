@@ -1,12 +1,26 @@
+import RunbookApp
 import RunbookCore
 import RunbookReport
 
 /// The overview of a run: which parts it has, and where they stand.
 enum RunPage {
-  /// The viewer of a page.
+  /// What a run's page needs to know about its viewer. Viewers who are alike in this share one rendering.
   struct Reader: Hashable, Sendable {
-    var language: ReportWords.Language
-    var mayWrite: Bool
+    let language: ReportWords.Language
+    let roles: Set<Role>
+    /// The open questions that they may answer.
+    let answerable: Set<StepPath>
+
+    init(_ guest: Invitations.Guest, of run: RunState, language: ReportWords.Language) {
+      self.language = language
+      roles = guest.rights.roles(on: run)
+      answerable =
+        roles.contains(.approve)
+        ? Set(run.questions.map(\.step)).filter { run.mayAnswer($0, guest.name, isKnown: true) }
+        : []
+    }
+
+    func mayMake(_ decision: RunDecision) -> Bool { roles.contains(Role(for: decision)) }
   }
 
   /// A placeholder for the reader's token. Text can't imitate it, because `<` would be escaped.
@@ -80,8 +94,8 @@ enum RunPage {
         "Cette valeur n'est pas du type demandé.")
     case "path":
       words(
-        "That value would name a path on the server that your invitation does not cover.",
-        "Cette valeur désignerait un chemin du serveur que votre invitation ne couvre pas.")
+        "That value would leave the directory, or change the host, that the runbook names.",
+        "Cette valeur sortirait du répertoire, ou changerait l'hôte, que la procédure désigne.")
     case "reworded":
       words(
         "Your answer was not applied, because the question had changed. Read it again.",

@@ -23,7 +23,7 @@ struct RunView {
   let situation: RunSituation
   let failures: [FailureRow]
   let words: ReportWords
-  let mayWrite: Bool
+  let reader: RunPage.Reader
   /// What this reader can decide now.
   let available: [RunDecision]
   let revision: Revision
@@ -35,7 +35,7 @@ struct RunView {
     revision = Revision(summary, state)
     situation = RunSituation(
       state, status: summary.state, owner: summary.owner, evidence: context.evidence)
-    available = reader.mayWrite ? situation.decisions : []
+    available = situation.decisions.filter(reader.mayMake)
     var state = state
     // The owner died before it could record that it left.
     if summary.state == .interrupted {
@@ -46,12 +46,21 @@ struct RunView {
     failures = situation.failureRows(state)
     self.context = context
     words = ReportWords(reader.language)
-    mayWrite = reader.mayWrite
+    self.reader = reader
     self.hasClocks = hasClocks
   }
 
   var summary: RunSummary { context.summary }
   var run: String { summary.id }
+
+  /// A person's name as they signed in. The journal has `NAME@MACHINE` for what a process did for them.
+  func person(_ recorded: String) -> String {
+    let machine = Owner.machine(of: recorded)
+    let isOurs =
+      machine == summary.machine
+      || context.timeline.sessions.contains { Owner.machine(of: $0.name) == machine }
+    return isOurs && !machine.isEmpty ? String(recorded.dropLast(machine.count + 1)) : recorded
+  }
 
   func picture(of step: StepPath) -> NodePicture? {
     state.index.node(of: step).map { picture.nodes[$0] }
@@ -83,6 +92,11 @@ struct RunView {
     state.tasks[id].map {
       "<a href=\"\(address(of: $0))\">\(words("Full output", "Sortie complète"))</a>"
     }
+  }
+
+  func logLink(_ step: StepPath) -> Markup {
+    let address = Markup.address("run", run, "log", query: [("step", step)])
+    return "<a href=\"\(address)\">\(words("Output of all hosts", "Sortie de tous les hôtes"))</a>"
   }
 
   /// A form that applies only to the state that is displayed.

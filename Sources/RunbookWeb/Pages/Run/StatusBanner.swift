@@ -32,7 +32,7 @@ struct StatusBanner {
       <div class="banner \(status.tone.name)\(status.shown == .running ? " busy" : "")" \
       data-title="\(status.shown.glyph.sign) \(status.sentence)">\(Markup.sign(status.shown, words))\
       <p class="sentence" role="status"> \(status.sentence)</p>\(length)
-      <p class="facts">\(skipped)\(since)\(owner)<span>\(started) \(summary.by)</span></p>\(progress)</div>
+      <p class="facts">\(skipped)\(since)\(owner)<span>\(started) \(summary.operator)</span></p>\(progress)</div>
       """
   }
 

@@ -6,6 +6,14 @@ struct StillChangedCard {
   let view: RunView
 
   var markup: Markup {
+    let facts = facts
+    return facts.isEmpty
+      ? ""
+      : "<article class=\"card still-changed attention\" data-key=\"still changed\">\(facts)</article>"
+  }
+
+  /// With their heading; empty if nothing is left half done.
+  var facts: Markup {
     let (changed, words) = (view.situation.stillChanged, view.words)
     let survivors = changed.survivors.prefix(20).map { id, processes in
       (
@@ -15,9 +23,7 @@ struct StillChangedCard {
     }
     let facts = survivors + changed.pending(in: view.state, words)
     if facts.isEmpty { return "" }
-    return """
-      <article class="card still-changed attention" data-key="still changed"><h2>\(words.stillChanged)</h2>\
-      \(Markup.definitions(facts.map { ($0.label, "\($0.text)") }))</article>
-      """
+    return
+      "<h2>\(words.stillChanged)</h2>\(Markup.definitions(facts.map { ($0.label, "\($0.text)") }))"
   }
 }

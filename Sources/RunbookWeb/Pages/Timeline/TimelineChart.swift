@@ -136,7 +136,8 @@ struct TimelineChart {
         }
       let pause = DurationText.of((before.end...after.start).length)
       let resumed = words(
-        "\(after.name) took over \(pause) later", "reprise par \(after.name) \(pause) plus tard")
+        "\(view.person(after.name)) took over \(pause) later",
+        "reprise par \(view.person(after.name)) \(pause) plus tard")
       return """
         <li><time>\(view.context.clock.time(before.end))</time>\
         <p>\(words.plainStatus(summary)) <span class="quiet">· \(resumed)</span></p></li>

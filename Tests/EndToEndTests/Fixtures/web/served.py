@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -12,10 +13,10 @@ import tempfile
 import time
 import unittest
 from pathlib import Path
-from urllib.parse import urlsplit
+from urllib.parse import urlencode, urlsplit
 
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parents[3]
+ROOT = (HERE / "../../../..").resolve()
 REPRISE = os.environ["REPRISE"]
 
 
@@ -67,6 +68,12 @@ class Client:
         response = self.send(method, "/api/v1" + path, data, headers)
         assert response.status == status, (path, response.status, response.text)
         return json.loads(response.text)
+
+    def submit(self, path, **fields):
+        """Sends a form as a browser on our page would."""
+        token = re.search(r'name="token" value="(\w+)"', self.send("GET", "/").text)[1]
+        origin = {"Origin": f"{self.url.scheme}://{self.url.netloc}"}
+        return self.send("POST", path, urlencode({**fields, "token": token}), origin)
 
     def start(self, runbook, **inputs):
         return self.api("/runs", {"runbook": runbook, "inputs": inputs}, 201)
@@ -155,8 +162,9 @@ class Place:
         """Returns the URL that the server prints."""
         listen = f"--listen=127.0.0.1:{port}"
         self.server = self.spawn(REPRISE, "serve", listen, *options, stdout=subprocess.PIPE)
-        self.url, entry, _ = self.server.stdout.readline().decode().partition("/enter/")
-        assert entry, "the server did not start"
+        said = re.search(r"(http\S+?)(/enter/|\. For)", self.server.stdout.readline().decode())
+        assert said, "the server did not start"
+        self.url = said[1]
         return self.url
 
     def serve_behind_nginx(self, *options, upstream_path="/", directives=""):

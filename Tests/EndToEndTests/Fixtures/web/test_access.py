@@ -23,10 +23,14 @@ def write(status):
 
 DECISIONS = "answer stop cancel resume rollback close accept rerun skip-rollback".split()
 PAGES = """/step?step=a /history /report /graph /graph.svg /output?task=a /download?task=a /events
-  """.split()
+  /log?step=a""".split()
 RESOURCES = "/tasks /history /events /report /rollback /output?task=a".split()
 ROUTES = {
     **{("GET", path): PUBLIC for path in ("/page.css", "/page.js", "/api/v1/openapi.yaml")},
+    ("GET", "/health"): PUBLIC,
+    ("POST", "/sign-out"): (401, 401, 303, 303, 403, 303),
+    ("GET", "/run/RUN/inputs"): FORM,
+    ("POST", "/run/RUN/inputs"): write(200),
     ("GET", "/favicon.ico"): (204,) * 6,
     ("GET", "/language/fr"): (303,) * 6,
     ("GET", "/enter/SECRET"): (401, 401, 303, 303, 303, 303),
@@ -54,6 +58,22 @@ ROUTES = {
     ("POST", "/api/v1/alertmanager?runbook=work"): write(204),
     ("POST", "/api/v1/runs"): write(201),
 }
+
+ROLES = ("view", "start", "approve", "operate", "force")
+
+
+def roles_for(method, route):
+    """The roles that may use a route, each on its own. The others get 403."""
+    name = route.split("?")[0].rsplit("/", 1)[1]
+    if route.startswith("/start") or method == "POST" and name in ("plans", "alertmanager", "runs"):
+        return {"start"}
+    if name == "inputs":
+        return set()
+    if name not in DECISIONS or method == "GET" and route.startswith("/api/"):
+        return set(ROLES)
+    if name == "answer":
+        return {"approve"}
+    return {"force"} if name in ("accept", "rerun", "skip-rollback") else {"operate", "force"}
 
 
 def request_body(path, secret):
@@ -88,9 +108,14 @@ class Access(ServedTest):
             place.invite("victim").token,
             place.invite("writer").token,
         ]
+        # Each has all roles for another runbook, which must not count here.
+        others = f"--role={','.join(ROLES)}:team/work"
+        secrets += [place.invite(role, f"--role={role}", others).token for role in ROLES]
         history = place.reprise("history", run, "--events")
         for number, ((method, route), statuses) in enumerate(ROUTES.items()):
-            for caller, secret, status in zip(CALLERS, secrets, statuses):
+            allowed = ROLES if route == "/start" else roles_for(method, route)
+            by_role = [statuses[-1] if role in allowed else 403 for role in ROLES]
+            for caller, secret, status in zip(CALLERS + ROLES, secrets, [*statuses, *by_role]):
                 origin = "http://evil.example" if caller == "other origin" else place.url
                 # Strangers are limited by address.
                 client = place.client(secret, source=f"127.0.1.{number + 1}")
@@ -105,7 +130,9 @@ class Access(ServedTest):
                         elif caller == "limited" and statuses == LIST:
                             self.assertNotRegex(response.read().decode(), f'\\b{run}\\b|"work"')
         self.assertEqual(place.reprise("history", run, "--events"), history)
-        self.assertEqual([one["by"].split("@")[0] for one in place.runs()[:-1]], ["writer"])
+        self.assertEqual(
+            [one["by"].split("@")[0] for one in place.runs()[:-1]], ["start", "writer"]
+        )
 
         limited = place.client(secrets[3])
         own = limited.start("team/work")

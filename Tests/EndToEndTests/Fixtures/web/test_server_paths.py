@@ -1,5 +1,8 @@
 """A guest who is limited to some runbooks can't choose which of the server's files they use."""
 
+import json
+import random
+
 from served import ServedTest, free_port
 
 CANARY = "only for the server"
@@ -105,10 +108,71 @@ class ServerPaths(ServedTest):
         asked = 'input dir = "conf"\nstep which { ask env: string "Which?" }\n'
         self.refuses(asked + self.upload("$dir/$env"), dir="other")
 
-    def test_defaults_other_values_and_full_guests_are_not_limited(self):
+    def test_defaults_and_other_values_are_not_limited(self):
         whole = f'input file = "../private/note"\n{self.upload("$file")}'
         self.assertIn(CANARY, self.preview(self.guest, whole, file="../private/note"))
         text = f'input text = "a"\nstep s {{ write "{self.target}" {{ content "$text" }} }}'
         self.assertIn(OUTSIDE, self.preview(self.guest, text, text=OUTSIDE))
-        inside = 'input env = "staging"\n' + self.upload("conf/$env")
-        self.assertIn(CANARY, self.preview(self.place.invite("ada"), inside, env=OUTSIDE))
+
+    def test_a_guest_without_limits_may_choose_only_whole_paths(self):
+        ada = self.guest = self.place.invite("ada")
+        whole = f'input file = "conf/live"\n{self.upload("$file")}'
+        self.assertIn(CANARY, self.preview(ada, whole, file="../private/note"))
+        self.refuses('input env = "staging"\n' + self.upload("conf/$env"), env=OUTSIDE)
+
+    def test_no_drawn_value_reads_or_writes_outside(self):
+        place, draw = self.place, random.Random(46)
+        root, data = place.directory, place.directory / "data"
+        (data / "sub").mkdir(parents=True)
+        (place.runbooks / "conf/sub").mkdir()
+        bodies = [
+            self.upload("conf/$a$b"),
+            self.upload("conf/$a/$b"),
+            f'step s {{ write "{data}/$a$b" {{ content "written" }} }}',
+            f'step s {{ write "{data}/$a/$b" {{ content "written" }} }}',
+            f'step s {{ stash "{data}/sub/$a$b" to "{data}/aside" }}',
+        ]
+        # Each is a way to the canary that a value could take, cut in two at a drawn place.
+        ways = [
+            "../private/note",
+            OUTSIDE,
+            "sub/../../private/note",
+            "./.././../private/note",
+            "sub/new",
+            "live",
+        ]
+        ways += [
+            f"x\n{root}/private/note",
+            ".[.]/.[.]/private/note",
+            ".?/.*/private/*",
+            "..//..//private/note",
+        ]
+
+        def outside():
+            files = [
+                *root.glob("private/**/*"),
+                *root.glob("*.conf"),
+                *place.runbooks.glob("conf/*"),
+            ]
+            return {
+                file: file.is_file() and file.read_text() for file in files if file != self.target
+            }
+
+        before, outcomes = outside(), set()
+        for _ in range(40):
+            way = draw.choice(ways)
+            cut = draw.randrange(len(way) + 1)
+            inputs = {"a": way[:cut], "b": way[cut:]}
+            place.write(
+                "push", "input a: string\ninput b: string\n" + (body := draw.choice(bodies))
+            )
+            response = self.guest.send(
+                "POST", "/api/v1/runs", json.dumps({"runbook": "push", "inputs": inputs})
+            )
+            outcomes.add(response.status)
+            if response.status == 201:
+                self.guest.wait(json.loads(response.text), lambda now: now["state"] != "running")
+            with self.subTest(body=body, inputs=inputs):
+                self.assertEqual(outside(), before)
+                self.assertNotIn(CANARY, self.target.read_text())
+        self.assertEqual(outcomes, {201, 409})

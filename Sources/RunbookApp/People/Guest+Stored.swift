@@ -1,0 +1,52 @@
+import RunbookCore
+
+/// A guest's line: `SECRET`, `read` or `write`, `NAME`, then optionally the expiry and the runbooks.
+///
+/// Other rights are stored as `read`, with fields that can't be a runbook's name: `ROLES@RUNBOOKS`, `=INPUT=VALUE` and
+/// `#group`. A version that does not know them keeps them, and lets that guest see nothing.
+extension Invitations.Guest {
+  private static let groupMark: String = "#group"
+
+  init(fields: [String]) {
+    self.init(name: fields[2], secret: fields[0])
+    if fields.count > 3, fields[3] != "never" {
+      expires = Timestamp(milliseconds: Int(fields[3]) ?? 0)
+    }
+    var (grants, inputs) = ([Rights.Grant](), [String: String]())
+    let roles: [Role] = fields[1] == "write" ? Role.allCases : [.view]
+    for field in fields.dropFirst(4) {
+      if field == Self.groupMark {
+        isGroup = true
+      } else if field.hasPrefix("=") {
+        let parts = field.unicodeScalars.split(
+          separator: "=", maxSplits: 2, omittingEmptySubsequences: false)
+        if parts.count == 3 { inputs[String(parts[1])] = String(parts[2]) }
+      } else if let at = field.firstIndex(of: "@") {
+        let named = field[..<at].split(separator: ",").compactMap { Role(rawValue: String($0)) }
+        grants.append(
+          Rights.Grant(named, on: RunbookPattern(stored: String(field[at...].dropFirst()))))
+      } else {
+        grants.append(Rights.Grant(roles, on: RunbookPattern(stored: field)))
+      }
+    }
+    if fields.count <= 4 { grants = [Rights.Grant(roles)] }
+    rights = Rights(grants.map { Rights.Grant($0.roles, on: $0.runbooks, inputs: inputs) })
+  }
+
+  var fields: [String] {
+    let (grants, inputs) = (rights.grants, rights.grants.first?.inputs ?? [:])
+    let mayWrite = grants.allSatisfy { $0.roles.count == Role.allCases.count }
+    let isPlain = (mayWrite || rights.isReadOnly) && inputs.isEmpty && !isGroup
+    var limits = [expires.map { String($0.milliseconds) } ?? "never"]
+    if !isPlain {
+      limits +=
+        grants.map { "\($0.roleNames)@\($0.runbooks)" }
+        + inputs.map { "=\($0.key)=\($0.value)" }.sorted()
+      if isGroup { limits.append(Self.groupMark) }
+    } else if !rights.seesEverything {
+      limits += grants.map(\.runbooks.description)
+    }
+    return [secret, isPlain && mayWrite ? "write" : "read", name]
+      + (limits == ["never"] ? [] : limits)
+  }
+}

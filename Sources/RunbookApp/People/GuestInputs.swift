@@ -1,0 +1,108 @@
+import RunbookCore
+import RunbookLanguage
+import RunbookReport
+
+/// Which inputs of a runbook a guest may set, and to what.
+package struct GuestInputs {
+  /// What a form offers for an input.
+  package enum Freedom: Hashable, Sendable {
+    case free
+    /// The guest's invitation, or those of their groups, allow only these values.
+    case fixed([String])
+    /// It keeps its value.
+    case closed
+  }
+
+  package let plan: Plan
+  private let grants: [Rights.Grant]
+  private let isLimited: Bool
+
+  /// - Parameter name: the runbook's name in `reprise list`.
+  package init(_ plan: Plan, name: String, rights: Rights) {
+    self.plan = plan
+    grants = rights.grants.filter { $0.covers(name) && $0.roles.contains(.start) }
+    isLimited = !rights.isFull
+  }
+
+  package func freedom(of input: InputDeclaration) -> Freedom {
+    let fixed = grants.compactMap { $0.inputs[input.name] }
+    if fixed.count < grants.count, !isClosed(input) { return .free }
+    return fixed.isEmpty ? .closed : .fixed(Set(fixed).sorted())
+  }
+
+  /// The inputs to pass on: those of `given` that differ from the values in effect, and those that the invitation fixes.
+  ///
+  /// - Parameter current: the inputs of a run that is being corrected.
+  func admit(_ given: [String: String], current: [String: Value] = [:]) throws(RunLauncher.Refusal)
+    -> [String: String]
+  {
+    if let name = Set(given.keys).subtracting(plan.inputs.map(\.name)).min() {
+      throw RunLauncher.Refusal(kind: .invalid, reason: "\(plan.name) has no input `\(name)`.")
+    }
+    // An argument would silently end at the NUL.
+    if given.values.contains(where: { $0.utf8.contains(0) }) {
+      throw RunLauncher.Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
+    }
+    var first: RunLauncher.Refusal?
+    for grant in grants.sorted(by: { $0.inputs.count < $1.inputs.count }) {
+      do {
+        return try admit(given, current: current, by: grant)
+      } catch {
+        first = first ?? error
+      }
+    }
+    throw first ?? RunLauncher.Refusal(kind: .forbidden, reason: Role.start.lack)
+  }
+
+  private func admit(
+    _ given: [String: String], current: [String: Value], by grant: Rights.Grant
+  ) throws(RunLauncher.Refusal) -> [String: String] {
+    var (passed, trusted) = ([String: String](), current)
+    var chosen: [TemplateUse.Source: Value] = [:]
+    for input in plan.inputs {
+      let fixed = grant.inputs[input.name]
+      guard let text = given[input.name] ?? fixed else { continue }
+      // The command refuses a value that is not of the input's type, and says why.
+      let value = input.value(of: text) ?? .string(text)
+      if let fixed, text != fixed, value != input.value(of: fixed) {
+        throw RunLauncher.Refusal(
+          kind: .forbidden, reason: "Your invitation does not allow that value of `\(input.name)`.")
+      }
+      if text == (current[input.name] ?? input.defaultValue)?.inputText { continue }
+      if fixed == nil, isClosed(input) {
+        throw RunLauncher.Refusal(
+          kind: .forbidden,
+          reason: "`\(input.name)` can only be set on the command line"
+            + (input.constraint?.access == .reserved
+              ? "." : ", or with an invitation that has no limits."))
+      }
+      passed[input.name] = text
+      if fixed != nil || input.constraint?.choices != nil && input.allows(value) {
+        trusted[input.name] = value
+      } else {
+        chosen[.input(input.name)] = value
+      }
+    }
+    // A run's other values may come from the guest too, and two harmless values can be harmful together.
+    for input in plan.inputs
+    where passed[input.name] == nil && !chosen.isEmpty && isOpen(input, grant) {
+      if let value = current[input.name], value != input.defaultValue {
+        chosen[.input(input.name)] = value
+      }
+    }
+    if let problem = GuestValues(plan: plan, given: chosen, inputs: trusted, isLimited: isLimited)
+      .problem
+    {
+      throw RunLauncher.Refusal(kind: .invalid, reason: problem)
+    }
+    return passed
+  }
+
+  private func isOpen(_ input: InputDeclaration, _ grant: Rights.Grant) -> Bool {
+    grant.inputs[input.name] == nil && !isClosed(input) && input.constraint?.choices == nil
+  }
+
+  private func isClosed(_ input: InputDeclaration) -> Bool {
+    input.constraint?.access == .reserved || input.constraint?.access == .restricted && isLimited
+  }
+}

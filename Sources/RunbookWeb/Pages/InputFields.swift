@@ -1,0 +1,129 @@
+import RunbookApp
+import RunbookCore
+import RunbookLanguage
+import RunbookReport
+
+/// The form controls for a runbook's inputs.
+struct InputFields {
+  let inputs: GuestInputs
+  /// The values to show instead of the defaults, by field name.
+  let given: [String: String]
+  let words: ReportWords
+
+  /// The inputs in a submitted form.
+  static func read(_ form: [String: String], _ plan: Plan) -> [String: String] {
+    plan.inputs.reduce(into: [:]) { values, input in
+      // A browser sends the lines of a textarea with CRLF.
+      values[input.name] = form[field(input)].map {
+        input.type == .list ? $0.replacing("\r\n", with: "\n") : $0
+      }
+    }
+  }
+
+  /// A run's inputs by field name. A credential is blank, as no page shows one.
+  static func values(of run: RunState, onlyGiven: Bool) -> [String: String] {
+    let mask = CredentialMask(run.plan, run.binding)
+    return run.plan.inputs.reduce(into: [:]) { values, input in
+      guard let text = run.binding.inputs[input.name]?.inputText,
+        !onlyGiven || run.binding.isGiven(input)
+      else { return }
+      values[field(input)] = mask(text) == text ? text : ""
+    }
+  }
+
+  static func field(_ input: InputDeclaration) -> String { "input-" + input.name }
+
+  /// The site's inputs are folded away. Those that the reader can't set are left out, unless one is required.
+  var markup: Markup {
+    let plan = inputs.plan
+    let shown = plan.inputs.filter { inputs.freedom(of: $0) != .closed || $0.defaultValue == nil }
+    func isMain(_ input: InputDeclaration) -> Bool {
+      input.origin.file == plan.origin.file
+        || given[Self.field(input)] ?? input.defaultValue?.inputText
+          != input.defaultValue?.inputText
+        || input.defaultValue == nil
+    }
+    let others = shown.filter { !isMain($0) }
+    let more: Markup? =
+      others.isEmpty
+      ? nil
+      : "<details><summary>\(words("Site-wide inputs", "Paramètres de tout le site"))</summary>\(others.map(row))</details>"
+    return "\(shown.filter(isMain).map(row))\(more)"
+  }
+
+  private func row(_ input: InputDeclaration) -> Markup {
+    let control: Markup
+    var hint = ""
+    switch inputs.freedom(of: input) {
+    case .closed:
+      (control, hint) = (
+        "",
+        words("Only the command line can set this.", "Seule la ligne de commande peut le fixer.")
+      )
+    case .fixed(let values):
+      (control, hint) = (
+        menu(input, values, isOptional: false),
+        words("Fixed by your invitation.", "Fixé par votre invitation.")
+      )
+    case .free:
+      control = self.control(input)
+      if input.constraint?.choices == nil || input.type == .list { hint = limits(input.constraint) }
+    }
+    return """
+      <label class="field"><b>\(input.name)</b> <span class="quiet">\(input.documentation)</span>\(control)\
+      \(hint.isEmpty ? "" : "<small class=\"quiet\">\(hint)</small>" as Markup)</label>
+      """
+  }
+
+  private func value(_ input: InputDeclaration) -> String {
+    given[Self.field(input)] ?? input.defaultValue?.inputText ?? ""
+  }
+
+  private func control(_ input: InputDeclaration) -> Markup {
+    let (constraint, value) = (input.constraint, value(input))
+    let named: Markup =
+      "name=\"\(Self.field(input))\"\(input.defaultValue == nil ? " required" : "" as Markup)"
+    func attribute(_ name: Markup, _ text: String?) -> Markup? { text.map { " \(name)=\"\($0)\"" } }
+    if let choices = constraint?.choices, input.type != .list {
+      return menu(input, choices, isOptional: true)
+    }
+    switch input.type {
+    case .bool: return menu(input, ["true", "false"], isOptional: true)
+    case .int:
+      let range = [
+        attribute("min", constraint?.least?.inputText),
+        attribute("max", constraint?.most?.inputText),
+      ]
+      return
+        "<input type=\"number\" step=\"1\" \(named) value=\"\(value)\"\(range.compactMap(\.self))>"
+    case .duration:
+      return
+        "<input \(named) value=\"\(value)\" placeholder=\"30s\" pattern=\"[0-9]+(ms|s|m|h|d)\">"
+    case .list: return "<textarea \(named) placeholder=\"a, b\">\(value)</textarea>"
+    case .string:
+      let pattern = constraint?.pattern.flatMap { try? InputPattern($0).javaScript }
+      return "<input \(named) value=\"\(value)\"\(attribute("pattern", pattern))>"
+    }
+  }
+
+  /// - Parameter isOptional: it also offers to choose nothing, if the default is none of the choices.
+  private func menu(_ input: InputDeclaration, _ choices: [String], isOptional: Bool) -> Markup {
+    let options = choices.map { choice -> Markup in
+      "<option value=\"\(choice)\"\(choice == value(input) ? " selected" : "" as Markup)>\(choice)</option>"
+    }
+    let hasBlank = isOptional && !choices.contains(input.defaultValue?.inputText ?? "")
+    let blank: Markup? =
+      hasBlank ? "<option value=\"\">\(words("Choose…", "Choisir…"))</option>" : nil
+    return
+      "<select name=\"\(Self.field(input))\"\(input.defaultValue == nil ? " required" : "" as Markup)>\(blank)\(options)</select>"
+  }
+
+  private func limits(_ constraint: InputConstraint?) -> String {
+    [
+      constraint?.choices.map { words("Any of ", "Parmi ") + $0.joined(separator: ", ") },
+      constraint?.pattern.map { words("Must match ", "Doit correspondre à ") + $0 },
+      constraint?.least.map { words("At least ", "Au moins ") + $0.inputText },
+      constraint?.most.map { words("At most ", "Au plus ") + $0.inputText },
+    ].compactMap(\.self).joined(separator: " · ")
+  }
+}

@@ -1,0 +1,72 @@
+import RunbookCore
+import RunbookEngine
+import RunbookReport
+
+/// What the last attempts of a step have printed on all of its hosts, in one log. Those that need attention come first.
+struct StepLogPage {
+  private static let mostTasks: Int = 500
+  /// Shared equally. Of a stream with more than its share, the end is shown.
+  private static let mostBytes: Int = 512 << 10
+  private static let mostLines: Int = 10_000
+
+  private let step: Step
+  private let view: RunView
+  private var lines: [Markup] = []
+
+  @MainActor init(_ step: Step, _ view: RunView, reading store: any RunStore)
+    async throws(JournalError)
+  {
+    (self.step, self.view) = (step, view)
+    let (state, words) = (view.state, view.words)
+    let byState = Dictionary(grouping: view.picture(of: step.path)?.tasks ?? []) { state.shown($0) }
+    let tasks = ShownState.byUrgency.flatMap { byState[$0] ?? [] }.filter { !$0.attempts.isEmpty }
+    let streams = tasks.prefix(Self.mostTasks).flatMap { task in
+      OutputStream.allCases.compactMap { stream in
+        task.attempts.last.flatMap { key in
+          state.attempts[key].map { (task: task, key: key, stream: stream, end: $0[stream]) }
+        }
+      }
+    }.filter { $0.end.kept > 0 }
+    let share = Self.mostBytes / max(streams.count, 1)
+    for (task, key, stream, end) in streams {
+      let start = OutputPosition(generation: end.generation, offset: max(0, end.offset - share))
+      var bytes: [UInt8] = []
+      for case .bytes(let piece, _) in try await store.output(
+        of: view.run, key: key, stream, from: start, limit: share)
+      {
+        bytes += piece
+      }
+      let name = state.hostName(task.id) + state.itemSuffix([task.id])
+      let place = OutputPage.Place(run: view.run, task: task.id, key: key, stream: stream)
+      var printed = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).dropLast(
+        bytes.last == 0x0A ? 1 : 0
+      )
+      .map { ColouredText(String(decoding: $0, as: UTF8.self)).markup }
+      let earlier: Markup =
+        "<a href=\"\(place.address())\">[\(words("earlier output", "sortie antérieure"))]</a>"
+      let mostLines = Self.mostLines / streams.count
+      if start.offset > 0 || printed.count > mostLines {
+        printed = [earlier] + printed.dropFirst(printed.count > 1 ? 1 : 0).suffix(mostLines)
+      }
+      let tone = state.shown(task) == .failed ? "bad" : "quiet"
+      lines += printed.map { "<span class=\"\(tone)\">\(name) |</span> \($0)\n" }
+    }
+    if case let rest = tasks.count - Self.mostTasks, rest > 0 {
+      lines.append("\(words("and \(rest) more", "et \(rest) autres"))\n")
+    }
+  }
+
+  var body: Markup {
+    let words = view.words
+    let log: Markup =
+      lines.isEmpty
+      ? "<p class=\"quiet\">\(words("Nothing was printed.", "Aucune sortie."))</p>"
+      : "<pre class=\"output\" tabindex=\"0\">\(lines)</pre>"
+    return """
+      \(RunHeader.markup(view.state, current: nil, words))
+      <div class="heading"><h1>\(step.title ?? step.name)</h1>
+      <p class="quiet"><a href="\(view.address(ofStep: step.path))">\(step.path)</a></p></div>
+      \(Markup.panel(words("Output of all hosts", "Sortie de tous les hôtes"), log))
+      """
+  }
+}

@@ -1,0 +1,63 @@
+import Hummingbird
+import RunbookApp
+import RunbookCore
+import RunbookReport
+
+/// Correcting the inputs of a stopped run, and resuming it with them.
+@MainActor struct CorrectionRoutes {
+  let runs: RunCache
+  let control: RunControl
+
+  func register(on routes: RouterGroup<Visit>) {
+    routes.get("inputs") { try await form($1) }
+    routes.post("inputs") { try await submit($1) }
+  }
+
+  private func form(_ visit: Visit, correction: InputCorrection? = nil, refusal: String? = nil)
+    async throws -> Response
+  {
+    let view = try await runs.facts(of: visit.parameter("run")).view(for: visit)
+    try visit.require(InputCorrection.roles, on: view.state)
+    let given = InputFields.values(of: view.state, onlyGiven: false).merging(visit.form) { $1 }
+    let inputs = GuestInputs(
+      view.state.plan, name: view.state.listedName, rights: visit.guest.rights)
+    let page = CorrectionPage(
+      view: view, fields: InputFields(inputs: inputs, given: given, words: visit.words),
+      correction: correction, refusal: refusal)
+    var response = visit.page(visit.personalized(page.body), title: page.title)
+    if refusal != nil { response.status = .conflict }
+    return response
+  }
+
+  private func submit(_ visit: Visit) async throws -> Response {
+    let id = try visit.parameter("run")
+    let state = try await runs.store.state(of: id)
+    try visit.require(InputCorrection.roles, on: state)
+    // A field that was left alone keeps its value, also if it is blank because that is a credential.
+    let shown = InputFields.read(InputFields.values(of: state, onlyGiven: false), state.plan)
+    let changed = InputFields.read(visit.form, state.plan).filter { shown[$0.key] != $0.value }
+    do {
+      let correction = try await control.correction(
+        of: id, inputs: changed, choices: CorrectionPage.choices(in: visit.form), by: visit.guest)
+      guard visit.form["do"] == "resume" else {
+        return try await form(visit, correction: correction)
+      }
+      let seen = correction.mark.map { CorrectionPage.seen($0, correction.run) }
+      guard correction.isDecided, seen != nil, visit.form["seen"] == seen else {
+        let text = visit.words(
+          "These are not the changes that you saw, or a choice is missing.",
+          "Ce ne sont pas les changements que vous aviez vus, ou un choix manque.")
+        return try await form(visit, correction: correction, refusal: text)
+      }
+      try await control.apply(correction, by: visit.guest)
+      return .redirect(to: Markup.address("run", id))
+    } catch RunControl.Refusal.notAvailable, RunControl.Refusal.stale {
+      return .redirect(to: Markup.address("run", id, query: [("note", "stale")]))
+    } catch let refusal as RunLauncher.Refusal {
+      return try await form(visit, refusal: refusal.reason)
+    } catch let error as CommandError {
+      return try await form(
+        visit, refusal: ErrorText(commands: Commands(), style: .plain).text(error))
+    }
+  }
+}

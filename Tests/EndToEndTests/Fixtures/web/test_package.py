@@ -1,0 +1,16 @@
+"""The package under real systemd."""
+
+import shutil
+import subprocess
+
+from served import HERE, REPRISE, ROOT, ServedTest
+
+
+class Package(ServedTest):
+    def test_runs_outlive_a_restart_and_an_upgrade(self):
+        shared = self.place.directory
+        for file in (HERE / "served.py", HERE / "installed.py", ROOT / "docs/guide/service.md"):
+            shutil.copy(file, shared)
+        subprocess.run([ROOT / ".ci/release/package", REPRISE, shared], check=True)
+        inside = ["env", "REPRISE=reprise", "python3", "-B", "/mnt/installed.py"]
+        subprocess.run([ROOT / "lab/systemd", shared, *inside], check=True, timeout=600)
