@@ -25,10 +25,12 @@ import scaling
 import server_work
 import tree
 import upload
+import viewers
 
 HOSTS = 30
 PLAIN, SLOW = "/bin/sh", "/bin/bash"
-CASES = ["20", "100", "slow", "busy", "job", "upload", "far", "tree", "hosts", "rolling", "large", "memory", "help"]
+CASES = ["20", "100", "slow", "busy", "job", "upload", "far", "tree", "hosts", "rolling", "large", "memory",
+         "viewers", "help"]
 GOALS = {"20": (0.7, 1.0), "100": (0.6, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
 START_UP = 0.2
 # Start-up files that take so many seconds: one sleeps, one computes until it has used that much.
@@ -50,6 +52,7 @@ def main() -> None:
     parser.add_argument("--megabytes", type=int, default=50, help="that each host prints in `memory`")
     parser.add_argument("--hosts", type=int, default=500, help="for `hosts` and `rolling`")
     parser.add_argument("--tasks", type=int, default=30_000, help="for `large`")
+    parser.add_argument("--stored", type=int, default=10_000, help="runs, for `viewers`")
     parser.add_argument("--upload-megabytes", type=int, default=500)
     parser.add_argument("--keep", metavar="DIR", help="copy the state of `large` to this new directory")
     parser.add_argument("case", nargs="*", metavar="CASE", help=" ".join(CASES))
@@ -101,6 +104,8 @@ def measure(server: loopback.Server, user: str, case: str,
         if options.keep:
             shutil.copytree(server.directory / "large" / "state", options.keep)
         return found
+    if case == "viewers":
+        return viewers.measure(server, user, options.stored)
     if case == "memory":
         return memory(server, user, options.megabytes)
     return start_up(server.directory, rounds)
