@@ -16,12 +16,18 @@ STORED = HERE.parent / "stored/served"
 STATE = os.environ.get("SHARED_STATE")
 REQUEST, KEY = {"runbook": "team/asks"}, {"Idempotency-Key": "stored"}
 TOKEN = "0" * 32
+ASKS = """
+input env = "qa" in ["qa", "live"]
+input tag = "v1" matching "v[0-9]+" restricted
+input wait = 1m from 1s to 1h reserved
+step go { confirm "Continue with $env, $tag and $wait?" }
+"""
 
 
 class Stored(unittest.TestCase):
     def place(self):
         place = Place(self, **({"REPRISE_STATE": STATE} if STATE else {}))
-        place.write("team/asks", 'step go { confirm "Continue?" }')
+        place.write("team/asks", ASKS)
         (place.directory / "state").mkdir(mode=0o700)
         return place
 
@@ -36,6 +42,8 @@ class Stored(unittest.TestCase):
             ada.decide(ada.wait(run, "stopped"), "resume")
         ada.decide(ada.wait(run, lambda now: now.get("isWaiting")), "stop")
         ada.wait(run, "stopped")
+        place.reprise("invite", "bob", "--role=approve:team/*", "--input=env=live")
+        place.reprise("invite", "--group", "dba", "--role=start,force")
         place.reprise("invite", os.environ.get("USER", "root"), "--remove")
         if STATE:
             dump = subprocess.check_output(["pg_dump", "--no-owner", "-x", STATE], text=True)
@@ -64,7 +72,13 @@ class Stored(unittest.TestCase):
         for file in files:
             place = self.place()
             self.load(file, place)
-            self.assertIn("ada  only team/asks  expires 2", place.reprise("invite"))
+            invited = place.reprise("invite")
+            self.assertRegex(invited, "ada +only team/asks +expires 2")
+            if file.stem != "1.1.0":
+                self.assertRegex(invited, r"bob .*approve.*team/\*.*env=live")
+                self.assertRegex(invited, "group dba .*start.*force")
+                refused = place.reprise("resume", "asks", "--adopt", "--input=env=x", status=None)
+                self.assertIn("one of `qa`, `live`", refused)
             self.assertIn("stop requested, by ada", place.reprise("history", "asks"))
             place.serve()
             ada = place.client(TOKEN)
