@@ -27,9 +27,10 @@ package struct WebApplication: Sendable {
     // Middleware applies to every route that is registered after it, and to unknown paths.
     router.add(middleware: authenticator)
     router.add(middleware: WriteGuard(publicURL: publicURL))
+    router.add(middleware: Offer(runbooks: launcher.offered))
     let guests = router.group(context: Visit.self)
     guests.post("sign-out") { request, _ in authenticator.signOut(request) }
-    RunListRoutes(runs: runs).register(on: guests)
+    RunListRoutes(runs: runs, launcher: launcher).register(on: guests)
     StartRoutes(runs: runs, launcher: launcher).register(on: guests)
     APIRoutes(runs: runs).register(on: guests.group("api"))
     MetricsRoutes(runs: runs).register(on: guests)

@@ -44,7 +44,7 @@ struct GuestValueTests {
     ("http://db:$name/", "8008"), ("http://$host$name", "/health?a=@b"),
     ("http://db$name", ":81/x"),
     ("https://$name.example.org/", "eu-1"), ("http://db-$name/", "eu"),
-    ("http://db/$name", "@other//.."),
+    ("http://db/$name", "@other//.."), ("$name-db:5432", "eu"),
   ])
   func aValueMayCompleteAnAddress(address: String, value: String) throws {
     #expect(try escape(address, value, isLimited: true) == nil)
@@ -56,7 +56,7 @@ struct GuestValueTests {
     ("https://$name.example.org/", "other.org/"), ("https://$name.example.org/", "other#"),
     ("http://db-$name/", "a.b"),
     ("http://example.co$name", "m"), ("http://127.0.0.1$name", "0"), ("http://db$name", "\\@other"),
-    ("http://me:$name@db/", "x@other/"),
+    ("http://me:$name@db/", "x@other/"), ("$name-db:5432", "other.org/"), ("$name-db:5432", "a.b"),
   ])
   func nobodyMayChangeItsHost(address: String, value: String) throws {
     #expect(

@@ -153,7 +153,8 @@ package struct RunbookDirectory {
 
   /// Binds a plan to its hosts and inputs, and returns any warnings.
   ///
-  /// - Parameter onlyAllowed: refuse unless `reprise allow` covers the files exactly as they are now.
+  /// - Parameter onlyAllowed: refuse unless `reprise allow` covers the files exactly as they are now,
+  ///   and refuse inputs that are reserved or restricted.
   package static func bind(
     _ loaded: Loaded, inventory override: String?, inputs: [String: String],
     onlyAllowed: Bool = false, runsAnsible: Bool = true
@@ -167,6 +168,16 @@ package struct RunbookDirectory {
         "the current version of \(loaded.plan.name) has not been allowed",
         help: "a person must review its files and run:  reprise allow "
           + Commands.quoted(loaded.plan.origin.file))
+    }
+    for input in loaded.plan.inputs where onlyAllowed {
+      if let access = input.constraint?.access, let text = inputs[input.name],
+        text != input.defaultValue?.inputText
+      {
+        throw .usage(
+          "the input `\(input.name)` is \(access.rawValue)",
+          help: "a person must set it:  reprise plan " + Commands.quoted(loaded.plan.origin.file)
+            + " --input \(input.name)=…")
+      }
     }
     if mistakes.contains(where: \.isError) { throw .mistakes(mistakes) }
     let (binding, diagnostics) = Binder.bind(

@@ -14,7 +14,7 @@ struct AddressPattern {
   let pieces: [PathPattern.Piece]
 
   /// Nil if every given value leaves the host what the runbook says. A value may be a port, a subdomain
-  /// (`$site.example.org`), or the end of a name (`db$number`, `db-$site`); anything may follow the host.
+  /// (`$site.example.org`), or a part of a name (`db$number`, `db-$site`, `$site-db`); anything may follow the host.
   func escape(mayChooseHost: Bool) -> Escape? {
     var before = ""
     for (position, piece) in pieces.enumerated() {
@@ -59,7 +59,7 @@ struct AddressPattern {
     if inside.first == ":", rest.isEmpty { return inside.dropFirst().allSatisfy(isDigit) }
     // After a dot, the value would choose the top-level domain or the end of an IP address.
     if host.contains(".") { return inside.isEmpty }
-    return inside.allSatisfy(host.last == "-" ? isOfLabel : isDigit)
+    return inside.allSatisfy(host.last == "-" || rest.first == "-" ? isOfLabel : isDigit)
   }
 
   /// What follows the scheme.

@@ -68,7 +68,8 @@ package struct GuestInputs {
         throw RunLauncher.Refusal(
           kind: .forbidden, reason: "Your invitation does not allow that value of `\(input.name)`.")
       }
-      if text == (current[input.name] ?? input.defaultValue)?.inputText { continue }
+      // A fixed value is always passed, so that a later default does not replace it.
+      if fixed == nil, text == (current[input.name] ?? input.defaultValue)?.inputText { continue }
       if fixed == nil, isClosed(input) {
         throw RunLauncher.Refusal(
           kind: .forbidden,
@@ -84,15 +85,14 @@ package struct GuestInputs {
       }
     }
     // A run's other values may come from the guest too, and two harmless values can be harmful together.
-    for input in plan.inputs
-    where passed[input.name] == nil && !chosen.isEmpty && isOpen(input, grant) {
+    let changed = Set(passed.filter { current[$0.key]?.inputText != $0.value }.keys)
+    for input in plan.inputs where passed[input.name] == nil && isOpen(input, grant) {
       if let value = current[input.name], value != input.defaultValue {
         chosen[.input(input.name)] = value
       }
     }
-    if let problem = GuestValues(plan: plan, given: chosen, inputs: trusted, isLimited: isLimited)
-      .problem
-    {
+    let values = GuestValues(plan: plan, given: chosen, inputs: trusted, isLimited: isLimited)
+    if let problem = values.problem(with: Set(changed.map(TemplateUse.Source.input))) {
       throw RunLauncher.Refusal(kind: .invalid, reason: problem)
     }
     return passed

@@ -11,7 +11,20 @@ struct GuestValues {
   let isLimited: Bool
 
   /// Why the guest's values can't be used; nil if they can.
-  var problem: String? { TemplateUse.all(in: plan).lazy.compactMap(problem(in:)).first }
+  var problem: String? { problem(with: Set(given.keys)) }
+
+  /// The same, for the paths and addresses that have one of the values `changed`.
+  func problem(with changed: Set<TemplateUse.Source>) -> String? {
+    let uses = TemplateUse.all(in: plan).filter { use in
+      use.pieces.contains { piece in
+        switch piece {
+        case .value(let sources), .item(let sources): !changed.isDisjoint(with: sources)
+        case .fixed, .unknown: false
+        }
+      }
+    }
+    return uses.lazy.compactMap(problem(in:)).first
+  }
 
   private func problem(in use: TemplateUse) -> String? {
     let pieces = use.pieces.map(resolve)

@@ -18,7 +18,12 @@ package struct InputCorrection: Sendable {
   /// Identifies what is shown; nil if it can't be adopted, or changes nothing.
   package let mark: String?
   package let isDecided: Bool
+  /// Somebody has approved a step with the present inputs in view, and is not asked again.
+  package let outdatesApproval: Bool
   let arguments: [String]
+
+  /// Whether it overrides a safeguard, which takes the role force.
+  package var needsForce: Bool { outdatesApproval || !changedSteps.isEmpty }
 
   init(
     of run: RunSummary, _ state: RunState, inputs: [String: String], choices: Choices,
@@ -42,6 +47,7 @@ package struct InputCorrection: Sendable {
     let text = DifferenceText(
       review.difference, of: state, to: edited.plan, edited.binding, commands: Commands())
     self.run = run
+    outdatesApproval = state.tasks.values.contains { $0.confirmedBy != nil }
     lines = Array(text.lines.dropFirst()) + text.repeated(review.repeated)
     (changedSteps, isDecided) = (open.undecided, review.undecided.isEmpty)
     let mark = edited.mark(of: review)

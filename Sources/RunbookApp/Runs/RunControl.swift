@@ -151,6 +151,9 @@ import RunbookSystem
 
   /// Resumes the run with the correction, unless the run or its runbook has changed since that was made.
   package func apply(_ correction: InputCorrection, by guest: Invitations.Guest) async throws {
+    if correction.needsForce {
+      _ = try await load(correction.run.id, seen: nil, for: guest, roles: [.force])
+    }
     try await launcher.takeOver(correction.run, correction.arguments, as: guest.name)
   }
 

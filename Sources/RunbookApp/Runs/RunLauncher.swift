@@ -54,7 +54,7 @@ import RunbookSystem
   private let location: StateLocation
   private let hostFlags: [String]
   private let inventory: String?
-  private let offered: [RunbookPattern]
+  package let offered: [RunbookPattern]
   private let previewLog: LogFile
   /// Resolved at the start: an upgrade replaces the file, and /proc then knows no path for it.
   private let executable: String = RunLauncher.ownPath

@@ -5,6 +5,9 @@ package struct CredentialMask {
 
   private var confidential: Set<String> = []
 
+  /// Hides only passwords in URLs.
+  package init() {}
+
   package init(_ plan: Plan, _ binding: Binding) {
     for receiver in plan.receivers ?? [] {
       if receiver.address.source.contains("/") { confidential.insert(receiver.address.source) }

@@ -14,6 +14,9 @@ package struct ColouredText {
       if position > 0, piece.first == "[", rest.first == "m" || rest.first == "K" && codes.isEmpty {
         if rest.first == "m" { Self.apply(String(String.UnicodeScalarView(codes)), &tone, &isBold) }
         shown = String(String.UnicodeScalarView(rest.dropFirst()))
+      } else if position > 0, piece.starts(with: "(B".unicodeScalars) {
+        // `tput sgr0` also selects the ASCII character set.
+        shown = String(String.UnicodeScalarView(piece.dropFirst(2)))
       } else if position > 0 {
         shown = "\u{1B}" + shown
       }

@@ -12,12 +12,14 @@ struct InputFields {
 
   /// The inputs in a submitted form.
   static func read(_ form: [String: String], _ plan: Plan) -> [String: String] {
-    plan.inputs.reduce(into: [:]) { values, input in
-      // A browser sends the lines of a textarea with CRLF.
-      values[input.name] = form[field(input)].map {
-        input.type == .list ? $0.replacing("\r\n", with: "\n") : $0
-      }
-    }
+    plan.inputs.reduce(into: [:]) { values, input in values[input.name] = read(form, input) }
+  }
+
+  private static func read(_ form: [String: String], _ input: InputDeclaration) -> String? {
+    // A browser sends the lines of a textarea with CRLF, and nothing for a box that is not ticked.
+    guard form[field(input) + ".boxes"] != nil, input.type == .list else { return form[field(input)]?.replacing("\r\n", with: "\n") }
+    let ticked = input.constraint?.choices?.indices.compactMap { form["\(field(input)).\($0)"] }
+    return Value.list(ticked ?? []).inputText
   }
 
   /// A run's inputs by field name. A credential is blank, as no page shows one.
@@ -33,14 +35,16 @@ struct InputFields {
 
   static func field(_ input: InputDeclaration) -> String { "input-" + input.name }
 
-  /// The site's inputs are folded away. Those that the reader can't set are left out, unless one is required.
+  /// The site's inputs are folded away. Those that the reader can't set are left out, unless one is required
+  /// or had another value.
   var markup: Markup {
     let plan = inputs.plan
-    let shown = plan.inputs.filter { inputs.freedom(of: $0) != .closed || $0.defaultValue == nil }
+    let shown = plan.inputs.filter {
+      inputs.freedom(of: $0) != .closed || value($0) != $0.defaultValue?.inputText
+    }
     func isMain(_ input: InputDeclaration) -> Bool {
       input.origin.file == plan.origin.file
-        || given[Self.field(input)] ?? input.defaultValue?.inputText
-          != input.defaultValue?.inputText
+        || value(input) != input.defaultValue?.inputText
         || input.defaultValue == nil
     }
     let others = shown.filter { !isMain($0) }
@@ -66,6 +70,7 @@ struct InputFields {
         words("Fixed by your invitation.", "Fixé par votre invitation.")
       )
     case .free:
+      if let boxes = boxes(input) { return boxes }
       control = self.control(input)
       if input.constraint?.choices == nil || input.type == .list { hint = limits(input.constraint) }
     }
@@ -75,8 +80,25 @@ struct InputFields {
       """
   }
 
+  /// For a list with choices, unless its value has an order or items that boxes can't show.
+  private func boxes(_ input: InputDeclaration) -> Markup? {
+    guard let choices = input.constraint?.choices, case .list(let items)? = input.value(of: value(input)),
+      choices.filter(items.contains) == items
+    else { return nil }
+    let boxes = choices.enumerated().map { number, choice -> Markup in
+      """
+      <label><input type="checkbox" name="\(Self.field(input)).\(String(number))" value="\(choice)"\
+      \(items.contains(choice) ? " checked" : "" as Markup)> \(choice)</label>
+      """
+    }
+    return """
+      <fieldset class="boxes buttons"><legend><b>\(input.name)</b> <span class="quiet">\(input.documentation)</span></legend>\
+      \(Markup.hidden(Self.field(input) + ".boxes", ""))\(boxes)</fieldset>
+      """
+  }
+
   private func value(_ input: InputDeclaration) -> String {
-    given[Self.field(input)] ?? input.defaultValue?.inputText ?? ""
+    Self.read(given, input) ?? input.defaultValue?.inputText ?? ""
   }
 
   private func control(_ input: InputDeclaration) -> Markup {
@@ -100,6 +122,8 @@ struct InputFields {
       return
         "<input \(named) value=\"\(value)\" placeholder=\"30s\" pattern=\"[0-9]+(ms|s|m|h|d)\">"
     case .list: return "<textarea \(named) placeholder=\"a, b\">\(value)</textarea>"
+    // A browser drops the first line break of a textarea, and all those of an input.
+    case .string where value.utf8.contains(10): return "<textarea \(named)>\n\(value)</textarea>"
     case .string:
       let pattern = constraint?.pattern.flatMap { try? InputPattern($0).javaScript }
       return "<input \(named) value=\"\(value)\"\(attribute("pattern", pattern))>"

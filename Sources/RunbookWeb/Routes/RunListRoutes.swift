@@ -6,6 +6,7 @@ import RunbookSystem
 /// The front page: the list of runs.
 @MainActor struct RunListRoutes {
   let runs: RunCache
+  let launcher: RunLauncher
 
   func register(on routes: RouterGroup<Visit>) {
     routes.get { try await list($1) }
@@ -34,7 +35,7 @@ import RunbookSystem
       isFirst: visit.query["after"] == nil, filter: filter,
       runbooks: all.reduce(into: []) { $0.insert($1.summary.runbook) },
       people: all.reduce(into: []) { $0.insert($1.summary.operator) },
-      mayStart: visit.guest.rights.has(.start, for: nil), words: visit.words,
+      mayStart: !launcher.names(for: visit.guest, role: .start).isEmpty, words: visit.words,
       now: SystemClock().now())
     return visit.page(page.body, title: visit.words.runs)
   }

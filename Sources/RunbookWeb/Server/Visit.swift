@@ -26,7 +26,9 @@ struct Visit: ChildRequestContext {
   var words: ReportWords { ReportWords(language) }
 
   func reader(of run: RunState) -> RunPage.Reader {
-    RunPage.Reader(guest, of: run, language: language)
+    RunPage.Reader(
+      guest, of: run, language: language,
+      isOffered: parent.offered.contains { $0.matches(run.listedName) })
   }
 
   func require(_ roles: [Role], on run: RunState) throws {

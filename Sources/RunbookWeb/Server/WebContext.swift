@@ -18,6 +18,8 @@ struct WebContext: RequestContext {
   var body: [UInt8] = []
   var language: ReportWords.Language = .en
   var guest: Invitations.Guest?
+  /// The runbooks that anyone can start here.
+  var offered: [RunbookPattern] = []
   /// The guest sent a bearer token. Unlike a cookie, a browser never adds one by itself.
   var hasToken: Bool = false
   var signOut: PageFrame.SignOut = .form

@@ -47,6 +47,10 @@ struct RunFilter {
     let parts = fields["input"]?.split(
       separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     if let parts, parts.count != 2 { throw Problem(text: "`input` must be NAME=VALUE.") }
+    // It would tell a right guess of what no page shows.
+    if let value = parts?.last.map(String.init), CredentialMask()(value) != value {
+      throw Problem(text: "`input` must not contain a password.")
+    }
     input = parts.map { (String($0[0]), String($0[1])) }
   }
 

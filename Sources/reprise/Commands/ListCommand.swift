@@ -104,6 +104,7 @@ private enum RunbookList {
     let value = input.defaultValue.map(\.inputText) ?? input.type.rawValue.uppercased()
     line.append("--input \(input.name)=" + Commands.quoted(value), .active)
     if input.defaultValue == nil { line.append("  required", .attention) }
+    if let rule = input.constraint?.rule { line.append("  (\(rule))") }
     let words = firstLine(input.documentation)
     if !words.isEmpty { line.append("  " + words, .quiet) }
     return line

@@ -117,6 +117,19 @@ struct AssistantTests {
     #expect(end.status == 0 && !end.text.contains("slow-plan"), "\(end.text)")
   }
 
+  @Test(arguments: ["reserved", "restricted"])
+  func anAssistantCannotSetAnInputThatIs(access: String) async throws {
+    let place = try Workplace()
+    try place.writeRunbook(
+      "work", "input code = \"true\" \(access)\nstep s { check `eval \"$code\"` }")
+    #expect(try await place.reprise("allow", "work").status == 0)
+    let server = try Conversation(["mcp"], at: place, isFramed: false)
+    let refused = try await call(
+      server, "plan_runbook", ["runbook": "work", "inputs": ["code": "touch ran"]])
+    #expect(refused.isError && refused.text.contains("`code` is \(access)"), "\(refused.text)")
+    #expect(!FileManager.default.fileExists(atPath: place.directory + "/runbooks/ran"))
+  }
+
   @Test func checksATextAndProposesACommand() async throws {
     let place = try Workplace()
     try place.writeRunbook(

@@ -39,7 +39,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aSignalAtTheEndOfAWriteRemovesNothing(_ shell: String) async throws {
     let text = try await run(
-      "files inode history write edit compare undo", shell,
+      "files acl inode history write edit compare undo", shell,
       #"""
       echo old > app/other; echo old > app/.hidden
       exec 2> said
@@ -57,7 +57,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aLinkInThePlaceOfAClosedDirectoryIsNotFollowed(_ shell: String) async throws {
     let text = try await run(
-      "files inode history write edit compare undo", shell,
+      "files acl inode history write edit compare undo", shell,
       #"""
       mkdir -m 700 victim; echo precious > victim/file; victim=$PWD/victim
       mkdir() {
@@ -110,7 +110,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aRollbackLeavesNoNoteOfItsApply(_ shell: String) async throws {
     let text = try await run(
-      "files inode history write edit compare undo", shell,
+      "files acl inode history write edit compare undo", shell,
       #"""
       cd app; echo old > file; echo mine > undone
       host=h reprise_owed=$reprise_mark reprise_path=$PWD/file
@@ -143,7 +143,7 @@ struct HostFileTests {
   @Test(.enabled(if: getuid() == 0, "needs root"), arguments: shells)
   func aUserWritesTheirReadOnlyFilesAndNoneTheyCanNotRead(_ shell: String) async throws {
     let text = try await run(
-      "files inode history write edit compare undo upload", shell, as: "nobody",
+      "files acl inode history write edit compare undo upload", shell, as: "nobody",
       #"""
       reprise_verify() { :; }
       reprise_path=$PWD/app/file reprise_mode=0400
@@ -163,7 +163,7 @@ struct HostFileTests {
   @Test(arguments: ["", "openssl() { return 1; }"])
   func aLargeUploadIsVerifiedWithOrWithoutOpenSSL(_ tool: String) async throws {
     let text = try await run(
-      "files inode history write edit compare undo upload", "sh",
+      "files acl inode history write edit compare undo upload", "sh",
       #"""
       \#(tool)
       content() { cat; }
@@ -179,7 +179,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func reportsThatAreWrittenAtTheSameTimeKeepAllSections(_ shell: String) async throws {
     let text = try await run(
-      "files inode report", shell,
+      "files acl inode report", shell,
       #"""
       echo mine > app/report
       # Another run is faster.

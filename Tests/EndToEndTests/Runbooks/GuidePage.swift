@@ -10,7 +10,7 @@ import RunbookTestSupport
 ///   `console NAME` is another terminal. "…" stands for anything; after other lines a last "…" says that more may come.
 /// - `<!-- # COMMAND -->` is what befalls the reader, such as a cable that is pulled out. Root does it; `$desk` and
 ///   `$web_1` to `$web_3` are the directories of the machines. `<!-- NAME$ COMMAND -->` is typed unseen.
-/// - A fence `yaml` belongs to another program.
+/// - A fence `yaml` or `ini` belongs to another program.
 struct GuidePage {
   enum Piece {
     case file(name: String, text: String)
@@ -76,11 +76,11 @@ struct GuidePage {
       let kind = line.dropFirst(fence.count).split(separator: " ")
       if kind.first == "console" {
         pieces += Self.commands(body, at: kind.dropFirst().first.map(String.init) ?? "first")
-      } else if let file = before.firstMatch(of: /`([^`]+)`:$/) {
+      } else if kind != ["ini"], let file = before.firstMatch(of: /`([^`]+)`:$/) {
         pieces.append(.file(name: String(file.1), text: text))
       } else if kind == ["runbook"], case .file(let name, let beginning) = pieces.last {
         pieces[pieces.count - 1] = .file(name: name, text: beginning + text)
-      } else if kind.first != "yaml" {
+      } else if kind.first != "yaml", kind != ["ini"] {
         throw TestFailure("\(name): nobody can try the example after: \(before)")
       }
       before = ""

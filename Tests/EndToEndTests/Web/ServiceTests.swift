@@ -5,7 +5,7 @@ import Testing
 /// `reprise serve` as a team's service. The tests are in `Fixtures/web`.
 @Suite("The service", .serialized, .timeLimit(.minutes(15)))
 struct ServiceTests {
-  @Test(arguments: ["test_roles", "test_finding"])
+  @Test(arguments: ["test_roles", "test_finding", "test_correcting"])
   func scripts(module: String) async throws { try await APITests.run(module) }
 
   @Test(

@@ -108,7 +108,7 @@ reprise_copy_remembered() {
   if [ "$_owner:$_group" != "$_ids" ]; then
     reprise_owner_obstacle "$1"
   elif [ "${_mode%.}" != "${_old_mode%.}" ]; then
-    _obstacle="its mode $_old_mode would become $_mode"
+    _obstacle=${_obstacle:-"its mode $_old_mode would become $_mode"}
   fi
 }
 

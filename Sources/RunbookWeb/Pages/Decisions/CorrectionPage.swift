@@ -40,11 +40,20 @@ struct CorrectionPage {
 
   private func outcome(_ correction: InputCorrection) -> Markup {
     guard let mark = correction.mark else { return "<p>\(words("Nothing.", "Rien."))</p>" }
-    let changes = Markup.lines(correction.lines)
-    guard correction.changedSteps.isEmpty || view.reader.roles.contains(.force) else {
-      let text = words(
-        "Steps that have already run would change. Deciding about them needs the role force.",
-        "Des étapes déjà exécutées changeraient. En décider demande le rôle force.")
+    let approved = words(
+      "This run was approved with the present inputs. The question will not be asked again.",
+      "Cette exécution a été approuvée avec les paramètres actuels. La question ne sera pas reposée.")
+    let changes: Markup =
+      "\(correction.outdatesApproval ? "<p class=\"attention\">\(approved)</p>" : "" as Markup)\(Markup.lines(correction.lines))"
+    guard !correction.needsForce || view.reader.roles.contains(.force) else {
+      let text =
+        correction.outdatesApproval
+        ? words(
+          "Changing inputs after an approval needs the role force.",
+          "Changer les paramètres après une approbation demande le rôle force.")
+        : words(
+          "Steps that have already run would change. Deciding about them needs the role force.",
+          "Des étapes déjà exécutées changeraient. En décider demande le rôle force.")
       return "\(changes)<p class=\"further\">\(text)</p>"
     }
     return """

@@ -11,9 +11,9 @@ enum RunPage {
     /// The open questions that they may answer.
     let answerable: Set<StepPath>
 
-    init(_ guest: Invitations.Guest, of run: RunState, language: ReportWords.Language) {
+    init(_ guest: Invitations.Guest, of run: RunState, language: ReportWords.Language, isOffered: Bool = true) {
       self.language = language
-      roles = guest.rights.roles(on: run)
+      roles = guest.rights.roles(on: run).subtracting(isOffered ? [] : [.start])
       answerable =
         roles.contains(.approve)
         ? Set(run.questions.map(\.step)).filter { run.mayAnswer($0, guest.name, isKnown: true) }

@@ -76,7 +76,7 @@ struct StatusBanner {
         "process \(owner.process) is taking it over",
         "le processus \(owner.process) est en train de la reprendre")
     }
-    let name = view.state.owner.name
+    let name = view.person(view.state.owner.name)
     if owner.isStopped {
       return words(
         "process \(owner.process) of \(name) is stopped",

@@ -71,7 +71,8 @@ class Client:
 
     def submit(self, path, **fields):
         """Sends a form as a browser on our page would."""
-        token = re.search(r'name="token" value="(\w+)"', self.send("GET", "/").text)[1]
+        page = self.send("GET", path if path.startswith("/start/") else "/").text
+        token = re.search(r'name="token" value="(\w+)"', page)[1]
         origin = {"Origin": f"{self.url.scheme}://{self.url.netloc}"}
         return self.send("POST", path, urlencode({**fields, "token": token}), origin)
 

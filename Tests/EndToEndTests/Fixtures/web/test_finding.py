@@ -1,8 +1,10 @@
 """Finding runs, telling errors apart, and what a run's page says."""
 
+import hashlib
 import html
 import re
 import sqlite3
+import struct
 
 from served import ServedTest, eventually
 
@@ -132,7 +134,16 @@ class Finding(ServedTest):
                 state.execute(f"DROP TRIGGER {trigger}")
             later = b'{"event":"ofALaterRelease"}'
             state.execute("UPDATE summary SET stopped = ?", [later])
-            state.execute("UPDATE event SET body = ? WHERE sequence = 3", [later])
+            (_, before), (last, _) = state.execute(
+                "SELECT sequence, hash FROM event ORDER BY sequence"
+            ).fetchall()[-2:]
+            fields = struct.pack(">qqq", last, 0, len(later))
+            chained = hashlib.sha256(before + fields + later).digest()
+            state.execute(
+                "UPDATE event SET body = ?, time = 0, hash = ? WHERE sequence = ?",
+                [later, chained, last],
+            )
+            state.execute("UPDATE head SET hash = ?", [chained])
         state.close()
         self.assertIn("needs a newer reprise", place.reprise("runs"))
         self.assertIn("needs a newer reprise", ada.send("GET", "/").text)

@@ -53,6 +53,21 @@ class Roles(ServedTest):
         record = (place.directory / "state/previews.log").read_text()
         self.assertIn("bob previewed deploy --input=env=qa --input=size=3", record.replace("'", ""))
 
+    def test_a_list_of_choices_has_boxes(self):
+        body = 'input zones = ["b"] in ["a", "b", "c"]\nstep s { check `echo "$zones"` }'
+        self.place.write("zoned", body)
+        self.place.serve()
+        ada = self.place.invite("ada")
+
+        def ticked(page):
+            return re.findall(r'value="(\w)" checked', page.text)
+
+        self.assertEqual(ticked(ada.send("GET", "/start/zoned")), ["b"])
+        boxes = {"input-zones.boxes": "", "input-zones.0": "a", "input-zones.2": "c"}
+        self.assertEqual(ticked(ada.submit("/start/zoned", do="plan", **boxes)), ["a", "c"])
+        run = ada.submit("/start/zoned", do="run", **boxes).headers["Location"].split("/")[-1]
+        self.assertEqual(ticked(ada.send("GET", f"/start/zoned?from={run}")), ["a", "c"])
+
     def test_people_see_only_their_own_buttons(self):
         place = self.place
         place.serve()
@@ -65,7 +80,7 @@ class Roles(ServedTest):
         def buttons(role):
             page = people[role].send("GET", f"/run/{run['run']}").text
             return set(
-                re.findall(r">(Approve|Stop|Resume|Force a full rollback|Run again)\b", page)
+                re.findall(r">(Approve|Stop|Retry|Force a full rollback|Run again)\b", page)
             )
 
         self.assertEqual(
@@ -74,8 +89,8 @@ class Roles(ServedTest):
         people["approve"].decide(run, "answer", 403, task="go", answer="yes", resume=True)
         people["approve"].decide(run, "answer", task="go", answer="yes")
         run = people["operate"].wait(run, "failed")
-        expected = [{"Run again"}, set(), {"Resume"}, {"Resume", "Force a full rollback"}]
-        eventually(lambda: [buttons(role) for role in people] == expected)
+        expected = [{"Run again"}, set(), {"Retry"}, {"Retry", "Force a full rollback"}]
+        self.assertEqual([buttons(role) for role in people], expected)
         for fields in ({"pastPointOfNoReturn": True}, {"without": ["a"]}):
             people["operate"].decide(run, "rollback", 403, **fields)
         people["operate"].decide(run, "resume", 403, ignoreDrift=True)

@@ -1,0 +1,90 @@
+"""What a correction of inputs, and a second start, may and may not change."""
+
+import re
+
+from served import ServedTest
+
+JOB = """
+input word = "good"
+input env = "staging"
+input file = "a.md"
+input note = ""
+input debug = "" reserved
+report "$file"
+step judge { check `test "$word" = good` }
+step use { check `echo "$env $note $debug"` }
+"""
+
+
+class Correcting(ServedTest):
+    def setUp(self):
+        super().setUp()
+        self.place.write("job", JOB)
+        self.place.serve()
+        self.ada = self.place.invite("ada")
+
+    def correct(self, client, run, **inputs):
+        path = f"/run/{run['run']}/inputs"
+        fields = {f"input-{name}": value for name, value in inputs.items()}
+        review = client.submit(path, **fields).text
+        seen = re.search(r'name="seen" value="([^"]+)"', review)
+        self.assertTrue(seen, review)
+        return client.submit(path, do="resume", seen=seen[1], **fields)
+
+    def test_an_approval_does_not_cover_other_inputs(self):
+        self.place.write("job", JOB.replace("step judge", 'step go { confirm "Go?" }\nstep judge'))
+        ada, bob = self.ada, self.place.invite("bob", "--role=start,operate")
+        run = bob.wait(bob.start("job", word="god"), lambda now: now["questions"])
+        ada.decide(run, "answer", task="go", answer="yes")
+        bob.wait(run, "failed")
+        path, fields = f"/run/{run['run']}/inputs", {"input-word": "good", "input-env": "live"}
+        self.assertIn("needs the role force", bob.submit(path, **fields).text)
+        review = ada.submit(path, **fields).text
+        self.assertIn("will not be asked again", review)
+        seen = re.search(r'name="seen" value="([^"]+)"', review)[1]
+        self.assertEqual(bob.submit(path, do="resume", seen=seen, **fields).status, 403)
+        self.assertEqual(ada.submit(path, do="resume", seen=seen, **fields).status, 303)
+        ada.wait(run, "succeeded")
+
+    def test_a_fixed_input_outlasts_a_new_default(self):
+        bob = self.place.invite("bob", "--role=start,operate", "--input=env=staging")
+        run = self.ada.wait(self.ada.start("job", word="god"), "failed")
+        self.place.write("job", JOB.replace('"staging"', '"live"'))
+        self.assertEqual(self.correct(bob, run, word="good").status, 303)
+        bob.wait(run, "succeeded")
+        self.assertEqual(len(bob.api("/runs?input=env=staging")["items"]), 1)
+
+    def test_only_the_changed_values_are_judged(self):
+        bob = self.place.invite("bob", "--role=start,operate")
+        whole = str(self.place.directory / "copy.md")
+        run = self.ada.wait(self.ada.start("job", word="god", file=whole), "failed")
+        other = bob.submit(f"/run/{run['run']}/inputs", **{"input-file": whole + ".md"})
+        self.assertEqual(other.status, 409)
+        self.assertEqual(self.correct(bob, run, word="good").status, 303)
+        bob.wait(run, "succeeded")
+
+    def test_lines_stay_lines_and_a_reserved_value_is_named(self):
+        self.place.reprise(
+            "run", "job", "--input=word=god", "--input=note=a\nb", "--input=debug=x", status=1
+        )
+        run = self.ada.api("/runs")["items"][0]["run"]
+        again = self.ada.send("GET", f"/start/job?from={run}").text
+        self.assertRegex(again, r'<textarea name="input-note">\na\nb</textarea>')
+        self.assertRegex(again, r"<b>debug</b>.*Only the command line")
+        same = self.ada.submit(f"/run/{run}/inputs", **{"input-note": "a\r\nb"})
+        self.assertIn("<p>Nothing.</p>", same.text)
+
+    def test_a_filter_cannot_confirm_a_password(self):
+        self.ada.api("/runs?input=note=postgres://app:guess@db/app", status=400)
+
+
+class Offering(ServedTest):
+    def test_no_button_leads_to_a_runbook_that_is_not_offered(self):
+        self.place.write("job", JOB)
+        self.place.write("other", JOB)
+        self.place.reprise("run", "job", "--input=word=god", status=1)
+        self.place.serve("--offer=other")
+        bob = self.place.invite("bob", "--runbook=job")
+        run = bob.api("/runs")["items"][0]["run"]
+        self.assertNotRegex(bob.send("GET", f"/run/{run}").text, "Run again|Correct an input")
+        self.assertNotIn("Start a runbook", bob.send("GET", "/").text)
