@@ -17,7 +17,9 @@ struct InputFields {
 
   private static func read(_ form: [String: String], _ input: InputDeclaration) -> String? {
     // A browser sends the lines of a textarea with CRLF, and nothing for a box that is not ticked.
-    guard form[field(input) + ".boxes"] != nil, input.type == .list else { return form[field(input)]?.replacing("\r\n", with: "\n") }
+    guard form[field(input) + ".boxes"] != nil, input.type == .list else {
+      return form[field(input)]?.replacing("\r\n", with: "\n")
+    }
     let ticked = input.constraint?.choices?.indices.compactMap { form["\(field(input)).\($0)"] }
     return Value.list(ticked ?? []).inputText
   }
@@ -82,7 +84,8 @@ struct InputFields {
 
   /// For a list with choices, unless its value has an order or items that boxes can't show.
   private func boxes(_ input: InputDeclaration) -> Markup? {
-    guard let choices = input.constraint?.choices, case .list(let items)? = input.value(of: value(input)),
+    guard let choices = input.constraint?.choices,
+      case .list(let items)? = input.value(of: value(input)),
       choices.filter(items.contains) == items
     else { return nil }
     let boxes = choices.enumerated().map { number, choice -> Markup in

@@ -24,7 +24,9 @@ struct ConsentTests {
     let page = try await ServedPage(in: place)
     let browser = try await page.browse("/start/deploy", of: try await page.invite("ada"))
     #expect(try await browser.run("return document.querySelector('select').value") as? String == "")
-    #expect(try await browser.run("return document.querySelector('select').form.checkValidity()") as? Bool == false)
+    #expect(
+      try await browser.run("return document.querySelector('select').form.checkValidity()") as? Bool
+        == false)
 
     try await browser.open(page.address + "/run/deploy")
     let question = try await browser.text(".question")

@@ -42,7 +42,8 @@ struct CorrectionPage {
     guard let mark = correction.mark else { return "<p>\(words("Nothing.", "Rien."))</p>" }
     let approved = words(
       "This run was approved with the present inputs. The question will not be asked again.",
-      "Cette exécution a été approuvée avec les paramètres actuels. La question ne sera pas reposée.")
+      "Cette exécution a été approuvée avec les paramètres actuels. La question ne sera pas reposée."
+    )
     let changes: Markup =
       "\(correction.outdatesApproval ? "<p class=\"attention\">\(approved)</p>" : "" as Markup)\(Markup.lines(correction.lines))"
     guard !correction.needsForce || view.reader.roles.contains(.force) else {

@@ -11,7 +11,10 @@ enum RunPage {
     /// The open questions that they may answer.
     let answerable: Set<StepPath>
 
-    init(_ guest: Invitations.Guest, of run: RunState, language: ReportWords.Language, isOffered: Bool = true) {
+    init(
+      _ guest: Invitations.Guest, of run: RunState, language: ReportWords.Language,
+      isOffered: Bool = true
+    ) {
       self.language = language
       roles = guest.rights.roles(on: run).subtracting(isOffered ? [] : [.start])
       answerable =

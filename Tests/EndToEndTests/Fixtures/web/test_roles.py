@@ -79,9 +79,7 @@ class Roles(ServedTest):
 
         def buttons(role):
             page = people[role].send("GET", f"/run/{run['run']}").text
-            return set(
-                re.findall(r">(Approve|Stop|Retry|Force a full rollback|Run again)\b", page)
-            )
+            return set(re.findall(r">(Approve|Stop|Retry|Force a full rollback|Run again)\b", page))
 
         self.assertEqual(
             [buttons(role) for role in people], [set(), {"Approve"}, {"Stop"}, {"Stop"}]
