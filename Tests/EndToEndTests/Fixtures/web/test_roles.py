@@ -2,7 +2,7 @@
 
 import re
 
-from served import ServedTest, eventually
+from served import ServedTest
 
 DEPLOY = """
 input env = "staging" in ["staging", "qa", "live"]
