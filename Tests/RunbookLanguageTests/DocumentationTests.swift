@@ -78,11 +78,10 @@ import Testing
   @Test func everyCodeIsShownByAFixture() {
     let shown = Fixture.all.compactMap { Fixture(name: $0).rendering() }.joined()
     // These need inputs of a command line; InventoryTests has them. A file or plan without end in
-    // sight is made by LimitTests; ShellReviewTests ask this machine. Only
-    // `reprise check` warns of an open input.
+    // sight is made by LimitTests; ShellReviewTests ask this machine.
     let elsewhere: Set<DiagnosticCode> = [
       .unknownInput, .missingInput, .badInput, .tooLarge, .shellSyntax, .shellcheck,
-      .missingFile, .openInput,
+      .missingFile,
     ]
     for code in DiagnosticCode.allCases where !elsewhere.contains(code) {
       #expect(shown.contains("[\(code.rawValue)]"), "\(code)")

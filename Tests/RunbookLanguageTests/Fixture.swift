@@ -43,6 +43,8 @@ struct Fixture {
   func diagnostics(_ text: SourceFile? = nil) -> [Diagnostic]? {
     guard let result = compile(text) else { return nil }
     guard let plan = result.draft else { return result.diagnostics }
+    // Only `reprise check` gives this warning, so the other fixtures go without it.
+    if name == "open-input" { return result.diagnostics + Binder.openInputs(of: result) }
     guard let declaration = plan.inventory, !plan.groups.isEmpty,
       let file = Self.read(name + ".tsv", as: declaration.path)
     else {

@@ -24,8 +24,8 @@ struct DecisionPageTests {
         FileManager.default.fileExists(atPath: place.directory + "/began")
       })
     let read = try await page.text("/run/wait", of: audit, until: "run by")
-    let main = try #require(read.firstMatch(of: /(?s)<main.*<\/main>/)).output
-    #expect(!main.contains("<button") && !main.contains("class=\"button"), "\(read)")
+    #expect(read.matches(of: /<button[^>]*>([^<]*)/).map(\.1) == ["Sign out"], "\(read)")
+    #expect(!read.contains("class=\"button"), "\(read)")
     #expect(try await page.get("/run/wait/cancel", of: audit, "-L").status == 403)
 
     let browser = try await page.browse("/run/wait", of: ada)

@@ -1,5 +1,5 @@
-# Preserves ACLs where cp is not GNU's. That of uutils copies an ACL, but leaves an inherited one in place; BusyBox's
-# knows none. The group bits of a file with an ACL are its mask, so a copy without the ACL would give the group what was
+# Preserves ACLs whichever cp a host has. That of uutils, and newer ones of GNU, leave an inherited ACL in place;
+# BusyBox's knows none. The group bits of a file with an ACL are its mask, so a copy without the ACL would give the group what was
 # meant for named users. Needs files.sh before it.
 #
 # shellcheck shell=sh disable=SC2154
@@ -18,11 +18,18 @@ reprise_may_hide_acl() {
 
 # In a private directory: whether a copy made here would keep the directory's default ACL, which overrides the umask.
 reprise_copies_inherit_acl() {
-  if reprise_has_gnu_tools; then return 1; fi
+  if reprise_has_gnu_tools; then
+    case $(ls -ld .) in ??????????+*) ;; *) return 1 ;; esac
+  fi
   (umask 777 && : > ./.reprise-probe) || exit
   set -- "$(stat -c %a ./.reprise-probe)"
   rm -f ./.reprise-probe
-  case $1$(cp --version 2>&1) in 0* | *'GNU coreutils'*) return 1 ;; esac
+  [ "$1" != 0 ] || return 1
+  # GNU's cp 9.1 removes the inherited ACL, and 9.7 does not: try it with a file that every host has.
+  case $(cp --version 2>&1) in *'GNU coreutils'*) ;; *) return 0 ;; esac
+  set -- "$(cp --attributes-only --preserve=mode /etc/passwd ./.reprise-probe 2> /dev/null && ls -ld ./.reprise-probe)"
+  rm -f ./.reprise-probe
+  case $1 in '' | ??????????+*) return 0 ;; *) return 1 ;; esac
 }
 
 # Removes that default ACL from the private directory, or fails.

@@ -63,6 +63,8 @@ reprise_adopt_input() {
   [ "$_attributes" = "$_inherited" ] && ln -- "$_received" ./.reprise-input 2> /dev/null || return 1
   if rm -- "$_received" && ! reprise_is_being_written ./.reprise-input && (
     _obstacle=
+    # A newer cp leaves the ACL that the file has inherited from the state directory.
+    setfacl -b ./.reprise-input 2> /dev/null || :
     reprise_copy_metadata "./$_name" ./.reprise-input 2> /dev/null
     [ -z "$_obstacle" ]
   ) && touch ./.reprise-input; then

@@ -164,7 +164,10 @@ reprise_is_current() {
   [ -n "$_before" ] && [ "$_before_bytes" = "$_bytes" ] && [ -f "../$_name" ] || return 1
   reprise_digest_file "../$_name"
   _now="$_digest $_before"
-  if [ -n "$reprise_owner" ]; then [ "$_now" = "$_left" ]; else [ "${_now% * *}" = "${_left% * *}" ]; fi
+  # The ls of uutils shows + for any extended attribute, also for one that the new file could not be given.
+  _alike=$_left
+  if [ "${_before%% *}" = "$_mode+" ]; then _alike="${_left%% *} $_mode+ $_owner $_group"; fi
+  if [ -n "$reprise_owner" ]; then [ "$_now" = "$_alike" ]; else [ "${_now% * *}" = "${_alike% * *}" ]; fi
 }
 
 # Ends an action whose file needs no change, and is in the state _now.
