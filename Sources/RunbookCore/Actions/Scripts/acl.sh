@@ -1,6 +1,6 @@
 # Preserves ACLs whichever cp a host has. That of uutils, and newer ones of GNU, leave an inherited ACL in place;
-# BusyBox's knows none. The group bits of a file with an ACL are its mask, so a copy without the ACL would give the group what was
-# meant for named users. Needs files.sh before it.
+# BusyBox's knows none. The group bits of a file with an ACL are its mask, so a copy without the ACL would give the
+# group what was meant for named users. Needs files.sh before it.
 #
 # shellcheck shell=sh disable=SC2154
 
@@ -48,6 +48,12 @@ reprise_complete_copies() (
     _listing=$(cd -P -- "$_from" && getfattr -R -P -h -d -m - -e hex -- "$@") || exit
     [ -z "$_listing" ] || printf '%s\n' "$_listing" | setfattr -h --restore=-
   elif reprise_has_getfacl; then
+    # A link has no ACL, and getfacl 2.4 fails if one is named.
+    for _entry; do
+      shift
+      [ -L "$_entry" ] || set -- "$@" "$_entry"
+    done
+    [ "$#" -gt 0 ] || exit 0
     _listing=$(cd -P -- "$_from" && getfacl -R -P -s -n -- "$@") || exit
     [ -z "$_listing" ] || printf '%s\n' "$_listing" | setfacl --restore=-
   fi

@@ -110,9 +110,11 @@ reprise_nearest() {
   done
 }
 
-# The mount and mount point of $1, or of where it will be. BusyBox's df overlooks bind mounts.
+# The device, mount and mount point of $1, or of where it will be. A btrfs subvolume differs only in its device, and a
+# bind mount only in its mount, which BusyBox's df overlooks.
 reprise_device() {
   reprise_nearest "$1"
+  stat -L -c %d -- "$nearest" | tr '\n' ' '
   awk '$1 == "mnt_id:" { id = $2 } FNR != NR && $1 == id { print $1 " " $5; found = 1 } END { exit !found }' \
     /proc/self/fdinfo/0 /proc/self/mountinfo 2> /dev/null < "$nearest" ||
     df -P -- "$nearest" | awk 'NR == 2 { print $1 " " $6 }'

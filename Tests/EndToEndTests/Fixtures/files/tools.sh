@@ -50,7 +50,9 @@ case_acl_with_getfattr() {
 case_acl_with_getfacl() {
   busybox_without getfattr setfattr
   with_acl
+  ln -s file service/data/link
   both_survive
+  equal "$(readlink service/data/link)" file
 }
 
 case_default_acl_with_getfacl() {
@@ -85,6 +87,23 @@ case_bind_mount_is_a_mount_point() {
   busybox_without
   mount -o bind service/data service/data
   refused reprise_stash "is a mount point"
+}
+
+# No file can be renamed out of a subvolume, although it is no mount.
+case_subvolume_is_another_filesystem() {
+  truncate -s 200M image
+  /usr/sbin/mkfs.btrfs -q image > /dev/null
+  mount -o loop image service
+  btrfs subvolume create service/data
+  echo old > "$file"
+  reprise_to=$top/service/aside
+  mkdir bin
+  # shellcheck disable=SC2016 # for the script
+  printf '#!/bin/sh\n/usr/bin/cp "$@" || exit\n[ "$1" != -a ] || echo damaged > file\n' > bin/cp
+  chmod +x bin/cp
+  PATH=$top/bin:$PATH refused reprise_stash "differs in content"
+  equal "$(cat "$file")" old
+  survives reprise_stash reprise_unstash
 }
 
 case_only_the_files_are_flushed() {
