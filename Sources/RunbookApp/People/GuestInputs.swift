@@ -98,6 +98,14 @@ package struct GuestInputs {
     return passed
   }
 
+  /// Whether each input has a default, or is given a value that it allows.
+  func areValid(_ given: [String: String]) -> Bool {
+    plan.inputs.allSatisfy { input in
+      guard let text = given[input.name] else { return input.defaultValue != nil }
+      return input.value(of: text).map(input.allows) == true
+    }
+  }
+
   private func isOpen(_ input: InputDeclaration, _ grant: Rights.Grant) -> Bool {
     grant.inputs[input.name] == nil && !isClosed(input) && input.constraint?.choices == nil
   }

@@ -14,6 +14,8 @@ import RunbookSystem
     package let words: [String]
     /// Who asks for what, without credentials.
     let record: String
+    /// What it means if the command refuses `words`. With good inputs, the limit is to blame.
+    package let misuse: Refusal.Kind
   }
 
   /// What `reprise plan` has printed.
@@ -39,9 +41,9 @@ import RunbookSystem
     }
 
     /// The refusal of a command that has exited with this status.
-    package init(status: Int32?, reason: String) {
+    package init(status: Int32?, reason: String, misuse: Kind) {
       let kinds: [ExitStatus: Kind] = [
-        .usage: .invalid, .runbook: .invalidRunbook, .locked: .lockHeld,
+        .usage: misuse, .runbook: .invalidRunbook, .locked: .lockHeld,
       ]
       self.init(
         kind: status.flatMap(ExitStatus.init(rawValue:)).flatMap { kinds[$0] } ?? .failed,
@@ -118,7 +120,8 @@ import RunbookSystem
       inputs.plan, Binding(hosts: [], groups: [:], inputs: passed.mapValues(Value.string)))
     let record = ([guest.name, "previewed"] + words { mask($0) }).map(Commands.quoted).joined(
       separator: " ")
-    return Request(words: words { $0 }, record: record)
+    let isLimitToBlame = limit?.isEmpty == false && inputs.areValid(passed)
+    return Request(words: words { $0 }, record: record, misuse: isLimitToBlame ? .failed : .invalid)
   }
 
   /// Runs `reprise plan`, with colours or as JSON.
@@ -168,7 +171,7 @@ import RunbookSystem
     let command =
       ["run", mode, "--start-key", key.description] + arguments(request)
       + (previewed.map { ["--previewed=\($0)"] } ?? [])
-    return try await launch(command, as: person) { program in
+    return try await launch(command, as: person, misuse: request.misuse) { program in
       let hasStopped = program.exitStatus == ExitStatus.stopped.rawValue
       if let run = try await started() { return run }
       // Only a different digest makes it stop before there is a run.
@@ -182,7 +185,7 @@ import RunbookSystem
   func takeOver(_ run: RunSummary, _ arguments: [String], as person: String) async throws {
     let command =
       arguments + [run.id, "--wait-for-answers", "--expected-events=\(run.eventCount)"] + hostFlags
-    _ = try await launch(command, as: person) { program in
+    _ = try await launch(command, as: person, misuse: .failed) { program in
       let next = try await store.facts(of: run.id, after: run.eventCount, limit: 1).first
       guard case .ownerTook(_, let process, _, _, _)? = next?.fact.event else { return nil }
       guard process == program.process else { throw RunControl.Refusal.stale }
@@ -197,7 +200,8 @@ import RunbookSystem
 
   /// Starts a process, or joins the same one of this person, and waits until it has taken up its run.
   private func launch(
-    _ arguments: [String], as person: String, run: (DetachedProgram) async throws -> String?
+    _ arguments: [String], as person: String, misuse: Refusal.Kind,
+    run: (DetachedProgram) async throws -> String?
   ) async throws -> (run: String, isNew: Bool) {
     let name = [person] + arguments
     // No `await` until the process is noted, so that no other request can start it too.
@@ -213,7 +217,8 @@ import RunbookSystem
       if hasExited {
         throw Refusal(
           status: program.exitStatus,
-          reason: program.complaint.isEmpty ? "Nothing was started." : program.complaint)
+          reason: program.complaint.isEmpty ? "Nothing was started." : program.complaint,
+          misuse: misuse)
       }
       await clock.sleep(until: clock.now() + 100)
     }

@@ -25,11 +25,12 @@ import RunbookReport
 
   private func preview(_ visit: Visit) async throws -> Response {
     let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit"])
-    let preview = try await launcher.forecast(request(body, visit), asJSON: true)
+    let asked = try request(body, visit)
+    let preview = try await launcher.forecast(asked, asJSON: true)
     let done = preview.program
     let statuses: [ExitStatus] = [.done, .failed, .unreachable]
     guard statuses.map(\.rawValue).contains(done.exitStatus) else {
-      throw RunLauncher.Refusal(status: done.exitStatus, reason: done.errors)
+      throw RunLauncher.Refusal(status: done.exitStatus, reason: done.errors, misuse: asked.misuse)
     }
     return Paging.page(done.lines.map(String.init), next: nil, digest: preview.digest?.description)
   }

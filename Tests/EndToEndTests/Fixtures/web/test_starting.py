@@ -41,7 +41,7 @@ class Starting(ServedTest):
             ({"runbook": "../runbooks/greet"}, 404, "notFound"),
             ({"runbook": "greet", "input": {}}, 400, "invalidRequest"),
             ({"runbook": "greet", "limit": ""}, 400, "invalidRequest"),
-            ({"runbook": "greet", "limit": "--yes"}, 409, "invalidInput"),
+            ({"runbook": "greet", "limit": "--yes"}, 409, "notStarted"),
             ({"runbook": "greet", "inputs": {"who": "x"}}, 409, "invalidInput"),
             ({"runbook": "greet", "inputs": {"whom": "a\0b"}}, 409, "invalidInput"),
         ):
