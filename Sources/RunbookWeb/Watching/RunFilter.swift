@@ -71,8 +71,10 @@ struct RunFilter {
         else { continue }
       }
       if let host, try await !index.binding(of: run).hosts.contains(host) { continue }
-      if let input, try await index.binding(of: run).inputs[input.name]?.inputText != input.value {
-        continue
+      if let input {
+        guard try await index.binding(of: run).inputs[input.name]?.inputText == input.value,
+          try await !index.hiddenInputs(of: run).contains(input.name)
+        else { continue }
       }
       found.append(run)
     }

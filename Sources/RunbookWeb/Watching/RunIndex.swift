@@ -9,6 +9,7 @@ import RunbookEngine
     fileprivate(set) var summary: RunSummary
     fileprivate var listedName: String?
     fileprivate var bound: (hosts: Set<String>, inputs: [String: Value])?
+    fileprivate var hiddenInputs: Set<String>?
     fileprivate var detailed: (of: RunSummary, is: RunSummary)?
 
     fileprivate init(_ summary: RunSummary) { self.summary = summary }
@@ -54,6 +55,16 @@ import RunbookEngine
     let hosts = hostSets.insert(Set(bindings.flatMap(\.hosts).map(\.name))).memberAfterInsert
     run.bound = (hosts, bindings.last?.inputs ?? [:])
     return try await binding(of: run)
+  }
+
+  /// The inputs that no page shows in full. A filter that matched them would confirm a guess.
+  func hiddenInputs(of run: Run) async throws -> Set<String> {
+    if let hidden = run.hiddenInputs { return hidden }
+    let state = try await store.state(of: run.summary.id)
+    let mask = CredentialMask(state.plan, state.binding)
+    let hidden = Set(state.binding.inputs.filter { mask($1.inputText) != $1.inputText }.keys)
+    run.hiddenInputs = hidden
+    return hidden
   }
 
   /// With what only the runs' events tell.

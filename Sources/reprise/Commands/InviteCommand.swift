@@ -127,7 +127,8 @@ struct InviteCommand: Command {
     } else if !rights.setsRoles, grants.contains(where: { $0.roles.count < Role.allCases.count }) {
       Output.error.write("\(guest.name) keeps their roles; use --role or --read-write to change that.\n")
     }
-    if rights.named.isEmpty, !guest.rights.seesEverything {
+    let isKept = rights.named.isEmpty || grants.contains { !rights.named.contains($0.runbooks) }
+    if isKept, !guest.rights.seesEverything {
       let names = Words.list(grants.map(\.runbooks.description))
       Output.error.write("\(guest.name) remains limited to \(names); use --all-runbooks to change that.\n")
     }

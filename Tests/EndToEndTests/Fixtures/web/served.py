@@ -134,7 +134,7 @@ class Place:
         self.test.addCleanup(process.terminate)
         return process
 
-    def reprise(self, *words, status=0):
+    def reprise(self, *words, status=0, warnings=False):
         done = subprocess.run(
             [REPRISE, *words],
             cwd=self.directory,
@@ -145,7 +145,7 @@ class Place:
             timeout=120,
         )
         assert status in (None, done.returncode), (words, done.stdout, done.stderr)
-        return done.stdout if done.returncode == 0 else done.stdout + done.stderr
+        return done.stdout + (done.stderr if warnings or done.returncode else "")
 
     def runs(self):
         lines = self.reprise("runs", "--json", status=None).splitlines()

@@ -77,6 +77,22 @@ class Correcting(ServedTest):
     def test_a_filter_cannot_confirm_a_password(self):
         self.ada.api("/runs?input=note=postgres://app:guess@db/app", status=400)
 
+    def test_a_filter_cannot_confirm_a_hidden_input(self):
+        self.place.write("told", 'input hook = ""\nnotify "http://127.0.0.1:1/$hook"\n' + JOB)
+        self.ada.wait(self.ada.start("told", hook="s3cret"), "succeeded")
+        self.assertEqual(self.ada.api("/runs?input=hook=s3cret")["items"], [])
+        self.assertEqual(len(self.ada.api("/runs?input=word=good")["items"]), 1)
+
+    def test_an_earlier_limit_is_mentioned(self):
+        self.place.write("other", JOB)
+        self.place.invite("bob", "--runbook=other")
+        said = self.place.reprise("invite", "bob", "--role=view", "--role=start:job", warnings=True)
+        self.assertIn("bob remains limited to", said)
+
+    def test_list_shows_what_an_input_allows(self):
+        self.place.write("job", JOB.replace('"staging"', '"qa" in ["qa", "live"]'))
+        self.assertRegex(self.place.reprise("list", "job"), "env.*one of `qa`, `live`")
+
 
 class Offering(ServedTest):
     def test_no_button_leads_to_a_runbook_that_is_not_offered(self):

@@ -53,6 +53,7 @@ class Finding(ServedTest):
             self.assertEqual(ada.api("/runs?" + query, status=400)["error"], "invalidFilter")
             self.assertEqual(ada.send("GET", "/?" + query).status, 400)
         ada.decide(ada.api(f"/runs/{failed}"), "close")
+        ada.wait({"run": failed}, "closed")
         self.assertEqual(self.listed("/?state=open")[0], [])
 
     def test_errors_have_their_own_codes(self):

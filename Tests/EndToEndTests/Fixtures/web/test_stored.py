@@ -77,11 +77,11 @@ class Stored(unittest.TestCase):
             if file.stem != "1.1.0":
                 self.assertRegex(invited, r"bob .*approve.*team/\*.*env=live")
                 self.assertRegex(invited, "group dba .*start.*force")
-                refused = place.reprise("resume", "asks", "--adopt", "--input=env=x", status=None)
-                self.assertIn("one of `qa`, `live`", refused)
             self.assertIn("stop requested, by ada", place.reprise("history", "asks"))
             place.serve()
             ada = place.client(TOKEN)
             run = ada.api("/runs", REQUEST, 200, KEY)
+            form = ada.send("GET", f"/run/{run['run']}/inputs").text
+            self.assertEqual('<option value="live"' in form, file.stem != "1.1.0")
             ada.decide(run, "answer", task="go", answer="yes", resume=True)
             ada.wait(run, "succeeded")
