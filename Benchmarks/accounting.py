@@ -7,6 +7,7 @@ one needs root; without it nothing is counted, and the report leaves that line o
 import contextlib
 import os
 import pathlib
+from collections.abc import Iterator
 
 # Version 1 counts nanoseconds in one file, version 2 microseconds in a line of another.
 PLACES = [
@@ -30,6 +31,33 @@ class Group:
             return None
         words = (self._directory / self._file).read_text().split()
         return int(words[0] if len(words) == 1 else words[1]) / self._scale
+
+
+@contextlib.contextmanager
+def idle(pid: int) -> Iterator[None]:
+    """The process, and those that it starts, get only the processor time that nothing else wants."""
+    version_1 = pathlib.Path("/sys/fs/cgroup/cpu")
+    place = version_1 if version_1.exists() else version_1.parent
+    lines = [line.split(":") for line in pathlib.Path(f"/proc/{pid}/cgroup").read_text().split()]
+    controller = "cpu" if place == version_1 else ""
+    home = place / next(path[1:] for _, names, path in lines if controller in names.split(","))
+    directory = place / f"reprise-bench-idle-{os.getpid()}"
+    try:
+        directory.mkdir()
+        (directory / "cpu.idle").write_text("1")
+        (directory / "cgroup.procs").write_text(str(pid))
+    except OSError as error:
+        with contextlib.suppress(OSError):
+            directory.rmdir()
+        raise SystemExit(f"this case needs root and cpu.idle (Linux 5.15): {error}") from error
+    try:
+        yield
+    finally:
+        for member in (directory / "cgroup.procs").read_text().split():
+            with contextlib.suppress(ProcessLookupError):
+                (home / "cgroup.procs").write_text(member)
+        with contextlib.suppress(OSError):
+            directory.rmdir()
 
 
 @contextlib.contextmanager

@@ -50,6 +50,10 @@ class Server:
         """Whose login shell it is; None where nobody's is."""
         return self._users.get(shell)
 
+    def idle(self) -> contextlib.AbstractContextManager[None]:
+        """Keeps the hosts from taking the processor from anything else, as if they had their own."""
+        return accounting.idle(self._pid)
+
     def settle(self) -> None:
         """Waits until every session has ended."""
         children = pathlib.Path(f"/proc/{self._pid}/task/{self._pid}/children")

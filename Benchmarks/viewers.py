@@ -26,6 +26,8 @@ HOSTS: int = 100
 STEPS: int = 20
 # The page reloads a list at this interval.
 PAUSE_SECONDS: float = 5
+# After the server's start, these read every stored run.
+FIRST_REQUESTS: dict[str, str] = {"/": "the first list", "/?input=number=-1": "the first search"}
 
 
 class Viewer:
@@ -57,6 +59,11 @@ class Viewer:
             rows.require(f"the status of {path}", response.status, 200)
             return response.read()
 
+    def time(self, path: str) -> float:
+        start = time.monotonic()
+        self.get(path)
+        return time.monotonic() - start
+
     def follow(self, stream: http.client.HTTPResponse) -> None:
         with contextlib.suppress(OSError, http.client.HTTPException):
             for line in stream:
@@ -72,9 +79,7 @@ class Viewer:
         try:
             while not over.is_set():
                 name, path = self.random.choice(list(self.pages().items()))
-                start = time.monotonic()
-                self.get(path)
-                self.seconds.append((name, time.monotonic() - start))
+                self.seconds.append((name, self.time(path)))
                 over.wait(PAUSE_SECONDS)
         finally:
             channel.shutdown(socket.SHUT_RDWR)
@@ -143,12 +148,17 @@ def measure(server: Server, user: str, stored: int) -> list[rows.Row]:
     invite = [REPRISE, "invite", "viewer", "--read-only", "--token", "--state=state"]
     token = subprocess.check_output(invite, cwd=site.directory, text=True).strip()
 
-    with (
-        started(site, "serve", "--listen=127.0.0.1:0", "--state=state") as served,
-        started(site, "run", "watched.runbook", "--json", *site.options) as engine,
-        concurrent.futures.ThreadPoolExecutor(VIEWERS) as pool,
-    ):
+    with contextlib.ExitStack() as stack:
+        served = stack.enter_context(
+            started(site, "serve", "--listen=127.0.0.1:0", "--state=state")
+        )
         address = first_line(served, r"http://([0-9.:]+)")
+        first = {path: Viewer(address, token, "", 0).time(path) for path in FIRST_REQUESTS}
+        stack.enter_context(server.idle())
+        engine = stack.enter_context(
+            started(site, "run", "watched.runbook", "--json", *site.options)
+        )
+        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(VIEWERS))
         run = first_line(engine, r'"run":"([^"]+)"')
         viewers = [Viewer(address, token, run, seed) for seed in range(VIEWERS)]
         over = threading.Event()
@@ -179,6 +189,10 @@ def measure(server: Server, user: str, stored: int) -> list[rows.Row]:
         rows.Row("viewers", f"{work}: 95% of page requests", slowest, goal="300 ms"),
         rows.Row(
             "viewers", "the same: the server's peak memory", f"{peak / 1e6:.0f} MB", goal="150 MB"
+        ),
+        *(
+            rows.Row("viewers", f"{name} after the server's start", rows.duration(first[path]))
+            for path, name in FIRST_REQUESTS.items()
         ),
     ]
 
