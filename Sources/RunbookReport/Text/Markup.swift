@@ -16,9 +16,20 @@ package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
   package var isEmpty: Bool { text.isEmpty }
 
   package func replacing(_ part: Markup, with other: Markup) -> Markup {
-    var result = self
-    result.text = text.replacing(part.text, with: other.text)
-    return result
+    // By bytes: comparing the characters of a page takes longer than rendering it.
+    let (bytes, wanted) = (Array(text.utf8), Array(part.text.utf8))
+    var (replaced, start, index) = ([UInt8](), 0, 0)
+    while let head = wanted.first, index < bytes.count {
+      if bytes[index] == head, bytes[index...].starts(with: wanted) {
+        replaced += bytes[start..<index] + other.text.utf8
+        index += wanted.count
+        start = index
+      } else {
+        index += 1
+      }
+    }
+    if start == 0 { return self }
+    return Markup(stringLiteral: String(decoding: replaced + bytes[start...], as: UTF8.self))
   }
 
   package struct StringInterpolation: StringInterpolationProtocol {
@@ -41,7 +52,8 @@ package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
 
   /// Escapes HTML and makes control characters visible, except newlines.
   static func escaped(_ raw: String) -> String {
-    raw.split(separator: "\n", omittingEmptySubsequences: false).map { line in
+    if raw.utf8.allSatisfy({ (0x20..<0x7F).contains($0) && !isSpecial[Int($0)] }) { return raw }
+    return raw.split(separator: "\n", omittingEmptySubsequences: false).map { line in
       let line = Printable.text(line)
       guard line.utf8.contains(where: { special[$0] != nil }) else { return line }
       var result: [UInt8] = []
@@ -52,6 +64,7 @@ package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
     }.joined(separator: "\n")
   }
 
+  private static let isSpecial: [Bool] = (UInt8.min...UInt8.max).map { special[$0] != nil }
   private static let special: [UInt8: [UInt8]] = [
     UInt8(ascii: "&"): Array("&amp;".utf8), UInt8(ascii: "<"): Array("&lt;".utf8),
     UInt8(ascii: ">"): Array("&gt;".utf8), UInt8(ascii: "\""): Array("&quot;".utf8),

@@ -14,7 +14,7 @@ struct StepLogPage {
   private var lines: [Markup] = []
 
   @MainActor init(_ step: Step, _ view: RunView, reading store: any RunStore)
-    async throws(JournalError)
+    async throws
   {
     (self.step, self.view) = (step, view)
     let (state, words) = (view.state, view.words)
@@ -28,14 +28,14 @@ struct StepLogPage {
       }
     }.filter { $0.end.kept > 0 }
     let share = Self.mostBytes / max(streams.count, 1)
-    for (task, key, stream, end) in streams {
+    // All at once: one after the other, each read would wait for all other work on the store.
+    let readings = streams.map { [run = view.run] _, key, stream, end in
       let start = OutputPosition(generation: end.generation, offset: max(0, end.offset - share))
+      return Task { try await store.output(of: run, key: key, stream, from: start, limit: share) }
+    }
+    for ((task, key, stream, end), reading) in zip(streams, readings) {
       var bytes: [UInt8] = []
-      for case .bytes(let piece, _) in try await store.output(
-        of: view.run, key: key, stream, from: start, limit: share)
-      {
-        bytes += piece
-      }
+      for case .bytes(let piece, _) in try await reading.value { bytes += piece }
       let name = state.hostName(task.id) + state.itemSuffix([task.id])
       let place = OutputPage.Place(run: view.run, task: task.id, key: key, stream: stream)
       var printed = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).dropLast(
@@ -45,11 +45,12 @@ struct StepLogPage {
       let earlier: Markup =
         "<a href=\"\(place.address())\">[\(words("earlier output", "sortie antérieure"))]</a>"
       let mostLines = Self.mostLines / streams.count
-      if start.offset > 0 || printed.count > mostLines {
+      if end.offset > share || printed.count > mostLines {
         printed = [earlier] + printed.dropFirst(printed.count > 1 ? 1 : 0).suffix(mostLines)
       }
       let tone = state.shown(task) == .failed ? "bad" : "quiet"
-      lines += printed.map { "<span class=\"\(tone)\">\(name) |</span> \($0)\n" }
+      let prefix: Markup = "<span class=\"\(tone)\">\(name) |</span> "
+      lines += printed.map { "\(prefix)\($0)\n" }
     }
     if case let rest = tasks.count - Self.mostTasks, rest > 0 {
       lines.append("\(words("and \(rest) more", "et \(rest) autres"))\n")

@@ -7,13 +7,17 @@ import RunbookSystem
 /// What all connections know about runs, so that more browsers do not mean more journal reads.
 @MainActor final class RunCache {
   let store: any RunStore
-  let index: RunIndex
+  private(set) lazy var index: RunIndex = RunIndex(store: store) { [weak self] run in
+    guard let self, let facts = watched[run], (try? await facts.refresh()) != nil else {
+      return nil
+    }
+    return facts.state
+  }
   private let commands: Commands
   private var watched: [String: WatchedFacts] = [:]
 
   init(store: any RunStore, commands: Commands) {
     self.store = store
-    index = RunIndex(store: store)
     self.commands = commands
   }
 

@@ -7,8 +7,8 @@ import RunbookEngine
   /// A run at one `RunMark`. What takes more than its summary is read when it is first needed.
   @MainActor final class Run {
     fileprivate(set) var summary: RunSummary
-    fileprivate var listedName: String?
-    fileprivate var bound: (hosts: Set<String>, inputs: [String: Value])?
+    fileprivate var listedName: Part<String> = .unread
+    fileprivate var bound: Part<Bound> = .unread
     fileprivate var hiddenInputs: Set<String>?
     fileprivate var detailed: (of: RunSummary, is: RunSummary)?
 
@@ -18,6 +18,17 @@ import RunbookEngine
     fileprivate var mayChangeSilently: Bool { summary.owner != nil || summary.ended == nil }
   }
 
+  typealias Bound = (hosts: Set<String>, inputs: [String: Value])
+
+  fileprivate enum Part<Content: Sendable> {
+    case unread
+    case reading(Task<Content, any Error>)
+    case read(Content)
+  }
+
+  /// How many runs are read at a time. One by one, each would wait for all other work on the store.
+  private static let readAhead: Int = 200
+
   private let store: any RunStore
   private var byMark: [RunMark: Run] = [:]
   private var newestFirst: [Run] = []
@@ -26,7 +37,12 @@ import RunbookEngine
   private var reading: Task<Void, any Error>?
   private var nextReading: Task<Void, any Error>?
 
-  init(store: any RunStore) { self.store = store }
+  /// The state of a run whose page somebody has open.
+  private let watchedState: @MainActor (_ run: String) async -> RunState?
+
+  init(store: any RunStore, watchedState: @escaping @MainActor (String) async -> RunState?) {
+    (self.store, self.watchedState) = (store, watchedState)
+  }
 
   /// Newest first, and as of a moment after the call.
   func runs(visibleTo guest: Invitations.Guest) async throws -> [Run] {
@@ -42,19 +58,18 @@ import RunbookEngine
   /// The name under which the run's runbook is listed. `runbook` alone would not tell `diagnose` from
   /// `patroni/diagnose`.
   func listedName(of run: Run) async throws -> String {
-    if let name = run.listedName { return name }
-    let name = try await store.description(of: run.summary.id)?.listedName ?? run.summary.runbook
-    run.listedName = name
-    return name
+    try await part(\.listedName, of: run) { [store] in
+      try await store.description(of: $0.id)?.listedName ?? $0.runbook
+    }
   }
 
   /// Every host that the run has had, and its present inputs.
-  func binding(of run: Run) async throws -> (hosts: Set<String>, inputs: [String: Value]) {
-    if let bound = run.bound { return bound }
-    let bindings = try await readBindings(of: run.summary.id)
-    let hosts = hostSets.insert(Set(bindings.flatMap(\.hosts).map(\.name))).memberAfterInsert
-    run.bound = (hosts, bindings.last?.inputs ?? [:])
-    return try await binding(of: run)
+  func binding(of run: Run) async throws -> Bound {
+    try await part(\.bound, of: run) { [self] in
+      let bindings = try await readBindings(of: $0.id)
+      let hosts = hostSets.insert(Set(bindings.flatMap(\.hosts).map(\.name))).memberAfterInsert
+      return (hosts, bindings.last?.inputs ?? [:])
+    }
   }
 
   /// The inputs that no page shows in full. A filter that matched them would confirm a guess.
@@ -72,12 +87,45 @@ import RunbookEngine
     var summaries: [RunSummary] = []
     for run in runs {
       let summary = run.summary
+      // A driven run changes between any two lists, and its viewers have read most of its events.
+      if summary.owner != nil, let state = await watchedState(summary.id) {
+        summaries.append(try await store.detailed(summary, state: state))
+        continue
+      }
       if summary.hasDetails, run.detailed?.of != summary {
         run.detailed = (summary, try await store.detailed(summary))
       }
       summaries.append(run.detailed?.is ?? summary)
     }
     return summaries
+  }
+
+  /// Reads a part once for all who ask, and with it that of the next runs in the list.
+  private func part<Content>(
+    _ part: ReferenceWritableKeyPath<Run, Part<Content>>, of run: Run,
+    _ read: @escaping @MainActor (RunSummary) async throws -> Content
+  ) async throws -> Content {
+    @discardableResult func start(_ run: Run) -> Task<Content, any Error> {
+      let task = Task {
+        var outcome: Part<Content> = .unread
+        defer { run[keyPath: part] = outcome }
+        let content = try await read(run.summary)
+        outcome = .read(content)
+        return content
+      }
+      run[keyPath: part] = .reading(task)
+      return task
+    }
+    switch run[keyPath: part] {
+    case .read(let content): return content
+    case .reading(let task): return try await task.value
+    case .unread:
+      let task = start(run)
+      for next in newestFirst.drop(while: { $0 !== run }).prefix(Self.readAhead) {
+        if case .unread = next[keyPath: part] { start(next) }
+      }
+      return try await task.value
+    }
   }
 
   /// None for a run that has just been archived, or that only a newer version can read.
