@@ -16,11 +16,15 @@ reprise_may_hide_acl() {
   [ -n "$(find "$@" ! -type l \( -perm -040 ! -perm -004 -o -perm -020 ! -perm -002 -o -perm -010 ! -perm -001 \))" ]
 }
 
+# Of the current directory. Only GNU's ls is relied on to mark one.
+reprise_may_have_default_acl() {
+  reprise_has_gnu_tools || return 0
+  case $(ls -ld .) in ??????????+*) return 0 ;; *) return 1 ;; esac
+}
+
 # In a private directory: whether a copy made here would keep the directory's default ACL, which overrides the umask.
 reprise_copies_inherit_acl() {
-  if reprise_has_gnu_tools; then
-    case $(ls -ld .) in ??????????+*) ;; *) return 1 ;; esac
-  fi
+  reprise_may_have_default_acl || return 1
   (umask 777 && : > ./.reprise-probe) || exit
   set -- "$(stat -c %a ./.reprise-probe)"
   rm -f ./.reprise-probe

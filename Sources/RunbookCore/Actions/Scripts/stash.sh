@@ -214,7 +214,7 @@ reprise_carry() {
     return
   fi
   source=${1%/*}
-  if [ -n "${is_stashing-}" ] && ! reprise_has_gnu_tools; then reprise_require_way_back "$@"; fi
+  if [ -n "${is_stashing-}" ]; then reprise_require_way_back "$@"; fi
   cd -P -- "$carry_into" || exit
   reprise_clear_closed .reprise-part
   reprise_enter_closed .reprise-part
@@ -265,6 +265,7 @@ reprise_require_way_back() {
     reprise_refuse "group permissions in $directory may be the masks of ACLs, which a copy would lose; install acl or attr"
   fi
   cd -P -- "$source" || exit
+  reprise_may_have_default_acl || return 0
   reprise_enter_closed .reprise-gone
   reprise_require_no_default_acl
   reprise_leave_closed

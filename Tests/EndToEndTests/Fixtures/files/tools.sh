@@ -75,6 +75,19 @@ case_no_tool_shows_an_acl() {
   equal "$(cat "$file") $(ls -A service/data)" "old file"
 }
 
+# Whether this host's cp can do it or not, nothing may be stashed that can't come back.
+case_default_acl_without_acl_tools() {
+  with_default_acl
+  mkdir bin
+  ln -s /usr/bin/* bin/
+  rm bin/[gs]etfacl bin/[gs]etfattr
+  HOST_SHELL="/usr/bin/env PATH=$top/bin /usr/bin/dash"
+  use_other_filesystem
+  before=$(permissions)
+  if act reprise_stash; then act reprise_unstash; fi
+  equal "$(cat "$file") $(permissions)" "old $before"
+}
+
 case_new_file_gets_the_group_of_its_directory() {
   busybox_without
   rm "$file"
