@@ -35,6 +35,7 @@ package enum ConfigurationFile {
     }
     guard parts.count == 2 else { return nil }
     if parts[1].isEmpty { return "`\(parts[0])` has no value" }
+    if parts[1].hasPrefix("~") { return "`~` is not expanded here; write the whole path" }
     if parts[1].contains(/\s#/) { return "a comment needs a line of its own" }
     return parts[1].contains(/^["']|\u{0}/) ? "the value of `\(parts[0])` is not plain text" : nil
   }

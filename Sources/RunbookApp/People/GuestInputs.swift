@@ -78,7 +78,8 @@ package struct GuestInputs {
               ? "." : ", or with an invitation that has no limits."))
       }
       passed[input.name] = text
-      if fixed != nil || input.constraint?.choices != nil && input.allows(value) {
+      let isChoice = input.constraint?.choices != nil && input.allows(value)
+      if fixed != nil || isChoice || value == input.defaultValue {
         trusted[input.name] = value
       } else {
         chosen[.input(input.name)] = value

@@ -18,7 +18,7 @@ package struct InputCorrection: Sendable {
   /// Identifies what is shown; nil if it can't be adopted, or changes nothing.
   package let mark: String?
   package let isDecided: Bool
-  /// Somebody has approved a step with the present inputs in view, and is not asked again.
+  /// Somebody has answered a question with the present inputs in view.
   package let outdatesApproval: Bool
   let arguments: [String]
 

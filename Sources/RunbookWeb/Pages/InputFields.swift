@@ -9,6 +9,8 @@ struct InputFields {
   /// The values to show instead of the defaults, by field name.
   let given: [String: String]
   let words: ReportWords
+  /// The inputs of a run whose fields are blank because they hold a credential.
+  var hidden: Set<String> = []
 
   /// The inputs in a submitted form.
   static func read(_ form: [String: String], _ plan: Plan) -> [String: String] {
@@ -21,17 +23,19 @@ struct InputFields {
       return form[field(input)]?.replacing("\r\n", with: "\n")
     }
     let ticked = input.constraint?.choices?.indices.compactMap { form["\(field(input)).\($0)"] }
+    // Boxes can't be `required`, so the missing input is reported later.
+    if ticked == [], input.defaultValue == nil { return nil }
     return Value.list(ticked ?? []).inputText
   }
 
   /// A run's inputs by field name. A credential is blank, as no page shows one.
   static func values(of run: RunState, onlyGiven: Bool) -> [String: String] {
-    let mask = CredentialMask(run.plan, run.binding)
+    let hidden = run.hiddenInputs
     return run.plan.inputs.reduce(into: [:]) { values, input in
       guard let text = run.binding.inputs[input.name]?.inputText,
         !onlyGiven || run.binding.isGiven(input)
       else { return }
-      values[field(input)] = mask(text) == text ? text : ""
+      values[field(input)] = hidden.contains(input.name) ? "" : text
     }
   }
 
@@ -75,6 +79,9 @@ struct InputFields {
       if let boxes = boxes(input) { return boxes }
       control = self.control(input)
       if input.constraint?.choices == nil || input.type == .list { hint = limits(input.constraint) }
+      if hidden.contains(input.name) {
+        hint = words("Hidden. Leave it blank to keep it.", "Masqué. Laissez vide pour le garder.")
+      }
     }
     return """
       <label class="field"><b>\(input.name)</b> <span class="quiet">\(input.documentation)</span>\(control)\
@@ -106,8 +113,7 @@ struct InputFields {
 
   private func control(_ input: InputDeclaration) -> Markup {
     let (constraint, value) = (input.constraint, value(input))
-    let named: Markup =
-      "name=\"\(Self.field(input))\"\(input.defaultValue == nil ? " required" : "" as Markup)"
+    let named = named(input)
     func attribute(_ name: Markup, _ text: String?) -> Markup? { text.map { " \(name)=\"\($0)\"" } }
     if let choices = constraint?.choices, input.type != .list {
       return menu(input, choices, isOptional: true)
@@ -141,8 +147,12 @@ struct InputFields {
     let hasBlank = isOptional && !choices.contains(input.defaultValue?.inputText ?? "")
     let blank: Markup? =
       hasBlank ? "<option value=\"\">\(words("Choose…", "Choisir…"))</option>" : nil
-    return
-      "<select name=\"\(Self.field(input))\"\(input.defaultValue == nil ? " required" : "" as Markup)>\(blank)\(options)</select>"
+    return "<select \(named(input))>\(blank)\(options)</select>"
+  }
+
+  private func named(_ input: InputDeclaration) -> Markup {
+    let isRequired = input.defaultValue == nil && !hidden.contains(input.name)
+    return "name=\"\(Self.field(input))\"\(isRequired ? " required" : "" as Markup)"
   }
 
   private func limits(_ constraint: InputConstraint?) -> String {

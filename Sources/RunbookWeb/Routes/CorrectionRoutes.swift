@@ -21,9 +21,10 @@ import RunbookReport
     let given = InputFields.values(of: view.state, onlyGiven: false).merging(visit.form) { $1 }
     let inputs = GuestInputs(
       view.state.plan, name: view.state.listedName, rights: visit.guest.rights)
+    let fields = InputFields(
+      inputs: inputs, given: given, words: visit.words, hidden: view.state.hiddenInputs)
     let page = CorrectionPage(
-      view: view, fields: InputFields(inputs: inputs, given: given, words: visit.words),
-      correction: correction, refusal: refusal)
+      view: view, fields: fields, correction: correction, refusal: refusal)
     var response = visit.page(visit.personalized(page.body), title: page.title)
     if refusal != nil { response.status = .conflict }
     return response

@@ -73,7 +73,7 @@ struct RunFilter {
       if let host, try await !index.binding(of: run).hosts.contains(host) { continue }
       if let input {
         guard try await index.binding(of: run).inputs[input.name]?.inputText == input.value,
-          try await !index.hiddenInputs(of: run).contains(input.name)
+          try await index.shows(input.name, of: run)
         else { continue }
       }
       found.append(run)

@@ -65,21 +65,20 @@ import RunbookEngine
 
   /// Every host that the run has had, and its present inputs.
   func binding(of run: Run) async throws -> Bound {
-    try await part(\.bound, of: run) { [self] in
-      let bindings = try await readBindings(of: $0.id)
+    try await part(\.bound, of: run) { [self] summary in
+      let bindings = try await ifReadable { try await store.bindings(of: summary.id) } ?? []
       let hosts = hostSets.insert(Set(bindings.flatMap(\.hosts).map(\.name))).memberAfterInsert
       return (hosts, bindings.last?.inputs ?? [:])
     }
   }
 
-  /// The inputs that no page shows in full. A filter that matched them would confirm a guess.
-  func hiddenInputs(of run: Run) async throws -> Set<String> {
-    if let hidden = run.hiddenInputs { return hidden }
-    let state = try await store.state(of: run.summary.id)
-    let mask = CredentialMask(state.plan, state.binding)
-    let hidden = Set(state.binding.inputs.filter { mask($1.inputText) != $1.inputText }.keys)
-    run.hiddenInputs = hidden
-    return hidden
+  /// Whether the run's pages show the input. A filter that matched any other would confirm a guess.
+  func shows(_ input: String, of run: Run) async throws -> Bool {
+    if run.hiddenInputs == nil {
+      run.hiddenInputs = try await ifReadable { try await store.state(of: run.summary.id) }?
+        .hiddenInputs
+    }
+    return run.hiddenInputs?.contains(input) == false
   }
 
   /// With what only the runs' events tell.
@@ -128,15 +127,12 @@ import RunbookEngine
     }
   }
 
-  /// None for a run that has just been archived, or that only a newer version can read.
-  private func readBindings(of run: String) async throws(JournalError) -> [Binding] {
+  /// Nil for a run that has just been archived, or that only a newer version can read.
+  private func ifReadable<Content>(_ read: () async throws -> Content) async throws -> Content? {
     do {
-      return try await store.bindings(of: run)
-    } catch {
-      switch error {
-      case .noSuchRun, .newerVersion: return []
-      default: throw error
-      }
+      return try await read()
+    } catch JournalError.noSuchRun, JournalError.newerVersion {
+      return nil
     }
   }
 

@@ -41,8 +41,8 @@ struct CorrectionPage {
   private func outcome(_ correction: InputCorrection) -> Markup {
     guard let mark = correction.mark else { return "<p>\(words("Nothing.", "Rien."))</p>" }
     let approved = words(
-      "This run was approved with the present inputs. The question will not be asked again.",
-      "Cette exécution a été approuvée avec les paramètres actuels. La question ne sera pas reposée."
+      "A question was answered with the present inputs. The answer stands unless that step runs again.",
+      "Une question a reçu sa réponse avec les paramètres actuels. Elle reste valable, sauf si cette étape est réexécutée."
     )
     let changes: Markup =
       "\(correction.outdatesApproval ? "<p class=\"attention\">\(approved)</p>" : "" as Markup)\(Markup.lines(correction.lines))"
@@ -50,8 +50,8 @@ struct CorrectionPage {
       let text =
         correction.outdatesApproval
         ? words(
-          "Changing inputs after an approval needs the role force.",
-          "Changer les paramètres après une approbation demande le rôle force.")
+          "Changing inputs after a question was answered needs the role force.",
+          "Changer les paramètres après la réponse à une question demande le rôle force.")
         : words(
           "Steps that have already run would change. Deciding about them needs the role force.",
           "Des étapes déjà exécutées changeraient. En décider demande le rôle force.")

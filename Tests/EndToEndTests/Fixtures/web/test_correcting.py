@@ -40,7 +40,7 @@ class Correcting(ServedTest):
         path, fields = f"/run/{run['run']}/inputs", {"input-word": "good", "input-env": "live"}
         self.assertIn("needs the role force", bob.submit(path, **fields).text)
         review = ada.submit(path, **fields).text
-        self.assertIn("will not be asked again", review)
+        self.assertIn("The answer stands unless", review)
         seen = re.search(r'name="seen" value="([^"]+)"', review)[1]
         self.assertEqual(bob.submit(path, do="resume", seen=seen, **fields).status, 403)
         self.assertEqual(ada.submit(path, do="resume", seen=seen, **fields).status, 303)
@@ -73,6 +73,28 @@ class Correcting(ServedTest):
         self.assertRegex(again, r"<b>debug</b>.*Only the command line")
         same = self.ada.submit(f"/run/{run}/inputs", **{"input-note": "a\r\nb"})
         self.assertIn("<p>Nothing.</p>", same.text)
+
+    def test_a_hidden_value_need_not_be_typed_again(self):
+        self.place.write("job", "input dsn: string" + JOB.replace("$note", "$note $dsn"))
+        run = self.ada.wait(self.ada.start("job", word="god", dsn="pg://a:pw@db/a"), "failed")
+        form = self.ada.send("GET", f"/run/{run['run']}/inputs").text
+        self.assertIn('<input name="input-dsn" value="">', form)
+        self.assertEqual(self.correct(self.ada, run, word="good", dsn="").status, 303)
+        self.ada.wait(run, "succeeded")
+
+    def test_a_limited_guest_can_go_back_to_the_default(self):
+        bob = self.place.invite("bob", "--role=start,operate")
+        whole = str(self.place.directory / "copy.md")
+        run = self.ada.wait(self.ada.start("job", word="god", file=whole), "failed")
+        self.assertEqual(self.correct(bob, run, word="good", file="a.md").status, 303)
+        bob.wait(run, "succeeded")
+
+    def test_a_required_list_needs_a_ticked_box(self):
+        self.place.write("job", 'input zones: list in ["a", "b"]\nstep s { check `echo "$zones"` }')
+        fields = {"do": "run", "input-zones.boxes": ""}
+        self.assertEqual(self.ada.submit("/start/job", **fields).status, 409)
+        fields["input-zones.1"] = "b"
+        self.assertEqual(self.ada.submit("/start/job", **fields).status, 303)
 
     def test_a_filter_cannot_confirm_a_password(self):
         self.ada.api("/runs?input=note=postgres://app:guess@db/app", status=400)

@@ -125,7 +125,7 @@ class Finding(ServedTest):
 
     def test_a_newer_run_is_named_and_left_alone(self):
         ada, place = self.ada, self.place
-        place.write("asks", 'step go { confirm "Go?" }')
+        place.write("asks", 'input env = "qa"\nstep go { confirm "Go to $env?" }')
         place.reprise("run", "asks", status=75)
         run = place.runs()[0]["run"]
         with sqlite3.connect(place.directory / "state/reprise.sqlite") as state:
@@ -149,6 +149,7 @@ class Finding(ServedTest):
         self.assertIn("needs a newer reprise", place.reprise("runs"))
         self.assertIn("needs a newer reprise", ada.send("GET", "/").text)
         self.assertTrue(ada.items("/runs")[0]["needsNewerVersion"])
+        self.assertEqual(ada.api("/runs?input=env=qa")["items"], [])
         self.assertEqual(
             ada.api(f"/runs/{run}/resume", {"seen": "0"}, 409)["error"], "newerVersion"
         )

@@ -160,6 +160,7 @@ class Roles(ServedTest):
         for text in (
             "lisen = :1",
             "listen =",
+            "access-log = ~/log",
             'url = "https://a"',
             "[other]",
             "no-link = no",
