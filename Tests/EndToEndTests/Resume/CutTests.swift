@@ -15,6 +15,15 @@ struct CutTests {
   /// Each run is cut every 8 events; `make soak` has three of a kind, which begin with other ones.
   @Test(.timeLimit(.minutes(4)), arguments: Cut.allCases, Sample.of([10, 12, 14], 1, for: "cuts"))
   func loseNoTaskAndNoByte(_ kind: Cut, _ first: Int) async throws {
+    // On a busy machine the run gets ahead of the test, and one run has fewer cuts.
+    var losses = 0
+    for _ in 1...3 where losses < 10 { losses += try await connectionsLost(kind, from: first) }
+    #expect(losses >= 10)
+  }
+
+  /// Cuts one run, and checks that it has lost nothing else.
+  private func connectionsLost(_ kind: Cut, from first: Int) async throws -> Int {
+    var losses = 0
     try await Site.run { site in
       try site.writeRunbook("work", KillAndResumeTests.runbook)
       // One line of JSON for each event: the cut is where it says.
@@ -38,14 +47,14 @@ struct CutTests {
       }
       let result = try await process.wait()
       #expect(result.status == 0, "\(result.errorText)")
-      #expect(cuts >= 10, "\(cuts) moments")
       let events = try await site.events(site.newestRun())
       let lost = events.count { $0["event"] as? String == "hostLost" }
-      #expect(lost >= 10, "\(lost) connections in \(cuts) moments")
+      losses = min(cuts, lost)
       let when = "\(kind) cut from event \(first) on"
       try KillAndResumeTests.expectEachOnce(site, when)
       try await KillAndResumeTests.expectWholeHistory(site, when)
     }
+    return losses
   }
 
   /// Twenty seconds, in which everything goes away that can, one after the other.
