@@ -99,6 +99,17 @@ class Logs(unittest.TestCase):
         lines += [f'FATAL:  role "{"x" * length}" does not exist' for length in range(40)]
         self.assertIn(lines[0], latest_errors(lines))
 
+    def test_streaming_settles_earlier_refusals(self):
+        refused = [
+            "FATAL:  could not connect to the primary server: Connection refused",
+            'FATAL:  could not start WAL streaming: ERROR:  replication slot "a" does not exist',
+        ]
+        started = ["LOG:  started streaming WAL from primary at 0/3000000 on timeline 1"]
+        removed = ["FATAL:  could not receive data from WAL stream: ERROR:  already been removed"]
+        self.assertEqual(latest_errors(refused + started), [])
+        self.assertEqual(latest_errors(started + refused), refused)
+        self.assertEqual(latest_errors(started + removed + started), removed)
+
     def test_a_log_without_times_counts_while_it_is_written(self):
         self.assertEqual(self.errors("FATAL:  a\n"), ["FATAL:  a"])
         self.assertEqual(self.errors("FATAL:  a\n", written=NOON - 1), [])

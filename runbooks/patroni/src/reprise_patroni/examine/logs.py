@@ -36,6 +36,8 @@ SEVERITY = re.compile(r"\b([A-Z]+\d?):  (?:[0-9A-Z]{5}: )?(statement|duration|ex
 TOOL = re.compile("(initdb|pg_basebackup|pg_rewind): (error|fatal)")
 OWN_SEVERITIES = ("LOG", "WARNING", "FATAL", "PANIC")
 RECEIVER = re.compile("primary server|WAL stream")
+# What streaming settles. Missing WAL is reported only after streaming has started, at each attempt.
+REFUSED = re.compile("could not connect to the primary server|could not start WAL streaming")
 # With the logging collector, the service's log ends at the redirection.
 STARTED = re.compile("database system is ready to accept|redirecting log output")
 # What a successful start does not settle.
@@ -120,6 +122,8 @@ def latest_errors(lines: list[str]) -> list[str]:
         if "starting PostgreSQL" in line:
             # The data may have been cloned in between.
             errors = {kind: text for kind, text in errors.items() if not RECEIVER.search(text)}
+        if "started streaming WAL" in line:
+            errors = {kind: text for kind, text in errors.items() if not REFUSED.search(text)}
         if STARTED.search(line):
             errors = {kind: text for kind, text in errors.items() if LASTING.search(text)}
         if (found := ERROR.search(line)) and not NOISE.search(line):
