@@ -24,8 +24,7 @@ package struct ExchangeBuilder {
       items += probes(.require, step.requires, id, step)
       items += probes(.unless, step.unless, id, step) + fileGuard
       if let action = action(id, step, .forward) { items.append(action) }
-      items += probes(.check, step.checks, id, step)
-      items += outputs(id, step)
+      items += checksAndOutputs(id, step)
     case .rollback:
       guard let action = action(id, step, .rollback) else { return nil }
       items = fileGuard + [action] + probes(.check, step.rollbackChecks, id, step)
@@ -67,8 +66,10 @@ package struct ExchangeBuilder {
       items =
         probes(.check, step.checks, id, step) { $0.isLasting }
         + outputs(id, step) { $0.isLasting == true }
+    } else if task.isCheckingOutputs {
+      items = probes(.check, step.checks, id, step) { $0.readsOwnOutputs }
     } else {
-      items = probes(.check, step.checks, id, step) + outputs(id, step)
+      items = checksAndOutputs(id, step)
     }
     return exchange(
       key, items, id, step, attempt: task.attempts.count, isUndoing: task.isAskingUndo)
@@ -86,7 +87,7 @@ package struct ExchangeBuilder {
   package func questions(for id: TaskID, key: String, localText: String?, listing: DirectoryListing? = nil) -> Exchange? {
     guard let step = state.index.step(id.step) else { return nil }
     var items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
-    if !step.changesHost { items += probes(.check, step.checks, id, step) + outputs(id, step) }
+    if !step.changesHost { items += checksAndOutputs(id, step) }
     guard let difference = difference(id, step, isLocal: localText != nil) else {
       return exchange(key, items, id, step, attempt: 1)
     }
@@ -202,6 +203,11 @@ package struct ExchangeBuilder {
     return code.isShell && !shell.isEmpty ? shell + "\n" + code.text : code.text
   }
 
+  /// Without the checks that read the outputs: those follow in a poll.
+  private func checksAndOutputs(_ id: TaskID, _ step: Step) -> [Exchange.Item] {
+    probes(.check, step.checks, id, step) { !$0.readsOwnOutputs } + outputs(id, step)
+  }
+
   private func outputs(
     _ id: TaskID, _ step: Step, where isWanted: (OutputDeclaration) -> Bool = { _ in true }
   ) -> [Exchange.Item] {
@@ -299,7 +305,7 @@ extension ExchangeBuilder {
     let missing = mentioned.keys.filter { secrets[$0] == nil }.min()
     let readings = state.index.secretFlow.readings(of: step.path).filter {
       mentions.contains($0.name)
-        && (!$0.reference.writers.contains(step.path) || step.rollbackCodes.contains(code))
+        && (!$0.reference.writers.contains(step.path) || step.codesAfterOutputs.contains(code))
     }
     secrets.merge(secretOutputs(readings, id)) { $1 }
     var script = Exchange.Script(

@@ -137,6 +137,7 @@ package struct RunOpening: Sendable {
     for task in self.state.tasks.values
     where resumeOptions.approved.contains(task.id.step) && self.state.isUnanswered(task)
       && self.state.index.step(task.id.step)?.askedValue == nil
+      && !self.state.isTooLate(toAnswer: task.id, at: opener.now)
     {
       // The adoption has changed the question that the operator approved.
       if state.tasks[task.id] != nil, !self.state.asksTheSame(task.id, as: task.id, in: state) { continue }
@@ -267,7 +268,7 @@ extension RunOpening {
     answering question: Instance, mark: String? = nil, isApproved: Bool, comment: String? = nil,
     in state: RunState, by opener: Opener
   ) throws(NotAskedProblem) {
-    let asked = state.questions(of: question)
+    let asked = state.questions(of: question).filter { !state.isTooLate(toAnswer: $0, at: opener.now) }
     if state.outcome != nil || asked.isEmpty { throw NotAskedProblem() }
     if state.hasChanged(question, since: mark) { throw NotAskedProblem() }
     self.state = state

@@ -26,7 +26,8 @@ extension Plan {
       (step.timeout, step.isUndoneAtEnd, step.isApply) = (nil, nil, nil)
       step.rerunIfInterrupted = false
       step.outputs = step.outputs.filter { $0.source != nil && $0.defaultValue != nil }
-      step.checks = step.checks.map { check in
+      step.outputsInRollback = nil
+      step.checks = step.checks.filter { !$0.readsOwnOutputs }.map { check in
         var check = check
         (check.within, check.length, check.isLasting) = (nil, nil, false)
         return check

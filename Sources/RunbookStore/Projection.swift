@@ -42,7 +42,7 @@ enum Projection {
       .outputSet, .outputHeld, .outputLost, .outputUnreadable, .taskEnded, .rollbackTaskEnded,
       .doubtRaised, .rechecked, .compared,
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
-      .driftIgnored, .answered, .rediscovered, .refreshed, .rollbackHalted, .scopeReopened, .noReturnOverridden:
+      .driftIgnored, .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
       break
     }
   }

@@ -1,16 +1,27 @@
-/// `reboot [within D]`
+/// `reboot [CODE] [within D]`
 struct RebootAction: ActionKind {
   private static let defaultLimit: Amount = .literal(600_000)
 
   let within: Amount?
+  /// Replaces the `reboot` command.
+  let code: Code?
 
   var name: String { "reboot" }
-  var source: String { "within " + (within ?? Self.defaultLimit).duration }
-  var line: String { name }
+  var source: String {
+    (code.map { $0.text + "\n" } ?? "") + "within " + (within ?? Self.defaultLimit).duration
+  }
+  var line: String { code.map { "reboot with " + $0.firstLine } ?? name }
   var deed: String? { "reboots the host" }
   var templates: [Template] { [] }
 
-  var script: ActionProgram? { .builtIn("reprise_reboot", library: [PackageResources.handover_sh]) }
+  var script: ActionProgram? {
+    .builtIn(
+      code == nil ? "reprise_reboot" : "reprise_reboot_by_command",
+      library: [PackageResources.handover_sh], content: code.map(Action.Content.code))
+  }
+  func values(_ context: ActionContext) -> [String: String] {
+    code?.interpreter == nil ? [:] : ["reprise_content": code?.text ?? ""]
+  }
   var handover: (any Handover)? { self }
   func forecast(_ text: (Template) -> String) -> String? { line }
   var rollback: BuiltInRollback? { nil }

@@ -90,6 +90,7 @@ package struct AdoptedEdit {
         before.conditions(of: oldName(of: place.path)) != after.conditions(of: place.path)
       return isLeftOut && isEdited && isWanted == true ? [.local] : []
     }
+    if step.isOnAnyHost == true, !isLeftOut { return [] }
     guard isWanted != false, state.selectors(of: group).isEmpty || changesFilter(of: place.path)
     else { return [] }
     let oldPlace = Instance(oldName(of: place.path), batch: place.batch)
@@ -102,12 +103,13 @@ package struct AdoptedEdit {
     // Both conditions are decided with the outputs that the step saw: a leader that has moved since does not count.
     let (then, now) = (before.asSeen(byTasksOf: oldPlace), state.asSeen(byTasksOf: place))
     let wasUnderway = before.phasesUnderway(around: oldPlace)
-    return state.members(of: group, at: place).filter { host in
+    let joining = state.members(of: group, at: place).filter { host in
       guard old.contains(host) else { return !isSkippedByWhen }
       return then.selects(host, for: oldPlace, ignoring: wasUnderway) == false
         && !state.isGone(host, from: group)
         && (readsOtherOutputs || now.selects(host, for: place, ignoring: underway) != false)
-    }.map(Target.host)
+    }
+    return joining.prefix(step.isOnAnyHost == true ? 1 : .max).map(Target.host)
   }
 
   private func oldName(of name: String) -> String { oldNames[name] ?? name }
@@ -154,6 +156,8 @@ package struct AdoptedEdit {
       let old = before.index.step(oldName(of: path))
     else { return false }
     return changesFilter(of: path)
+      || old.isOnAnyHost == true && after.index.step(path)?.isOnAnyHost != true
+      || old.group.map(before.conditions(ofGroup:)) != after.conditions(ofGroup: new)
       || !Set(after.pool(of: new)).isSubset(of: old.group.map(before.pool) ?? [])
   }
 
@@ -234,6 +238,7 @@ package struct AdoptedEdit {
     let old = before.index.node(named: oldName(of: name)).flatMap { before.index[$0].group }
     let wasFoundBy = old.map(before.selectors) ?? []
     return wasFoundBy.map(\.name) != selectors.map(\.name)
+      || old.map(before.conditions(ofGroup:)) != after.conditions(ofGroup: group)
       || selectors.contains(where: \.isByHost)
         && !Set(after.pool(of: group)).isSubset(of: old.map(before.pool) ?? [])
   }
@@ -314,6 +319,18 @@ extension RunState {
       case .sequence(_, let when, let environment): ([when], environment)
       case .parallel, .loop, .firstOf: ([], nil)
       }
+    return withInputs(all, environment)
+  }
+
+  /// The same for the conditions that select a group during the run.
+  fileprivate func conditions(ofGroup group: GroupID) -> [Expression?] {
+    lineage(of: group).flatMap { group -> [Expression?] in
+      guard case .filtered(_, let condition, _, _) = group.selection else { return [] }
+      return withInputs([condition], group.environment)
+    }
+  }
+
+  private func withInputs(_ all: [Expression?], _ environment: Int?) -> [Expression?] {
     let meanings = environment.map { plan.environments[$0].meanings } ?? [:]
     return all
       + all.flatMap { $0?.names ?? [] }.map {

@@ -39,8 +39,9 @@ extension RunState {
     guard let selection = plan.group(id)?.selection, selection == before.group(id)?.selection else {
       return false
     }
-    guard case .found(let within, let output) = selection else { return true }
-    return rerun.isDisjoint(with: output.writers) && isStillFound(within, before, rerun)
+    guard let group = plan.group(id), let within = group.within else { return true }
+    return rerun.isDisjoint(with: group.selectors.flatMap(\.writers))
+      && isStillFound(within, before, rerun)
   }
 
   /// Whether a skipped block stays skipped: its `when` is still false, or another alternative has started.

@@ -161,8 +161,9 @@ package struct PlanDifference: Hashable, Sendable {
           case .items(let source): source.text
           }
         let upTo = node.mayFail.map { " up to " + $0.text } ?? ""
+        let width = loop.width.map { " in parallel up to " + $0.text } ?? ""
         facets.append(
-          Facet(node.name, "\(source), on failure \(loop.onFailure.rawValue)\(upTo)"))
+          Facet(node.name, "\(source)\(width), on failure \(loop.onFailure.rawValue)\(upTo)"))
       case .parallel(let after):
         let names = node.children.map { index[$0].name }
         let lines = zip(names, after).map { $0 + $1.map { " after " + names[$0] }.joined() }

@@ -50,7 +50,7 @@ struct StepFacets {
     func add(_ name: String, _ text: String?) {
       if let text { facets.append(Facet(name, text)) }
     }
-    add("on", step.group.map { text(of: $0) })
+    add("on", step.group.map { (step.isOnAnyHost == true ? "any " : "") + text(of: $0) })
     add("where", step.condition.map(\.text))
     facets += loops(around: step)
     add("when", step.when.map(\.text))
@@ -116,6 +116,8 @@ struct StepFacets {
     var text = output.name + ": " + output.type.rawValue
     if let value = output.defaultValue { text += " = " + value.environmentText }
     if let source = output.source { text += " from " + source.text }
+    if output.isNotSecret == true { text += " not secret" }
+    if output.isAgreed == true { text += " agreed" }
     if output.isLasting == true { text += " lasting" }
     if output.isFresh == true { text += " fresh" }
     return output.isResult == true ? text + " result" : text
@@ -127,6 +129,12 @@ struct StepFacets {
     switch declaration.selection {
     case .found(let within, let output):
       return "\(declaration.name): those in output \(output.name) of " + text(of: within)
+    case .filtered(let within, let condition, _, _):
+      let meanings = plan.environments[declaration.environment].meanings
+      let values = condition.names.compactMap { name in
+        meanings[name]?.value(given: binding.inputs).map { ", \(name) = \($0.environmentText)" }
+      }
+      return "\(declaration.name): those with \(condition.text)\(values.joined()) of " + text(of: within)
     case .condition, .names:
       return declaration.name + ": " + (binding.groups[group] ?? []).joined(separator: " ")
     }

@@ -14,7 +14,7 @@ package indirect enum Action: Codable, Hashable, Sendable {
   /// Any other `line` forms than the one of `setLine`, which stored plans have.
   case editLines(path: Template, edits: [LineEdit], mode: String?, owner: String?)
   case download(path: Template, local: Template)
-  case reboot(within: Amount?)
+  case reboot(within: Amount?, command: Code? = nil)
   case reconnect
   case confirm(Template, by: Answerers? = nil)
   case ask(Template, by: Answerers? = nil)
@@ -36,7 +36,7 @@ package indirect enum Action: Codable, Hashable, Sendable {
     case .editLines(let path, let edits, let mode, let owner):
       LineAction(edits: edits, destination: .init(path: path, mode: mode, owner: owner))
     case .download(let path, let local): DownloadAction(path: path, local: local)
-    case .reboot(let within): RebootAction(within: within)
+    case .reboot(let within, let command): RebootAction(within: within, code: command)
     case .reconnect: ReconnectAction()
     case .confirm(let question, let by): ConfirmAction(question: question, answerers: by)
     case .ask(let question, let by): AskAction(question: question, answerers: by)

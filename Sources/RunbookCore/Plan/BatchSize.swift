@@ -1,18 +1,62 @@
-/// One of the sizes in `rolling GROUP by 1, 5, 50%`.
+/// A number of hosts, such as one of the sizes in `rolling GROUP by 1, 5, 50%`.
 package enum BatchSize: Codable, Hashable, Sendable {
   case hosts(Amount)
-  /// A share of the whole group, rounded down to no less than one host.
+  /// A share of the whole group, rounded down.
   case percent(Int)
+  /// The name of a string or list that holds sizes, as in `--input batches=1,5,50%`.
+  case given(String)
+
+  /// The sizes in a string or list; nil if it holds none, or anything else.
+  package static func list(in value: Value) -> [BatchSize]? {
+    let words: [String] = value.environmentText
+      .split(omittingEmptySubsequences: false) { $0 == "," || $0 == "\n" }.map { String($0).trimmed }
+    let sizes: [BatchSize] = words.compactMap { word in
+      let isShare: Bool = word.hasSuffix("%")
+      let digits: Substring = word.dropLast(isShare ? 1 : 0)
+      guard digits.allSatisfy(\.isNumber), let number = Int(digits),
+        number <= (isShare ? 100 : Amounts.limit)
+      else { return nil }
+      return isShare ? .percent(number) : .hosts(.literal(number))
+    }
+    return sizes.count == words.count ? sizes : nil
+  }
+
+  /// The size as written.
+  package var text: String {
+    switch self {
+    case .hosts(let count): count.text
+    case .percent(let share): "\(share)%"
+    case .given(let name): name
+    }
+  }
 }
 
 extension [BatchSize] {
-  /// The sizes as written.
-  package var text: String {
-    map { size -> String in
+  package var text: String { map(\.text).joined(separator: ", ") }
+}
+
+extension RunState {
+  /// The sizes as numbers, for a whole of `total`.
+  func counts(_ sizes: [BatchSize], of total: Int, environment: Int) -> [Int] {
+    sizes.flatMap { size -> [Int] in
       switch size {
-      case .hosts(let count): count.text
-      case .percent(let share): "\(share)%"
+      case .hosts(let count): [amount(count, environment: environment) ?? 1]
+      case .percent(let share): [total * share / 100]
+      case .given(let name):
+        counts(
+          value(of: name, environment: environment).flatMap(BatchSize.list) ?? [], of: total,
+          environment: environment)
       }
-    }.joined(separator: ", ")
+    }
+  }
+
+  /// How many hosts may drop out of a `rolling` that has started; nil without `up to`.
+  package func mayFail(in rolling: Instance) -> Int? {
+    guard let node = index.node(named: rolling.path), let size = index[node].mayFail,
+      let environment = index[node].loop?.environment
+    else { return nil }
+    let total: Int =
+      if case .hosts = size { 0 } else { (iterations[rolling] ?? []).reduce(0) { $0 + ($1.hosts?.count ?? 0) } }
+    return counts([size], of: total, environment: environment).first
   }
 }

@@ -68,13 +68,16 @@ package struct SecretDeclaration: Codable, Hashable, Sendable {
   }
 }
 
-/// `hosts NAME where EXPR | is "h", … | in GROUP from output O`.
+/// `hosts NAME where EXPR | is "h", … | in GROUP from output O | in GROUP where EXPR`.
 package struct GroupDeclaration: Codable, Hashable, Sendable {
   package enum Selection: Codable, Hashable, Sendable {
     case condition(Expression)
     case names([String])
     /// Resolved at run time from the host names in an output. Each must be a member of `within`.
     case found(within: GroupID, output: OutputReference)
+    /// Resolved at run time: the members of `within` for which the condition holds. It depends on `outputs`,
+    /// directly or through other groups, and on the loop variables in `items`.
+    case filtered(within: GroupID, Expression, outputs: [OutputReference], items: [String])
   }
   package var id: GroupID
   package var name: String
@@ -102,6 +105,25 @@ package struct GroupDeclaration: Codable, Hashable, Sendable {
     self.documentation = documentation
     self.environment = environment
     self.origin = origin
+  }
+}
+
+extension GroupDeclaration {
+  /// The group that this one is selected from during the run; nil for a group from the inventory.
+  package var within: GroupID? {
+    switch selection {
+    case .found(let within, _), .filtered(let within, _, _, _): within
+    case .condition, .names: nil
+    }
+  }
+
+  /// The outputs that select its hosts from `within`.
+  package var selectors: [OutputReference] {
+    switch selection {
+    case .found(_, let output): [output]
+    case .filtered(_, _, let outputs, _): outputs
+    case .condition, .names: []
+    }
   }
 }
 

@@ -78,6 +78,8 @@ package enum InventoryQuestion: Codable, Hashable, Sendable {
   case ownOutput(String, readers: GroupID, writers: [GroupID], Origin)
   /// The input is used as a count or duration, so it must be greater than zero.
   case amount(String)
+  /// The input is a string or list that gives numbers of hosts: several or just one, of at least `least`.
+  case sizes(String, areSeveral: Bool, least: Int)
 }
 
 /// Where in the sources something was written. Lines and columns count from 1; columns in characters.
@@ -101,13 +103,4 @@ package enum FailurePolicy: String, Codable, Hashable, Sendable {
 extension Origin {
   /// `runbooks/hello.runbook:14`
   package var place: String { "\(file):\(line)" }
-}
-
-/// A field of a plan without which its steps would do something else.
-package enum PlanFeature: String, Codable, Hashable, Sendable {
-  case directories
-}
-
-extension Plan {
-  package var features: [PlanFeature] { directories == nil ? [] : [.directories] }
 }

@@ -2,7 +2,7 @@
 ///
 /// An output is secret if its `from` code mentions a secret or a secret output; a string output
 /// also if its step's action does. Code only receives the secrets that it mentions, so no other
-/// output can derive from one.
+/// output can derive from one. The author can exempt an output with `not secret`.
 package struct SecretFlow: Sendable {
   /// A secret output that code mentions.
   package struct Reading: Hashable, Sendable {
@@ -84,10 +84,12 @@ package struct SecretFlow: Sendable {
           if case .output(let reading) = $0 { found.insert(reading) }
         }
       }
-      // A rollback may read an output of its own step, if that has a default.
-      for code in step.rollbackCodes {
+      let own = (step.outputsInRollback ?? []) + step.checks.flatMap { $0.ownOutputs ?? [] }
+      for code in step.codesAfterOutputs {
         forEachMention(in: code, of: nil, step.environment) {
-          if case .output(let reading) = $0, reading.reference.defaultValue != nil {
+          if case .output(let reading) = $0,
+            reading.reference.defaultValue != nil || own.contains(reading.name)
+          {
             found.insert(reading)
           }
         }
@@ -165,7 +167,7 @@ package struct SecretFlow: Sendable {
   private mutating func mark(_ step: Giver, in plan: Plan) {
     if let action = step.action, takes(action, step) { takingActions.insert(step.path) }
     for output in step.outputs {
-      guard let source = output.source else { continue }
+      guard let source = output.source, output.isNotSecret != true else { continue }
       let fromAction = [.string, .list].contains(output.type) && takingActions.contains(step.path)
       if fromAction || takes(source, step) {
         insert(OutputSlot(step: step.path, name: output.name), in: plan)

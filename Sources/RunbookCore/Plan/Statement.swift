@@ -72,6 +72,10 @@ package struct Rolling: Codable, Hashable, Sendable {
   package var onFailure: FailurePolicy = .stop
   /// `up to N`: the next batch starts only while at most this many hosts have dropped out. Nil means 0.
   package var mayFail: Amount?
+  /// Replaces `mayFail` if it is a percentage, or text from an input.
+  package var mayFailShare: BatchSize?
+  /// `in parallel [up to N]`: how many batches may be underway at once.
+  package var width: BatchSize?
   package var environment: Int
   package var body: [Statement] = []
   package var origin: Origin

@@ -6,6 +6,8 @@ package struct Step: Codable, Hashable, Sendable {
   package var documentation = ""
   /// nil: on the machine that runs the engine.
   package var group: GroupID?
+  /// `on any GROUP`: on one host of the group that can be reached.
+  package var isOnAnyHost: Bool?
   /// `on GROUP where …`: only the hosts for which it holds when the step starts.
   package var condition: Expression?
   package var when: Expression?
@@ -16,7 +18,7 @@ package struct Step: Codable, Hashable, Sendable {
   package var rollback: Rollback = .notNeeded
   package var outputs: [OutputDeclaration] = []
   package var retry: Retry?
-  /// Milliseconds.
+  /// Milliseconds for the action, or for the answer to a question.
   package var timeout: Amount?
   /// `as "USER"`.
   package var user: Template?
@@ -32,6 +34,8 @@ package struct Step: Codable, Hashable, Sendable {
   package var validate: Code?
   /// `rollback { check … }` of an action that undoes itself.
   package var builtInRollbackChecks: [Check]?
+  /// The step's own outputs that its rollback reads, and that have no default.
+  package var outputsInRollback: [String]?
   /// True for the step generated from a phase's `apply`. It acts on hosts where the phase changed files.
   package var isApply: Bool?
   package var environment: Int
@@ -99,6 +103,8 @@ package struct Check: Codable, Hashable, Sendable {
   package var remedy: Template?
   /// `else result`: the run's result explains a failure, and only a new run can change it.
   package var isVerdict: Bool?
+  /// The outputs of its own step that it reads. Such a check runs after they have been read.
+  package var ownOutputs: [String]?
   /// The check's source text on one line, for screens and reports.
   package var text: String
   package var origin: Origin
@@ -147,6 +153,10 @@ package struct OutputDeclaration: Codable, Hashable, Sendable {
   package var isResult: Bool?
   /// `fresh`: read again for the result, just before the run ends or stops.
   package var isFresh: Bool?
+  /// `not secret`: journaled and shown, although its code or its step's action uses a secret.
+  package var isNotSecret: Bool?
+  /// `agreed`: all hosts must give the same value, which is then a single one.
+  package var isAgreed: Bool?
 
   package init(
     name: String, type: ValueType = .string, defaultValue: Value? = nil, source: Code? = nil,

@@ -59,6 +59,11 @@ extension NameTable {
 }
 
 extension Check {
+  /// The names in its expression.
+  var names: [String] {
+    if case .expression(let expression) = subject { expression.names } else { [] }
+  }
+
   fileprivate var templates: [Template] {
     switch subject {
     case .code(_, let says): [says].compactMap(\.self)

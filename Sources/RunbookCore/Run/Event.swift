@@ -80,6 +80,8 @@ package enum Event: Codable, Hashable, Sendable {
   case exchangeEnded(key: AttemptKey, ExchangeEnd, mayLackOutput: Bool)
   /// The checks of a task were asked again, without an action.
   indirect case polled(TaskID, ExchangeEnd, answers: [ProbeAnswer])
+  /// For checks that read the outputs of their own step: what the task's next polls ask for.
+  case roundBegun(TaskID, PollRound)
   /// An attempt failed; `retry` allows another one at that time.
   case retryScheduled(TaskID, at: Timestamp, after: Failure)
   case outputSet(TaskID, name: String, value: Value)
@@ -102,6 +104,8 @@ package enum Event: Codable, Hashable, Sendable {
   case refreshed(TaskID, values: [String: Value])
 
   // People.
+  /// A question with a `timeout` is open.
+  case questionAsked(TaskID, until: Timestamp)
   /// - Parameter comment: the person's remark on the answer.
   case confirmed(TaskID, by: String, comment: String? = nil)
   case denied(TaskID, by: String, comment: String? = nil)
@@ -322,6 +326,16 @@ package indirect enum Failure: Codable, Hashable, Sendable {
   case group(GroupID, String)
   case unreachable(String)
   case cancelled
+  /// A question's `timeout` has passed.
+  case unanswered
+}
+
+/// The raw values are stored in the journal.
+package enum PollRound: String, Codable, Hashable, Sendable {
+  /// The other checks, and then the outputs.
+  case outputs
+  /// The checks that read the outputs.
+  case checks
 }
 
 /// Why an outcome can't be known.

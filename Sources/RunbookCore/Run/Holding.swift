@@ -6,7 +6,7 @@ extension RunState {
       let since = task.heldSince,
       let step = index.step(task.id.step)
     else { return [] }
-    var checks = step.checks
+    var checks = step.checks.filter { $0.readsOwnOutputs == task.isCheckingOutputs }
     if task.isAskingUndo { checks = step.rollbackChecks }
     return checks.compactMap { check in
       guard check.mustGoOnHolding, let length = amount(check.length, environment: step.environment),

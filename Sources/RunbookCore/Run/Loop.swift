@@ -14,6 +14,18 @@ package struct Loop: Sendable {
   package var source: Source
   package var onFailure: FailurePolicy
   package var environment: Int
+  /// How many iterations may be underway at once; nil if they run in order.
+  package var width: BatchSize?
+
+  /// The most iterations that nested loops may multiply to.
+  private static let mostIterations: Int = 1_000_000
+
+  /// The error if loops of these lengths, one inside the other, exceed the limit.
+  package static func excess(of lengths: [Int]) -> String? {
+    guard lengths.reduce(1, { min($0 * $1, mostIterations + 1) }) > mostIterations else { return nil }
+    return "nested loops would run \(lengths.map(String.init).joined(separator: " × ")) times; "
+      + "the limit is 1,000,000"
+  }
 
   /// The group whose name means only the current iteration's hosts inside the loop.
   package var group: GroupID? {

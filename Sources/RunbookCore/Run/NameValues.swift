@@ -115,12 +115,10 @@ extension RunState {
     if !batch.isEmpty, let members = batchMembers(of: group, at: place) { return members }
     for prefix in selectionBatches(of: group, at: place) {
       guard let found = foundGroups[Instance(group, batch: prefix)] else { continue }
-      guard let place, !prefix.isEmpty, case .found(let within, let output)? = plan.group(group)?.selection
-      else { return found }
+      guard let place, !prefix.isEmpty, let within = plan.group(group)?.within else { return found }
       // The record may be that of the batch with this number in another `rolling`.
       let own = Instance(place.path, batch: prefix)
-      let named = Set(words(of: output, at: own))
-      return members(of: within, at: own).filter(named.contains)
+      return selected(by: group, among: members(of: within, at: own), at: own)
     }
     return binding.groups[group] ?? []
   }
@@ -145,14 +143,11 @@ extension RunState {
     return names.map { host(named: $0)?.address ?? "" }.joined(separator: " ")
   }
 
-  /// Like `members`, but for a `from output` group that is not resolved yet, the hosts that the output names.
+  /// Like `members`, but for a group that is not resolved yet, the hosts that its outputs select.
   package func names(in group: GroupID, at place: Instance?) -> [String] {
     let known = members(of: group, at: place)
-    guard known.isEmpty, case .found(let within, let output)? = plan.group(group)?.selection else {
-      return known
-    }
-    let found = words(of: output, at: place)
-    return names(in: within, at: nil).filter(found.contains)
+    guard known.isEmpty, let within = plan.group(group)?.within else { return known }
+    return selected(by: group, among: names(in: within, at: nil), at: place)
   }
 
   /// The group including the hosts that `--limit` removed: a host list written to a file must be complete.
@@ -162,9 +157,10 @@ extension RunState {
       return nil
     }
     if let hosts = everyone[group] { return hosts }
-    guard case .found(let within, let output)? = plan.group(group)?.selection else { return nil }
-    let names = words(of: output, at: place)
-    return self.everyone(in: within, at: place)?.filter { names.contains($0.name) }
+    guard let within = plan.group(group)?.within, let pool = self.everyone(in: within, at: place)
+    else { return nil }
+    let names = Set(selected(by: group, among: pool.map(\.name), at: place))
+    return pool.filter { names.contains($0.name) }
   }
 
   /// The words in an output's values, across all hosts.

@@ -23,13 +23,15 @@ extension PlanIndex {
     return contains(outer, inner) && place.batch.starts(with: scope.batch)
   }
 
-  /// Whether `later` waits for `earlier`. False for unordered parallel branches, and if one
+  /// Whether `later` waits for `earlier`. False for unordered parallel branches and batches, and if one
   /// encloses the other.
   package func follows(_ later: Instance, _ earlier: Instance) -> Bool {
     guard let (late, early) = zip(ancestry(of: later), ancestry(of: earlier)).first(where: !=),
       let second = node(named: late.path), let first = node(named: early.path)
     else { return false }
-    if first == second { return early.batch.lexicographicallyPrecedes(late.batch) }
+    if first == second {
+      return self[first].loop?.width == nil && early.batch.lexicographicallyPrecedes(late.batch)
+    }
     guard let parent = self[first].parent, case .parallel(let after) = self[parent].kind else {
       return first < second
     }

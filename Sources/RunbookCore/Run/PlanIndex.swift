@@ -22,7 +22,7 @@ package struct PlanIndex: Sendable {
     package var children: [Int] = []
     package var depth: Int
     /// For a `rolling`: how many hosts may drop out before it stops.
-    package var mayFail: Amount?
+    package var mayFail: BatchSize?
     /// The node is, or contains, a step with an action.
     package internal(set) var acts = false
     /// The steps that are undone when the block ends: `rollback at end`.
@@ -195,8 +195,8 @@ package struct PlanIndex: Sendable {
             Loop(
               source: .batches(of: block.group, sizes: block.sizes ?? [.hosts(block.size)]),
               onFailure: block.onFailure,
-              environment: block.environment)), parent: parent, depth: depth))
-      nodes[id].mayFail = block.mayFail
+              environment: block.environment, width: block.width)), parent: parent, depth: depth))
+      nodes[id].mayFail = block.mayFailShare ?? block.mayFail.map(BatchSize.hosts)
       addAll(block.body, to: id)
     case .forEach(let block):
       let loop = Loop(

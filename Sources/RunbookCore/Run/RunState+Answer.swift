@@ -1,7 +1,7 @@
 extension RunState {
   /// The `confirm` tasks that wait for an answer, sorted by name. Empty after a denial, which stops the run.
   package var questions: [TaskID] {
-    guard owner.denied == nil else { return [] }
+    guard owner.denied == nil, !index.questions.isEmpty else { return [] }
     return unfinishedTasks.filter(asks).map(\.id).sorted { $0.description < $1.description }
   }
 
@@ -15,13 +15,37 @@ extension RunState {
   /// Whether the task is a `confirm` that is ready for an answer: all its checks hold.
   package func asks(_ task: TaskState) -> Bool {
     guard isUnanswered(task), let step = index.step(task.id.step) else { return false }
-    switch task.phase {
-    case .toCome:
+    if task.phase == .toCome {
       return !step.needsHost && AbsentValues(state: self, id: task.id).failure(of: step) == nil
+    }
+    return hasPassedChecks(task)
+      && step.checks.allSatisfy { check in
+        !check.readsOwnOutputs
+          || (check.isAskedOnHost ? task.isCheckingOutputs : !isFalse(check, task.id, step))
+      }
+  }
+
+  /// When the task's question stops accepting answers; nil if it has no `timeout`, or has not been asked.
+  package func answerDeadline(of id: TaskID) -> Timestamp? {
+    index.part(of: id.step) { $0.timeout } == nil ? nil : tasks[id]?.answerDeadline
+  }
+
+  package func isTooLate(toAnswer id: TaskID, at now: Timestamp) -> Bool {
+    answerDeadline(of: id).map { now >= $0 } ?? false
+  }
+
+  /// Whether the last attempt of the task was started by the present owner.
+  func isOfThisOwner(_ task: TaskState) -> Bool {
+    task.attempts.last?.hasSuffix(".\(owner.epoch)") ?? true
+  }
+
+  /// Whether the host has answered the task's last exchange, and no check there has failed or needs more time.
+  func hasPassedChecks(_ task: TaskState) -> Bool {
+    switch task.phase {
     case .inFlight:
       return task.attempts.last.flatMap { attempts[$0]?.end?.verdict } == .complete
     case .polling: return task.lastPoll?.verdict == .complete && nextPoll(at: task) == nil
-    case .pausing, .inDoubt, .ended: return false
+    case .toCome, .pausing, .inDoubt, .ended: return false
     }
   }
 

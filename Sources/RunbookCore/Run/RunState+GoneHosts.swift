@@ -56,30 +56,4 @@ extension RunState {
     outcomeWithoutHost(id) == .abandoned
       && index.step(id.step)?.group.flatMap(lastingSelector) == nil
   }
-
-  /// The hosts that a group may have: its members or, if it is found at run time, those it is found among.
-  package func pool(of group: GroupID) -> [String] {
-    binding.groups[inventoryGroup(of: group)] ?? []
-  }
-
-  /// The group itself or, if it is found at run time, the one from the inventory that it is found in.
-  func inventoryGroup(of group: GroupID) -> GroupID {
-    guard case .found(let within, _)? = plan.group(group)?.selection else { return group }
-    return inventoryGroup(of: within)
-  }
-
-  /// The outputs that select a group's hosts, from the group outwards.
-  func selectors(of group: GroupID) -> [OutputReference] {
-    guard case .found(let within, let output)? = plan.group(group)?.selection else { return [] }
-    return [output] + selectors(of: within)
-  }
-
-  func lastingSelector(of group: GroupID) -> OutputReference? {
-    selectors(of: group).first { output in
-      output.writers.contains { writer in
-        index.step(writer)?.outputs.contains { $0.name == output.name && $0.isLasting == true }
-          ?? false
-      }
-    }
-  }
 }

@@ -35,15 +35,21 @@ extension RunState {
   func selectionBatches(of group: GroupID, at place: Instance?) -> [[Int]] {
     guard let place else { return [[]] }
     let depths = loops(around: place).enumerated().filter { _, node in
-      node.loop?.items == nil || isDiscovered(group, in: node.id)
+      node.loop?.items == nil || isDiscovered(group, in: node)
     }
     return depths.reversed().map { Array(place.batch[...$0.offset]) } + [[]]
   }
 
-  private func isDiscovered(_ group: GroupID, in loop: Int) -> Bool {
-    guard case .found(let pool, let output)? = plan.group(group)?.selection else { return false }
-    return output.writers.compactMap(index.node(of:)).contains { index.contains(loop, $0) }
-      || isDiscovered(pool, in: loop)
+  private func isDiscovered(_ group: GroupID, in loop: PlanIndex.Node) -> Bool {
+    lineage(of: group).contains { group in
+      if case .filtered(_, _, _, let items) = group.selection,
+        items.contains(where: { $0 == loop.loop?.items?.variable })
+      {
+        return true
+      }
+      return group.selectors.flatMap(\.writers).compactMap(index.node(of:))
+        .contains { index.contains(loop.id, $0) }
+    }
   }
 
   /// The lists that a step does not mention. Sending them along with each of their items would take

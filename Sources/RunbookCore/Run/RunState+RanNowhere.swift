@@ -132,7 +132,8 @@ extension RunState {
     return index.steps.filter { step in
       guard let group = step.group, !done.contains(step.path), lastingSelector(of: group) == nil
       else { return false }
-      let all = steps[Instance(step.path)]?.hosts.compactMap(\.name) ?? members(of: group, at: nil)
+      let started = step.isOnAnyHost == true ? nil : steps[Instance(step.path)]
+      let all = started?.hosts.compactMap(\.name) ?? members(of: group, at: nil)
       return all.contains(where: hosts.contains)
         && all.allSatisfy { hosts.contains($0) || isGone($0, from: group) }
     }.map(\.path)

@@ -67,8 +67,16 @@ package struct RunState: Sendable {
       owner.apply(fact)
       lockLedger.unlocked(host, problem: problem)
     case .ownerLeft, .cancelRequested, .closeRequested, .hostLockRefused, .hostLost, .hostGivenUp,
-      .rechecked, .refreshed, .denied, .stopRequested:
+      .rechecked, .refreshed, .stopRequested:
       owner.apply(fact)
+    case .denied:
+      owner.apply(fact)
+      // The next owner asks afresh.
+      for id in taskLedger.unfinished { taskLedger.update(id) { $0.answerDeadline = nil } }
+    case .questionAsked(let id, let deadline): taskLedger.update(id) { $0.answerDeadline = deadline }
+    case .roundBegun(let id, let round):
+      let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
+      taskLedger.update(id) { $0.begin(round, rereading: outputs, at: time) }
     case .driftIgnored:
       hostLedger.waive(missedStepsShown)
       owner.apply(fact)
@@ -476,6 +484,7 @@ extension RunState {
 
   package var tasks: StateTable<TaskState> { taskLedger.tasks }
   package var unfinishedTasks: [TaskState] { taskLedger.unfinished.compactMap { tasks[$0] } }
+  var openWork: Dictionary<OpenWork, Int>.Keys { taskLedger.openWork.keys }
   func tasks(inBatch batch: [Int]) -> [TaskID] { taskLedger.tasks(inBatch: batch) }
   package var doubts: [(task: TaskID, doubt: Doubt)] { taskLedger.doubts }
   package var previouslyExcluded: Set<TaskID> { taskLedger.previouslyExcluded }

@@ -15,6 +15,8 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var changedSecrets: Set<String> = []
     var outputFailure: Failure?
     var earlierOutputs: [OutputSlot: Value] = [:]
+    var isCheckingOutputs: Bool = false
+    var answerDeadline: Timestamp?
 
     static let unset: Fields = .init()
   }
@@ -85,6 +87,17 @@ extension TaskState {
   package var approvedValues: String? {
     get { details.read { $0.approvedValues } }
     set { if newValue != approvedValues { details.change { $0.approvedValues = newValue } } }
+  }
+
+  /// The outputs have been read, and polls ask the checks that read them.
+  package var isCheckingOutputs: Bool {
+    get { details.read { $0.isCheckingOutputs } }
+    set { if newValue != isCheckingOutputs { details.change { $0.isCheckingOutputs = newValue } } }
+  }
+
+  var answerDeadline: Timestamp? {
+    get { details.read { $0.answerDeadline } }
+    set { if newValue != answerDeadline { details.change { $0.answerDeadline = newValue } } }
   }
 
   /// Outputs that the present attempt has set.

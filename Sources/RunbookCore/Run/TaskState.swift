@@ -16,7 +16,7 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
   package enum Polling: Codable, Hashable, Sendable {
     /// The action succeeded. The check with this index determines how long to poll.
     case afterAction(check: Int)
-    /// The action succeeded, but not all of its checks ran.
+    /// The action succeeded, but not all of its checks ran: they were interrupted, or read its outputs.
     case interrupted
     /// The outcome is in doubt and the check decides it.
     case settling(Doubt)

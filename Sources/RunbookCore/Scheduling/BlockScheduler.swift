@@ -33,7 +33,7 @@ struct BlockScheduler {
       return parallel(node, after: after, batch: batch, mayStart: mayStart, goesOn: goesOn, &pass)
     case .loop(let loop):
       let iterations = LoopScheduler(node: node, loop: loop, instance: instance)
-      return iterations.run(mayStart: mayStart, &pass) { scope, pass in
+      return iterations.run(mayStart: mayStart, &pass) { scope, mayStart, pass in
         sequence(node, scope, policy: loop.onFailure, batch: scope.batch, mayStart: mayStart, &pass)
       }
     case .firstOf:
@@ -141,7 +141,7 @@ struct BlockScheduler {
         return .failed
       }
       // A scope that was only excluded by an outage has nothing to undo, and a resume may still start it.
-      if !(pass.state.cache.outages ?? [:]).isEmpty, !hasBegun(node, instance, pass.state) {
+      if pass.state.cache.outages?.knowsOfAny == true, !hasBegun(node, instance, pass.state) {
         return .failed
       }
       pass.record(.rollbackStarted(instance))

@@ -31,6 +31,7 @@ enum FreshOutputs {
         switch effect {
         case .ask: true
         case .follow: isHeld
+        case .wake(let time): pass.state.questions.contains { pass.state.answerDeadline(of: $0) == time }
         default: false
         }
       }

@@ -1,6 +1,6 @@
 /// Finds the hosts of a group when a step or block first needs them.
 enum GroupResolver {
-  /// The members of a group. A `from output` group is resolved and recorded on first use.
+  /// The members of a group. A group that outputs select is resolved and recorded on first use.
   static func resolve(
     _ id: GroupID, at place: Instance, _ pass: inout SchedulingPass
   ) -> Result<[String], Undecided> {
@@ -11,7 +11,7 @@ enum GroupResolver {
     }
     let group = pass.state.plan.group(id)
     let isOptional = group?.isOptional ?? false
-    guard case .found(let within, let output)? = group?.selection else {
+    guard let group, let within = group.within else {
       return isOptional ? .success([]) : fail("it has no hosts")
     }
     let allowed: [String]
@@ -19,38 +19,67 @@ enum GroupResolver {
     case .success(let members): allowed = members
     case .failure(let reason): return .failure(reason)
     }
-    var names: [String] = []
-    for word in pass.state.words(of: output, at: place) where !names.contains(word) {
-      names.append(word)
+    let members: [String]
+    do {
+      try check(group, selectsFrom: allowed, at: place, pass)
+      members = pass.state.selected(by: id, among: allowed, at: place)
+    } catch {
+      return .failure(error)
     }
-    if !pass.state.formerMembers.isEmpty {
-      let pool = pass.state.pool(of: within)
-      names.removeAll { pass.state.formerMembers.contains($0) && !pool.contains($0) }
-    }
-    if names.isEmpty {
-      let values = AbsentValues(
-        state: pass.state, id: TaskID(place.path, batch: place.batch), isForecast: !pass.waits)
-      // `optional` allows an output that names nobody, not one that was never read.
-      if values.isAbsentEverywhere(output), values.isWithheld(output) {
-        return fail("the output \(output.name) has no value, because " + values.reason(for: output))
-      }
-      if !isOptional { return fail("the output \(output.name) names no host") }
-    }
-    let lost = Set((pass.state.binding.lost ?? [:]).values.joined())
-    // In a batch, the output may name hosts of other batches. Only those of this batch, if any,
-    // become members.
-    let everyone = place.batch.isEmpty ? allowed : pass.state.names(in: within, at: nil)
-    for name in names where !everyone.contains(name) && !lost.contains(name) {
-      return fail("the output \(output.name) names \(name), which is not one of its hosts")
-    }
-    if group?.isSingle ?? false, names.count > 1 {
-      return fail("it is `single`, but the output \(output.name) names \(names.count) hosts")
-    }
-    let members = allowed.filter(names.contains)
     let found = Instance(id, batch: pass.state.selectionBatches(of: id, at: place)[0])
     if pass.state.foundGroups[found] != members {
       pass.record(.groupResolved(id, batch: found.batch, members: members))
     }
     return .success(members)
+  }
+
+  /// Fails unless the outputs have values, and select as many hosts as the group's attributes allow.
+  private static func check(
+    _ group: GroupDeclaration, selectsFrom allowed: [String], at place: Instance, _ pass: SchedulingPass
+  ) throws(Undecided) {
+    func problem(_ reason: String) -> Undecided { Undecided(failure: .group(group.id, reason)) }
+    let state: RunState = pass.state
+    // In a batch, the outputs may select hosts of other batches. Only those of this batch, if any, become members.
+    let everyone: [String] =
+      place.batch.isEmpty ? allowed : group.within.map { state.names(in: $0, at: nil) } ?? []
+    var names: [String] = []
+    var subject: String = ""
+    switch group.selection {
+    case .found(_, let output):
+      subject = "the output \(output.name) names"
+      for word in state.words(of: output, at: place) where !names.contains(word) { names.append(word) }
+      if !state.formerMembers.isEmpty {
+        let pool: [String] = state.pool(of: group.id)
+        names.removeAll { state.formerMembers.contains($0) && !pool.contains($0) }
+      }
+      let values = AbsentValues(
+        state: state, id: TaskID(place.path, batch: place.batch), isForecast: !pass.waits)
+      // `optional` allows an output that names nobody, not one that was never read.
+      if names.isEmpty, values.isAbsentEverywhere(output), values.isWithheld(output) {
+        throw problem("the output \(output.name) has no value, because " + values.reason(for: output))
+      }
+      let lost: Set<String> = Set((state.binding.lost ?? [:]).values.joined())
+      for name in names where !everyone.contains(name) && !lost.contains(name) {
+        throw problem("\(subject) \(name), which is not one of its hosts")
+      }
+    case .filtered(_, let condition, _, _):
+      subject = "`\(condition.text)` holds on"
+      names = state.selected(by: group.id, among: everyone, at: place)
+      for host in allowed where !state.isGone(host, from: group.id) {
+        if case .failure(let undecided) = state.decide(
+          condition, environment: group.environment, at: place, on: host)
+        {
+          throw undecided
+        }
+      }
+    case .condition, .names: break
+    }
+    if names.isEmpty, group.isOptional != true {
+      let isLimited: Bool = state.binding.everyone != nil && group.selectors.contains(where: \.isByHost)
+      throw problem("\(subject) no host" + (isLimited ? " within --limit" : ""))
+    }
+    if group.isSingle == true, names.count > 1 {
+      throw problem("it is `single`, but \(subject) \(names.count) hosts")
+    }
   }
 }

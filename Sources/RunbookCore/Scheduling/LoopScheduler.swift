@@ -1,14 +1,13 @@
-/// Runs the iterations of one loop in order.
+/// Fixes the iterations of one loop, and runs them in order.
 struct LoopScheduler {
+  /// Advances the scope of one iteration, and starts something in it if it may.
+  typealias Body = (Instance, _ mayStart: Bool, inout SchedulingPass) -> Advancement
+
   let node: PlanIndex.Node
   let loop: Loop
   let instance: Instance
 
-  /// - Parameter body: advances the scope of one iteration.
-  func run(
-    mayStart: Bool, _ pass: inout SchedulingPass,
-    body: (Instance, inout SchedulingPass) -> Advancement
-  ) -> Advancement {
+  func run(mayStart: Bool, _ pass: inout SchedulingPass, body: Body) -> Advancement {
     if pass.state.steps[instance]?.failure != nil { return .failed }
     if pass.state.iterations[instance] == nil {
       if pass.state.isDeserted(instance) { return .ended }
@@ -21,11 +20,14 @@ struct LoopScheduler {
       }
     }
     let iterations = pass.state.iterations[instance] ?? []
-    let mayFail = pass.state.amount(node.mayFail, environment: loop.environment) ?? 0
+    if let width = loop.width {
+      return ParallelBatches(loop: self, width: width).run(mayStart: mayStart, &pass, body: body)
+    }
+    let mayFail = pass.state.mayFail(in: instance) ?? 0
     // An adoption may reopen earlier batches. The one that is underway comes first: its hosts may be out of service.
     if loop.group != nil, pass.state.cache.cursors[instance] == nil,
       let scope = lastActiveBatch(pass.state), mayFail == 0 || !hasFailed(scope, pass.state),
-      case let progress = body(scope, &pass), progress != .ended,
+      case let progress = body(scope, mayStart, &pass), progress != .ended,
       progress != .failed || mayFail == 0
     {
       return progress
@@ -35,25 +37,25 @@ struct LoopScheduler {
     for position in iterations.indices.dropFirst(pass.state.cache.cursors[instance, default: 0]) {
       let scope = instance.iteration(at: position)
       if pass.state.isPassedOver(node.id, batch: scope.batch, of: iterations[position]) { continue }
-      let progress = body(scope, &pass)
+      if mayStart, pass.endsTurnEarly() { return .active }
+      let progress = body(scope, mayStart, &pass)
       if progress == .ended {
         moveCursor(past: position, &pass)
         continue
       }
-      if progress == .failed, loop.items != nil, loop.onFailure == .continue {
-        isFailed = true
-        // While starts are held back, a failed item may still have tasks to run.
-        if mayStart, !pass.gate.isHeld {
-          pass.state.cache.failedLoops.insert(instance)
-          moveCursor(past: position, &pass)
-        }
-        continue
-      }
+      guard progress == .failed else { return progress }
       // Later batches don't count here: one that has started must be able to finish.
-      guard progress == .failed, mayFail > 0,
-        pass.state.droppedOut(of: instance, batches: position + 1).count <= mayFail
-      else { return progress }
+      let goesOn =
+        loop.items != nil
+        ? loop.onFailure == .continue
+        : mayFail > 0 && pass.state.droppedOut(of: instance, batches: position + 1).count <= mayFail
+      guard goesOn else { return .failed }
       isFailed = true
+      // While starts are held back, a failed iteration may still have tasks to run.
+      if mayStart, !pass.gate.isHeld {
+        pass.state.cache.failedLoops.insert(instance)
+        moveCursor(past: position, &pass)
+      }
     }
     // Older versions adopted an added host without giving it a batch.
     if mayStart, pass.waits, case let missing = pass.state.missingBatches(of: instance),
@@ -75,7 +77,7 @@ struct LoopScheduler {
   }
 
   /// Whether a task of the batch has failed, even if a resume has reopened it.
-  private func hasFailed(_ scope: Instance, _ state: RunState) -> Bool {
+  func hasFailed(_ scope: Instance, _ state: RunState) -> Bool {
     state.tasks(in: node.id, scope).compactMap { state.tasks[$0] }.contains {
       $0.hasFailed || $0.phase == .toCome && !$0.attempts.isEmpty
     }
@@ -92,6 +94,7 @@ struct LoopScheduler {
     case .batches(let group, let sizes):
       let members = try GroupResolver.resolve(group, at: instance, &pass).get()
       let batches = pass.state.batches(of: members, sizes: sizes, environment: loop.environment)
+      try checkProduct(with: batches.count, pass.state)
       pass.record(.batchesFixed(instance, batches: batches))
     case .items(let source):
       guard let items = pass.state.list(of: loop, at: instance) else {
@@ -102,20 +105,23 @@ struct LoopScheduler {
         throw Undecided(
           failure: .output(source.list.text, "it has no value, so the loop can't start" + reason))
       }
+      try checkProduct(with: items.count, pass.state)
       pass.record(.itemsFixed(instance, items: items, body: pass.state.index.paths(in: node.id)))
     }
+  }
+
+  private func checkProduct(with count: Int, _ state: RunState) throws(Undecided) {
+    let outer = state.loops(around: instance).enumerated().map { depth, node in
+      state.iterations[Instance(node.name, batch: Array(instance.batch[..<depth]))]?.count ?? 1
+    }
+    if let excess = Loop.excess(of: outer + [count]) { throw Undecided(failure: .notStarted(excess)) }
   }
 }
 
 extension RunState {
   /// Splits the hosts of a `rolling` into its batches. The last size repeats.
   package func batches(of members: [String], sizes: [BatchSize], environment: Int) -> [[String]] {
-    let counts = sizes.map { size -> Int in
-      switch size {
-      case .hosts(let count): amount(count, environment: environment) ?? 1
-      case .percent(let share): members.count * share / 100
-      }
-    }
+    let counts = counts(sizes, of: members.count, environment: environment)
     var batches: [[String]] = []
     var rest = members[...]
     while !rest.isEmpty {

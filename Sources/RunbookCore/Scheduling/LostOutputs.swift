@@ -3,6 +3,8 @@ package struct LostOutput: Hashable, Sendable {
   package enum Cause: Hashable, Sendable {
     /// The action has or may have succeeded, but the value was never read. The default would take its place.
     case unread
+    /// The rollback reads an output of its own step, whose action failed. There is no default.
+    case neverSet
     /// The output is secret, so it was not stored, and its code now returns another value.
     case changed
   }
@@ -43,6 +45,15 @@ extension RunState {
         lost += lostValues(of: reference, readBy: id).filter {
           !reference.isByHost || $0.writer.host == id.host
         }
+      }
+    }
+    lazy var reads = StepReads(step, table, isRollback: true)
+    for name in step.outputsInRollback ?? [] where tasks[id]?.outputsSet.contains(name) == false {
+      if isUnread(name, of: id) {
+        lost.removeAll { $0.writer == id && $0.name == name }
+        lost.append(LostOutput(writer: id, name: name, cause: .unread))
+      } else if reads.needs(name) || step.rollbackChecks.contains(where: { $0.names.contains(name) }) {
+        lost.append(LostOutput(writer: id, name: name, cause: .neverSet))
       }
     }
     return lost.sorted { ($0.name, $0.writer.description) < ($1.name, $1.writer.description) }

@@ -22,8 +22,7 @@ extension RunState {
   package mutating func isExcluded(_ node: Int, batch: [Int], on host: String? = nil) -> Bool {
     // Older plans continue on all hosts.
     guard plan.leavesFailedHostsOut ?? false else { return false }
-    let known = cache.outages ?? findOutages()
-    cache.outages = known
+    let known = outages()
     if known.isEmpty { return false }
     var acts = index[node].acts
     var piece: Instance?
@@ -79,8 +78,7 @@ extension RunState {
 
   /// Whether a scope that continued after a failure has work left for a resume on `host` (nil: on any host).
   mutating func isUnfinished(_ scope: Instance, on host: String?) -> Bool {
-    let known = cache.outages ?? findOutages()
-    cache.outages = known
+    let known = outages()
     guard let outage = known[scope] else { return false }
     return outage.isWhole || (host.map(outage.hosts.contains) ?? !outage.hosts.isEmpty)
   }
@@ -97,12 +95,11 @@ extension RunState {
   /// a load balancer), and all hosts of a batch that can't continue at all. A retried host
   /// counts only if it fails again.
   package mutating func droppedOut(of rolling: Instance, batches: Int = .max) -> Set<String> {
-    let known = cache.outages ?? findOutages()
-    cache.outages = known
+    let known = outages()
     return droppedOut(of: rolling, known, batches: batches)
   }
 
-  private func droppedOut(
+  func droppedOut(
     of rolling: Instance, _ known: [Instance: Outage], batches: Int = .max
   ) -> Set<String> {
     var hosts: Set<String> = []
@@ -119,20 +116,33 @@ extension RunState {
   /// action had not succeeded, so they must be repeated when it is retried.
   package func looks(after failed: TaskID) -> [TaskID] {
     guard let node = index.node(of: failed.step), let end = tasks[failed]?.endOrder,
-      let step = index.step(failed.step), step.changesHost,
+      let step = index.step(failed.step)
+    else { return [] }
+    // A value on which hosts must agree is read on all of them again.
+    if step.hasAgreedOutputs {
+      return (steps[failed.instance]?.hosts ?? []).map { TaskID(step.path, on: $0, batch: failed.batch) }
+        .filter { tasks[$0]?.outcome == .done }
+    }
+    guard step.changesHost,
       let scope = scopesGoingOn(after: node, batch: failed.batch).last?.scope
         ?? (step.onFailure == .continue ? innermostBlock(around: node, failed.batch) : nil),
       let block = index.node(named: scope.path)
     else { return [] }
-    return tasks.values.filter { task in
-      guard let own = index.node(of: task.id.step), own > node, index.contains(block, own),
-        let step = index.step(task.id.step), step.action == nil, step.rollback == .notNeeded
-      else { return false }
-      return task.id.batch.starts(with: scope.batch) && task.endOrder ?? 0 > end
-        && task.hasSucceeded
-        && failed.batch.starts(with: sharedBatch(of: task.id.instance, with: failed.step))
-        && (task.id.target == failed.target || task.id.target == .local || failed.target == .local)
-    }.map(\.id).sorted { $0.description < $1.description }
+    return index.nodes[(node + 1)...].flatMap { own -> [TaskID] in
+      guard case .step(let step) = own.kind, step.action == nil, step.rollback == .notNeeded,
+        index.contains(block, own.id)
+      else { return [] }
+      let shared = sharedBatch(of: failed.instance, with: step.path)
+      let ids =
+        index.batchDepth(of: own.id) == shared.count
+        ? (steps[Instance(step.path, batch: shared)]?.hosts ?? []).map { TaskID(step.path, on: $0, batch: shared) }
+        : tasks(inBatch: shared).filter { $0.step == step.path }
+      return ids.filter { id in
+        guard let task = tasks[id], task.hasSucceeded, task.endOrder ?? 0 > end else { return false }
+        return id.batch.starts(with: scope.batch)
+          && (id.target == failed.target || id.target == .local || failed.target == .local)
+      }
+    }.sorted { $0.description < $1.description }
   }
 
   /// The steps and scopes that a condition skipped after the first of `tasks`. Retrying the tasks may change
@@ -207,9 +217,7 @@ extension RunState {
   package var excludedTasks: [TaskID] {
     guard plan.leavesFailedHostsOut ?? false else { return [] }
     var state = self
-    let known = state.findOutages()
-    if known.isEmpty { return [] }
-    state.cache.outages = known
+    if state.outages().isEmpty { return [] }
     let instances = Dictionary(grouping: steps) { $0.key.path }
     return index.steps.flatMap { step -> [TaskID] in
       guard let node = index.node(of: step.path) else { return [] }
@@ -255,60 +263,10 @@ extension RunState {
     }
   }
 
-  private func findOutages() -> [Instance: Outage] {
-    // Keyed by scope, then by the `rolling` with `up to` inside that scope, if any.
-    var failures: [Instance: [Instance?: [TaskID]]] = [:]
-    func add(_ id: TaskID) {
-      guard let node = index.node(named: id.step) else { return }
-      for (scope, rolling) in scopesGoingOn(after: node, batch: id.batch) {
-        failures[scope, default: [:]][rolling, default: []].append(id)
-      }
-    }
-    // Ignore the failure of a step that itself says `on failure continue`, but never a failed rollback.
-    for (id, task) in tasks {
-      if task.isUndoneBadly || task.hasFailed && index.step(id.step)?.onFailure != .continue {
-        add(id)
-      }
-    }
-    for (instance, step) in steps
-    where step.failure != nil && index.step(instance.path)?.onFailure != .continue {
-      add(TaskID(instance.path, batch: instance.batch))
-    }
-    var found: [Instance: Outage] = [:]
-    // Innermost scopes first: hosts that dropped out of a `rolling` also count in the scopes around it.
-    func place(_ scope: Instance) -> Int { index.node(named: scope.path) ?? 0 }
-    for (scope, failures) in failures.sorted(by: { place($0.key) > place($1.key) }) {
-      var outage = Outage()
-      var failed: Set<Instance> = []
-      for (rolling, ids) in failures {
-        if let rolling, let hosts = lackingHosts(of: rolling, found) {
-          outage.hosts.formUnion(hosts)
-        } else {
-          outage.hosts.formUnion(ids.compactMap(\.host))
-          failed.formUnion(ids.map(\.instance))
-        }
-      }
-      outage.isWhole = failed.contains { step in
-        steps[step]?.hosts.allSatisfy { $0.name.map(outage.hosts.contains) ?? true } ?? false
-      }
-      found[scope] = outage
-    }
-    return found
-  }
-
-  /// The hosts that dropped out of a `rolling`; nil if they are more than its `up to` allows.
-  private func lackingHosts(of rolling: Instance, _ known: [Instance: Outage]) -> Set<String>? {
-    guard let node = index.node(named: rolling.path),
-      let environment = index[node].loop?.environment
-    else { return nil }
-    let hosts = droppedOut(of: rolling, known)
-    return hosts.count <= amount(index[node].mayFail, environment: environment) ?? 0 ? hosts : nil
-  }
-
   /// The `on failure continue` scopes that a statement's failure affects, innermost first. Each comes with
   /// the outermost `rolling` with `up to` between it and the statement. The search stops at a `first of` that
   /// has another alternative left.
-  private func scopesGoingOn(
+  func scopesGoingOn(
     after node: Int, batch: [Int]
   ) -> [(scope: Instance, rolling: Instance?)] {
     var result: [(scope: Instance, rolling: Instance?)] = []

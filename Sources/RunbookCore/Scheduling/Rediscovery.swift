@@ -31,10 +31,11 @@ extension RunState {
     var changes: [Event] = []
     for (position, output) in (index.step(id.step)?.outputs ?? []).enumerated()
     where output.isLasting == true && end.verdict == .complete {
-      guard let answer = answers.first(where: { $0.stage == .output && $0.index == position }),
-        let value = try? Value(answer: answer, as: output.type)
+      let answer = answers.first { $0.stage == .output && $0.index == position }
+      guard let answer, answer.answer == .holds, let value = try? Value(answer: answer, as: output.type)
       else {
-        let problem = "it is not a valid \(output.type.rawValue)"
+        let problem =
+          answer?.answer == .cannotTell ? "it contains a secret" : "it is not a valid \(output.type.rawValue)"
         return [
           .rechecked(
             id, ExchangeEnd(verdict: .outputFailed(position, reason: problem)), answers: answers)
@@ -54,16 +55,23 @@ extension RunState {
     return all.filter { !changedDiscoveries.isDisjoint(with: $0.writers) }
   }
 
-  /// Whether a repeated discovery has taken the task's host out of its step.
+  /// Whether a repeated discovery, or the choice of another host for `on any`, has taken the task's host out of its step.
   package func hasMovedAway(from id: TaskID) -> Bool {
-    !changedDiscoveries.isEmpty && steps[id.instance]?.hosts.contains(id.target) == false
+    (!changedDiscoveries.isEmpty || index.part(of: id.step) { $0.isOnAnyHost } == true)
+      && steps[id.instance]?.hosts.contains(id.target) == false
   }
 
   /// Why the task must not start, if a repeated discovery no longer names its host.
   func departure(of id: TaskID) -> String? {
-    guard let host = id.host, !owner.isDriftIgnored else { return nil }
-    return changedSelectors(of: id.step).first { !words(of: $0, at: id.instance).contains(host) }
-      .map { "`\($0.name)` no longer names \(host); `resume --ignore-drift` runs it there anyway" }
+    guard !changedDiscoveries.isEmpty, let host = id.host, !owner.isDriftIgnored else { return nil }
+    for group in index.step(id.step)?.group.map(lineage) ?? [] {
+      guard let output = group.selectors.first(where: { !changedDiscoveries.isDisjoint(with: $0.writers) }),
+        selected(by: group.id, among: [host], at: id.instance).isEmpty
+      else { continue }
+      let verb = if case .found = group.selection { "names" } else { "selects" }
+      return "`\(output.name)` no longer \(verb) \(host); `resume --ignore-drift` runs it there anyway"
+    }
+    return nil
   }
 }
 
@@ -83,7 +91,8 @@ enum Retargeting {
     }
     guard !waiting.isEmpty, let found = try? GroupResolver.resolve(group, at: instance, &pass).get()
     else { return }
-    let members = found.map(Target.host)
+    var members = found.map(Target.host)
+    if step.isOnAnyHost == true { members = [members.first(where: hosts.contains) ?? members.first].compactMap(\.self) }
     let (known, wanted) = (Set(hosts), Set(members))
     let joined = members.filter { !known.contains($0) }
     let left = waiting.filter { !wanted.contains($0) }
@@ -91,6 +100,7 @@ enum Retargeting {
     // An irreversible action may itself have caused the failover, so it must not follow the leader.
     let leaving = left.compactMap { pass.state.tasks[task(on: $0)] }
     if leaving.contains(where: pass.state.hasCrossed) { return }
+    pass.state.cache.outages = nil
     pass.record(.stepStarted(instance, hosts: hosts.filter { !left.contains($0) } + joined))
     // These tasks are no longer needed. A rollback still undoes whatever they changed.
     for host in left { pass.record(.taskEnded(task(on: host), .satisfied)) }

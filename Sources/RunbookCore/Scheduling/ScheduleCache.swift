@@ -4,12 +4,20 @@ struct ScheduleCache: Sendable {
   /// The position of each sequence's first child that has not ended. It becomes `children.count + 1` once
   /// the sequence's `rollback at end` steps are undone. For a loop, its first iteration that has not ended.
   var cursors: [Instance: Int] = [:]
-  /// The loops whose cursor has passed a failed item.
+  /// The loops whose cursor has passed a failed iteration.
   var failedLoops: Set<Instance> = []
   /// The last failed branch of each `parallel`, or -1. The key is `[node] + batch`.
   var failedBranches: [[Int]: Int] = [:]
-  /// The outage of each scope; nil until it is computed.
-  var outages: [Instance: Outage]?
+  /// The batches of each `rolling … in parallel` that are not over.
+  var windows: [Instance: ParallelBatches.Window] = [:]
+  /// Nil until it is computed.
+  var outages: OutageBook?
+  /// When each `on any` step began to look for a host.
+  var searches: [Instance: Timestamp] = [:]
+  /// The hosts that `on any` tries last, because they did not answer. Never discarded.
+  var silentHosts: Set<Target> = []
+  /// Counts how often the whole cache was discarded.
+  private(set) var generation: Int = 0
   /// The groups of tasks that each rollback in progress has left, in order.
   var undoQueues: [Instance: ArraySlice<[TaskID]>] = [:]
 
@@ -18,12 +26,15 @@ struct ScheduleCache: Sendable {
     switch event {
     case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted,
       .hostAbandoned:
+      let (silent, next) = (silentHosts, generation + 1)
       self = ScheduleCache()
+      (silentHosts, generation) = (silent, next)
     case .scopeLeftOut(let scope):
+      guard outages?.hasFailure(in: scope.batch) == true else { break }
       if index.node(named: scope.path).map(index.isAlternative) ?? true { outages = nil }
-    case .stepFailed, .rollbackEnded, .rollbackHalted, .taskEnded(_, .failed),
-      .rollbackTaskEnded(_, .failed):
-      outages = nil
+    case .stepFailed(let step, _): outages?.note(TaskID(step.path, batch: step.batch))
+    case .taskEnded(let id, .failed), .rollbackTaskEnded(let id, .failed): outages?.note(id)
+    case .rollbackEnded(_, succeeded: false), .rollbackHalted, .rollbackStarted(Instance("")): outages = nil
     default: break
     }
   }

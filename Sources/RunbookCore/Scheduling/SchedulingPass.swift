@@ -15,6 +15,8 @@ enum Advancement: Hashable {
 /// The parts of the scheduler take it `inout`. With a second reference to the state, the first event of a
 /// turn would copy every task.
 struct SchedulingPass {
+  private static let mostFacts: Int = 2000
+
   var state: RunState
   let now: Timestamp
   /// Whether `within`, `for` and `retry` apply.
@@ -47,6 +49,14 @@ struct SchedulingPass {
   }
 
   mutating func request(_ effect: Effect) { effects.insert(effect) }
+
+  /// Whether the turn has recorded so much that the driver must commit it, and look at its commands, before a loop
+  /// goes on. If so, asks for the next turn.
+  mutating func endsTurnEarly() -> Bool {
+    guard waits, facts.count >= Self.mostFacts else { return false }
+    request(.wake(now))
+    return true
+  }
 
   mutating func end(_ id: TaskID, _ outcome: TaskOutcome) -> Advancement {
     record(.taskEnded(id, outcome))

@@ -44,13 +44,11 @@ struct StartGate {
     if givenUp.isEmpty { return [] }
     var needed = Set(state.hostsToLock.map(Target.host)).union(state.awaitedRechecks.map(\.target))
       .union(missingHosts)
-    for (id, task) in state.tasks where givenUp.contains(id.target) {
-      switch task.undo {
-      case .none: if task.outcome != nil || state.goesOn(without: id) { continue }
-      case .ended: continue
-      case .inFlight, .polling, .settling, .inDoubt: break
-      }
-      needed.insert(id.target)
+    for work in state.openWork
+    where givenUp.contains(work.target)
+      && (work.isRollback || !state.goesOn(without: TaskID(work.step, on: work.target)))
+    {
+      needed.insert(work.target)
     }
     // A rollback that is underway needs every host that it has to undo something on.
     if state.rollbacks.values.contains(.underway) {

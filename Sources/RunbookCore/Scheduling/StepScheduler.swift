@@ -5,6 +5,9 @@ enum StepScheduler {
   ) -> Advancement {
     let instance = Instance(step.path, batch: batch)
     if mayStart { Retargeting.apply(to: step, instance, &pass) }
+    if mayStart, step.isOnAnyHost == true, let progress = move(step, node: node, instance, &pass) {
+      return progress
+    }
     guard let known = pass.state.steps[instance] else {
       guard mayStart, !pass.gate.isHeld else { return .idle }
       return open(step, node: node, instance, &pass)
@@ -14,7 +17,9 @@ enum StepScheduler {
     if let rollback = pass.state.rollbacks[instance] {
       return rollback == .underway ? RollbackScheduler.undo(node, instance, &pass) : .failed
     }
-    let tasks = TaskScheduler(step)
+    let tasks = TaskScheduler(
+      step,
+      agreement: step.hasAgreedOutputs ? Agreement(step, instance, mayStart: mayStart, &pass.state) : nil)
     var results: Set<Advancement> = []
     for host in known.hosts {
       let id = TaskID(step.path, on: host, batch: batch)
@@ -67,51 +72,77 @@ enum StepScheduler {
         return .failed
       }
     }
-    var hosts: [Target] = [.local]
-    if let group = step.group {
-      switch GroupResolver.resolve(group, at: instance, &pass) {
-      case .success(let members): hosts = members.map(Target.host)
-      case .failure(let reason):
-        pass.record(.stepFailed(instance, reason.failure))
-        return .failed
-      }
+    let hosts: [Target]?
+    do {
+      hosts = try self.hosts(of: step, node: node, instance, &pass)
+    } catch {
+      pass.record(.stepFailed(instance, error.failure))
+      return .failed
     }
-    if let condition = step.condition, !hosts.isEmpty {
-      var chosen: [Target] = []
-      for host in hosts {
-        // An excluded host may lack the values for `where`. Keep it; `begin` evaluates the condition later.
-        if pass.state.isExcluded(node, batch: instance.batch, on: host.name) {
-          chosen.append(host)
-          continue
-        }
-        switch pass.state.decide(
-          condition, environment: step.environment, at: instance, on: host.name)
-        {
-        case .success(let holds): if holds { chosen.append(host) }
-        case .failure where pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)):
-          chosen.append(host)
-        case .failure(let reason):
-          pass.record(.stepFailed(instance, reason.failure))
-          return .failed
-        }
-      }
-      if chosen.isEmpty {
-        pass.record(.stepLeftOut(instance))
-        return pass.state.failsAlternative(instance) ? .failed : .ended
-      }
-      hosts = chosen
+    guard let hosts else {
+      pass.record(.stepLeftOut(instance))
+      return pass.state.failsAlternative(instance) ? .failed : .ended
     }
-    return start(step, node: node, instance, on: hosts, &pass)
+    guard step.isOnAnyHost == true, !hosts.isEmpty else {
+      return start(step, node: node, instance, on: hosts, &pass)
+    }
+    guard let host = AnyHost(step: step, node: node, instance: instance).choose(among: hosts, &pass)
+    else { return .active }
+    return start(step, node: node, instance, on: [host], insteadOf: hosts, &pass)
   }
 
+  /// Moves an `on any` step away from a host that does not answer. Returns nil if it stays.
+  private static func move(
+    _ step: Step, node: Int, _ instance: Instance, _ pass: inout SchedulingPass
+  ) -> Advancement? {
+    let search = AnyHost(step: step, node: node, instance: instance)
+    guard search.mayMove(pass.state), let old = pass.state.steps[instance]?.hosts,
+      let hosts = try? hosts(of: step, node: node, instance, &pass), !hosts.isEmpty
+    else { return nil }
+    guard let host = search.choose(among: hosts, &pass) else { return .active }
+    // No host is left, or none answers.
+    if old == [host] || pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)) { return nil }
+    return start(step, node: node, instance, on: [host], insteadOf: old, &pass)
+  }
+
+  /// The hosts of the step's group for which its `where` holds; nil if that excludes them all.
+  private static func hosts(
+    of step: Step, node: Int, _ instance: Instance, _ pass: inout SchedulingPass
+  ) throws(Undecided) -> [Target]? {
+    guard let group = step.group else { return [.local] }
+    let hosts = try GroupResolver.resolve(group, at: instance, &pass).get().map(Target.host)
+    guard let condition = step.condition, !hosts.isEmpty else { return hosts }
+    var chosen: [Target] = []
+    for host in hosts {
+      // An excluded host may lack the values for `where`. Keep it; `begin` evaluates the condition later.
+      if pass.state.isExcluded(node, batch: instance.batch, on: host.name) {
+        chosen.append(host)
+        continue
+      }
+      switch pass.state.decide(
+        condition, environment: step.environment, at: instance, on: host.name)
+      {
+      case .success(let holds): if holds { chosen.append(host) }
+      case .failure where pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)):
+        chosen.append(host)
+      case .failure(let reason): throw reason
+      }
+    }
+    return chosen.isEmpty ? nil : chosen
+  }
+
+  /// - Parameter others: hosts that an `on any` step may have had before.
   private static func start(
-    _ step: Step, node: Int, _ instance: Instance, on hosts: [Target], _ pass: inout SchedulingPass
+    _ step: Step, node: Int, _ instance: Instance, on hosts: [Target], insteadOf others: [Target] = [],
+    _ pass: inout SchedulingPass
   ) -> Advancement {
     pass.record(.stepStarted(instance, hosts: hosts))
+    AnyHost(step: step, node: node, instance: instance).dropTasks(on: others, &pass)
     // A task that one adoption dropped may be wanted again after another, even if its block has undone it since.
     for id in hosts.map({ TaskID(step.path, on: $0, batch: instance.batch) }) {
       guard let task = pass.state.tasks[id],
         task.outcome == .abandoned || task.phase == .toCome && task.isUndoneWell
+          || !others.isEmpty && task.outcome == .satisfied
       else { continue }
       if !pass.state.isGone(id) { pass.reopen(id) }
     }

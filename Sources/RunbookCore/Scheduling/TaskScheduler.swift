@@ -3,11 +3,16 @@ struct TaskScheduler {
   private let step: Step
   /// Set while a rollback waits for running tasks. No task is retried during that time.
   private let isUndoing: Bool
+  /// The same for all tasks of the step in one pass, so that they fail or retry together.
+  private let agreement: Agreement?
 
-  init(_ step: Step, isUndoing: Bool = false) {
+  init(_ step: Step, isUndoing: Bool = false, agreement: Agreement? = nil) {
     self.step = step
     self.isUndoing = isUndoing
+    self.agreement = agreement
   }
+
+  private var ownOutputChecks: OwnOutputChecks { OwnOutputChecks(step: step) }
 
   private var outputs: StepOutputs { StepOutputs(step) }
 
@@ -191,12 +196,16 @@ struct TaskScheduler {
         // The action's printed output may be incomplete, so it can't serve as a value: the task
         // stays in doubt.
         if outputs.isIncomplete(id, pass.state) { break }
+        if ownOutputChecks.begin(id, &pass) { return .active }
         if let position = step.checks.firstIndex(where: { pass.state.isFalse($0, id, step) }) {
           return fail(id, .check(position), &pass)
         }
         return pass.end(id, .doneByCheck)
       case .outputFailed(let output, _):
         return fail(id, outputs.failure(at: output, last, task.lastAnswers), &pass)
+      case .checkFailed where !isSettling && ownOutputChecks.awaitsNewValues(position):
+        return ownOutputChecks.reread(id, for: position, &pass)
+          ? .active : fail(id, .check(position), &pass)
       case .checkFailed, .requireFailed, .unlessCannotTell, .satisfied, .actionFailed, .notStarted,
         .alreadyClaimed, .interrupted:
         break
@@ -241,11 +250,17 @@ struct TaskScheduler {
   /// All checks on the host hold. What remains: outputs, expressions and a person's answer.
   private func conclude(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     // What an earlier owner's attempt discovered may be out of date.
-    if step.isLastingDiscovery, let key = pass.state.tasks[id]?.attempts.last,
-      !key.hasSuffix(".\(pass.state.owner.epoch)")
-    {
+    let isComparing = step.hasAgreedOutputs && outputs.isIncomplete(id, pass.state)
+    if step.isLastingDiscovery || isComparing, pass.state.tasks[id].map(pass.state.isOfThisOwner) == false {
       pass.reopen(id)
       return .active
+    }
+    if isComparing {
+      switch agreement ?? Agreement(step, id.instance, mayStart: false, &pass.state) {
+      case .pending: return isUndoing ? pass.end(id, .failed(.cancelled)) : .active
+      case .broken(let failure): return fail(id, failure, &pass)
+      case .reached: break
+      }
     }
     if let failure = outputs.take(id, &pass)?.failure ?? pass.state.tasks[id]?.outputFailure {
       return fail(id, failure, &pass)
@@ -255,14 +270,26 @@ struct TaskScheduler {
       return .active
     }
     for (position, check) in step.checks.enumerated() where pass.state.isFalse(check, id, step) {
-      return fail(id, .check(position), &pass)
+      return ownOutputChecks.reread(id, for: position, &pass)
+        ? .active : fail(id, .check(position), &pass)
     }
-    if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil {
-      if pass.state.owner.denied == nil { pass.request(.ask(id)) }
-      return .idle
-    }
+    if ownOutputChecks.begin(id, &pass) { return .active }
+    if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil { return awaitAnswer(id, &pass) }
     for place in pass.state.placesOutdated(byAnswerTo: id) { pass.record(.scopeReopened(place)) }
     return pass.end(id, .done)
+  }
+
+  /// With a `timeout`, the owner stays until the answer or the deadline, so that the failure policy applies in time.
+  private func awaitAnswer(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    guard pass.state.owner.denied == nil else { return .idle }
+    if pass.waits, !isUndoing, let limit = pass.state.amount(step.timeout, environment: step.environment) {
+      let deadline = pass.state.answerDeadline(of: id) ?? pass.now + limit
+      if pass.now >= deadline { return pass.end(id, .failed(.unanswered)) }
+      if pass.state.answerDeadline(of: id) == nil { pass.record(.questionAsked(id, until: deadline)) }
+      pass.request(.wake(deadline))
+    }
+    pass.request(.ask(id))
+    return .idle
   }
 
   /// Schedules another attempt if `retry` allows one and nothing of the last is left running; otherwise fails the task.

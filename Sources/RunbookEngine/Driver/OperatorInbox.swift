@@ -91,7 +91,9 @@ final class OperatorInbox {
       context.observe(
         .notice("Ignored your answer, because the question has changed or is closed."))
     case .confirm(let id, let by, let comment, _):
-      if let reply = run.state.reply(to: id, with: comment, by: by) {
+      if !run.state.isTooLate(toAnswer: id, at: context.clock.now()),
+        let reply = run.state.reply(to: id, with: comment, by: by)
+      {
         run.record(reply, request: request)
       } else if let request {
         refusedRequests.append(request)

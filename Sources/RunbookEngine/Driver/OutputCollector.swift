@@ -35,7 +35,7 @@ final class OutputCollector {
       run.state.attempts[key].map { secrets.conceal(statusReport.answers, of: $0.task) } ?? []
     for (answer, end) in zip(answers, statusReport.answerEnds) {
       isGrown = true
-      let shown = isCovered ? answer : withheld(answer)
+      let shown = isCovered ? answer : withheld(answer, of: key)
       run.record(.probeAnswered(key: key, shown, logOffset: end))
     }
     for stream in OutputStream.allCases {
@@ -135,10 +135,17 @@ final class OutputCollector {
   }
 
   /// Hides an answer's text because a secret has changed, and its old value can't be masked. The values of
-  /// outputs are kept; that is safe because secret outputs are never journaled.
-  private func withheld(_ answer: ProbeAnswer) -> ProbeAnswer {
+  /// outputs are kept, except a `not secret` one: no other journaled output comes from code with a secret.
+  private func withheld(_ answer: ProbeAnswer, of key: AttemptKey) -> ProbeAnswer {
     var answer = answer
-    if answer.stage != .output { answer.text = [] }
+    if answer.stage != .output {
+      answer.text = []
+    } else if let id = run.state.attempts[key]?.task,
+      let output = run.state.index.step(id.step)?.outputs.dropFirst(answer.index).first, output.isNotSecret == true
+    {
+      answer.text = []
+      run.record(.outputUnreadable(id, name: output.name, problem: "a secret has changed since it was read"))
+    }
     answer.errorText = Array("withheld: a secret has changed since".utf8)
     return answer
   }

@@ -85,9 +85,13 @@ final class SecretKeeper {
       }
       let output = step.outputs[answer.index]
       guard run.state.index.secretFlow.contains(id.step, output.name) else {
-        let shown = vault.redactor.redact(answer)
-        if answer.answer == .holds, !answer.isTruncated, shown.text != answer.text {
+        var shown = vault.redactor.redact(answer)
+        guard answer.answer == .holds, !answer.isTruncated, shown.text != answer.text else { return shown }
+        if run.state.tasks[id]?.outcome != .done {
           run.record(.outputUnreadable(id, name: output.name, problem: Self.masked))
+        } else {
+          // A `lasting` or `fresh` output is being read again.
+          (shown.answer, shown.errorText) = (.cannotTell, Array(Self.masked.utf8))
         }
         return shown
       }

@@ -53,7 +53,8 @@ struct ForecastListing {
     func tasks(_ hosts: [Target]) -> [TaskID] {
       (hosts.isEmpty ? [.local] : hosts).map { TaskID(step.path, on: $0, batch: place.batch) }
     }
-    let group = step.group.map { members($0, place).map(Target.host) } ?? []
+    var group = step.group.map { members($0, place).map(Target.host) } ?? []
+    if step.isOnAnyHost == true { group = [] }
     let doubt = run.assumptions.doubt(about: place)
     if doubt == nil, let started = state.steps[place], !started.isLeftOut {
       return tasks(started.hosts).map { run.predictions[$0] ?? row($0, step) }
@@ -128,7 +129,7 @@ struct ForecastListing {
     case .group(let group, let problem): return row(.cannot("group \(group): \(problem)"))
     case .notStarted(let reason), .download(let reason): return row(.cannot(reason))
     case .unreachable(let reason): return row(.noAnswer(reason))
-    case .action, .cancelled: return row(.cannot("it would be cancelled"))
+    case .action, .cancelled, .unanswered: return row(.cannot("it would be cancelled"))
     }
   }
 

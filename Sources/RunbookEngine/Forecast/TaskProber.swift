@@ -144,7 +144,28 @@ actor TaskProber {
       reply.answers += outputs.answers
       if outputs.end.verdict != .complete { reply.end = outputs.end }
     }
+    if !step.changesHost, reply.end.verdict == .complete, let checks = checksOfOutputs(in: reply, id, step, state) {
+      let result = try await ask(checks, for: id, isForOutputs: true)
+      reply = .init(end: result.end, answers: reply.answers + result.answers)
+    }
     return .observed(events(of: reply, id, step, state))
+  }
+
+  /// The checks that read the outputs in the reply. Nil if there are none, or an output is invalid or secret.
+  private func checksOfOutputs(in reply: HostInquiry.Reply, _ id: TaskID, _ step: Step, _ state: RunState)
+    -> Exchange?
+  {
+    guard step.checks.contains(where: { $0.readsOwnOutputs && $0.isAskedOnHost }) else { return nil }
+    var state = state
+    for (position, output) in step.outputs.enumerated() {
+      guard !state.index.secretFlow.contains(step.path, output.name),
+        let answer = reply.answers.first(where: { $0.stage == .output && $0.index == position }),
+        let value = try? Value(answer: answer, as: output.type)
+      else { return nil }
+      state.suppose(.outputSet(id, name: output.name, value: value))
+    }
+    state.suppose(.roundBegun(id, .checks))
+    return ExchangeBuilder(state, vault).poll(for: id, key: "", onlyLasting: false)
   }
 
   /// Names the entries that differ, and compares the first few text files line by line.

@@ -50,8 +50,8 @@ struct UnknownValues: Sendable {
   }
 
   func reason(group: GroupID) -> Reason? {
-    guard case .found(let within, let output)? = plan.group(group)?.selection else { return nil }
-    return reason(group: within) ?? reason(output, on: nil)
+    guard let group = plan.group(group), let within = group.within else { return nil }
+    return reason(group: within) ?? group.selectors.compactMap { reason($0, on: nil) }.first
   }
 
   private func reason(_ output: OutputReference, on host: String?) -> Reason? {

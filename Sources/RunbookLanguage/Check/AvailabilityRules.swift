@@ -1,6 +1,6 @@
 import RunbookCore
 
-/// Checks that loop variables, interpolated arguments and exported groups have a value where they are read.
+/// Checks that loop variables, interpolated arguments, and exported or filtered groups have a value where they are read.
 struct AvailabilityRules: FilePass {
   let scope: FileScope
 
@@ -22,13 +22,15 @@ struct AvailabilityRules: FilePass {
         return ("`\(name)` has no value outside its loop", "move this into `for \(name) in …`")
       }
     case .group(let group):
-      guard let uses = group.exportedAt else { return nil }
+      guard let uses = group.knownAfter else { return nil }
       if !isBeforeRun, !uses.isEmpty,
         scope.loaded.outline.reasonMissing(uses, before: position.chain) != nil
       {
+        let isOwn = group.id == scope.filePrefix + name
         return (
           "the hosts of `\(name)` may not be known here",
-          "the `use` that exports it must have succeeded: put it earlier, and not under a condition"
+          (isOwn ? "`hosts \(name)` must come first" : "the `use` that exports it must have succeeded")
+            + ": put it earlier, and not under a condition"
         )
       }
     case .value, .secret, .output, .byHost: return nil

@@ -1,6 +1,6 @@
 import RunbookCore
 
-/// Rules for `ask`, `output … lasting`, `output … fresh` and `point of no return`.
+/// Rules for `ask`, for `lasting`, `fresh` and `agreed` outputs, for checks that read their step's outputs, and for `point of no return`.
 struct FlowRules: FilePass {
   let scope: FileScope
 
@@ -16,14 +16,47 @@ struct FlowRules: FilePass {
         .lastingOutput, "a `fresh` output needs a read-only step", fresh,
         help: "move it to a step without an action: `output NAME from CODE fresh`")
     }
+    for output in step.outputs { checkAgreement(on: output, step) }
     if case .noReturn(_, let file?, _)? = step.rollback { checkOverride(file) }
+  }
+
+  /// - Parameter names: the outputs of the step that the check reads.
+  func check(_ check: CheckSyntax, reading names: [String], of step: StepSyntax) {
+    guard let output = step.outputs.first(where: { $0.source != nil && names.contains($0.name.text) })
+    else { return }
+    if let length = check.length {
+      report(
+        .outputMissing, "`for` would test one value of `\(output.name.text)` again and again", length.range,
+        help: "call the output's command in the check itself")
+    } else if let within = check.within, step.outputs.contains(where: { $0.agreed != nil }) {
+      report(
+        .outputMissing, "`within` would read the outputs again host by host, but the hosts must agree",
+        within.range, help: "repeat the whole step: `retry 30 every 2s`")
+    }
+  }
+
+  private func checkAgreement(on output: OutputSyntax, _ step: StepSyntax) {
+    guard let agreed = output.agreed else { return }
+    if step.action != nil {
+      report(
+        .lastingOutput, "an `agreed` output needs a read-only step", agreed,
+        help: "move it to a step without an action: `output NAME from CODE agreed`")
+    } else if step.group == nil || step.isOnAnyHost {
+      report(
+        .needsHost, "`agreed` compares hosts, but this step runs in one place", agreed,
+        help: "write `step \(step.name.text) on \(step.group?.text ?? "GROUP")`, or remove `agreed`")
+    } else if let again = output.lasting ?? output.fresh {
+      report(
+        .lastingOutput, "an `agreed` output is read only once", again,
+        help: "remove `\(scope.file.text(again))`, and compare the hosts again in a later step")
+    }
   }
 
   private func checkAsk(_ step: StepSyntax, _ keyword: SourceRange) {
     let others: [SourceRange?] = [
       step.group?.range, (step.requires + step.unless + step.checks).first?.range,
       step.outputs.dropFirst().first?.name.range, step.rollback?.keyword, step.retry?.keyword,
-      step.timeout?.keyword, step.user?.range, step.keepsNothing,
+      step.user?.range, step.keepsNothing,
     ]
     if let other = others.compactMap(\.self).first {
       report(

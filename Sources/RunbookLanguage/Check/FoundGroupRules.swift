@@ -4,15 +4,17 @@ import RunbookCore
 struct FoundGroupRules {
   private let plan: Plan
   private let loader: FileLoader
-  /// For each `from output` group: the group that it selects from, and the output's name.
-  private var found: [GroupID: (pool: GroupID, output: String)] = [:]
+  /// For each group that outputs select: the group that it selects from, and the rest of its statement.
+  private var found: [GroupID: (pool: GroupID, selection: String)] = [:]
 
   init(_ plan: Plan, _ loader: FileLoader) {
     self.plan = plan
     self.loader = loader
     for group in plan.groups {
-      if case .found(let pool, let output) = group.selection {
-        found[group.id] = (pool, output.name)
+      switch group.selection {
+      case .found(let pool, let output): found[group.id] = (pool, "from output " + output.name)
+      case .filtered(let pool, let condition, _, _): found[group.id] = (pool, "where " + condition.text)
+      case .condition, .names: break
       }
     }
   }
@@ -72,7 +74,7 @@ struct FoundGroupRules {
     of group: GroupID, at origin: Origin, word: String, _ resolved: Set<GroupID>,
     _ rolled: Set<GroupID>
   ) {
-    guard let output = found[group]?.output,
+    guard let selection = found[group]?.selection,
       let pool = lineage(of: group).first(where: resolved.contains), pool != group,
       rolled.contains(pool)
     else { return }
@@ -83,7 +85,7 @@ struct FoundGroupRules {
       at: origin, length: word.utf8.count,
       help:
         "to run it for every batch, declare `all_\(all)` with the same hosts as `\(all)` and write "
-        + "`hosts \(selected) in all_\(all) from output \(output)`; if skipping is intended, "
+        + "`hosts \(selected) in all_\(all) \(selection)`; if skipping is intended, "
         + "write `on \(all) where host in \(selected)`")
   }
 

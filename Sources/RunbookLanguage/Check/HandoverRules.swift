@@ -45,7 +45,7 @@ struct HandoverRules: FilePass {
           help: "build the path from inputs, `$host` and `$reprise_run`")
       }
     }
-    guard !namesHost, let group = step.group,
+    guard !namesHost, !step.isOnAnyHost, let group = step.group,
       case .group(let symbol)? = symbols.values[group.text]?.kind, !symbol.isOneByName
     else { return }
     report(

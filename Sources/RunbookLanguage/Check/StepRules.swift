@@ -36,7 +36,9 @@ struct StepRules: FilePass {
       return
     }
     var forms: [(String, SourceRange)] = []
-    if let retry = step.retry { forms.append(("retry", retry.keyword)) }
+    if let retry = step.retry, step.outputs.allSatisfy({ $0.agreed == nil }) {
+      forms.append(("retry", retry.keyword))
+    }
     if let timeout = step.timeout, step.rollback == nil {
       forms.append(("timeout", timeout.keyword))
     }
@@ -49,13 +51,11 @@ struct StepRules: FilePass {
     }
   }
 
-  /// Rejects `timeout`, `retry` and `as` with `confirm`: the question has no time limit, is asked once and
-  /// runs on no host.
+  /// Rejects `retry` and `as` with `confirm`: the question is asked once and runs on no host.
   private func checkConfirm(_ step: StepSyntax) {
     let isAlone =
       step.requires.isEmpty && step.unless.isEmpty && step.checks.isEmpty && step.outputs.isEmpty
     var forms: [(String, SourceRange)] = []
-    if let timeout = step.timeout { forms.append(("timeout", timeout.keyword)) }
     // If the step also has checks or outputs, `retry` and `as` apply to those.
     if isAlone, let retry = step.retry { forms.append(("retry", retry.keyword)) }
     if isAlone, let user = step.user { forms.append(("as", user.range)) }

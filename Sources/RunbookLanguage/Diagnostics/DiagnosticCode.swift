@@ -381,7 +381,8 @@ extension DiagnosticCode {
     .lastingOutput:
       """
     A `lasting` output is read again on every resume and after every question, and a `fresh` one \
-    before the run ends or stops. So each needs `from CODE` in a step without an action.
+    before the run ends or stops. So each needs `from CODE` in a step without an action. So does an \
+    `agreed` output, which is compared once across the hosts of its step.
     """,
     .outputSource:
       """
@@ -392,7 +393,8 @@ extension DiagnosticCode {
       """
     The output is read where its step may not have run: before that step, after a `when` or \
     `unless`, in another alternative, in parallel, or after a failure under `continue`. Wait for \
-    the step, move the read, or give the output a default.
+    the step, move the read, or give the output a default. Within its own step, only `check` and \
+    `rollback` can read it.
     """,
     .outputWrittenTwice:
       """
@@ -401,11 +403,10 @@ extension DiagnosticCode {
     """,
     .secretOutput:
       """
-    What an action prints while it has a secret is masked and can't be used as a value. Use \
-    `from CODE` instead. An output is itself a secret if its `from` code or its step's action \
-    mentions one. It must then be a string of at least four bytes; it is masked, never \
-    journaled, and readable only in code. Read non-secret values in a step that mentions no \
-    secret.
+    An output is itself a secret if its `from` code or its step's action mentions one. It must then \
+    be a string of at least four bytes, with `from CODE`; it is masked, never journaled, readable \
+    only in code, and read again by a resume. If the secret is only needed to log in, write \
+    `not secret` after the output. It is then stored like any other, and fails if it contains a secret.
     """,
     .alternatives:
       """

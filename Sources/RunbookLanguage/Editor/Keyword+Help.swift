@@ -21,8 +21,8 @@ extension Keyword {
       )
     case .hosts:
       (
-        "hosts NAME [optional] [single] [exported] [dispensable] where EXPR | is \"h1\", \"h2\" | in GROUP from output NAME",
-        "A group of hosts, selected by column, by name, or from an output during the run."
+        "hosts NAME [optional] [single] [exported] [dispensable] where EXPR | is \"h1\", \"h2\" | in GROUP from output NAME | in GROUP where EXPR",
+        "A group of hosts, selected by column, by name, or by outputs during the run."
       )
     case .shell:
       (
@@ -43,9 +43,9 @@ extension Keyword {
       )
     case .step:
       (
-        "step NAME [\"TITLE\"] [on GROUP [where EXPR]] [after A, B] [when EXPR] { … }",
+        "step NAME [\"TITLE\"] [on [any] GROUP [where EXPR]] [after A, B] [when EXPR] { … }",
         "Evaluates `require` and `unless`, runs its action, evaluates `check`, then reads its outputs. "
-          + "Without `on` it runs on this machine."
+          + "Without `on` it runs on this machine; with `any`, on one host that can be reached."
       )
     case .phase: ("phase NAME [\"TITLE\"] [when EXPR] { … }", "A named sequence of steps.")
     case .use:
@@ -57,8 +57,8 @@ extension Keyword {
       ("parallel { … }", "Starts its statements together; `after A, B` makes a step wait.")
     case .rolling:
       (
-        "rolling GROUP by N[%], … { … }",
-        "Runs the block for N hosts at a time; the last size repeats."
+        "rolling GROUP by N[%], … [in parallel [up to N]] { … }",
+        "Runs the block for N hosts at a time; the last size repeats. `in parallel` lets the batches overlap."
       )
     case .for:
       (
@@ -72,7 +72,7 @@ extension Keyword {
       )
     case .on:
       (
-        "on failure stop | rollback | continue [up to N]",
+        "on failure stop | rollback | continue [up to N[%]]",
         "What happens when something in this block fails. The default is `stop`."
       )
     case .require:
@@ -105,7 +105,7 @@ extension Keyword {
     case .download:
       ("download \"PATH\" to \"LOCAL\"", "Copies a file from each host and verifies its checksum.")
     case .reboot:
-      ("reboot [within D]", "Reboots the host once, waits for a new boot id, then runs the checks.")
+      ("reboot [CODE] [within D]", "Reboots the host once, with CODE if given, waits for a new boot id, then runs the checks.")
     case .reconnect: ("reconnect", "Logs in again, for example to pick up a new group membership.")
     case .line:
       (
@@ -144,13 +144,14 @@ extension Keyword {
       )
     case .output:
       (
-        "output NAME [: TYPE] [= DEFAULT] [from CODE [lasting] [fresh]] [result]",
-        "A value for later steps: what `run` or CODE prints. A `result` is shown first when the run ends or stops."
+        "output NAME [: TYPE] [= DEFAULT] [from CODE] [not secret] [agreed] [lasting] [fresh] [result]",
+        "A value for later steps: what `run` or CODE prints. All hosts must give the same `agreed` value. "
+          + "A `result` is shown first when the run ends or stops."
       )
     case .keep: ("keep nothing", "Discards everything that this step prints.")
     case .retry:
       ("retry N [every D [up to D]]", "The maximum number of attempts, including the first.")
-    case .timeout: ("timeout D", "Stops the action after D: TERM, then KILL 10 s later.")
+    case .timeout: ("timeout D", "Stops the action after D: TERM, then KILL 10 s later. Fails a question that has no answer by then.")
     case .as: ("as \"USER\"", "Goes through `sudo -u USER`.")
     case .if:
       (

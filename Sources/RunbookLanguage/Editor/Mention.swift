@@ -99,7 +99,7 @@ struct MentionFinder {
 
   private mutating func take(_ block: BlockSyntax, in path: String) {
     for declaration in block.declarations { take(declaration) }
-    take(block.mayFail)
+    if case .hosts(let count)? = block.mayFail { take(count) }
     for statement in block.statements { take(statement, in: path) }
     take(block.apply?.code)
   }
@@ -139,6 +139,9 @@ struct MentionFinder {
     case .found(let group, let output):
       read(group)
       read(output)
+    case .filtered(let group, let condition):
+      read(group)
+      take(condition, isSelection: true)
     case .names, .damaged: break
     }
   }
@@ -155,7 +158,7 @@ struct MentionFinder {
     case .parallel(let block, _), .firstOf(let block, _): take(block.value, in: path)
     case .rolling(let rolling):
       read(rolling.value.group)
-      for case .hosts(let count) in rolling.value.sizes { take(count) }
+      for case .hosts(let count) in rolling.value.sizes + [rolling.value.width].compactMap(\.self) { take(count) }
       take(rolling.value.body, in: path)
     case .forEach(let loop):
       declare(.item, .value(loop.value.variable.text), loop.value.variable)

@@ -79,7 +79,7 @@ extension Binder {
   mutating func checkGroupChains() {
     var depths: [GroupID: Int] = [:]
     for group in plan.groups {
-      guard case .found(let within, _) = group.selection else { continue }
+      guard let within = group.within else { continue }
       let depth = depths[within, default: 0] + 1
       depths[group.id] = depth
       if depth > Self.chainLimit {

@@ -34,6 +34,9 @@ package struct Binder {
     var binder = Binder(plan, inventory, sources)
     binder.readInputs(inputs)
     binder.checkAmounts()
+    for problem in LoopInputs(plan: plan, inputs: binder.inputs).problems {
+      binder.report(problem.code, problem.summary, at: problem.origin, help: problem.help)
+    }
     binder.resolveGroups()
     var binding = Binding(
       hosts: binder.storedHosts(), groups: binder.members, inputs: binder.inputs)
@@ -229,7 +232,7 @@ extension Binder {
         settle(group, ordered(rows, by: condition, of: group, inventory), inventory)
       case .names(let names):
         if let rows = rows(of: group, named: names, inventory) { settle(group, rows, inventory) }
-      case .found: break
+      case .found, .filtered: break
       }
     }
     checkGroupChains()
@@ -380,7 +383,7 @@ extension Binder {
           help: Suggestion.nearest(to: column, among: inventory.columns).map {
             "did you mean `host_\($0)`?"
           } ?? "there are \(list(inventory.columns))")
-      case .amount: break
+      case .amount, .sizes: break
       case .ownOutput(let name, let readers, let writers, let origin):
         guard let readers = members[readers] else { continue }
         let known = writers.compactMap { members[$0] }

@@ -33,7 +33,10 @@ struct ActionLowering: FilePass {
       if local.endsWithSlash { pathRules.checkPattern(path) }
       return .download(
         path: valueLowering.template(path, context), local: valueLowering.template(local, context))
-    case .reboot(let within, _): return .reboot(within: within.map { valueLowering.time($0) })
+    case .reboot(let code, let within, _):
+      return .reboot(
+        within: within.map { valueLowering.time($0) },
+        command: code.map { codeLowering.lower($0, .init(role: .action, group: context.group)) })
     case .reconnect: return .reconnect
     case .confirm(let text, let by, _), .ask(let text, let by, _):
       literalRules.checkText(text, "the question")

@@ -17,6 +17,20 @@ struct CheckLowering: FilePass {
     return checks
   }
 
+  /// The `check` forms of a step, which may read its outputs.
+  func lowerChecks(of step: StepSyntax, at path: StepPath, _ context: ReadingContext) -> [Check] {
+    if step.outputs.isEmpty { return lower(step.checks, role: .check, context) }
+    return step.checks.compactMap { syntax in
+      let (lowered, own) = position.readingOutputs(of: path) { lower(syntax, role: .check, context) }
+      guard var check = lowered else { return nil }
+      // The engine evaluates an expression after the outputs anyway.
+      guard !own.isEmpty, check.isAskedOnHost || check.within != nil else { return check }
+      check.ownOutputs = own.map(\.name)
+      FlowRules(scope: scope).check(syntax, reading: own.map(\.name), of: step)
+      return check
+    }
+  }
+
   func lower(
     _ syntax: CheckSyntax, role: CodeContext.Role, _ context: ReadingContext
   ) -> Check? {

@@ -32,6 +32,7 @@ struct CodeLowering: FilePass {
     }
     if context.role != .shell { checkDialect(of: syntax) }
     useWords(of: syntax.text, isShell: isShell, context.role)
+    if !isShell, position.mayReadOwnOutputs { noteOwnReads(inScript: syntax.text) }
     let wantsCommands = !library.reach.isEmpty && context.role != .shell
     guard isShell, wantsCommands || ShellCode.needsScan(syntax.text) else { return code }
     let shell = ShellCode(syntax.text, wantsCommands: wantsCommands)
@@ -39,6 +40,20 @@ struct CodeLowering: FilePass {
     guardRules.checkGuard(shell, syntax, context.role)
     if wantsCommands { guardRules.checkCalls(shell, syntax, context) }
     return code
+  }
+
+  /// Code in another language is not parsed, so look for the usual ways in which it reads its environment.
+  private func noteOwnReads(inScript text: String) {
+    let readers: [(String, String)] =
+      ["\"", "'"].flatMap { quote in
+        ["environ[", "environ.get(", "getenv(", "ENV[", "ENV{"].map { ($0 + quote, quote) }
+      } + [("ENV{", "}")]
+    symbols.words.forEach(in: text) { word, _ in
+      guard case .output(let output)? = symbols.values[word]?.kind,
+        readers.contains(where: { text.contains($0 + word + $1) })
+      else { return }
+      _ = position.noteOwnRead(of: output.reference)
+    }
   }
 
   /// A library runs in the shell of the code that it is prepended to, whatever its own `#!` line says.

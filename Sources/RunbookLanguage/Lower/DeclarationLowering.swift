@@ -88,7 +88,7 @@ struct DeclarationLowering: FilePass {
       // "?" is the parser's placeholder for a string that it could not read.
       if texts.contains("?") { return }
       selection = .names(texts)
-    case .found, .damaged: return
+    case .found, .filtered, .damaged: return
     }
     addGroup(hosts, selection)
   }

@@ -6,25 +6,49 @@ struct LoopLowering: FilePass {
 
   func lower(_ syntax: RollingSyntax) -> Statement? {
     let group = nameResolver.group(syntax.group)
-    let sizes = syntax.sizes.map { size -> BatchSize in
-      switch size {
-      case .hosts(let count): .hosts(valueLowering.count(count))
-      case .percent(let share): .percent(share)
-      }
-    }
-    let mayFail = syntax.body.mayFail.map { valueLowering.count($0) }
+    let sizes = syntax.sizes.map { lower($0, areSeveral: true) }
+    let mayFail = syntax.body.mayFail.map { lower($0, least: 0) }
+    let width = syntax.width.map { lower($0) }
     let body = lower(
       syntax.body, syntax.keyword, .batches(of: group?.id ?? syntax.group.text, sizes: sizes))
     guard let group else { return nil }
     var rolling = Rolling(
       group: group.id, size: .literal(1), onFailure: syntax.body.onFailure ?? .stop,
-      mayFail: mayFail, environment: scope.environment, body: body, origin: origin(syntax.keyword))
+      environment: scope.environment, body: body, origin: origin(syntax.keyword))
+    rolling.width = width
+    if case .hosts(let count)? = mayFail { rolling.mayFail = count } else { rolling.mayFailShare = mayFail }
     if sizes.count == 1, case .hosts(let count) = sizes[0] {
       rolling.size = count
     } else {
       rolling.sizes = sizes
     }
     return .rolling(rolling)
+  }
+
+  /// - Parameters:
+  ///   - areSeveral: a string or list may hold several sizes.
+  ///   - least: the smallest size that it may hold.
+  private func lower(_ size: RollingSyntax.Size, areSeveral: Bool = false, least: Int = 1) -> BatchSize {
+    switch size {
+    case .percent(let share): return .percent(share)
+    case .hosts(let count):
+      guard case .name(let name) = count, let symbol = symbols.values[name.text],
+        symbol.type == .string || symbol.type == .list
+      else { return .hosts(valueLowering.count(count)) }
+      let value: Value?
+      switch symbol.meaning {
+      case .literal(let given): value = given
+      case .input(let input):
+        builder.ask(.sizes(input, areSeveral: areSeveral, least: least))
+        value = builder.plan.inputs.first { $0.name == input }?.defaultValue
+      case .secret, .group, .output, .item, .joined: return .hosts(valueLowering.count(count))
+      }
+      _ = symbols.use(name.text)
+      if let value, let help = LoopInputs.help(forSizes: value, areSeveral: areSeveral, least: least) {
+        report(.outOfRange, "the value of `\(name.text)` is not a number of hosts", name.range, help: help)
+      }
+      return .given(name.text)
+    }
   }
 
   func lower(_ syntax: ForEachSyntax) -> Statement {
@@ -78,7 +102,7 @@ struct LoopLowering: FilePass {
         report(
           .outputByHost, "`\(name.text)` has one value per host, but a loop needs one list",
           name.range,
-          help: "put the loop in `rolling GROUP by 1`, or read the list on a `single` group")
+          help: "put the loop in `rolling GROUP by 1 [in parallel]`, or read the list on a `single` group")
         return nil
       }
     default: break

@@ -33,7 +33,7 @@ struct StatementLowering: FilePass {
     case .rolling(let rolling): LoopLowering(scope: scope).lower(rolling.value)
     case .forEach(let loop): LoopLowering(scope: scope).lower(loop.value)
     case .firstOf(let block, let keyword): firstOf(block.value, keyword)
-    case .found(let hosts): found(hosts.value)
+    case .found(let hosts): SelectionLowering(scope: scope).lower(hosts.value)
     }
   }
 
@@ -152,49 +152,5 @@ struct StatementLowering: FilePass {
       }
     }
     return .firstOf(FirstOf(alternatives: alternatives, origin: origin(keyword)))
-  }
-
-  /// `hosts NAME in GROUP from output O`
-  private func found(_ hosts: HostsSyntax) -> Statement? {
-    guard case .found(let groupName, let outputName) = hosts.selection else {
-      symbols.silence([hosts.name.text])
-      return nil
-    }
-    let within = nameResolver.group(groupName)
-    guard let symbol = symbols.use(outputName.text) else {
-      if !symbols.isDoubtful(outputName.text) {
-        let outputs = symbols.candidates {
-          if case .output = $0.kind { true } else { false }
-        }
-        report(
-          .unknownName, "unknown output `\(outputName.text)`", outputName.range,
-          help: symbols.suggestionHelp(for: outputName.text, among: outputs)
-            ?? "declare it in an earlier step: `output \(outputName.text) from …`")
-      }
-      symbols.silence([hosts.name.text])
-      return nil
-    }
-    guard case .output(let output) = symbol.kind else {
-      symbols.silence([hosts.name.text])
-      report(
-        .wrongKind, "`\(outputName.text)` is \(symbol.noun), not an output",
-        outputName.range, help: "name an output of an earlier step")
-      return nil
-    }
-    nameResolver.noteShown(outputName.text, output, outputName.range)
-    let told = loader.diagnostics.all.count
-    nameResolver.read(outputName.text, output, at: outputName.range, group: nil, isList: true)
-    if loader.diagnostics.all.count > told { symbols.markBroken(group: hosts.name.text) }
-    if ![.string, .list].contains(output.reference.type), !symbol.isUntyped {
-      report(
-        .typeMismatch, "`\(outputName.text)` is \(output.reference.type.noun), not a string",
-        outputName.range, help: "it must contain host names, separated by spaces or newlines")
-    }
-    guard let within else {
-      symbols.silence([hosts.name.text])
-      return nil
-    }
-    declarationLowering.addGroup(hosts, .found(within: within.id, output: output.reference))
-    return .group(scope.filePrefix + hosts.name.text)
   }
 }

@@ -24,11 +24,13 @@ struct StepLowering: FilePass {
       if !code.isDamaged { ContentRules(scope: scope).checkValidation(lowered, at: code.range) }
       return lowered
     }
-    let checks = checkLowering.lower(syntax.checks, role: .check, context)
-    let rollback = lower(syntax.rollback, of: action, context)
+    let checks = checkLowering.lowerChecks(of: syntax, at: path, context)
     var rollbackChecks: [Check]?
-    if case .byAction(let checks, _)? = syntax.rollback, !checks.isEmpty {
-      rollbackChecks = checkLowering.lower(checks, role: .check, context)
+    let (rollback, readInRollback) = position.readingOutputs(of: path) {
+      if case .byAction(let checks, _)? = syntax.rollback, !checks.isEmpty {
+        rollbackChecks = checkLowering.lower(checks, role: .check, context)
+      }
+      return lower(syntax.rollback, of: action, context)
     }
     let outputs = syntax.outputs.map { lower($0, of: syntax, path: path, context) }
     let retry = syntax.retry.map { retry in
@@ -55,6 +57,9 @@ struct StepLowering: FilePass {
       onFailure: syntax.onFailure ?? .stop, environment: scope.environment, origin: origin)
     if syntax.keepsNothing != nil { step.keepsNothing = true }
     step.condition = selection
+    if syntax.isOnAnyHost { step.isOnAnyHost = true }
+    let withoutDefault = readInRollback.filter { $0.defaultValue == nil }.map(\.name)
+    if !withoutDefault.isEmpty { step.outputsInRollback = withoutDefault }
     (step.validate, step.builtInRollbackChecks) = (validate, rollbackChecks)
     if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
     step.apply = syntax.apply.map {
@@ -101,10 +106,11 @@ struct StepLowering: FilePass {
         .init(
           step: path, name: name, hasSource: source != nil, type: type,
           place: Place(scope.file, output.name.range), isLasting: output.lasting != nil,
-          isFresh: output.fresh != nil, isResult: output.isResult))
+          isFresh: output.fresh != nil, isResult: output.isResult, isAgreed: output.agreed != nil,
+          isNotSecret: output.isNotSecret))
     var isByHost = false
     if let group = step.group, case .group(let symbol)? = symbols.values[group.text]?.kind {
-      isByHost = !symbol.isOneByName
+      isByHost = !symbol.isOneByName && !step.isOnAnyHost && output.agreed == nil
     }
     var declaration = OutputDeclaration(
       name: name, type: type, defaultValue: output.defaultValue?.value, source: source,
@@ -112,6 +118,8 @@ struct StepLowering: FilePass {
       isLasting: output.lasting == nil ? nil : true)
     if output.fresh != nil { declaration.isFresh = true }
     if output.isResult { declaration.isResult = true }
+    if output.agreed != nil { declaration.isAgreed = true }
+    if output.isNotSecret { declaration.isNotSecret = true }
     return declaration
   }
 }

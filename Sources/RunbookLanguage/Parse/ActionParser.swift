@@ -86,15 +86,16 @@ struct ActionParser: Grammar {
     return .download(path, to: local, keyword: keyword)
   }
 
-  /// `reboot [within D]`
+  /// `reboot [CODE] [within D]`
   func reboot(_ keyword: SourceRange) -> ActionSyntax? {
+    let code = cursor.beginsCode() ? codeParser.code() : nil
     var within: AmountSyntax?
     var options = FormOptions("within")
     while optionParser.option(&options) != nil {
       within = literalParser.time("a duration")
       if within == nil { return nil }
     }
-    return .reboot(within: within, keyword: keyword)
+    return .reboot(code, within: within, keyword: keyword)
   }
 
   private func answerers() -> AnswererSyntax? {

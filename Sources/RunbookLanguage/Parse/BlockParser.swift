@@ -134,7 +134,7 @@ struct BlockParser: Grammar {
     if let statement { block.statements.append(statement) } else { block.isDamaged = true }
   }
 
-  /// A `from output` group is a statement. Every other group is a declaration of the file.
+  /// A group that outputs select is a statement. Every other group is a declaration of the file.
   private func declareHosts(in block: inout BlockSyntax, of kind: BlockKind) {
     let keyword = current.range
     guard let hosts = declarationParser.hosts() else {
@@ -147,15 +147,16 @@ struct BlockParser: Grammar {
         help: "only a group at the top level of a part can be exported")
     }
     switch hosts.selection {
-    case .found:
+    case .found, .filtered:
       if hosts.isDispensable {
         errors.report(
           .misplacedForm, "a group from an output can't be `dispensable`", hosts.name.range,
           help: "write it on the group from the inventory")
       }
       if kind == .site {
+        let form = if case .found = hosts.selection { "`from output`" } else { "`in GROUP where`" }
         errors.report(
-          .misplacedForm, "`from output` is not allowed here", keyword,
+          .misplacedForm, "\(form) is not allowed here", keyword,
           help: "the site file has no outputs; declare the group in the runbook")
         errors.lose(word: hosts.name.text)
       } else {
@@ -165,7 +166,7 @@ struct BlockParser: Grammar {
       if kind == .phase || kind == .rolling || kind == .forEach {
         errors.report(
           .misplacedForm, "groups must be declared at the top level of the file", keyword,
-          help: "move it there; only `hosts NAME in GROUP from output NAME` is allowed here")
+          help: "move it there; only `hosts NAME in GROUP …` is allowed here")
         errors.lose(word: hosts.name.text)
       } else {
         block.declarations.append(.hosts(hosts))

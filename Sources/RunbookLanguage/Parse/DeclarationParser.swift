@@ -178,8 +178,14 @@ struct DeclarationParser: Grammar {
       } while current.kind == .comma
       if !names.isEmpty { hosts.selection = .names(names) } else { errors.lose(word: name.text) }
     case "in":
-      guard let group = nameParser.reference("the group to select from"),
-        optionParser.require("from"),
+      let group = nameParser.reference("the group to select from")
+      if let group, cursor.isWord("where") {
+        cursor.mark(.softBreak)
+        advance()
+        hosts.selection = .filtered(within: group, expressionParser.expression())
+        break
+      }
+      guard let group, optionParser.oneOf(["from", "where"], before: ["output"]) == "from",
         optionParser.require("output"),
         let output = nameParser.reference("the name of an output")
       else {
@@ -273,7 +279,7 @@ struct DeclarationParser: Grammar {
   /// `on failure stop | rollback | continue`, in a `rolling` also `continue up to N`
   func onFailure(
     in kind: BlockKind
-  ) -> (policy: FailurePolicy, mayFail: AmountSyntax?)? {
+  ) -> (policy: FailurePolicy, mayFail: RollingSyntax.Size?)? {
     advance()
     guard optionParser.require("failure"),
       let policy = optionParser.oneOf(["stop", "rollback", "continue"]).flatMap(
@@ -283,7 +289,7 @@ struct DeclarationParser: Grammar {
     let keyword = current.range
     advance()
     guard optionParser.require("to"),
-      let count = literalParser.count("the number of hosts that may fail")
+      let count = loopParser.size("the number of hosts that may fail")
     else { return nil }
     if kind == .rolling, policy == .continue { return (policy, count) }
     errors.report(

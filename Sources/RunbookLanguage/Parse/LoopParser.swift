@@ -4,20 +4,33 @@ import RunbookCore
 struct LoopParser: Grammar {
   let parser: Parser
 
-  /// `rolling GROUP by SIZE, … { … }`
+  /// `rolling GROUP by SIZE, … [in parallel [up to SIZE]] { … }`
   func rolling() -> RollingSyntax? {
     let keyword = current.range
     advance()
     guard let group = nameParser.reference("the name of a group", before: "by"),
       optionParser.require("by"), let sizes = batchSizes()
     else { return blockParser.nameless(block: .rolling, "`rolling`") }
+    var width: RollingSyntax.Size?
+    if cursor.isWord("in") {
+      width = self.width()
+      if width == nil { return blockParser.nameless(block: .rolling, "`rolling`") }
+    }
     let body = blockParser.block(.rolling, title: "`rolling \(group.text)`")
-    return RollingSyntax(keyword: keyword, group: group, sizes: sizes, body: body)
+    return RollingSyntax(keyword: keyword, group: group, sizes: sizes, width: width, body: body)
+  }
+
+  private func width() -> RollingSyntax.Size? {
+    advance()
+    guard optionParser.require("parallel") else { return nil }
+    guard cursor.isWord("up") else { return .percent(100) }
+    advance()
+    return optionParser.require("to") ? size("the number of batches at once") : nil
   }
 
   private func batchSizes() -> [RollingSyntax.Size]? {
     var sizes: [RollingSyntax.Size] = []
-    while let size = batchSize() {
+    while let size = size("the batch size") {
       sizes.append(size)
       guard current.kind == .comma else { return sizes }
       advance()
@@ -25,9 +38,10 @@ struct LoopParser: Grammar {
     return nil
   }
 
-  private func batchSize() -> RollingSyntax.Size? {
+  /// A number, a percentage or the name of an input.
+  func size(_ what: String) -> RollingSyntax.Size? {
     guard current.kind == .percentage else {
-      return literalParser.count("the batch size").map { .hosts($0) }
+      return literalParser.count(what).map { .hosts($0) }
     }
     defer { advance() }
     if let share = Int(cursor.text(current).dropLast()), (1...100).contains(share) {

@@ -125,7 +125,7 @@ struct FormOptions {
   static let ofCheck = FormOptions("for", "within", "every", "lasting", "else")
   static let ofHTTP = FormOptions("is", "says")
   static let ofSays = FormOptions("says")
-  static let ofOutput = FormOptions("from", "lasting", "fresh", "result")
+  static let ofOutput = FormOptions("from", "not", "agreed", "lasting", "fresh", "result")
   static let ofRetry = FormOptions("every", "up")
   static let ofStep = FormOptions("on", "where", "after", "when")
 }

@@ -4,7 +4,7 @@ import RunbookCore
 struct StepParser: Grammar {
   let parser: Parser
 
-  /// `step NAME ["title"] [on GROUP [where EXPR]] [after A, B] [when EXPR] { … }`
+  /// `step NAME ["title"] [on [any] GROUP [where EXPR]] [after A, B] [when EXPR] { … }`
   func step() -> StepSyntax? {
     let documentation = cursor.documentation(before: cursor.index)
     let keyword = current.range
@@ -36,7 +36,10 @@ struct StepParser: Grammar {
     while true {
       if let option = optionParser.option(&options) {
         switch option.name {
-        case "on": step.group = groupOfStep()
+        case "on":
+          step.isOnAnyHost = beginsAny
+          if step.isOnAnyHost { advance() }
+          step.group = groupOfStep()
         case "where":
           step.condition = expressionParser.expression()
           if step.group == nil {
@@ -70,6 +73,12 @@ struct StepParser: Grammar {
         return
       }
     }
+  }
+
+  /// Whether `any` stands before the name of a group, and is not that name itself.
+  private var beginsAny: Bool {
+    cursor.isWord("any") && next.kind == .word && (!next.isFirstOnLine || next.form == nil)
+      && !FormOptions.ofStep.names.contains { cursor.isWord($0, next) }
   }
 
   /// Parses the group after `on`. A missing one becomes a placeholder, to avoid "no host" errors as well.
@@ -330,6 +339,15 @@ struct StepParser: Grammar {
     while let option = optionParser.option(&options) {
       if option.name == "lasting" {
         output.lasting = option.range
+        continue
+      }
+      if option.name == "not" {
+        guard optionParser.require("secret") else { return false }
+        output.isNotSecret = true
+        continue
+      }
+      if option.name == "agreed" {
+        output.agreed = option.range
         continue
       }
       if option.name == "fresh" {

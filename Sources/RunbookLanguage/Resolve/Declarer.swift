@@ -15,7 +15,7 @@ struct Declarer: FilePass {
       case .inventory, .shell, .shellText, .shellDirectory, .lock, .report, .notify: break
       }
     }
-    for hosts in scope.loaded.outline.found { declare(hosts) }
+    for (hosts, chain) in scope.loaded.outline.found { declare(hosts, at: chain) }
     ExportedGroups(scope: scope).declareAll()
     outputDeclarer.declareOutputs()
     for variable in scope.loaded.outline.loopVariables { declare(loopVariable: variable) }
@@ -58,8 +58,9 @@ struct Declarer: FilePass {
     symbols.declare(secret.name, symbol(.secret, .secret(id), "secret", secret.name))
   }
 
-  private func declare(_ hosts: HostsSyntax) {
-    let group = Symbol.Group(hosts, prefix: scope.filePrefix)
+  private func declare(_ hosts: HostsSyntax, at chain: Chain? = nil) {
+    var group = Symbol.Group(hosts, prefix: scope.filePrefix)
+    if let chain, group.knownAfter != nil { group.knownAfter = [chain.unfailing.ended] }
     let symbol = symbol(.group(group), .group(group.id), "group", hosts.name)
     symbols.declare(hosts.name, hosts.isExported ? symbol.with(mustBeUsed: false) : symbol)
   }

@@ -15,12 +15,10 @@ struct ExportedGroups: FilePass {
       guard let part = loader.part(use.syntax.part.text).loaded else { return [] }
       return part.groups.filter(\.isExported).map { hosts in
         var group = Symbol.Group(hosts, prefix: prefix + use.path + "/")
-        if group.foundIn != nil {
+        if group.foundIn != nil || group.knownAfter != nil {
           // The part has checked its output, whose name may mean something else here.
-          let end = Chain.Link(
-            node: -1, kind: .step(continues: false), child: 0, isConditional: false)
           group.foundIn = nil
-          group.exportedAt = [use.chain.adding(end)]
+          group.knownAfter = [use.chain.ended]
         }
         let range = (use.syntax.alias ?? use.syntax.part).range
         let symbol = Symbol(
@@ -43,7 +41,7 @@ extension LoadedFile {
   /// Every `hosts` of the file.
   var groups: [HostsSyntax] {
     tree.body.declarations.compactMap { if case .hosts(let hosts) = $0 { hosts } else { nil } }
-      + outline.found
+      + outline.found.map(\.hosts)
   }
 }
 
@@ -54,6 +52,7 @@ extension Symbol.Group {
     switch hosts.selection {
     case .names(let names): if names.count == 1 { isOneByName = true }
     case .found(_, let output): foundIn = output
+    case .filtered: knownAfter = []
     case .condition, .damaged: break
     }
   }

@@ -193,6 +193,7 @@ struct NameResolver: FilePass {
         .outputByHost, "`\(name)` has one value per host, but there is no host here", range,
         help: "read `\(name)_by_host`: a line `HOST<tab>VALUE` for each host")
     }
+    if !isList, position.noteOwnRead(of: output.reference) { return }
     guard output.reference.defaultValue == nil else { return }
     if !output.chains.isEmpty,
       let reason = scope.loaded.outline.reasonMissing(output.chains, before: position.chain)
@@ -215,7 +216,7 @@ struct NameResolver: FilePass {
       case .writtenLater: "`\(writer)`, which writes it, comes later"
       case .emptyList: "`\(writer)` is in a `for` loop, whose list may be empty"
       case .emptyGroup: "`\(writer)` is skipped if its optional group is empty"
-      case .ownStep: "a step can't read its own output"
+      case .ownStep: "only its `check` and `rollback` can read an output of this step, on the same host"
       case .condition:
         "`\(writer)` or an enclosing block may be skipped by `when`, `where` or `unless`"
       case .otherAlternative: "`\(writer)` is in another alternative of `first of`"

@@ -11,6 +11,8 @@ struct Outline: Sendable {
     var path: String
     var group: Name?
     var chain: Chain
+    /// The output is one value, however many hosts the group has: `on any`, or `agreed`.
+    var isSingle: Bool
   }
   struct Use: Sendable {
     var syntax: UseSyntax
@@ -21,7 +23,7 @@ struct Outline: Sendable {
   /// In reading order.
   var writers: [Writer] = []
   var uses: [Use] = []
-  var found: [HostsSyntax] = []
+  var found: [(hosts: HostsSyntax, chain: Chain)] = []
   var loopVariables: [Name] = []
   /// The `after` edges of each `parallel` block, keyed by the block's offset.
   var edges: [Int: [[Int]]] = [:]
@@ -49,6 +51,18 @@ struct Chain: Sendable {
     var isForLoop: Bool = false
   }
   var links: [Link] = []
+
+  /// The position just after a statement that is not a step.
+  var ended: Chain { adding(Link(node: -1, kind: .step(continues: false), child: 0, isConditional: false)) }
+
+  /// The position of a statement that no failure can keep from taking effect.
+  var unfailing: Chain {
+    var chain = self
+    for depth in links.indices where links[depth].kind == .sequence(continues: true) {
+      chain.links[depth].kind = .sequence(continues: false)
+    }
+    return chain
+  }
 
   func adding(_ link: Link) -> Chain {
     var chain = self

@@ -92,7 +92,7 @@ struct OutlineBuilder {
       branches(
         block, chain, Chain.Link(node: keyword.start, kind: kind, child: 0, isConditional: false),
         path: path, names: &names, isAlternative: true)
-    case .found(let hosts): outline.found.append(hosts.value)
+    case .found(let hosts): outline.found.append((hosts.value, chain))
     }
   }
 
@@ -117,7 +117,7 @@ struct OutlineBuilder {
       outline.writers.append(
         .init(
           output: output, path: path + step.name.text, group: step.group,
-          chain: chain.adding(link)))
+          chain: chain.adding(link), isSingle: step.isOnAnyHost || output.agreed != nil))
     }
   }
 

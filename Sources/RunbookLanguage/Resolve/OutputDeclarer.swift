@@ -57,9 +57,9 @@ struct OutputDeclarer: FilePass {
 
   /// Marks where an empty optional group would skip the writer. A per-host output just has fewer hosts then.
   private func marked(
-    _ chain: Chain, writtenOn hosts: Symbol.Group?, _ lookUp: (String) -> Symbol.Group?
+    _ chain: Chain, isByHost: Bool, _ lookUp: (String) -> Symbol.Group?
   ) -> Chain {
-    guard hosts?.isOneByName ?? true else { return chain }
+    if isByHost { return chain }
     var marked = chain
     for (depth, link) in chain.links.enumerated()
     where link.group.flatMap(lookUp)?.isOptional ?? false {
@@ -70,10 +70,10 @@ struct OutputDeclarer: FilePass {
 
   private func ownWriter(_ writer: Outline.Writer) -> Writer {
     let group = writer.group.flatMap { ownGroup($0.text) }
+    let isByHost = !writer.isSingle && group?.isOneByName == false
     return make(
       writer, in: scope.file, path: position.prefix + writer.path,
-      chain: marked(writer.chain, writtenOn: group, ownGroup),
-      group: group?.id, isByHost: writer.group != nil && !(group?.isOneByName ?? true))
+      chain: marked(writer.chain, isByHost: isByHost, ownGroup), group: group?.id, isByHost: isByHost)
   }
 
   private func make(
@@ -100,11 +100,12 @@ struct OutputDeclarer: FilePass {
     let alias = (use.syntax.alias ?? use.syntax.part).text
     return part.outline.writers.map { writer in
       let group = writer.group.flatMap { usedGroup($0.text, in: part, use) }
-      var chain = marked(use.chain, writtenOn: group, ownGroup)
-      chain.links += marked(writer.chain, writtenOn: group) { usedGroup($0, in: part, use) }.links
+      let isByHost = !writer.isSingle && group?.isOneByName == false
+      var chain = marked(use.chain, isByHost: isByHost, ownGroup)
+      chain.links += marked(writer.chain, isByHost: isByHost) { usedGroup($0, in: part, use) }.links
       return make(
         writer, in: part.file, path: position.prefix + use.path + "/" + writer.path, chain: chain,
-        group: group?.id, isByHost: writer.group != nil && !(group?.isOneByName ?? true),
+        group: group?.id, isByHost: isByHost,
         use: alias)
     }
   }

@@ -184,7 +184,7 @@ struct PartExpander: FilePass {
     case (.secret, .secret): fits = true
     case (.group(var group), .hosts):
       fits = nameResolver.group(name) != nil
-      group.exportedAt?.removeAll()
+      group.knownAfter?.removeAll()
       kind = .group(group)
     case (.value, .hosts), (.value, .secret), (.output, .hosts), (.output, .secret),
       (.secret, .value), (.secret, .hosts), (.group, .value), (.group, .secret),

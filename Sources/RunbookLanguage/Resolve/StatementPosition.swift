@@ -10,6 +10,9 @@ final class StatementPosition {
   /// The loops of this file around the statement.
   private(set) var loops: [Loop.Source] = []
 
+  /// While a check or rollback is lowered: its step, and the outputs of that step which it has read.
+  private var ownReads: (step: StepPath, outputs: [OutputReference])?
+
   init(atStartOf body: BlockSyntax, prefix: String, user: Template?) {
     self.prefix = prefix
     self.user = user
@@ -35,6 +38,23 @@ final class StatementPosition {
     loops.append(loop)
     defer { loops.removeLast() }
     return within(keyword, .sequence(continues: continues), body)
+  }
+
+  /// Runs `body`, which may read the outputs of `step`, and returns those that it did read.
+  func readingOutputs<Result>(of step: StepPath, _ body: () -> Result) -> (Result, [OutputReference]) {
+    ownReads = (step, [])
+    defer { ownReads = nil }
+    let result = body()
+    return (result, ownReads?.outputs ?? [])
+  }
+
+  var mayReadOwnOutputs: Bool { ownReads != nil }
+
+  /// Returns false if this is not a read that `readingOutputs` allows.
+  func noteOwnRead(of output: OutputReference) -> Bool {
+    guard let (step, known) = ownReads, output.writers.contains(step) else { return false }
+    if !known.contains(output) { ownReads = (step, known + [output]) }
+    return true
   }
 
   func isInLoop(over variable: String) -> Bool {

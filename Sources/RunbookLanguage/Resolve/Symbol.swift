@@ -21,9 +21,9 @@ final class Symbol: Sendable {
     /// For a `from output` group: the output that lists its hosts at run time.
     var foundIn: Name?
     var isOptional: Bool = false
-    /// For a `from output` group that a part exports: the position of its `use`. Empty for a parameter,
-    /// whose argument has been checked.
-    var exportedAt: [Chain]?
+    /// For a group that a condition on outputs selects: the position of its statement. For any run-time group that
+    /// a part exports: that of its `use`. Empty for a parameter, whose argument has been checked.
+    var knownAfter: [Chain]?
   }
   struct Output: Sendable {
     var reference: OutputReference

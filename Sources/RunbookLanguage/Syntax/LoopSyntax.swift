@@ -8,6 +8,8 @@ struct RollingSyntax {
   var keyword: SourceRange
   var group: Name
   var sizes: [Size]
+  /// `in parallel [up to N]`
+  var width: Size?
   var body: BlockSyntax
 }
 

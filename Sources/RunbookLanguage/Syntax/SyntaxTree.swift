@@ -45,7 +45,7 @@ struct BlockSyntax {
   var statements: [StatementSyntax] = []
   var onFailure: FailurePolicy?
   /// `on failure continue up to N`
-  var mayFail: AmountSyntax?
+  var mayFail: RollingSyntax.Size?
   var apply: ApplySyntax?
   /// `as "USER"`, for all its steps on hosts.
   var user: StringSyntax?
@@ -218,6 +218,7 @@ struct HostsSyntax: Sendable {
     case condition(ExpressionSyntax)
     case names([StringSyntax])
     case found(within: Name, output: Name)
+    case filtered(within: Name, ExpressionSyntax)
     case damaged
   }
   var keyword: SourceRange
@@ -267,7 +268,7 @@ enum StatementSyntax {
   case rolling(Shared<RollingSyntax>)
   case forEach(Shared<ForEachSyntax>)
   case firstOf(Shared<BlockSyntax>, keyword: SourceRange)
-  /// `hosts … in … from output`.
+  /// `hosts … in …`, which selects hosts during the run.
   case found(Shared<HostsSyntax>)
 
   var keyword: SourceRange {
@@ -328,6 +329,8 @@ final class StepSyntax {
   let name: Name
   var title: StringSyntax?
   var group: Name?
+  /// `on any GROUP`
+  var isOnAnyHost: Bool = false
   /// `on GROUP where …`
   var condition: ExpressionSyntax?
   var after: [Name] = []
@@ -367,7 +370,7 @@ enum ActionSyntax: Sendable {
   /// `to` holds the destination, mode and owner, but no content.
   indirect case upload(StringSyntax, to: WriteSyntax)
   indirect case download(StringSyntax, to: StringSyntax, keyword: SourceRange)
-  indirect case reboot(within: AmountSyntax?, keyword: SourceRange)
+  indirect case reboot(CodeSyntax?, within: AmountSyntax?, keyword: SourceRange)
   case reconnect(keyword: SourceRange)
   case confirm(StringSyntax, by: AnswererSyntax?, keyword: SourceRange)
   /// The name and type are the step's first output.
@@ -379,7 +382,7 @@ enum ActionSyntax: Sendable {
       .ask(_, _, let keyword):
       keyword
     case .write(let write), .upload(_, let write): write.keyword
-    case .download(_, _, let keyword), .reboot(_, let keyword), .reconnect(let keyword): keyword
+    case .download(_, _, let keyword), .reboot(_, _, let keyword), .reconnect(let keyword): keyword
     }
   }
 
@@ -406,7 +409,7 @@ enum ActionSyntax: Sendable {
     case .stash(let globs, let directory, _): (globs + [directory]).map(Argument.string)
     case .upload(let local, let write): [.localFile(local), .destination(write)]
     case .download(let path, let local, _): [.string(path), .string(local)]
-    case .reboot(let within, _): [.amount(within)]
+    case .reboot(let code, let within, _): (code.map { [.code($0)] } ?? []) + [.amount(within)]
     case .reconnect: []
     case .confirm(let text, _, _), .ask(let text, _, _): [.string(text)]
     }
@@ -512,6 +515,8 @@ struct OutputSyntax: Sendable {
   var source: CodeSyntax?
   var lasting: SourceRange?
   var fresh: SourceRange?
+  var agreed: SourceRange?
+  var isNotSecret: Bool = false
   var isResult: Bool = false
 }
 

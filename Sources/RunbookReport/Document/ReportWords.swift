@@ -101,6 +101,7 @@ package struct ReportWords: Sendable {
       self("check \(n + 1) failed", "la vérification \(n + 1) n'est pas remplie")
     case .output(let name, let why):
       self("output \(name): \(why)", "résultat \(name) : \(why)")
+    case .unanswered: self("nobody answered in time", "personne n'a répondu à temps")
     case .download(let why): self(.failedDownload(why))
     case .notStarted(let why): self("not started: \(why)", "non démarré : \(why)")
     case .group(let group, let why): self("group \(group): \(why)", "groupe \(group) : \(why)")

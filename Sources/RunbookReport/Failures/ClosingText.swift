@@ -281,7 +281,7 @@ package struct ClosingText {
     return state.iterations.keys.sorted { $0.path < $1.path }.compactMap { instance in
       guard let id = state.index.node(named: instance.path),
         let loop = state.index[id].loop, let group = loop.group,
-        let most = state.amount(state.index[id].mayFail, environment: loop.environment)
+        let most = state.mayFail(in: instance)
       else { return nil }
       let count = state.droppedOut(of: instance).count
       guard count > most else { return nil }

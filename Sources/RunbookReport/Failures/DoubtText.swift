@@ -59,6 +59,7 @@ package struct DoubtText {
       let name = "\(output.name) of \(output.writer)"
       return switch output.cause {
       case .unread: "the output \(name) could not be read after the action"
+      case .neverSet: "the action failed, so the output \(name) has no value"
       case .changed: "the secret output \(name) has changed, and its old value was not stored"
       }
     }
@@ -89,8 +90,11 @@ package struct DoubtText {
       rerun = "replace it, and keep a copy of the current version"
       accept = "leave it as it is now, and continue"
     } else if open.doubt == .valueLost {
-      let isUnread = state.lostOutputs(ofRollback: id).contains { $0.cause == .unread }
-      rerun = "run it with the \(isUnread ? "default" : "current") value"
+      let absent = state.lostOutputs(ofRollback: id).filter { $0.cause != .changed }
+      let own = state.index.step(id.step)?.outputsInRollback ?? []
+      rerun =
+        absent.contains { own.contains($0.name) }
+        ? "run it without that value" : "run it with the \(absent.isEmpty ? "current" : "default") value"
       accept = "you have undone it yourself"
     } else if case .inDoubt? = state.tasks[id]?.undo {
       (rerun, accept) = ("undo it again", "accept it as undone")

@@ -130,7 +130,7 @@ package struct FailureText {
         lines.append(CheckText.line(position == 0 ? "said" : "", text))
       }
     case .notStarted(let reason): lines += SudoAdvice.lines(for: reason)
-    case .download, .group, .unreachable, .cancelled: break
+    case .download, .group, .unreachable, .cancelled, .unanswered: break
     }
     return lines
   }

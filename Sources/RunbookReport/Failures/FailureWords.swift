@@ -22,6 +22,7 @@ package enum FailureWords {
     case .group(let group, let reason): return "the hosts of \(group) can't be found: \(reason)"
     case .unreachable(let reason): return "it can't be reached: \(reason)"
     case .cancelled: return "it was cancelled"
+    case .unanswered: return "nobody answered in time"
     }
   }
 
@@ -110,7 +111,7 @@ extension Failure {
     case .require(let index): (.require, index)
     case .unlessCannotTell(let index): (.unless, index)
     case .check(let index): (.check, index)
-    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled: nil
+    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled, .unanswered: nil
     }
   }
 }

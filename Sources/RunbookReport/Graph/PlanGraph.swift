@@ -57,7 +57,7 @@ package struct PlanGraph: Sendable {
       switch loop.source {
       case .batches(let group, let size):
         box.title = "rolling " + name(of: group)
-        box.detail = "by " + size.text
+        box.detail = "by " + size.text + (loop.width == nil ? "" : " in parallel")
       case .items(let source):
         box.title = "for " + source.name
         box.detail = "in " + Printable.head(of: source.list.text, width: 60)
@@ -77,7 +77,8 @@ package struct PlanGraph: Sendable {
   private func detail(_ step: Step) -> String {
     var parts: [String] = []
     if let group = step.group {
-      parts.append("on " + name(of: group) + (step.condition.map { " where " + $0.text } ?? ""))
+      let on = step.isOnAnyHost == true ? "on any " : "on "
+      parts.append(on + name(of: group) + (step.condition.map { " where " + $0.text } ?? ""))
     }
     if let title = step.title { parts.append(title) }
     if step.when != nil { parts.append("conditional") }

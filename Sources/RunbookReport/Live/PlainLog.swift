@@ -289,7 +289,7 @@ package struct PlainLog: Sendable {
       .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,
       .probeAnswered, .polled, .outputSet, .outputHeld, .outputLost, .outputUnreadable,
-      .conditionReopened, .refreshed:
+      .conditionReopened, .refreshed, .roundBegun, .questionAsked:
       return nil
     }
     return stamped(line, fact.time)

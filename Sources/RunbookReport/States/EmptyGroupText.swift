@@ -10,10 +10,9 @@ extension RunState {
     }
     let limited = "--limit excludes all of its hosts"
     guard !instance.batch.isEmpty, let id = index.step(instance.path)?.group,
-      let group = plan.group(id), case .found(_, let output) = group.selection
+      let group = plan.group(id), group.within != nil
     else { return limited }
-    let named = Set(words(of: output, at: instance))
-    let hosts = binding.hosts.map(\.name).filter(named.contains)
+    let hosts = selected(by: id, among: binding.hosts.map(\.name), at: instance)
     if hosts.isEmpty { return limited }
     return "no host of \(group.name) (\(Words.list(hosts))) is in this batch"
   }

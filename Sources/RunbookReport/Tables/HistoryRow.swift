@@ -184,7 +184,7 @@ package struct HistoryRows {
       answered.insert(id)
       decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
     case .stepStarted(let step, let hosts): currentHosts?[step] = Set(hosts)
-    case .refreshed: break
+    case .refreshed, .roundBegun, .questionAsked: break
     case .rediscovered(let id, let name, let value):
       currentHosts = currentHosts ?? [:]
       decide(

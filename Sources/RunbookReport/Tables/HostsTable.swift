@@ -15,9 +15,7 @@ package struct HostsTable {
     let hosts = Dictionary(binding.hosts.map { ($0.name, $0) }) { first, _ in first }
     groups = plan.groups.map { declared in
       let members = binding.groups[declared.id] ?? []
-      var group = Group(id: declared.id, hosts: members.compactMap { hosts[$0] })
-      if case .found(let within, _) = declared.selection { group.within = within }
-      return group
+      return Group(id: declared.id, hosts: members.compactMap { hosts[$0] }, within: declared.within)
     }
   }
 

@@ -53,7 +53,8 @@ package struct StepGraphText {
           of: own.tasks[0], step), .quiet)
     } else if own.tasks.isEmpty {
       let count = step.group.map { state.members(of: $0, at: nil).count } ?? 0
-      if count > 0 { line.append(Words.count(count, "host"), .quiet) }
+      let any = step.isOnAnyHost == true && count > 1 ? "any of " : ""
+      if count > 0 { line.append(any + Words.count(count, "host"), .quiet) }
     } else {
       for (position, piece) in HostGroups(state: state, now: now).pieces(of: own.tasks).enumerated()
       {

@@ -163,6 +163,9 @@ extension Event {
       self = try .answered(json("task"), name: json("name"), value: json("value"), by: json("by"))
     case "rediscovered":
       self = try .rediscovered(json("task"), name: json("name"), value: json("value"))
+    case "roundBegun": self = try .roundBegun(json("task"), json("round"))
+    case "questionAsked":
+      self = try .questionAsked(json("task"), until: Timestamp(milliseconds: json("until")))
     case "refreshed":
       let (names, values): ([String], [Value]) = try (json("names"), json("values"))
       self = try .refreshed(json("task"), values: Dictionary(zip(names, values)) { $1 })
@@ -304,6 +307,9 @@ extension JSONWriter {
       fields(("event", "answered"), ("task", task), ("name", name), ("value", value), ("by", by))
     case .rediscovered(let task, let name, let value):
       fields(("event", "rediscovered"), ("task", task), ("name", name), ("value", value))
+    case .roundBegun(let task, let round): fields(("event", "roundBegun"), ("task", task), ("round", round))
+    case .questionAsked(let task, let deadline):
+      fields(("event", "questionAsked"), ("task", task), ("until", deadline.milliseconds))
     case .refreshed(let task, let values):
       let pairs = values.sorted { $0.key < $1.key }
       fields(("event", "refreshed"), ("task", task), ("names", pairs.map(\.key)), ("values", pairs.map(\.value)))

@@ -146,6 +146,7 @@ extension Failure: JSONPart {
     case "group": self = try .group(json("group"), json("reason"))
     case "unreachable": self = try .unreachable(json("reason"))
     case "cancelled": self = .cancelled
+    case "unanswered": self = .unanswered
     default: throw .unknown(what: "failure", name: name)
     }
   }
@@ -167,6 +168,7 @@ extension Failure: JSONPart {
         $0.fields(("failure", "group"), ("group", group), ("reason", reason))
       case .unreachable(let reason): $0.fields(("failure", "unreachable"), ("reason", reason))
       case .cancelled: $0.fields(("failure", "cancelled"))
+      case .unanswered: $0.fields(("failure", "unanswered"))
       }
     }
   }

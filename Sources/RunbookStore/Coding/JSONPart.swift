@@ -112,6 +112,7 @@ extension RunOutcome: JSONPart {}
 extension Attempt.Purpose: JSONPart {}
 extension OutputStream: JSONPart {}
 extension SkipReason: JSONPart {}
+extension PollRound: JSONPart {}
 extension Doubt: JSONPart {}
 extension DoubtDecision: JSONPart {}
 extension Decider: JSONPart {}

@@ -160,7 +160,7 @@ private struct EventFilter {
       .compared(let id, _, _),
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),
       .rollbackSkipped(let id, _), .answered(let id, _, _, _), .rediscovered(let id, _, _),
-      .refreshed(let id, _), .taskReopened(let id, _):
+      .refreshed(let id, _), .roundBegun(let id, _), .questionAsked(let id, _), .taskReopened(let id, _):
       return (id.step, id.host)
     case .outputReceived(let key, _, _, _, _), .outputSkipped(let key, _, _, _, _, _),
       .probeAnswered(let key, _, _), .exchangeEnded(let key, _, _), .secretsSealed(let key, _):

@@ -14,7 +14,7 @@ syntax keyword runbookOption content mode owner line matching validate with sect
 syntax keyword runbookOption point return overridden result fresh yielding dispensable
 syntax keyword runbookOperator and or not in
 syntax keyword runbookConstant true false
-syntax keyword runbookOption optional single exported
+syntax keyword runbookOption optional single exported any agreed
 syntax keyword runbookType string int bool duration list
 
 syntax match runbookNumber '\v<\d+(ms|s|m|h)?>'

@@ -20,6 +20,14 @@ reprise_reboot() {
   reprise_hand_over
 }
 
+# The runbook's command is the function `content`.
+reprise_reboot_by_command() {
+  PATH=$PATH:/usr/sbin:/sbin
+  content
+  echo "reboot requested; waiting for a new boot id"
+  reprise_hand_over
+}
+
 reprise_require_source() {
   if [ "${reprise_path#/}" = "$reprise_path" ]; then
     echo "the path $reprise_path is not absolute"

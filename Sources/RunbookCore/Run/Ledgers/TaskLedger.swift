@@ -11,6 +11,9 @@ struct TaskLedger: Codable, Sendable {
   /// The tasks under each prefix of their batch, so that one iteration is found without scanning all.
   private var byBatch: [[Int]: [TaskID]] = [:]
 
+  /// How many tasks each kind of open work has. Unlike `unfinished`, it does not grow with the items of a loop.
+  private(set) var openWork: [OpenWork: Int] = [:]
+
   func tasks(inBatch batch: [Int]) -> [TaskID] {
     batch.isEmpty ? tasks.keys : byBatch[batch] ?? []
   }
@@ -33,6 +36,18 @@ struct TaskLedger: Codable, Sendable {
     tasks.insert(TaskState(id))
     unfinished.insert(id)
     fileByBatch(id)
+    count(OpenWork(TaskState(id)), 1)
+  }
+
+  private mutating func count(_ work: OpenWork?, _ change: Int) {
+    guard let work else { return }
+    let count = openWork[work, default: 0] + change
+    openWork[work] = count == 0 ? nil : count
+  }
+
+  private mutating func recountOpenWork() {
+    openWork = [:]
+    for task in tasks.values { count(OpenWork(task), 1) }
   }
 
   private mutating func fileByBatch(_ id: TaskID) {
@@ -40,12 +55,12 @@ struct TaskLedger: Codable, Sendable {
   }
 
   mutating func update(_ id: TaskID, _ change: (inout TaskState) -> Void) {
-    var before = (hasEnded: false, isInDoubt: false)
+    var before = (hasEnded: false, isInDoubt: false, work: OpenWork?.none)
     var after = before
     let isKnown = tasks.update(id) { task in
-      before = (task.outcome != nil, task.doubt != nil)
+      before = (task.outcome != nil, task.doubt != nil, OpenWork(task))
       change(&task)
-      after = (task.outcome != nil, task.doubt != nil)
+      after = (task.outcome != nil, task.doubt != nil, OpenWork(task))
     }
     guard isKnown else {
       add(id)
@@ -53,6 +68,10 @@ struct TaskLedger: Codable, Sendable {
     }
     if after.hasEnded != before.hasEnded {
       if after.hasEnded { unfinished.remove(id) } else { unfinished.insert(id) }
+    }
+    if after.work?.isRollback != before.work?.isRollback {
+      count(before.work, -1)
+      count(after.work, 1)
     }
     if after.isInDoubt != before.isInDoubt {
       if after.isInDoubt { inDoubt.insert(id) } else { inDoubt.remove(id) }
@@ -97,6 +116,7 @@ struct TaskLedger: Codable, Sendable {
     inDoubt.subtract(ids)
     unfinished.subtract(ids)
     byBatch = byBatch.mapValues { $0.filter { !ids.contains($0) } }
+    recountOpenWork()
   }
 
   /// For a resume after the run has ended: failed rollbacks start again, and excluded tasks may start.
@@ -138,6 +158,7 @@ struct TaskLedger: Codable, Sendable {
     byBatch = byBatch.mapValues { $0.map { new($0) } }
     inDoubt = Set(inDoubt.map { new($0) })
     previouslyExcluded = Set(previouslyExcluded.map { new($0) })
+    recountOpenWork()
   }
 }
 
@@ -147,6 +168,19 @@ extension TaskLedger: Packable {
     unfinished.move(with: &packer)
     byBatch = [:]
     for task in tasks.values { fileByBatch(task.id) }
+    recountOpenWork()
+  }
+}
+
+/// A step that has work left on a target: a task that has not ended, or a rollback that has begun.
+struct OpenWork: Codable, Hashable, Sendable {
+  let step: StepPath
+  let target: Target
+  let isRollback: Bool
+
+  init?(_ task: TaskState) {
+    guard task.isBeingUndone || task.undo == .none && task.outcome == nil else { return nil }
+    (step, target, isRollback) = (task.id.step, task.id.target, task.isBeingUndone)
   }
 }
 

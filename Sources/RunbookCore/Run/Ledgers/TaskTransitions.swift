@@ -11,6 +11,7 @@ extension TaskState {
       isDecided = false
       attemptsInSeries += 1
       outputsSet = []
+      isCheckingOutputs = false
       changedSecrets = []
       earlierOutputs = [:]
       ignoresLostOutputs = false
@@ -66,9 +67,21 @@ extension TaskState {
 
   /// The index of the check to poll: one that failed and has `within`, or one that must keep holding (`for`).
   private static func polledCheck(_ end: ExchangeEnd, among checks: [Check]) -> Int? {
-    if end.verdict == .complete { return checks.firstIndex(where: \.mustGoOnHolding) }
+    if end.verdict == .complete { return checks.firstIndex { $0.mustGoOnHolding && !$0.readsOwnOutputs } }
     guard case .checkFailed(let position) = end.verdict, position < checks.count else { return nil }
     return checks[position].within == nil ? nil : position
+  }
+
+  /// The time that `within` allows keeps running from round to round.
+  mutating func begin(_ round: PollRound, rereading outputs: [String], at time: Timestamp) {
+    switch phase {
+    case .polling(let since, .afterAction): phase = .polling(since: since, .interrupted)
+    case .polling: break
+    default: phase = .polling(since: time, .interrupted)
+    }
+    lastPoll = nil
+    isCheckingOutputs = round == .checks
+    if round == .outputs { outputsSet.subtract(outputs) }
   }
 
   /// - Parameter isSeamless: this poll follows the previous one without a gap.
@@ -182,6 +195,7 @@ extension TaskState {
     undo = .none
     attemptsInSeries = 0
     confirmedBy = nil
+    answerDeadline = nil
     rollbackSkippedBy = nil
     lastAnswers = []
     undoAnswers = []
@@ -228,9 +242,9 @@ extension TaskState {
     step?.rollback != .byAction && canSettle(step?.rollbackChecks)
   }
 
-  /// Whether one of the checks runs on the host. An expression can't settle a doubt.
+  /// An expression can't settle a doubt. Nor can a check that needs an output of the action in doubt.
   private static func canSettle(_ checks: [Check]?) -> Bool {
-    checks?.contains(where: \.isAskedOnHost) ?? false
+    checks?.contains { $0.isAskedOnHost && !$0.readsOwnOutputs } ?? false
   }
 }
 

@@ -1,0 +1,66 @@
+/// Whether the hosts of a step give the same values for its `agreed` outputs. No task takes its outputs before all
+/// hosts have answered or failed.
+enum Agreement {
+  case pending, reached
+  case broken(Failure)
+
+  /// - Parameter mayStart: tasks that have not started are waited for.
+  init(_ step: Step, _ instance: Instance, mayStart: Bool, _ state: inout RunState) {
+    var answered: [TaskState] = []
+    for host in state.steps[instance]?.hosts ?? [] {
+      guard let task = state.tasks[TaskID(step.path, on: host, batch: instance.batch)] else { continue }
+      if task.outcome == .done || task.outcome == nil && Self.hasAnswered(task, step, state) {
+        if task.outputFailure == nil { answered.append(task) }
+      } else if task.outcome == nil, task.phase != .toCome || mayStart && !Self.isExcluded(task.id, &state) {
+        self = .pending
+        return
+      }
+    }
+    for (position, output) in step.outputs.enumerated() where output.isAgreed == true {
+      if let difference = Self.difference(in: output, at: position, among: answered) {
+        self = .broken(.output(output.name, "the hosts disagree: " + difference))
+        return
+      }
+    }
+    self = .reached
+  }
+
+  private static func isExcluded(_ id: TaskID, _ state: inout RunState) -> Bool {
+    state.index.node(of: id.step).map { state.isExcluded($0, batch: id.batch, on: id.host) } ?? true
+  }
+
+  private static func hasAnswered(_ task: TaskState, _ step: Step, _ state: RunState) -> Bool {
+    if task.isCheckingOutputs, case .polling = task.phase { return true }
+    return state.hasPassedChecks(task) && state.isOfThisOwner(task)
+  }
+
+  /// `"15.4" on db1, db2; "15.3" on db3`, the most common value first.
+  private static func difference(in output: OutputDeclaration, at position: Int, among tasks: [TaskState])
+    -> String?
+  {
+    var hosts: [[UInt8]: [String]] = [:]
+    for task in tasks {
+      guard let answer = task.lastAnswers.first(where: { $0.stage == .output && $0.index == position }),
+        let value = try? Value(answer: answer, as: output.type)
+      else { continue }
+      hosts[Array(value.environmentText.utf8), default: []].append(task.id.host ?? "")
+    }
+    guard hosts.count > 1 else { return nil }
+    let sorted = hosts.sorted { ($1.value.count, $0.value[0]) < ($0.value.count, $1.value[0]) }
+    // Long values are shown from a little before their first difference.
+    let common: Int = zip(sorted[0].key, sorted[1].key).prefix(while: ==).count
+    let start: Int = common > 40 ? common - 20 : 0
+    let parts: [String] = sorted.prefix(4).map { value, hosts in
+      let text: String = String(decoding: value.dropFirst(start).prefix(60), as: UTF8.self)
+        .split(whereSeparator: \.isNewline).joined(separator: " ")
+      let more: String = hosts.count > 3 ? " and \(hosts.count - 3) more" : ""
+      return "\"\(start > 0 ? "…" : "")\(text)\(value.count > start + 60 ? "…" : "")\" on "
+        + hosts.prefix(3).joined(separator: ", ") + more
+    }
+    return parts.joined(separator: "; ") + (sorted.count > 4 ? "; …" : "")
+  }
+}
+
+extension Step {
+  package var hasAgreedOutputs: Bool { outputs.contains { $0.isAgreed == true } }
+}

@@ -1,0 +1,57 @@
+/// Checks that read the outputs of their own step. They get a round of polls of their own, after the other checks
+/// and the outputs. With `within`, the two rounds alternate, so that each try sees new values.
+struct OwnOutputChecks {
+  let step: Step
+
+  /// Begins the round of these checks, if the host has yet to run them. A forecast runs them by itself.
+  func begin(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    guard pass.waits, step.checks.contains(where: { $0.readsOwnOutputs && $0.isAskedOnHost }),
+      pass.state.tasks[id]?.isCheckingOutputs == false
+    else { return false }
+    pass.record(.roundBegun(id, .checks))
+    return true
+  }
+
+  /// Whether the check, having failed, waits for new values of the outputs.
+  func awaitsNewValues(_ position: Int) -> Bool {
+    step.checks.indices.contains(position) && step.checks[position].within != nil
+      && step.rereads(for: step.checks[position])
+  }
+
+  /// Reads the outputs again when the failed check is due. Returns false once its time is up.
+  func reread(_ id: TaskID, for position: Int, _ pass: inout SchedulingPass) -> Bool {
+    guard pass.waits, awaitsNewValues(position), let task = pass.state.tasks[id] else { return false }
+    if case .polling(let since, _) = task.phase {
+      guard
+        case .at(let due) = pass.state.nextPollTime(
+          of: step.checks, at: position, step.environment, task, answers: task.lastAnswers,
+          since: since, atOnce: true, now: pass.now)
+      else { return false }
+      guard pass.now >= due else {
+        pass.request(.wake(due))
+        return true
+      }
+    }
+    pass.record(.roundBegun(id, .outputs))
+    return true
+  }
+}
+
+extension Check {
+  package var readsOwnOutputs: Bool { ownOutputs != nil }
+}
+
+extension Step {
+  /// Whether the check reads an output of this step whose code may give another value next time.
+  package func rereads(for check: Check) -> Bool {
+    outputs.contains { $0.source != nil && check.ownOutputs?.contains($0.name) == true }
+  }
+
+  /// The code that may read the step's own outputs.
+  package var codesAfterOutputs: [Code] {
+    rollbackCodes
+      + checks.filter(\.readsOwnOutputs).compactMap { check in
+        if case .code(let code, _) = check.subject { code } else { nil }
+      }
+  }
+}
