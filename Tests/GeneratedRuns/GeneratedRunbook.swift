@@ -195,6 +195,12 @@ extension GeneratedRunbook {
       step chosen on head { check `true` }
       step skipped on spare { check `true` }
     """
+  /// Read-only steps with the forms that select hosts or compare their outputs.
+  private static let selections = """
+      step survey on db { output same = "" from `true` agreed output own = "" from `tell survey` check `true $own` }
+      hosts surveyed optional in db where own != same
+      step one-of on any surveyed { check `true` }
+    """
   private static let roles = """
     part roles(tag) {
       hosts head single exported is "\(SimulatedWorld.hosts[0])"
@@ -211,6 +217,7 @@ extension GeneratedRunbook {
     if onFailure != .stop { lines.append("  on failure \(onFailure.rawValue)") }
     Self.write(body, "  ", &lines)
     if body.count.isMultiple(of: 3) { lines.append(Self.groupsOfAPart) }
+    if body.count.isMultiple(of: 2) { lines.append(Self.selections) }
     // A group that nobody uses is a mistake.
     if !lines.dropFirst(3).contains(where: { $0.contains(" db ") }) {
       lines.append("  step look on db { check `true` }")
@@ -243,8 +250,12 @@ extension GeneratedRunbook {
         body = nodes
       case .rolling(let size, let mayFail, let nodes):
         let sizes = size == 2 && mayFail != 1 ? ["1, 2", "67%"][nodes.count % 2] : "\(size)"
-        lines.append(indent + "rolling db by \(sizes) {")
-        if mayFail > 0 { lines.append(indent + "  on failure continue up to \(mayFail)") }
+        // What else starts after a failure depends on time, and a point of no return protects other batches.
+        let isOrdered = steps(in: nodes).contains { $0.isHopeless || $0.isPointOfNoReturn }
+        let width = isOrdered ? "" : [" in parallel up to 2", " in parallel", ""][nodes.count % 3]
+        lines.append(indent + "rolling db by \(sizes)\(width) {")
+        let threshold = size == 1 ? "\(mayFail)" : "\(34 * mayFail)%"
+        if mayFail > 0 { lines.append(indent + "  on failure continue up to \(threshold)") }
         body = nodes
       case .firstOf(let nodes):
         lines.append(indent + "first of {")
@@ -261,7 +272,7 @@ extension GeneratedRunbook {
       return "step find-\(name) { output l_\(name) from `tell \(name)` lasting } "
         + "step \(name) { ask a_\(name): int \"How many?\" }"
     }
-    if step.isConfirm { return "step \(name) { confirm \"Go on?\" }" }
+    if step.isConfirm { return "step \(name) { confirm \"Go on?\" timeout 1000h }" }
     var words = ["step \(name)" + (step.isLocal ? "" : " on db") + " {"]
     let verb = step.isHopeless ? "spoil" : "make"
     let undoFailures = step.isStubborn ? 1 : 0
@@ -279,6 +290,7 @@ extension GeneratedRunbook {
     if step.hasOutput { words.append("output o_\(name) from `tell \(name)`") }
     if step.hasOutput, step.action == .run, !step.isRerun {
       words.append("output p_\(name) = \"default\"")
+      if step.hasCheck { words.append("check `true $p_\(name)`") }
     }
     if step.isKept {
       words.append(

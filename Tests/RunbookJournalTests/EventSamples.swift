@@ -62,6 +62,8 @@ enum EventSamples {
     case .answered: "answered"
     case .rediscovered: "rediscovered"
     case .refreshed: "refreshed"
+    case .roundBegun: "roundBegun"
+    case .questionAsked: "questionAsked"
     case .rollbackHalted: "rollbackHalted"
     case .scopeReopened: "scopeReopened"
     case .noReturnOverridden: "noReturnOverridden"
@@ -126,7 +128,7 @@ enum EventSamples {
     .require(0), .unlessCannotTell(1), .action(status: 137, timedOut: true),
     .action(status: 1, timedOut: false), .check(2), .output("leader", "no number"),
     .notStarted("no space"), .group("standbys", "db-9 is no member"), .unreachable("timeout"),
-    .cancelled,
+    .cancelled, .unanswered,
   ]
 
   private static let course: [Event] =
@@ -226,6 +228,8 @@ enum EventSamples {
     .taskReopened(task, by: "root"), .conditionReopened(instance), .driftIgnored(by: "root"),
     .answered(local, name: "n", value: .int(3), by: "root"),
     .rediscovered(task, name: "leader", value: .string("db-2")),
+    .roundBegun(task, .checks),
+    .questionAsked(task, until: Timestamp(milliseconds: 1_700_000_000_000)),
     .refreshed(task, values: ["state": .string("paused"), "lag": .int(3)]),
     .rollbackHalted(instance, at: "upgrade"), .scopeReopened(instance),
     .noReturnOverridden(by: "root"), .noReturnOverridden(by: "root", file: "/var/tmp/undo"),

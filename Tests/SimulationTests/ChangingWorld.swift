@@ -11,6 +11,8 @@ final class ChangingWorld: Sendable {
     var log: [String] = []
     var failing: Set<String> = []
     var answers: [String: String] = [:]
+    var series: [String: [String]] = [:]
+    var probes: [String] = []
   }
 
   private let facts = Mutex(Facts())
@@ -24,6 +26,12 @@ final class ChangingWorld: Sendable {
   /// Sets what a probe prints: `SCRIPT` for all hosts, or `SCRIPT@HOST`.
   func answer(_ probe: String, _ text: String) { facts.withLock { $0.answers[probe] = text } }
 
+  /// Makes a probe print these texts one after the other, and then the last one.
+  func answer(_ probe: String, inTurn texts: [String]) { facts.withLock { $0.series[probe] = texts } }
+
+  /// Every probe that ran, like `log`.
+  var probes: [String] { facts.withLock { $0.probes } }
+
   /// An action whose script starts with `slow` ends only after some status requests.
   func simulate(_ body: String, hosts: Int = 3, limit: Set<String>? = nil) throws -> Simulation {
     let fleet = SimulatedFleet(answer: { call, _ in
@@ -33,7 +41,8 @@ final class ChangingWorld: Sendable {
       let script = words.joined(separator: " ")
       let name = "\(script)@\(call.host)"
       return self.facts.withLock {
-        if call.probe == nil { $0.log.append(name) }
+        if call.probe == nil { $0.log.append(name) } else { $0.probes.append(name) }
+        if $0.series[name]?.isEmpty == false { $0.answers[name] = $0.series[name]?.removeFirst() }
         return .init(
           status: $0.failing.contains(name) ? 1 : 0,
           output: $0.answers[name] ?? $0.answers[script] ?? "",
@@ -56,6 +65,24 @@ extension ResumeOptions {
 }
 
 extension Simulation {
+  /// Kills the engine just after the first event that fits, on a run that `make` sets up afresh for each try.
+  static func killed(
+    _ make: () throws -> (ChangingWorld, Simulation), after isMeant: (Event) -> Bool
+  ) async throws -> (ChangingWorld, Simulation) {
+    for count in 1...500 {
+      let (world, run) = try make()
+      await run.journal.crash(at: count)
+      _ = try await run.drive()
+      await run.journal.crash(at: nil)
+      if await run.journal.facts.map(\.event).contains(where: isMeant) { return (world, run) }
+    }
+    throw TestFailure("no such event")
+  }
+
+  func outcome(of name: String) async -> TaskOutcome? {
+    await state.tasks { $0.id.name == name }.last?.outcome
+  }
+
   /// Reviews an edit. The hosts all have one address unless `binding` changes that.
   func review(
     _ body: String, hosts: [String] = ["db1", "db2", "db3"], rerun: [String] = [],

@@ -176,6 +176,30 @@ struct CrashPairTests {
       step switch when lag == "0" { run `switch` rollback `undo` }
       """
     ),
+    (
+      .rolledBack,
+      """
+      on failure rollback
+      secret token from env "TOKEN"
+      step look on db { output version from `15` agreed output state from `up $token` not secret }
+      hosts ready in db where state != "" and host != "db1" and version == "15"
+      step create on any ready { run `slow` output id check `inspect $id` for 2s within 1h rollback `remove $id` }
+      step keep { confirm "Keep it?" timeout 100h }
+      step wait on db { output lag: int from `0` check `test $lag` within 1h check lag < 5 within 1h check `bad` }
+      """
+    ),
+    (
+      .failed,
+      """
+      input sizes = "1,50%"
+      rolling db by sizes in parallel {
+        on failure continue up to 50%
+        step find on db { output name from `app` }
+        use drained(group: db)
+        step load on db { run `bad` rollback `undo` }
+      }
+      """
+    ),
   ]
   static let parts = [
     "roles": """

@@ -153,6 +153,20 @@ extension Form {
         step c on all { download "$marks/b" to "$marks/c.$host" rollback `rm -f "$marks/c.$host"*` }
         """),
     Form(
+      name: "any, agreed, own outputs, in parallel", hosts: 2, after: ["a.h2": "x\n", "b.*": "x\n"],
+      body: """
+        step look on all { output same from `echo 1` agreed output me from `echo "$host"` }
+        hosts second in all where me == "h2" and same == "1"
+        step a on any second {
+          run `\(count("a")); echo made`
+          output said
+          check `test "$said" = made`
+          no rollback "a test"
+        }
+        step keep { confirm "Keep it?" timeout 1h }
+        rolling all by 1 in parallel { \(step("b")) }
+        """),
+    Form(
       name: "confirm", after: ["a.*": "x\n", "b.*": "x\n"],
       body: """
         \(step("a"))

@@ -47,6 +47,23 @@ struct RebootTests {
     }
   }
 
+  @Test(arguments: ["`cd \"$marks/../host\"; @`", "```\n#!/bin/bash\ncd \"$marks/../host\"; @\n```"])
+  func aCommandOfTheRunbookReplacesReboot(_ code: String) async throws {
+    try await withHost(":", step: "reboot " + code.replacing("@", with: Self.newBoot)) { site in
+      let run = try await site.reprise("run", "work")
+      #expect(run.status == 0, "\(run.bothStreams)")
+      #expect(site.mark("reboots") == nil)
+      #expect(try site.mark("checked") == site.shell("cat host/boot"))
+    }
+  }
+
+  @Test func aCommandThatFailsIsNotWaitedFor() async throws {
+    try await withHost(":", step: "reboot `false; true`") { site in
+      let run = try await site.reprise("run", "work")
+      #expect(run.status == 1 && run.text.contains("exit status 1"), "\(run.bothStreams)")
+    }
+  }
+
   @Test func aFailedCheckIsRepeatedWithoutAnotherReboot() async throws {
     try await withHost(Self.newBoot, step: "reboot retry 2 every 10ms") { site in
       try site.write("marks/broken", "")

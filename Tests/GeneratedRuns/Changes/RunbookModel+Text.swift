@@ -81,7 +81,8 @@ extension RunbookModel {
       }
       add("\(step.header) { \(step.body) }")
       for group in Set(steps.filter { $0.finder == step.id }.map(\.leaderGroup)).sorted() {
-        add("hosts \(group) in db from output o\(step.id)")
+        let selection = step.id.isMultiple(of: 2) ? "where host ==" : "from output"
+        add("hosts \(group) in db \(selection) o\(step.id)")
       }
     }
     close(toFit: [])
@@ -120,7 +121,7 @@ extension RunbookModel.Block {
   var header: String {
     switch kind {
     case .phase(let when): "phase p\(id)\(when?.clause ?? "")"
-    case .rolling(let size): "rolling db by \(size)"
+    case .rolling(let size): "rolling db by \(size)" + (id.isMultiple(of: 3) ? " in parallel up to 1" : "")
     case .items: "for item in \(RunbookModel.items)"
     }
   }
