@@ -1,6 +1,7 @@
 import Testing
 
 @testable import RunbookCore
+@testable import RunbookLanguage
 
 @Suite struct AnsibleVariableTests {
   private func inventory(_ variables: String) -> String.UTF8View {
@@ -52,6 +53,24 @@ import Testing
   @Test func anUnknownGroupGetsAWarning() throws {
     let found = try HostSelection(inventory(""), where: #"not "dbs" in groups"#)
     #expect(found.codes == [.nearMiss] && found.messages.contains("no group `dbs`"))
+  }
+
+  /// The messages of ansible-core 2.19; the end-to-end tests run the installed version.
+  @Test func onlyTheScriptsOwnErrorIsTakenFromAnsibles() {
+    let failure = ScriptFailure(
+      ansibleErrors: """
+        [WARNING]: Failed to parse inventory with 'script' plugin: Inventory script returned non-zero exit code 3.
+
+        Inventory script returned non-zero exit code 3.
+        Origin: <inventory plugin 'script' with source '/inv/cloud.sh'>
+
+        Standard error from inventory script:
+        token
+          expired
+
+        [WARNING]: Failed to parse inventory with 'ini' plugin: Expected key=value host variable assignment, got: hidden99
+        """)
+    #expect(failure?.path == "/inv/cloud.sh" && failure?.message == "token expired")
   }
 
   @Test(arguments: ["[db]\na\n", "a ansible_host=::1\n", "web[01:03]\n", "all:\n  hosts:\n"])

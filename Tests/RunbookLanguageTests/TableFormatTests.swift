@@ -48,6 +48,56 @@ import Testing
     #expect(try HostSelection("hostname\na\n".utf8).codes == [.inventoryHeader])
   }
 
+  @Test(arguments: [
+    ("web[08-10,3].lan\ndb\n", "web08.lan web09.lan web10.lan web3.lan db"),
+    ("r{1..2}n[9-10]", "r1n9 r1n10 r2n9 r2n10"),
+    ("ada@127.0.0.[1-2]:22\n", "127.0.0.1 127.0.0.2"),
+    ("# lab\nweb[1-2]  db.lan\n", "web1 web2 db.lan"),
+  ])
+  func readsRangesAndHostsOnOneLine(_ list: String, _ names: String) throws {
+    #expect(try HostSelection(list.utf8).names?.joined(separator: " ") == names)
+  }
+
+  @Test(arguments: [
+    ("web1 db", "space-separated list"), ("web1 127.0.0.1", "space-separated list"),
+    ("web1 rack1\nweb2 rack2", "space-separated list"), ("No hosts found.", "space"),
+    ("name role\nweb1 db", "separated by spaces"), ("web[3-1]", "host range"),
+    ("a[1-200]b[1-200]", "host range"),
+    ("web[1-99999999999]", "host range"), ("web[01:03]", "web[01-03]"),
+    ("name\nweb[1-3]", "range of hosts"),
+  ])
+  func namesWhatItRefuses(_ text: String, _ cause: String) throws {
+    let found = try HostSelection(text.utf8)
+    #expect(found.binding == nil && found.messages.contains(cause), "\(found.messages)")
+  }
+
+  @Test(arguments: [
+    ("name,IP Address\na,127.0.0.1", true), ("name,fqdn\na,a.lan", true),
+    ("name,wg\na,127.0.0.1\nb,127.0.0.2/8", true),
+    ("name,address,ip\na,a,127.0.0.1", false), ("name,gateway\na,127.0.0.1\nb,127.0.0.1", false),
+    ("name,ip\n127.0.0.1,127.0.0.2", false), ("name,mac address\na,02:00:00:00:00:01", false),
+    ("name,email address\na,ada@example.com", false), ("name,ip\na,", false),
+  ])
+  func warnsOfAnUnusedAddress(_ table: String, _ warns: Bool) throws {
+    let found = try HostSelection(table.utf8)
+    #expect(
+      found.binding != nil && found.codes == (warns ? [.unusedAddress] : []), "\(found.messages)")
+  }
+
+  @Test func anAddressThatTheRunbookReadsIsUsed() throws {
+    #expect(
+      try HostSelection(
+        "name,ip\na,127.0.0.1".utf8, body: "step s on g { check `echo \"$host_ip\"` }"
+      ).codes == [])
+  }
+
+  @Test(arguments: [("c", "c++"), ("db-11", "db-1-1"), ("db", "lb")])
+  func differentValuesAreNoNearMisses(_ text: String, _ other: String) throws {
+    #expect(
+      try HostSelection("name,role\na,\(text)\nb,\(other)".utf8, where: "role == \"\(text)\"").codes
+        == [])
+  }
+
   @Test func aTokenFileIsNotQuoted() throws {
     let found = try HostSelection("hidden99\n".utf8, where: #"name == "hidden""#)
     #expect(found.codes == [.emptyGroup] && !found.messages.contains("hidden99"))
@@ -56,6 +106,8 @@ import Testing
   @Test(arguments: [
     (#"tags != "prod""#, "PROD", "letter case"), (#"not tags in "a prod""#, "Prod", "letter case"),
     (#"not "prod" in tags"#, "prod,eu", "commas"), (#"tags != "prod""#, "production", "you mean"),
+    (#"tags != "web""#, "web.", "punctuation"), (#"not "web" in tags"#, "eu “web”", "punctuation"),
+    (#"tags != "db-main""#, "db main", "spacing"), (#"tags != "web""#, "w\u{200B}eb", "invisible"),
   ])
   func warnsOfNearMisses(_ filter: String, _ cell: String, _ cause: String) throws {
     let table = "name\ttags\na\t\(cell)\n".utf8

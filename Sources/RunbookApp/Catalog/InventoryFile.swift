@@ -32,7 +32,7 @@ struct InventoryFile {
     // Ansible runs every executable in a directory, so a mistyped path must not reach it.
     let markers = ["group_vars", "host_vars", "hosts", "hosts.ini", "hosts.yml", "hosts.yaml"]
     if !path.isEmpty, TextFile.names(in: path).contains(where: markers.contains) {
-      return (nil, [AnsibleSource.unread(SourceFile(name: path, bytes: []))])
+      return (nil, [AnsibleSource.notRun(on: SourceFile(name: path, bytes: []))])
     }
     let file = try TextFile.read(
       path, isTyped: isOverride,
@@ -43,9 +43,9 @@ struct InventoryFile {
   }
 
   private func export() -> Reading {
-    // By default Ansible skips a source that it can't parse, and succeeds with the other hosts.
     let command = [
-      "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true",
+      "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness, "ANSIBLE_NOCOLOR=true",
+      "ANSIBLE_FORCE_COLOR=false",
       "ANSIBLE_INVENTORY_EXPORT=false", "ANSIBLE_VERBOSITY=0", "LC_ALL=C.UTF-8",
       "ansible-inventory", "-i", Path.whole(path), "--list",
     ]
@@ -54,14 +54,13 @@ struct InventoryFile {
       program = try Program.run("env", command, seconds: Self.timeoutSeconds)
     } catch {
       switch error {
-      case .notInstalled: return failure("can't be started")
+      case .notInstalled: return withoutAnsible("can't be started")
       case .late: return failure("timed out after \(Self.timeoutSeconds) s")
       case .reason(let reason): return failure("failed: " + reason)
       }
     }
-    if program.exitStatus == 127 { return failure("is not installed") }
-    // Ansible's errors quote the inventory's lines, passwords included, so they are not repeated.
-    guard program.exitStatus == 0 else { return failure("failed; run it to see why") }
+    if program.exitStatus == 127 { return withoutAnsible("is not installed") }
+    guard program.exitStatus == 0 else { return failure("failed", errors: program.errors) }
     var reading = Inventory.parse(
       SourceFile(name: path, bytes: program.output), declaration: declaration, sources: sources)
     // Ansible has decrypted any vault files, and does not say which variables came from them.
@@ -70,8 +69,18 @@ struct InventoryFile {
     return reading
   }
 
-  private func failure(_ reason: String) -> Reading {
+  private func withoutAnsible(_ reason: String) -> Reading {
+    let file: SourceFile =
+      (try? TextFile.read(path, isTyped: isOverride, help: "").normalized)
+      ?? SourceFile(name: path, bytes: [])
+    return (nil, [AnsibleSource.notRun(on: file, because: "`ansible-inventory` " + reason)])
+  }
+
+  private func failure(_ reason: String, errors: String = "") -> Reading {
     let file = SourceFile(name: path, bytes: [])
-    return (nil, [AnsibleSource.unread(file, because: "`ansible-inventory` " + reason)])
+    return (
+      nil,
+      [AnsibleSource.failed(on: file, because: "`ansible-inventory` " + reason, errors: errors)]
+    )
   }
 }

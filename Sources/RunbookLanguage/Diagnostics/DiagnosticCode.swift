@@ -95,6 +95,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case ansibleSource = "R413"
   case unusableVariable = "R414"
   case nearMiss = "R415"
+  case unusedAddress = "R416"
 
   case unknownInput = "R501"
   case missingInput = "R502"
@@ -192,6 +193,12 @@ extension DiagnosticCode {
       """
     Comparisons are exact, and `in` splits at spaces. A value that nearly matches usually means \
     that a host is selected, or left out, by mistake. `reprise hosts NAME` shows the result.
+    """,
+    .unusedAddress:
+      """
+    Without a column called `address`, hosts are reached by their names, as with `ssh NAME`, and \
+    a name may lead to another machine than the table says. `inventory "F" { address COLUMN }` \
+    chooses the column; `{ address name }` keeps the names.
     """,
     .unknownInput:
       """

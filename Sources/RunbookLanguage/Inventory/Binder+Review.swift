@@ -50,18 +50,23 @@ extension Binder {
   /// The selected hosts as they are stored, without the private variables that nothing reads.
   func storedHosts() -> [Host] {
     guard let inventory else { return [] }
-    var unread = inventory.privateColumns
-    if !unread.isEmpty {
-      let words = Set(
-        sources.flatMap { SecretFlow.words(of: String(decoding: $0.bytes, as: UTF8.self)) })
-      unread = unread.filter { !words.contains("host_" + $0) }
-      for case .column(let column, _) in plan.questions { unread.remove(column) }
-    }
+    let unread = inventory.privateColumns.subtracting(columnsRead(among: inventory.privateColumns))
     return selected.sorted().map { row in
       var host = inventory.rows[row].host
       if !unread.isEmpty { host.columns = host.columns.filter { !unread.contains($0.key) } }
       return host
     }
+  }
+
+  private func columnsRead(among columns: Set<String>) -> Set<String> {
+    if columns.isEmpty { return [] }
+    let words = Set(
+      sources.flatMap { SecretFlow.words(of: String(decoding: $0.bytes, as: UTF8.self)) })
+    var read: Set<String> = columns.filter { words.contains("host_" + $0) }
+    for case .column(let column, _) in plan.questions where columns.contains(column) {
+      read.insert(column)
+    }
+    return read
   }
 
   // MARK: - Limits
@@ -109,6 +114,7 @@ extension Binder {
       warn(filter.nearMisses(in: condition, findsTypos: true), at: step.origin)
     }
     guard !diagnostics.hasErrors else { return }
+    warnAboutAddresses(inventory)
     for case .column(let column, let origin) in plan.questions
     where AnsibleVariables.looksSecret(column) {
       report(
@@ -119,6 +125,13 @@ extension Binder {
     diagnostics.report(
       contentsOf: AnsibleInventory.ignoredSettings(
         of: selected.sorted().map { inventory.rows[$0].host }, in: inventory.file))
+  }
+
+  private mutating func warnAboutAddresses(_ inventory: Inventory) {
+    guard isWhole, !selected.isEmpty, !inventory.addressHints.isEmpty else { return }
+    // A runbook that reads such a column has another use for it.
+    let read: Set<String> = columnsRead(among: Set(inventory.addressHints.map(\.column)))
+    if read.isEmpty { diagnostics.report(inventory.addressHints[0].warning) }
   }
 
   private mutating func warn(_ misses: [FilterReview.NearMiss], at origin: Origin) {

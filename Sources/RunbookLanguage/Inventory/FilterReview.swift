@@ -53,6 +53,7 @@ struct FilterReview {
   private func nearRow(_ comparison: Comparison) -> NearMiss? {
     let (column, text) = (comparison.column, comparison.text)
     let folded = text.lowercased()
+    let words: [String] = Self.words(of: text)
     var seen: Set<String> = []
     for row in inventory.rows {
       guard let cell = row.host.columns[column], seen.insert(cell).inserted else { continue }
@@ -65,6 +66,8 @@ struct FilterReview {
         help = "they differ only in letter case; use one spelling"
       } else if items.contains(where: { SavedText.trimmed(String($0)) == folded }) {
         help = "`\"\(text)\" in \(column)` searches a list separated by spaces, not by commas"
+      } else if !words.isEmpty, values.contains(where: { Self.words(of: $0) == words }) {
+        help = "they differ only in punctuation, spacing or invisible characters; use one spelling"
       } else {
         continue
       }
@@ -72,6 +75,15 @@ struct FilterReview {
       return NearMiss(text: text, summary: summary + "\"\(cell.prefix(80))\"", help: help)
     }
     return nil
+  }
+
+  /// The same for `web.` and `web`, or `db-main` and `DB main`; but not for `c` and `c++`.
+  private static func words(of text: String) -> [String] {
+    text.lowercased().unicodeScalars.filter { !$0.properties.isDefaultIgnorableCodePoint }
+      .split {
+        $0 != "#" && $0 != "%" && (Character($0).isPunctuation || $0.properties.isWhitespace)
+      }
+      .map { String($0) }
   }
 
   /// A text that no host has, beside a similar one. `db-3` beside `db-2` is not a typo.

@@ -1,6 +1,6 @@
 import RunbookCore
 
-/// An inventory without a header: one `[user@]host[:port]` per line.
+/// An inventory without a header: one `[user@]host[:port]` per line, in which the host may be a `HostRange`.
 enum HostList {
   private struct Entry {
     var user: String?
@@ -8,19 +8,29 @@ enum HostList {
     var port: String = ""
   }
 
-  /// Nil unless every line is a host, a comment or empty.
+  private typealias Line = (words: [String], range: SourceRange)
+
+  /// Nil unless every line is a host, a range of hosts, a comment or empty, or the only line lists hosts.
   static func parse(_ file: SourceFile) -> Inventory? {
+    let written: [Line] = lines(of: file)
+    guard written.count == 1 || written.allSatisfy({ $0.words.count == 1 }) else { return nil }
     var lines: [(text: String, entry: Entry, range: SourceRange)] = []
     var counts: [String: Int] = [:]
-    for number in 1...file.lineStarts.count {
-      let range = file.range(ofLine: number)
-      let text = SavedText.trimmed(String(file.text(range).prefix { $0 != "#" }))
-      if text.isEmpty { continue }
-      guard let entry = entry(text[...]) else { return nil }
-      lines.append((text, entry, range))
-      counts[entry.address, default: 0] += 1
+    for (words, range) in written {
+      for word in words {
+        guard let texts = HostRange.expand(word, most: HostRange.limit - lines.count) else {
+          return nil
+        }
+        for text in texts {
+          guard let entry = entry(text[...]) else { return nil }
+          lines.append((text, entry, range))
+          counts[entry.address, default: 0] += 1
+        }
+      }
     }
-    if lines.isEmpty { return nil }
+    guard let first = written.first, first.words.count == 1 || areHosts(lines.map(\.entry)) else {
+      return nil
+    }
     var inventory = Inventory(file: file, columns: ["name", "address", "user", "port"])
     inventory.isQuotable = false
     var rules = HostRules(file, isQuoted: false)
@@ -35,6 +45,64 @@ enum HostList {
       inventory.rows.append(.init(host: host, range: range, problem: problem))
     }
     return inventory
+  }
+
+  /// Why a file that resembles a host list is not read as one; nil if it does not resemble one.
+  static func refusal(of file: SourceFile) -> Diagnostic? {
+    let written: [Line] = lines(of: file)
+    guard
+      written.allSatisfy({
+        $0.words.allSatisfy { entry($0[...]) != nil || HostRange.occurs(in: $0) }
+      })
+    else { return nil }
+    if let line = written.first(where: { $0.words.count > 1 }) {
+      let hasHeader: Bool = !TableHeader.hostHeadings.isDisjoint(
+        with: written[0].words.map(Inventory.cleaned))
+      return Diagnostic(
+        .inventoryHeader,
+        hasHeader
+          ? "the columns of this table are separated by spaces"
+          : "this line is a space-separated list, which may be several hosts or the columns of one",
+        at: Place(file, line.range, isQuoted: false),
+        help: hasHeader
+          ? "separate columns with tabs, commas or semicolons, not spaces"
+          : "put each host on its own line; or add a header row, and separate columns with tabs, commas or semicolons"
+      )
+    }
+    var room: Int = HostRange.limit
+    for (words, range) in written {
+      guard let texts = HostRange.expand(words[0], most: room),
+        texts.allSatisfy({ entry($0[...]) != nil })
+      else {
+        return Diagnostic(
+          .inventoryHeader, "this host range can't be read",
+          at: Place(file, range, isQuoted: false),
+          help:
+            "write ascending numbers, as in `web[01-03,07]`, for at most \(HostRange.limit) hosts in all"
+        )
+      }
+      room -= texts.count
+    }
+    return nil
+  }
+
+  /// The lines that have more than a comment.
+  private static func lines(of file: SourceFile) -> [Line] {
+    (1...file.lineStarts.count).compactMap { number in
+      let range: SourceRange = file.range(ofLine: number)
+      let text: String = SavedText.trimmed(String(file.text(range).prefix { $0 != "#" }))
+      return text.isEmpty
+        ? nil : (text.split(whereSeparator: \.isWhitespace).map(String.init), range)
+    }
+  }
+
+  /// Whether words in a row are clearly hosts, and not a host with its role or address, or a script's message.
+  private static func areHosts(_ entries: [Entry]) -> Bool {
+    let addresses: [String] = entries.map(\.address)
+    return Set(addresses.map { HostAddress.isNumeric($0[...]) }).count == 1
+      && addresses.allSatisfy {
+        Int($0) == nil && ($0.contains(where: \.isNumber) || $0.dropLast().contains("."))
+      }
   }
 
   private static func entry(_ line: Substring) -> Entry? {
@@ -58,7 +126,7 @@ enum HostList {
     return isWord(address) || HostAddress.isNumeric(address) ? entry : nil
   }
 
-  private static func isWord(_ text: Substring, orAnyOf others: String = "") -> Bool {
+  static func isWord(_ text: Substring, orAnyOf others: String = "") -> Bool {
     !text.isEmpty && text.first != "-"
       && text.allSatisfy { $0.isLetter || $0.isNumber || "._-".contains($0) || others.contains($0) }
   }

@@ -30,6 +30,7 @@ package struct Inventory: Sendable {
   package var privateColumns: Set<String> = []
   /// Whether diagnostics may list values. A host list looks just like a file with a token in it.
   var isQuotable: Bool = true
+  var addressHints: [AddressHint] = []
 
   /// Parses a table, a host list or the JSON of `ansible-inventory --list`, whichever the file holds.
   ///
@@ -61,7 +62,7 @@ package struct Inventory: Sendable {
     if header == nil, file.name.lowercased().hasSuffix(".json"), first != nil {
       return AnsibleInventory.parse(file, declaration: declaration)
     }
-    if header == nil, AnsibleSource.matches(file) { return (nil, [AnsibleSource.unread(file)]) }
+    if header == nil, AnsibleSource.matches(file) { return (nil, [AnsibleSource.notRun(on: file)]) }
     if let header = header ?? TableHeader.guess(in: file) {
       var table = InventoryTable(header, declaration, sources)
       return table.parse()
@@ -69,6 +70,7 @@ package struct Inventory: Sendable {
     // A runbook that names columns expects a header, which must not be taken for a host.
     let expectsHeader = declaration.nameColumn != nil && file.name.hasSuffix(declaration.path)
     if !expectsHeader, let list = HostList.parse(file) { return (list, []) }
+    if !expectsHeader, let problem = HostList.refusal(of: file) { return (nil, [problem]) }
     let problem = Diagnostic(
       .inventoryHeader,
       first == nil
@@ -148,6 +150,11 @@ struct HostRules {
       return Diagnostic(
         .missingAddress, "host `\(host.name)` has no address", at: place,
         help: "fill its address in")
+    }
+    guard !HostRange.occurs(in: host.address) else {
+      return Diagnostic(
+        .missingAddress, "`\(host.address)` is a range of hosts, not one address", at: place,
+        help: "give each host its own row; only a host list without a header may have ranges")
     }
     guard isUsable(host.address), host.user.map(isUsable) ?? true else {
       return Diagnostic(

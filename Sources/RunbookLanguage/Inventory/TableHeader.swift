@@ -11,7 +11,7 @@ struct TableHeader {
 
   /// The most title rows above a header.
   private static let titleLimit: Int = 20
-  private static let hostHeadings: Set<String> = [
+  static let hostHeadings: Set<String> = [
     "address", "fqdn", "host", "host_name", "hostname", "hostnames", "hosts", "ip", "ip_address",
     "name", "names", "server", "servers",
   ]

@@ -104,6 +104,23 @@ import Testing
     #expect(try await place.shell("test -e ran").status == 0)
   }
 
+  @Test func aFailingScriptShowsItsErrorAndFailsTheAdvisedExport() async throws {
+    let place = try Workplace()
+    try place.write("runbooks/inv/hosts", "[web]\nh1 ansible_host=127.0.0.1\n")
+    try place.write(
+      "runbooks/inv/cloud.sh", "#!/bin/sh\n: hidden99\necho 'token expired' >&2; exit 1\n")
+    try place.writeRunbook(
+      "r", #"inventory "inv" hosts g where "web" in groups step a on g { check `true` }"#)
+    let failed = try await place.shell(#"chmod +x runbooks/inv/cloud.sh; "$reprise" hosts r"#)
+    #expect(
+      failed.status == 65 && failed.text.contains("its script failed: token expired\n"),
+      "\(failed.text)")
+    #expect(failed.text.contains("inv/cloud.sh --list") && !failed.text.contains("hidden99"))
+    let advice = try #require(
+      try await place.reprise("check", "r").text.firstMatch(of: /export it with `(.*?)`/))
+    #expect(try await place.shell(String(advice.1)).status == 1)
+  }
+
   @Test func aMissingOrFailingAnsibleGivesTheCommand() async throws {
     let place = try workplace([#""db" in groups"#])
     let missing = try await place.shell(#"ln -s /usr/bin/env . && PATH=$PWD "$reprise" run r"#)

@@ -23,7 +23,7 @@ enum AnsibleInventory {
     }
     // Ansible's YAML layout, written as JSON.
     if members.contains(where: { ($0.value["hosts"] ?? $0.value["children"])?.members != nil }) {
-      return (nil, [AnsibleSource.unread(file)])
+      return (nil, [AnsibleSource.notRun(on: file)])
     }
     guard let groups = AnsibleGroups(members) else {
       let summary = "groups form a cycle, or are nested more than \(AnsibleGroups.depthLimit) deep"

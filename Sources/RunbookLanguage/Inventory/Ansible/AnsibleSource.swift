@@ -26,14 +26,47 @@ package enum AnsibleSource {
       && (inner.contains(":") || word.first == "[" && word.last == "]")
   }
 
-  /// Says why the inventory was not read, and how to export it.
-  package static func unread(
-    _ file: SourceFile, because reason: String = "this command does not run `ansible-inventory`"
+  /// Without this setting, Ansible skips a source that it can't parse, and succeeds with the other hosts.
+  package static let strictness: String = "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true"
+
+  /// Says that the inventory needs Ansible, and how to do without.
+  package static func notRun(
+    on file: SourceFile, because reason: String = "this command does not run `ansible-inventory`"
   ) -> Diagnostic {
+    let export: String =
+      "export it with `\(command(file)) > hosts.json`, and use that file as the inventory"
+    let words: [Substring] = file.text(SourceRange(0, file.bytes.count)).split(
+      whereSeparator: \.isWhitespace)
+    guard !words.isEmpty,
+      words.allSatisfy({ $0.first != "[" && $0.last != ":" && !$0.contains("=") }),
+      !file.bytes.starts(with: "#!".utf8),
+      words.contains(where: { HostRange.occurs(in: String($0)) })
+    else { return unread(file, reason, help: export) }
+    return unread(
+      file, "only Ansible expands a host range with a colon, and " + reason,
+      help: "write the range as in `web[01-03]`; or " + export)
+  }
+
+  /// Says that Ansible could not read the inventory. An export would fail too.
+  package static func failed(on file: SourceFile, because reason: String, errors: String = "")
+    -> Diagnostic
+  {
+    guard let script = ScriptFailure(ansibleErrors: errors) else {
+      return unread(file, reason, help: "to see why, run `\(command(file))`")
+    }
+    return unread(
+      file,
+      "its script failed" + (script.message.isEmpty ? " without a message" : ": " + script.message),
+      help: "try again once `\(ShellQuoting.word(script.path)) --list` succeeds")
+  }
+
+  private static func command(_ file: SourceFile) -> String {
+    "\(strictness) ansible-inventory -i \(ShellQuoting.word(file.name)) --list"
+  }
+
+  private static func unread(_ file: SourceFile, _ reason: String, help: String) -> Diagnostic {
     Diagnostic(
       .ansibleSource, "this Ansible inventory was not read: " + reason,
-      at: Place(file, SourceRange(0, 0), isQuoted: false),
-      help: "export it with `ansible-inventory -i \(ShellQuoting.word(file.name)) --list > "
-        + "hosts.json`, and use that file as the inventory")
+      at: Place(file, SourceRange(0, 0), isQuoted: false), help: help)
   }
 }

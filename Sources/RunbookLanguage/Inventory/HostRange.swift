@@ -1,0 +1,55 @@
+import RunbookCore
+
+/// Several hosts in one word: `web[01-03,07]` as for pdsh and Slurm, or `web{01..03}` as for bash.
+enum HostRange {
+  /// The most hosts that the ranges of one file may stand for.
+  static let limit: Int = 10_000
+  private static let longestWord: Int = 1_000
+
+  /// Whether the word has something like a range, also an invalid one or Ansible's `web[01:03]`.
+  static func occurs(in word: String) -> Bool {
+    guard let inner = split(word[...])?.inner, !HostAddress.isNumeric(inner) else { return false }
+    return inner.contains(where: \.isNumber) || inner.contains(":")
+  }
+
+  /// The words that it stands for, in order; itself if it has no range. Nil if a range is invalid, or if there are more
+  /// than `most`.
+  static func expand(_ word: String, most: Int) -> [String]? {
+    guard occurs(in: word) else { return [word] }
+    guard word.utf8.count <= longestWord else { return nil }
+    var heads: [String] = [""]
+    var rest: Substring = word[...]
+    while let (before, inner, after) = split(rest) {
+      guard let numbers = numbers(in: inner, most: most / heads.count) else { return nil }
+      heads = heads.flatMap { head in numbers.map { head + before + $0 } }
+      rest = after
+    }
+    return heads.map { $0 + rest }
+  }
+
+  private static func split(_ word: Substring) -> (
+    before: Substring, inner: Substring, after: Substring
+  )? {
+    guard let open = word.firstIndex(where: "[{".contains),
+      let close = word[open...].firstIndex(of: word[open] == "[" ? "]" : "}")
+    else { return nil }
+    return (word[..<open], word[open..<close].dropFirst(), word[close...].dropFirst())
+  }
+
+  /// Each number has at least as many digits as the first of its span.
+  private static func numbers(in spans: Substring, most: Int) -> [String]? {
+    var numbers: [String] = []
+    for span in spans.pieces(between: ",") {
+      let ends: [String] = span.replacing("..", with: "-").pieces(between: "-")
+      guard ends.count <= 2, ends.allSatisfy({ $0.allSatisfy(\.isNumber) }),
+        let first = UInt32(ends[0]),
+        let last = UInt32(ends[ends.count - 1]), first <= last,
+        Int(last - first) < most - numbers.count
+      else { return nil }
+      numbers += (first...last).map {
+        String(repeating: "0", count: max(0, ends[0].count - String($0).count)) + String($0)
+      }
+    }
+    return numbers
+  }
+}
