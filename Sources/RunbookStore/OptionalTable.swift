@@ -1,3 +1,5 @@
+import RunbookCore
+
 /// A table that is created on first use and is not part of the versioned schema. Runs don't depend on it, so
 /// an older reprise can keep using the state.
 struct OptionalTable {
@@ -20,7 +22,7 @@ struct OptionalTable {
     for translated in PostgresSQL.statements(statement) { try db.run(translated) }
     // Other machines may log in as other members of the role that owns the tables.
     guard let owner = try Self.postgresOwner(of: "version", db) else { return }
-    let quoted: String = "\"" + owner.replacing("\"", with: "\"\"") + "\""
+    let quoted: String = "\"" + owner.escaping(["\"": "\"\""]) + "\""
     try db.run("ALTER TABLE \(name) OWNER TO \(quoted)")
   }
 

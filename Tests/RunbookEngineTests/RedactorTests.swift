@@ -56,6 +56,20 @@ struct RedactorTests {
     }
   }
 
+  @Test(arguments: [
+    ("hun^[01;31m^[Kter^[m^[K22^(B!", "***^[01;31m^[K***^[m^[K**^(B!"),
+    ("aHVu^[31mdGVyMjIu", "****^[31m******Iu"), ("hun^[2Jter22", "hun^[2Jter22"),
+  ])
+  func coloursDoNotHideASecretWhereverAChunkEnds(printed: String, masked: String) {
+    let redactor = redactor([Array("hunter22".utf8)])
+    let text = Array(printed.replacing("^", with: "\u{1B}").utf8)
+    for cut in 0...text.count {
+      let head = redactor.redact(Array(text[..<cut]), isFinal: false)
+      let rest = redactor.redact(Array(text[head.count...]), isFinal: true)
+      #expect(String(decoding: head + rest, as: UTF8.self).replacing("\u{1B}", with: "^") == masked, "cut at \(cut)")
+    }
+  }
+
   @Test func aValueIsKnownWithoutTheBlanksAroundIt() {
     #expect(redactor([Array("geheim99 ".utf8)]).redact("is geheim99\n") == "is ********\n")
   }

@@ -203,7 +203,7 @@ import Testing
     story.tell(.runEnded(.succeeded))
     #expect(
       closing(story).lines(ended: .succeeded).golden == """
-            cause          no ^[[1msection
+            cause          no section
             leader_before  db-slave-01
         ✓ Diagnostic · run 7f3c done in 3.0s: 1 step on 3 hosts
         """)

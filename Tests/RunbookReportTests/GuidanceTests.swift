@@ -39,8 +39,9 @@ import Testing
       hosts: ["db1", "db2"])
     story.tell(.batchesFixed(Instance("(rolling 1)"), batches: [["db1"], ["db2"]]))
     var log = PlainLog(state: story.state, clock: .utc, commands: Commands())
-    let started = Event.stepStarted(Instance("drain", batch: [2]), hosts: [.local])
-    let lines = log.take([Fact(time: story.now, event: started)])
+    story.tell(.stepStarted(Instance("drain", batch: [2]), hosts: [.local]))
+    story.attempt(TaskID("drain", batch: [2]))
+    let lines = log.take(story.facts.suffix(2))
     #expect(lines.golden == "22:13:20  ▶ drain for db2")
   }
 }

@@ -141,7 +141,7 @@ import Testing
     let frame = LiveView(state: story.state, commands: Commands())
       .frame(width: 100, height: 24, now: story.now)
     let text = frame.map { $0 }.golden
-    #expect(text.contains("▶ restart   ✓ 2 hosts 0ms   · 4 pending"), "\(text)")
+    #expect(text.contains("· restart   ✓ 2 hosts 0ms   · 4 pending"), "\(text)")
   }
 
   @Test func tellsWhatACheckIsAskedAndForHowLong() {

@@ -37,6 +37,7 @@ import Testing
       """, hosts: ["a", "b"])
     story.tell(.ownerTook(epoch: 2, process: 1, operator: "root", only: ["a"]))
     story.tell(.stepStarted(Instance("look"), hosts: ["a", "b"]))
+    story.attempt(TaskID("look", host: "a"))
     story.tell(.batchesFixed(Instance("(rolling 1)"), batches: [["a"], ["b"]]))
     story.tell(.stepLeftOut(Instance("stop", batch: [1])))
     story.tell(.stepStarted(Instance("stop", batch: [2]), hosts: ["b"]))

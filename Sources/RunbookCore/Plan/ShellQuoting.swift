@@ -1,4 +1,4 @@
-/// Quoting for the commands that messages suggest.
+/// Quoting for sh, bash and zsh.
 package enum ShellQuoting {
   /// The word, in single quotes if a shell would interpret any of it.
   package static func word(_ word: String) -> String {
@@ -12,7 +12,10 @@ package enum ShellQuoting {
       default: false
       }
     }
-    if isPlain, !word.isEmpty, word.first != "=" { return word }
-    return "'" + word.replacing("'", with: #"'\''"#) + "'"
+    // zsh replaces `=ls` with the path of `ls`; with MAGIC_EQUAL_SUBST also in `a==ls` and `a=b:=ls`.
+    if isPlain, !word.isEmpty, word.first != "=", !word.contains("=="), !word.contains(":=") {
+      return word
+    }
+    return "'" + word.escaping(["'": #"'\''"#]) + "'"
   }
 }

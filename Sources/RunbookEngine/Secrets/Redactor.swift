@@ -4,7 +4,8 @@ import RunbookCore
 ///
 /// Programs often print a value in encoded form. So the redactor masks matches in several readings of the
 /// bytes: raw, escaped (JSON, `printf %q`), URL-encoded, base64 and hexadecimal, with or without line breaks.
-/// Each line of a multi-line value also counts as a secret.
+/// Each line of a multi-line value also counts as a secret. Views hide colour codes, which `grep --color` may put in the middle
+/// of a secret, so all readings are also made without them.
 package struct Redactor: Sendable {
   /// The values and their lines.
   private var plain = PatternMatcher()
@@ -143,7 +144,14 @@ package struct Redactor: Sendable {
     return answer
   }
 
-  private func readings(
+  private func readings(of bytes: [UInt8], isFinal: Bool) -> [(Reading, PatternMatcher)] {
+    let all: [(Reading, PatternMatcher)] = decodings(of: bytes, isFinal: isFinal)
+    guard bytes.contains(ColourCode.escape) else { return all }
+    let visible: Reading = Reading(uncoloured: bytes, isFinal: isFinal)
+    return all + decodings(of: visible.bytes, isFinal: isFinal).map { ($0.placed(in: visible), $1) }
+  }
+
+  private func decodings(
     of bytes: [UInt8], isFinal: Bool
   ) -> [(Reading, PatternMatcher)] {
     let raw = Reading(bytes)
@@ -226,6 +234,31 @@ private struct Reading {
     for (index, byte) in bytes.enumerated() {
       if let changed = change(byte) { result.add(changed, starts[index]..<ends[index]) }
     }
+    return result
+  }
+
+  /// Drops colour codes.
+  init(uncoloured raw: [UInt8], isFinal: Bool) {
+    var index: Int = 0
+    while index < raw.count {
+      switch raw[index] == ColourCode.escape ? ColourCode.match(raw[index...]) : .other {
+      case .code(let length): index += length
+      case .unfinished where !isFinal:
+        unfinished = index
+        return
+      case .unfinished, .other:
+        add(raw[index], index..<(index + 1))
+        index += 1
+      }
+    }
+  }
+
+  /// This reading of the bytes of `outer`, with the positions that they came from.
+  func placed(in outer: Reading) -> Reading {
+    var result: Reading = self
+    result.starts = starts.map { outer.starts[$0] }
+    result.ends = ends.map { outer.ends[$0 - 1] }
+    result.unfinished = unfinished.map { outer.starts[$0] } ?? outer.unfinished
     return result
   }
 

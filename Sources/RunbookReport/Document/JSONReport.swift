@@ -62,7 +62,7 @@ package enum JSONReport {
   fileprivate static func word(_ state: RunDocument.RowState) -> String {
     switch state {
     case .toCome, .notReached: "toCome"
-    case .running: "running"
+    case .running, .unwatched: "running"
     case .waiting: "waiting"
     case .doubt: "inDoubt"
     case .done: "done"

@@ -78,7 +78,7 @@ package struct MarkdownReport {
       }
     case .preformatted(let rows): lines += MarkdownText.fenced(rows.joined(separator: "\n")) + [""]
     case .folded(let title, let printed):
-      let label = Markup.escaped(title.replacing("\n", with: " "))
+      let label = Markup.escaped(title.escaping(["\n": " "]))
       lines += ["<details><summary>\(label)</summary>", ""]
       lines += MarkdownText.fenced(printed) + ["", "</details>", ""]
     }

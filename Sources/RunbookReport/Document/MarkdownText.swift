@@ -30,14 +30,14 @@ enum MarkdownText {
 
   /// Several lines, none of which starts a list, a heading or a code block.
   static func paragraphs(_ raw: String) -> String {
-    raw.split(separator: "\n", omittingEmptySubsequences: false).map { line -> String in
-      var text = inline(String(line.drop(while: \.isWhitespace)))
-      if let mark = text.firstIndex(where: { !$0.isNumber }),
-        (mark == text.startIndex ? "-+=:" : ".)").contains(text[mark])
+    raw.pieces(between: "\n").map { line -> String in
+      var text = inline(String(line.drop(while: \.isWhitespace))).unicodeScalars
+      if let mark = text.firstIndex(where: { !Character($0).isNumber }),
+        (mark == text.startIndex ? "-+=:" : ".)").unicodeScalars.contains(text[mark])
       {
         text.insert("\\", at: mark)
       }
-      return text
+      return String(text)
     }.joined(separator: "\n")
   }
 

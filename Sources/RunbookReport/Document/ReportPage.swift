@@ -176,7 +176,7 @@ struct ReportPage {
 
   /// Hosts that gave an output the same value share one entry.
   private var outputs: [RunDocument.OutputRow] {
-    Self.grouped(document.outputs) { "\($0.step) \($0.name) \($0.value)" }.map { same in
+    Self.grouped(document.plainOutputs) { "\($0.step) \($0.name) \($0.value)" }.map { same in
       var output = same[0]
       if same.count > 1 { output.host = hosts(same.compactMap { row in row.host.map { TaskID(row.step, host: $0) } }).text }
       return output
@@ -223,7 +223,7 @@ struct ReportPage {
         ]
       case .done, .byCheck, .accepted:
         return [.init("✅", .good), name, hosts(tasks.map(\.task)), .init("")]
-      case .toCome, .notReached, .running, .waiting, .doubt, .failed, .leftOut, .abandoned:
+      case .toCome, .notReached, .running, .unwatched, .waiting, .doubt, .failed, .leftOut, .abandoned:
         return [
           .init("·", .quiet), name, hosts([]), .init(words("not run", "non exécuté")),
         ]
@@ -330,7 +330,7 @@ struct ReportPage {
     switch row.state {
     case .done, .byCheck, .accepted: return .good
     case .satisfied, .leftOut, .toCome, .notReached: return .quiet
-    case .running, .waiting: return .active
+    case .running, .unwatched, .waiting: return .active
     case .doubt: return .doubt
     case .failed: return .bad
     case .abandoned: return .attention

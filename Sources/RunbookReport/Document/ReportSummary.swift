@@ -60,7 +60,7 @@ struct ReportSummary {
   }
 
   private func findings(named name: String) -> [Item] {
-    let outputs = document.outputs.filter { $0.name == name && !$0.value.isEmpty }
+    let outputs = document.plainOutputs.filter { $0.name == name && !$0.value.isEmpty }
     let values = ReportPage.grouped(outputs, by: \.value)
     let items = values.flatMap { same in
       let label = name + (values.count > 1 ? place(same.compactMap(\.host)) : "")

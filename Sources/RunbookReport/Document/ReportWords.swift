@@ -26,6 +26,7 @@ package struct ReportWords: Sendable {
     case .toCome: self("· pending", "· à venir")
     case .notReached: self("· not run", "· non exécuté")
     case .running: self("▶ running", "▶ en cours")
+    case .unwatched: self("▷ started, outcome not known", "▷ commencé, résultat inconnu")
     case .waiting: self("? waiting for a person", "? attend une personne")
     case .doubt(let doubt): "! " + self("in doubt: ", "en doute : ") + self.doubt(doubt)
     case .done: self("✅ done", "✅ fait")
@@ -72,7 +73,7 @@ package struct ReportWords: Sendable {
 
   /// The first line that a check printed; or its exit status, if it printed nothing and does not hold.
   package func found(_ check: RunDocument.CheckRow) -> String {
-    if let line = check.found.split(separator: "\n").first { return Printable.line(line.utf8) }
+    if let line = ColouredText.plain(check.found).utf8.split(separator: 0x0A).first { return Printable.line(line) }
     // A negated check fails with status 0, which is not worth showing.
     return check.answer == .holds || check.status == 0
       ? "" : self("status \(check.status)", "code \(check.status)")

@@ -29,6 +29,8 @@ package struct RunDocument: Sendable {
 
   package enum RowState: Hashable, Sendable {
     case toCome, running, waiting
+    /// Started, and no engine has seen its end.
+    case unwatched
     /// The run ended before it reached the task.
     case notReached
     case doubt(Doubt)
@@ -237,7 +239,7 @@ package struct RunDocument: Sendable {
     var undo: RowState?
     switch task?.undo {
     case nil, .some(.none): undo = nil
-    case .inFlight?, .polling?, .settling?: undo = .running
+    case .inFlight?, .polling?, .settling?: undo = atWork
     case .inDoubt(let doubt)?: undo = .doubt(doubt)
     case .ended? where task?.rollbackSkippedBy != nil: undo = .leftOut
     case .ended(let outcome)?: undo = self.rowState(outcome, task?.undoAnswers ?? [])
@@ -253,10 +255,12 @@ package struct RunDocument: Sendable {
       isChecked: !step.checks.isEmpty, items: state.items(at: id.instance), isUnchanged: task.map(state.isUnchanged) ?? false)
   }
 
+  private var atWork: RowState { state.isDriven && !isInterrupted ? .running : .unwatched }
+
   private func rowState(_ task: TaskState) -> RowState {
     switch task.phase {
     case .toCome: outcome == nil ? .toCome : .notReached
-    case .inFlight, .polling, .pausing: .running
+    case .inFlight, .polling, .pausing: atWork
     case .inDoubt(let doubt): .doubt(doubt)
     case .ended(.abandoned): .abandoned(hasStarted: task.isTouched)
     case .ended(let outcome): state.isUnchanged(task) ? .satisfied : rowState(outcome, task.lastAnswers)
@@ -291,6 +295,15 @@ package struct RunDocument: Sendable {
 }
 
 extension RunDocument {
+  /// The outputs for a reader: without colours.
+  var plainOutputs: [OutputRow] {
+    outputs.map { row in
+      var row: OutputRow = row
+      row.value = ColouredText.plain(row.value)
+      return row
+    }
+  }
+
   /// The steps that were left out. A scope that was left out entirely is named instead of its steps.
   package var leftOut: [String] {
     func prefixes(of step: StepPath) -> [String] {

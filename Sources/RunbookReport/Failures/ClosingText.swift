@@ -228,10 +228,7 @@ package struct ClosingText {
     line.append(" " + (state.plan.title ?? state.plan.name), .strong)
     line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count, "step"))
     let lost = state.namesLeftBehind
-    let count = state.binding.hosts.count { host in
-      !lost.contains(host.name)
-        && (!state.formerMembers.contains(host.name) || state.binding.groups.values.joined().contains(host.name))
-    }
+    let count: Int = Set(state.tasks.keys.compactMap(\.host)).intersection(state.remainingHosts).count
     if count > 0 { line.append(" on " + Words.count(count, "host")) }
     if !lost.isEmpty { line.append("," + Words.without(lost), .attention) }
     line.append(fileCounts)
@@ -296,16 +293,19 @@ package struct ClosingText {
 
   /// `✓ the other 2 hosts; nothing was changed on any host`
   private var others: Line? {
-    let failed = state.tasks.values.filter(\.hasFailed)
-    let steps = Set(failed.map(\.id.instance))
-    let siblings = state.tasks.values.filter {
-      steps.contains($0.id.instance) && $0.undo == .none && $0.hasSucceeded
-    }
-    let good = Set(siblings.map(\.id.host)).subtracting(failed.map(\.id.host)).count
+    let failed: [TaskState] = state.tasks.values.filter(\.hasFailed)
+    // A step's hosts may be spread over several batches.
+    let steps: Set<StepPath> = Set(failed.map(\.id.step))
+    let siblings: [TaskState] = state.tasks.values.filter { steps.contains($0.id.step) }
+    let failedHosts: Set<String> = Set(failed.compactMap(\.id.host))
+    let others: Set<String> = Set(siblings.compactMap(\.id.host)).subtracting(failedHosts)
+    let good: Int = others.subtracting(siblings.filter { $0.undo != .none || !$0.hasSucceeded }.compactMap(\.id.host)).count
+    let members: [String] = steps.compactMap { state.index.step($0)?.group }.flatMap { state.members(of: $0, at: nil) }
+    let isAll: Bool = good == others.union(members).subtracting(failedHosts).count
     var line = Line()
     if good > 0 {
       line.append(ShownState.done.glyph)
-      line.append(good == 1 ? " the other host" : " the other \(good) hosts")
+      line.append(!isAll ? " " + Words.count(good, "other host") : good == 1 ? " the other host" : " the other \(good) hosts")
     }
     if !state.hasTouchedHosts {
       if good > 0 { line.append("; ") }

@@ -42,8 +42,8 @@ extension PlanGraph {
   }
 
   private func quoted(_ text: String) -> String {
-    let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
-      Printable.text(line).replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+    let lines = text.pieces(between: "\n").map { line in
+      Printable.text(line).escaping(["\\": #"\\"#, "\"": #"\""#])
     }
     return "\"" + lines.joined(separator: "\\n") + "\""
   }
@@ -67,16 +67,8 @@ extension PlanGraph {
   }
 
   private func entities(_ text: String) -> String {
-    Printable.text(text).map { character in
-      switch character {
-      case "\"": "#quot;"
-      case "<": "#lt;"
-      case ">": "#gt;"
-      case "&": "#amp;"
-      case "#": "#35;"
-      case "`": "#96;"
-      default: String(character)
-      }
-    }.joined()
+    Printable.text(text).escaping([
+      "\"": "#quot;", "<": "#lt;", ">": "#gt;", "&": "#amp;", "#": "#35;", "`": "#96;",
+    ])
   }
 }

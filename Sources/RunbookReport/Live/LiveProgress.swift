@@ -46,7 +46,8 @@ package struct LiveProgress: Sendable {
 
   package mutating func printed(_ task: TaskID, _ bytes: [UInt8]) {
     // Only the last line is shown, so the end of the bytes is enough.
-    let lines = bytes.suffix(2048).split { $0 == 0x0A || $0 == 0x0D }
+    let end: ArraySlice<UInt8> = bytes.dropLast(ChunkJoiner.unfinished(bytes)).suffix(2048)
+    let lines = ColouredText.plain(String(decoding: end, as: UTF8.self)).utf8.split { $0 == 0x0A || $0 == 0x0D }
     guard let last = lines.last(where: { $0.contains { $0 > 0x20 } }) else { return }
     lastLines[task] = Printable.line(last.prefix(400))
   }

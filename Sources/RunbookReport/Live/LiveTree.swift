@@ -36,7 +36,7 @@ struct LiveTree {
     for id in ids {
       let own = picture.nodes[id]
       let isStep = state.index[id].children.isEmpty
-      if isStep, own.state == .toCome {
+      if isStep, own.state == .toCome, own.isQuiet {
         toCome.append(id)
       } else if detail == .folded, isStep, own.isQuiet {
         if !toCome.isEmpty { flush() }
@@ -161,7 +161,7 @@ struct LiveTree {
       return line
     }
     if told.count > most, detail == .full {
-      lines.append(Line(blanks(indent) + "and \(told.count - most) other hosts", .quiet))
+      lines.append(Line(blanks(indent) + "and " + Words.count(told.count - most, "other host"), .quiet))
     }
     return lines
   }

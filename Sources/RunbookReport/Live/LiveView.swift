@@ -60,7 +60,7 @@ package struct LiveView: Sendable {
     let since = state.owner.since ?? now
     var facts = " · run \(state.runID) · "
     facts += DurationText.clock((state.endedAt ?? now).milliseconds - since.milliseconds)
-    if state.hostCount > 0 { facts += " · " + Words.count(state.hostCount, "host") }
+    if state.hostCount > 0 { facts += " · " + Words.count(state.remainingHosts.count, "host") }
     if !state.abandonedHosts.isEmpty { facts += "," + Words.without(state.namesLeftBehind) }
     return Line(title: state.plan.title ?? state.plan.name, Line(facts), width: width)
   }

@@ -17,6 +17,8 @@ package struct PlainLog: Sendable {
 
   /// The most lines of output to log per task; `reprise logs` has the rest.
   private static let mostLines = 20
+  /// The bytes of a line that are looked at.
+  private static let longestLine: Int = 2000
   /// Milliseconds between two lines about a check that is polled.
   private static let askingPause = 10_000
 
@@ -26,8 +28,8 @@ package struct PlainLog: Sendable {
     self.commands = commands
   }
 
-  /// Tasks of a step that ended the same way in one commit; they share one line.
-  private struct Ends {
+  /// Tasks of a step that started, or ended the same way, in one commit; they share one line.
+  private struct Group {
     var instance: Instance
     var shown: ShownState
     /// Their hosts are unreachable; the reason was logged when the engine gave up on them.
@@ -39,7 +41,7 @@ package struct PlainLog: Sendable {
   /// Applies the facts of one commit and returns the lines to log.
   package mutating func take(_ facts: [Fact]) -> [Line] {
     var lines: [Line] = []
-    var ended: [Ends] = []
+    var groups: [Group] = []
     // Don't log a takeover as a resume if its purpose is to cancel or close the run.
     let isEnding = facts.contains {
       switch $0.event {
@@ -50,32 +52,43 @@ package struct PlainLog: Sendable {
     for fact in facts {
       state.apply(fact)
       if isEnding, case .ownerTook = fact.event { continue }
-      if case .taskEnded(let id, let outcome) = fact.event {
-        var shown: ShownState =
-          outcome == .satisfied ? .satisfied : outcome.isGood ? .done : .failed
-        if outcome == .abandoned { shown = .abandoned }
-        if shown == .satisfied, state.hasMovedAway(from: id) { shown = .leftOut }
-        if state.tasks[id].map(state.isUnchanged) == true { shown = .satisfied }
-        var isAway = false
-        if case .failed(.unreachable) = outcome { isAway = true }
-        let known = ended.firstIndex {
-          $0.instance == id.instance && $0.shown == shown && $0.isAway == isAway
+      if case .attemptStarted(let id, _) = fact.event { toldDoubts[id] = nil }
+      if let group = group(of: fact) {
+        let known = groups.firstIndex {
+          $0.instance == group.instance && $0.shown == group.shown && $0.isAway == group.isAway
         }
-        if let known, shown != .failed || isAway {
-          ended[known].tasks.append(id)
-          ended[known].time = fact.time
+        if let known, group.shown != .failed || group.isAway {
+          groups[known].tasks += group.tasks
+          groups[known].time = fact.time
         } else {
-          ended.append(
-            Ends(
-              instance: id.instance, shown: shown, isAway: isAway, tasks: [id], time: fact.time))
+          groups.append(group)
         }
       } else if let line = line(of: fact) {
-        lines += ended.map(told)
-        ended = []
+        lines += groups.map(told)
+        groups = []
         lines.append(line)
       }
     }
-    return lines + ended.map(told)
+    return lines + groups.map(told)
+  }
+
+  /// The task that starts or ends with this fact. A retry is no start: it was announced with the failure.
+  private func group(of fact: Fact) -> Group? {
+    switch fact.event {
+    case .attemptStarted(let id, let attempt):
+      guard attempt.purpose == .forward, state.tasks[id]?.attemptsInSeries == 1 else { return nil }
+      return Group(instance: id.instance, shown: .running, isAway: false, tasks: [id], time: fact.time)
+    case .taskEnded(let id, let outcome):
+      var shown: ShownState =
+        outcome == .satisfied ? .satisfied : outcome.isGood ? .done : .failed
+      if outcome == .abandoned { shown = .abandoned }
+      if shown == .satisfied, state.hasMovedAway(from: id) { shown = .leftOut }
+      if state.tasks[id].map(state.isUnchanged) == true { shown = .satisfied }
+      var isAway = false
+      if case .failed(.unreachable) = outcome { isAway = true }
+      return Group(instance: id.instance, shown: shown, isAway: isAway, tasks: [id], time: fact.time)
+    default: return nil
+    }
   }
 
   /// Bytes of an action's output, line by line up to a limit.
@@ -83,7 +96,9 @@ package struct PlainLog: Sendable {
     let known = told[id] ?? 0
     guard known <= Self.mostLines else { return [] }
     var lines: [Line] = []
-    for text in bytes.split(separator: 0x0A).prefix(Self.mostLines + 1 - known) {
+    for raw in bytes.split(separator: 0x0A) {
+      let text: String = Self.shown(Array(raw.prefix(Self.longestLine)))
+      if text.isEmpty { continue }
       told[id, default: 0] += 1
       let name = state.index.step(id.step)?.name ?? id.step
       let place = id.host.map { "@" + $0 } ?? state.place([id])
@@ -94,10 +109,16 @@ package struct PlainLog: Sendable {
         break
       }
       var line = Line(prefix, .quiet)
-      line.append(exact: Printable.head(of: Printable.line(text.prefix(2000)), width: 400))
+      line.append(exact: text)
       lines.append(stamped(line, now))
     }
     return lines
+  }
+
+  /// The beginning of a line that may have been cut anywhere.
+  private static func shown(_ line: [UInt8]) -> String {
+    let cut: Int = line.count == longestLine ? ChunkJoiner.unfinished(line) : 0
+    return Printable.head(of: Printable.line(line.dropLast(cut)), width: 400)
   }
 
   package mutating func asking(_ id: TaskID, at now: Timestamp) -> [Line] {
@@ -155,10 +176,11 @@ package struct PlainLog: Sendable {
 
   package func notice(_ text: String, at now: Timestamp) -> Line { stamped(Line(text), now) }
 
-  private func told(_ group: Ends) -> Line {
+  private func told(_ group: Group) -> Line {
     var line = Line()
     line.append(group.shown.glyph)
     line.append(" " + group.instance.path + state.place(group.tasks))
+    if group.shown == .running { return stamped(line, group.time) }
     let tasks = group.tasks.compactMap { state.tasks[$0] }
     if let longest = tasks.compactMap({ state.length(of: $0, now: group.time) }).max() {
       line.append(" " + DurationText.of(longest), .quiet)
@@ -208,8 +230,13 @@ package struct PlainLog: Sendable {
     case .stepStarted(let instance, let hosts) where hosts.isEmpty:
       state(.leftOut, "\(instance.path) skipped: \(self.state.reasonForNoHosts(instance))")
     case .stepStarted(let instance, let hosts):
+      // Any other step is announced with its attempts.
+      guard self.state.index.step(instance.path)?.needsHost == false,
+        let node = self.state.index.node(of: instance.path)
+      else { return nil }
       let ids = hosts.map { TaskID(instance.path, on: $0, batch: instance.batch) }
         .filter { !self.state.isDeferred($0) && !self.state.isGone($0) }
+        .filter { !self.state.isExcluded(node, batch: $0.batch, on: $0.host) }
       if ids.isEmpty { return nil }
       state(.running, instance.path + self.state.place(ids))
     case .stepFailed(let instance, let failure):
@@ -259,6 +286,7 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by.rawValue)")
     case .rollbackSkipped(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
+    case .taskReopened(let id, _) where self.state.isGone(id): return nil
     case .taskReopened(let id, _) where self.state.tasks[id]?.approvedValues != nil:
       line.append("  \(id.step)\(self.state.place([id])): the earlier answer no longer applies")
     case .taskReopened(let id, let by):
@@ -278,13 +306,10 @@ package struct PlainLog: Sendable {
     case .outputSkipped(let key, _, _, _, _, let reason):
       // Log runaway output only each time its size has doubled.
       return skipped(key, reason, atLeast: 2 * (toldSkips[key]?.length ?? 0), fact.time)
-    case .attemptStarted(let id, _):
-      toldDoubts[id] = nil
-      return nil
     case .exchangeEnded(let key, _, _):
       guard let told = toldSkips[key] else { return nil }
       return skipped(key, told.reason, atLeast: told.length, fact.time)
-    case .ownerLeft, .runEnded, .runCopied, .featureUsed, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
+    case .attemptStarted, .ownerLeft, .runEnded, .runCopied, .featureUsed, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused,
       .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,

@@ -62,7 +62,9 @@ package struct TaskFailure: Sendable {
     let said = cause.answer(among: isRollback ? task.undoAnswers : task.lastAnswers)
     isVerdict = hasResult && !isRollback && failed?.isVerdict == true && said?.answer != .cannotTell
     (check, answer) = isVerdict ? (nil, nil) : (failed, said)
-    remedy = failed?.remedy.map { state.text($0, for: task.id, environment: step.environment) }
+    remedy = failed?.remedy.map {
+      ColouredText.plain(state.text($0, for: task.id, environment: step.environment))
+    }
     explanation =
       isVerdict
       ? Phrase(english: "see the result", french: "voir le résultat")

@@ -13,12 +13,15 @@ package struct NodePicture {
 
   package var stepCount: Int { steps.values.reduce(0, +) }
 
+  /// Some task of it has started or ended.
+  var hasBegun: Bool { start != nil || end != nil }
+
   /// Ended well, left out, or not begun: nothing to look at.
   package var isQuiet: Bool {
     switch state {
     case .done, .satisfied, .leftOut, .rolledBack: true
     // A scope that stopped halfway has something to show.
-    case .toCome: steps.keys.allSatisfy { [.toCome, .leftOut].contains($0) }
+    case .toCome: !hasBegun && steps.keys.allSatisfy { [.toCome, .leftOut].contains($0) }
     case .running, .unwatched, .waiting, .inDoubt, .failed, .abandoned: false
     }
   }
@@ -81,8 +84,10 @@ package struct RunPicture {
   }
 
   private mutating func picture(ofScope node: PlanIndex.Node) -> NodePicture {
+    // In a loop, it may be left out of some iterations only.
     let isLeftOut =
-      excerpt.isEmptyLoop(node) || excerpt.leftOutScopes.contains { $0.path == node.name }
+      !node.children.contains { nodes[$0].hasBegun }
+      && (excerpt.isEmptyLoop(node) || excerpt.leftOutScopes.contains { $0.path == node.name })
     var isDecided = false
     if case .firstOf = node.kind {
       isDecided = node.children.contains { [.done, .satisfied].contains(nodes[$0].state) }
@@ -120,11 +125,9 @@ package struct RunPicture {
     where all.contains(state) {
       return state
     }
-    let began = all.subtracting([.toCome, .leftOut])
-    // Between two steps, a scope counts as running only if a process is driving the run.
-    if all.contains(.toCome) {
-      return began.isEmpty || !self.state.isDriven ? .toCome : .running
-    }
+    // Nothing of it is running, and the rest may wait for a later batch, or for a resume.
+    if all.contains(.toCome) { return .toCome }
+    let began = all.subtracting([.leftOut])
     if began.contains(.rolledBack) { return .rolledBack }
     if began.contains(.done) { return .done }
     if began == [.abandoned] { return .abandoned }

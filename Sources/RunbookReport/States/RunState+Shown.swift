@@ -52,7 +52,7 @@ extension RunState {
       let value = self.text(Template([piece]), for: id, environment: step.environment)
       guard case .name(let name) = piece,
         case .group? = plan.environments[step.environment].meanings[name]
-      else { return value }
+      else { return ColouredText.plain(value) }
       let hosts = value.split(separator: " ")
       // No words here, since the question may be in any language.
       return hosts.count > 20
@@ -103,18 +103,27 @@ extension RunState {
   /// How many hosts of the enclosing `rolling` have not reached this step yet.
   func hostsToCome(_ step: Step, in iterations: [Instance: [Iteration]]) -> Int {
     guard outcome == nil, var id = index.node(of: step.path) else { return 0 }
+    var scopes: [String] = []
     while let parent = index[id].parent {
+      // It is not known which batches will need another alternative.
+      if index.isAlternative(id), index[parent].children.first != id { return 0 }
       id = parent
       if index[id].loop?.items != nil { return 0 }
-      guard let group = index[id].loop?.group else { continue }
+      guard let group = index[id].loop?.group else {
+        scopes.append(index[id].name)
+        continue
+      }
       // If the step runs on a different group, its future hosts are unknown.
       guard group == step.group else { return 0 }
       return iterations.filter { $0.key.path == index[id].name }.reduce(0) { count, block in
-        count
-          + block.value.enumerated().reduce(0) { count, batch in
-            let instance = Instance(step.path, batch: block.key.batch + [batch.offset + 1])
-            return count + (steps[instance] == nil ? batch.element.hosts?.count ?? 0 : 0)
-          }
+        block.value.enumerated().reduce(count) { count, iteration in
+          let batch: [Int] = block.key.batch + [iteration.offset + 1]
+          guard steps[Instance(step.path, batch: batch)] == nil,
+            !scopes.contains(where: { leftOutScopes.contains(Instance($0, batch: batch)) })
+          else { return count }
+          let hosts: [String] = iteration.element.hosts ?? []
+          return count + hosts.count { !isGone(TaskID(step.path, on: .host($0), batch: batch)) }
+        }
       }
     }
     return 0
@@ -183,6 +192,13 @@ extension RunState {
   package var runID: String { description?.id ?? "" }
 
   package var hostCount: Int { binding.hosts.count }
+
+  /// The run's hosts, without those that were left behind or that an adoption has removed.
+  package var remainingHosts: [String] {
+    let kept: Set<String> = formerMembers.isEmpty ? [] : Set(binding.groups.values.joined())
+    let gone: Set<String> = Set(formerMembers).subtracting(kept).union(namesLeftBehind)
+    return binding.hosts.map(\.name).filter { !gone.contains($0) }
+  }
 }
 
 extension PlanIndex {

@@ -20,7 +20,8 @@ package struct HistoryRecord: JSONRecord {
 
   package init(_ row: HistoryRow, run: String) {
     (self.run, time, kind) = (run, row.time.rfc3339, row.kind.rawValue)
-    (step, host, batch, state) = (row.step, row.host, row.batch.unlessEmpty, row.state?.rawValue)
+    (step, host, batch) = (row.step, row.host, row.batch.unlessEmpty)
+    state = (row.state == .unwatched ? .running : row.state)?.rawValue
     (durationMilliseconds, attempt, exitStatus) = (row.duration, row.attempt, row.status)
     (note, by, comment) = (row.note.isEmpty ? nil : row.note, row.by, row.comment)
     (items, isUnchanged) = (row.items.unlessEmpty, row.isUnchanged ? true : nil)

@@ -47,6 +47,8 @@ package struct HistoryRows {
     var started: Timestamp
     var end: ExchangeEnd?
     var isInDoubt = false
+    /// Its task starts over, so no end will be recorded for it.
+    var isVoid: Bool = false
     var answers: [ProbeAnswer] = []
     /// Bytes that it printed and that are not in the journal.
     var skipped: [SkipReason: Int] = [:]
@@ -59,6 +61,8 @@ package struct HistoryRows {
   /// The hosts of the steps that started or moved after a lasting output changed; nil until one has.
   private var currentHosts: [Instance: Set<Target>]?
 
+  private var isDriven: Bool = true
+
   private let words: ReportWords
 
   package init(_ language: ReportWords.Language = .en) { words = ReportWords(language) }
@@ -70,13 +74,16 @@ package struct HistoryRows {
 
   /// All rows, with those of attempts that are still in flight at the end.
   package var all: [HistoryRow] {
-    let open = flights.values.filter { !$0.isInDoubt }.sorted { $0.started < $1.started }
+    let open = flights.values.filter { !$0.isInDoubt && !$0.isVoid }.sorted { $0.started < $1.started }
     if open.isEmpty { return rows }
     return rows
       + open.map { flight in
-        row(flight.id, flight, .running, at: flight.started, note: words("since then", "depuis"))
+        row(flight.id, flight, isDriven ? .running : .unwatched, at: flight.started, note: words("since then", "depuis"))
       }
   }
+
+  /// Notes that the owner has died, which no event says.
+  package mutating func interrupt() { isDriven = false }
 
   package mutating func take(_ fact: Fact) {
     let time = fact.time
@@ -87,14 +94,18 @@ package struct HistoryRows {
         time, .event, words("run started", "début de l'exécution") + only(run.limit),
         by: "\(run.operator)@\(run.machine)")
     case .ownerTook(let epoch, let process, let name, let only, _):
+      isDriven = true
       guard epoch > 1 else { break }
       add(
         time, .decision,
         words("resumed (process \(process))", "reprise (processus \(process))")
           + self.only(only ?? []),
         by: name)
-    case .ownerLeft(let reason): add(time, .event, words.stopped(reason))
+    case .ownerLeft(let reason):
+      isDriven = false
+      add(time, .event, words.stopped(reason))
     case .runEnded(let outcome, let hosts):
+      isDriven = false
       add(time, .event, words.ended(outcome) + words.without(hosts))
     case .featureUsed: break
     case .runCopied(let place): add(time, .event, words("copied to \(place)", "copié vers \(place)"))
@@ -175,6 +186,7 @@ package struct HistoryRows {
       if let flight = flights[id], flight.end?.verdict == .complete, !flight.isInDoubt {
         close(id, .done, at: time, words("may be out of date", "peut-être périmé"))
       }
+      flights[id]?.isVoid = true
       if answered.remove(id) != nil {
         decide(id, time, .decision, words("to be asked again", "à redemander"), by: by)
       } else {
@@ -209,6 +221,7 @@ package struct HistoryRows {
       for (old, new) in adoption.renamed.sorted(by: { $0.key < $1.key }) {
         add(time, Instance(old), nil, words("continues as \(new)", "devient \(new)"))
       }
+      rename(adoption.renamed)
       add(
         time, .decision,
         words("edited runbook adopted", "la procédure modifiée est adoptée"),
@@ -292,6 +305,15 @@ package struct HistoryRows {
     }
   }
 
+  private mutating func rename(_ steps: [StepPath: StepPath]) {
+    let moved: [Flight] = flights.keys.filter { steps[$0.step] != nil }.compactMap { flights.removeValue(forKey: $0) }
+    for var flight in moved {
+      flight.id = TaskID(steps[flight.id.step] ?? flight.id.step, on: flight.id.target, batch: flight.id.batch)
+      flights[flight.id] = flight
+      keys[flight.attempt.key] = flight.id
+    }
+  }
+
   private func why(_ failure: Failure, _ id: TaskID) -> String {
     let survivors = flights[id]?.end?.survivors ?? []
     return words.why(failure, flights[id]?.answers ?? [])
@@ -360,7 +382,7 @@ package struct HistoryRows {
       row.attempt = flight.attempt.number
       row.status = flight.end?.status
       row.isUnchanged = state == .done && flight.end?.isUnchanged == true
-      if state != .running {
+      if state != .running, state != .unwatched {
         // Never negative, even if the clock was set back.
         row.duration = max(0, time.milliseconds - flight.started.milliseconds)
       }

@@ -1,27 +1,34 @@
-/// Text with the colours that a program has chosen by SGR sequences (`ESC [ 31 m`). Other control sequences remain part of
-/// the text, for `Printable` to make them harmless.
+import RunbookCore
+
+/// Text with the colours that a program has chosen by `ColourCode`s. The escape character of any other sequence becomes
+/// `^[`, so that its remains can't form a new code.
 package struct ColouredText {
   package private(set) var spans: [(text: String, tone: Tone?)] = []
 
   package init(_ text: some StringProtocol) {
     var (tone, isBold): (Tone?, Bool) = (nil, false)
-    let pieces = text.unicodeScalars.split(separator: "\u{1B}", omittingEmptySubsequences: false)
-    for (position, piece) in pieces.enumerated() {
-      var shown = String(String.UnicodeScalarView(piece))
-      let codes = piece.dropFirst().prefix { "0"..."9" ~= $0 || $0 == ";" || $0 == ":" }
-      let rest = piece.dropFirst(1 + codes.count)
-      // `K` erases the rest of the line; grep and gcc add it to every colour.
-      if position > 0, piece.first == "[", rest.first == "m" || rest.first == "K" && codes.isEmpty {
-        if rest.first == "m" { Self.apply(String(String.UnicodeScalarView(codes)), &tone, &isBold) }
-        shown = String(String.UnicodeScalarView(rest.dropFirst()))
-      } else if position > 0, piece.starts(with: "(B".unicodeScalars) {
-        // `tput sgr0` also selects the ASCII character set.
-        shown = String(String.UnicodeScalarView(piece.dropFirst(2)))
-      } else if position > 0 {
-        shown = "\u{1B}" + shown
+    var rest: ArraySlice<UInt8> = ArraySlice(text.utf8)
+    while !rest.isEmpty {
+      if case .code(let length) = ColourCode.match(rest) {
+        let code: ArraySlice<UInt8> = rest.prefix(length)
+        if code.last == UInt8(ascii: "m") {
+          Self.apply(String(decoding: code.dropFirst(2).dropLast(), as: UTF8.self), &tone, &isBold)
+        }
+        rest = rest.dropFirst(length)
+        continue
       }
-      if !shown.isEmpty { spans.append((shown, tone ?? (isBold ? .strong : nil))) }
+      let end: Int = rest.dropFirst().firstIndex(of: ColourCode.escape) ?? rest.endIndex
+      let shown: ArraySlice<UInt8> =
+        rest.first == ColourCode.escape
+        ? ArraySlice("^[".utf8) + rest[..<end].dropFirst() : rest[..<end]
+      spans.append((String(decoding: shown, as: UTF8.self), tone ?? (isBold ? .strong : nil)))
+      rest = rest[end...]
     }
+  }
+
+  /// What a host printed, without its colours.
+  package static func plain(_ text: some StringProtocol) -> String {
+    text.utf8.contains(ColourCode.escape) ? ColouredText(text).plain : String(text)
   }
 
   package var plain: String { spans.map(\.text).joined() }

@@ -39,7 +39,7 @@ package struct Commands: Hashable, Sendable {
     words += limit.flatMap { ["--limit", $0] }
     // If this process got no connection options, use those stored with the run.
     if runFlags.isEmpty { words += state.description?.connection ?? [] }
-    return "reprise run" + words.map { " " + Self.quoted($0) }.joined() + stateFlags + runFlags
+    return Self.line(["reprise", "run"] + words) + stateFlags + runFlags
   }
 
   /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.
@@ -116,9 +116,6 @@ package struct Commands: Hashable, Sendable {
   package func show(_ run: String) -> String { "reprise show \(run)" + stateFlags }
   package func history(_ run: String) -> String { "reprise history \(run)" + stateFlags }
   package func runs() -> String { "reprise runs" + stateFlags }
-
-  /// Quotes a word for the shell, if needed.
-  package static func quoted(_ word: String) -> String { ShellQuoting.word(word) }
 }
 
 extension Value {

@@ -53,7 +53,7 @@ package struct Markup: ExpressibleByStringInterpolation, Hashable, Sendable {
   /// Escapes HTML and makes control characters visible, except newlines.
   static func escaped(_ raw: String) -> String {
     if raw.utf8.allSatisfy({ (0x20..<0x7F).contains($0) && !isSpecial[Int($0)] }) { return raw }
-    return raw.split(separator: "\n", omittingEmptySubsequences: false).map { line in
+    return raw.pieces(between: "\n").map { line in
       let line = Printable.text(line)
       guard line.utf8.contains(where: { special[$0] != nil }) else { return line }
       var result: [UInt8] = []

@@ -23,9 +23,9 @@ package enum Printable {
     return result
   }
 
-  /// Bytes as text; what is not UTF-8 is replaced.
+  /// Bytes from a host as text, without colours. What is not UTF-8 is replaced.
   package static func text(bytes: some Collection<UInt8>) -> String {
-    text(String(decoding: bytes, as: UTF8.self))
+    text(ColouredText.plain(String(decoding: bytes, as: UTF8.self)))
   }
 
   /// A line that an action printed. A shell's error message starts with the supervisor's internal file names
@@ -37,7 +37,7 @@ package enum Printable {
   }
 
   private static func line(_ printed: Substring) -> String {
-    let line = printed.utf8.contains(0x1B) ? ColouredText(printed).plain[...] : printed
+    let line: String = ColouredText.plain(printed)
     var parts = line.split(separator: ": ", omittingEmptySubsequences: false)[...]
     guard parts.count > 1, parts.first.map(isOurFile) ?? false else { return text(line) }
     while parts.count > 1, let part = parts.first, isOurFile(part) || isLineNumber(part) {
@@ -58,7 +58,7 @@ package enum Printable {
 
   /// The first non-blank line, and whether there are more.
   package static func firstLine(_ bytes: [UInt8]) -> (text: String, hasMore: Bool) {
-    let lines = String(decoding: bytes, as: UTF8.self)
+    let lines = ColouredText.plain(String(decoding: bytes, as: UTF8.self))
       .split(whereSeparator: \.isNewline)
       .filter { !$0.allSatisfy(\.isWhitespace) }
       // Where a machine's own name is not in its /etc/hosts, sudo says so before anything else.
@@ -127,7 +127,7 @@ package enum Printable {
     return result
   }()
 
-  private static func isUnfit(_ scalar: UnicodeScalar) -> Bool {
+  static func isUnfit(_ scalar: UnicodeScalar) -> Bool {
     switch scalar.value {
     case 0..<0x20, 0x7F..<0xA0, 0x061C, 0x200E, 0x200F, 0x2028...0x202E, 0x2066...0x2069, 0xFEFF:
       true

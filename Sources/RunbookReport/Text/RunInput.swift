@@ -10,7 +10,7 @@ package struct RunInput: Hashable, Sendable {
   package let value: String
   package let source: Source
 
-  var assignment: String { "\(name)=\(value.contains(" ") ? Commands.quoted(value) : value)" }
+  var assignment: String { "\(name)=\(value.contains(" ") ? ShellQuoting.word(value) : value)" }
 
   /// What the operator gave, then the runbook's defaults, the site's defaults, and the secrets.
   package static func all(of state: RunState) -> [RunInput] {

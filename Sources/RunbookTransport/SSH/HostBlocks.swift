@@ -28,7 +28,7 @@ struct HostBlocks {
   private func destinationByName(_ byAddress: OpenSSHConfiguration) throws(TransportError)
     -> [String]?
   {
-    let address = (byAddress["hostname"] ?? host.address).replacing("%", with: "%%")
+    let address = (byAddress["hostname"] ?? host.address).escaping(["%": "%%"])
     let pinned = ["-o", "HostName=\(address)"]
     let byName = try ask(pinned + ["--", host.name])
     if byName.differences(from: byAddress).isEmpty { return nil }

@@ -9,7 +9,7 @@ enum OpenSSHArguments {
     var arguments = ["-T", "-x", "-E", log]
     if let file = options.configurationFile { arguments += ["-F", file] }
     for key in options.identities(for: host) {
-      arguments += ["-i", key.replacing("%", with: "%%")]
+      arguments += ["-i", key.escaping(["%": "%%"])]
     }
     if let user = host.user { arguments += ["-l", user] }
     if let port = host.port { arguments += ["-p", String(port)] }
@@ -47,13 +47,17 @@ enum OpenSSHArguments {
       "RequestTTY=no",
     ]
     if let file = options.knownHostsFile {
-      settings.append("UserKnownHostsFile=\"\(file.replacing("%", with: "%%"))\"")
+      settings.append("UserKnownHostsFile=" + quoted(path: file))
     }
     if !options.usesAgent {
       settings.append("IdentityAgent=none")
     } else if let socket = options.agentSocket {
-      settings.append("IdentityAgent=\"\(socket.replacing("%", with: "%%"))\"")
+      settings.append("IdentityAgent=" + quoted(path: socket))
     }
     return settings
   }
+}
+
+private func quoted(path: String) -> String {
+  "\"" + path.escaping(["%": "%%", "\\": #"\\"#, "\"": #"\""#]) + "\""
 }

@@ -1,4 +1,5 @@
 import Glibc
+import RunbookCore
 
 /// What the user's OpenSSH configuration says of one host, as `ssh -G` prints it.
 struct OpenSSHConfiguration: Hashable, Sendable {
@@ -38,7 +39,7 @@ struct OpenSSHConfiguration: Hashable, Sendable {
   /// The arguments that give an option the value that it has here.
   func arguments(setting option: String) -> [String] {
     let quoted = all(option).map {
-      "\"" + $0.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
+      "\"" + $0.escaping(["\\": #"\\"#, "\"": #"\""#]) + "\""
     }
     let settings: [String] =
       switch option {

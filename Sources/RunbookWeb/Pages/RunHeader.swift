@@ -19,7 +19,7 @@ enum RunHeader {
       return "<a href=\"\(address)\"\(mark)>\(name(of: tab, words))</a>"
     }
     var facts: Markup = "\(state.plan.name) · \(words("run", "exécution")) <code>\(run)</code>"
-    if state.hostCount > 0 { facts += " · \(words.count(state.hostCount, "host"))" }
+    if state.hostCount > 0 { facts += " · \(words.count(state.remainingHosts.count, "host"))" }
     let title = state.plan.title ?? state.plan.name
     let heading: Markup =
       current == nil ? "<a class=\"title\" href=\"\(overview)\">\(title)</a>" : "<h1>\(title)</h1>"

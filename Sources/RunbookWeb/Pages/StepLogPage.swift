@@ -36,7 +36,7 @@ struct StepLogPage {
     for ((task, key, stream, end), reading) in zip(streams, readings) {
       var bytes: [UInt8] = []
       for case .bytes(let piece, _) in try await reading.value { bytes += piece }
-      let name = state.hostName(task.id) + state.itemSuffix([task.id])
+      let name = state.hostName(task.id)
       let place = OutputPage.Place(run: view.run, task: task.id, key: key, stream: stream)
       var printed = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).dropLast(
         bytes.last == 0x0A ? 1 : 0

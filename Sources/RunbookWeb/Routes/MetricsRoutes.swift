@@ -28,7 +28,7 @@ import RunbookCore
   }
 
   private func label(_ name: String, _ value: String) -> String {
-    let escaped = value.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+    let escaped = value.escaping(["\\": #"\\"#, "\"": #"\""#, "\n": #"\n"#])
     return "\(name)=\"\(escaped)\""
   }
 

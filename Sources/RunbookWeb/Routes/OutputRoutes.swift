@@ -35,7 +35,7 @@ import RunbookReport
     let output = try await select(visit.query, in: runs.facts(of: visit.parameter("run")).state)
     let (place, attempt) = (output.place, output.attempt)
     let name = "\(place.run)-\(place.task)-\(attempt.attempt.number).\(place.stream.rawValue)"
-    let safeName = name.replacing(/[^A-Za-z0-9.\-]/, with: "_")
+    let safeName = name.replacing(/[^A-Za-z0-9.\-]/.matchingSemantics(.unicodeScalar), with: "_")
     let length = attempt.isInFlight ? nil : attempt[place.stream].kept
     return Response(status: .ok, body: ResponseBody(contentLength: length, output.send))
       .with(.contentType, "application/octet-stream")

@@ -63,6 +63,7 @@ import RunbookSystem
     let run = try await runs.facts(of: visit.parameter("run"))
     var rows = HistoryRows(visit.language)
     try await runs.store.forEachFact(of: run.summary.id) { rows.take($0.fact) }
+    if run.summary.state == .interrupted { rows.interrupt() }
     let body = HistoryPage.body(rows.all, run.view(for: visit))
     return visit.page(body, title: run.title)
   }

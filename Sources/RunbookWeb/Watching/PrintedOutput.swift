@@ -73,11 +73,11 @@ struct PrintedOutput {
     }
     let isAtEnd = next.generation == end.generation && next.offset >= end.offset
     if case .text(let last)? = page.pieces.last {
-      // Don't end in the middle of a line if more follows, or of a character that is still being written.
+      // Don't end in the middle of a line if more follows, or of a character or colour code that is still being written.
       let rest =
         isAtEnd
-        ? attempt.isInFlight ? UTF8.unfinished(last) : 0
-        : last.lastIndex(of: 0x0A).map { last.count - $0 - 1 } ?? 0
+        ? attempt.isInFlight ? ChunkJoiner.unfinished(last) : 0
+        : last.lastIndex(of: 0x0A).map { last.count - $0 - 1 } ?? ChunkJoiner.unfinished(last)
       page.pieces[page.pieces.count - 1] = .text(Array(last.dropLast(rest)))
       next = next.moved(by: -rest)
     }

@@ -44,14 +44,13 @@ struct RunFilter {
     if let state = fields["state"], !states.contains(state) {
       throw Problem(text: "`state` must be one of \(states.joined(separator: ", ")).")
     }
-    let parts = fields["input"]?.split(
-      separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = fields["input"]?.pieces(between: "=", maxSplits: 1)
     if let parts, parts.count != 2 { throw Problem(text: "`input` must be NAME=VALUE.") }
     // It would tell a right guess of what no page shows.
-    if let value = parts?.last.map(String.init), CredentialMask()(value) != value {
+    if let value = parts?.last, CredentialMask()(value) != value {
       throw Problem(text: "`input` must not contain a password.")
     }
-    input = parts.map { (String($0[0]), String($0[1])) }
+    input = parts.map { ($0[0], $0[1]) }
   }
 
   /// The first runs that match, in their order.

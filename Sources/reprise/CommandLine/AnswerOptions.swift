@@ -13,16 +13,16 @@ struct AnswerOptions: ParsableArguments {
   var words: [String] = []
 
   mutating func validate() throws {
-    if !words.allSatisfy({ $0.contains("=") }) {
+    if !words.allSatisfy({ $0.unicodeScalars.contains("=") }) {
       throw ValidationError("--answer takes NAME=VALUE")
     }
   }
 
   var presets: [PresetAnswer] {
     words.map { word in
-      let name = String(word.prefix { $0 != "=" })
+      let parts: [String] = word.pieces(between: "=", maxSplits: 1)
       return PresetAnswer(
-        .next(name: name), text: String(word.dropFirst(name.count + 1)),
+        .next(name: parts[0]), text: parts.dropFirst().joined(),
         by: Person.current.signature)
     }
   }

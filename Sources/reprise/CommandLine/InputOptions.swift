@@ -1,5 +1,6 @@
 import ArgumentParser
 import RunbookApp
+import RunbookCore
 
 /// The options of `run` and `plan` that give a runbook its inputs and inventory.
 struct InputOptions: ParsableArguments {
@@ -14,11 +15,11 @@ struct InputOptions: ParsableArguments {
   func values() throws(CommandError) -> [String: String] {
     var values: [String: String] = [:]
     for input in inputs {
-      guard let mark = input.firstIndex(of: "="), mark > input.startIndex else {
+      let parts: [String] = input.pieces(between: "=", maxSplits: 1)
+      guard parts.count == 2, !parts[0].isEmpty else {
         throw .usage("--input \(input) has no value", help: "write --input NAME=VALUE")
       }
-      let name = String(input[..<mark])
-      let value = String(input[input.index(after: mark)...])
+      let (name, value) = (parts[0], parts[1])
       if values.updateValue(value, forKey: name) != nil {
         throw .usage("--input \(name) is given twice", help: "pass it only once")
       }

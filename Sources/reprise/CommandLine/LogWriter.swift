@@ -19,21 +19,31 @@ protocol LogWriter {
   mutating func end()
 }
 
-/// Replays one task's stdout and stderr byte for byte. On a terminal, control characters are made visible.
+/// Replays one task's stdout and stderr byte for byte. On a terminal, colours are dropped and other control characters
+/// are made visible.
 struct TaskLog: LogWriter {
+  var chunks: ChunkJoiner = .init()
+
   mutating func write(_ bytes: [UInt8], of source: LogSource) {
-    let output = source.stream == .output ? Output.standard : Output.error
-    guard Terminal.isTerminal(output) else { return output.write(bytes) }
+    guard Terminal.isTerminal(output(source)) else { return output(source).write(bytes) }
+    show(chunks.join(bytes, of: source.task, source.stream), of: source)
+  }
+
+  private func output(_ source: LogSource) -> Output { source.stream == .output ? .standard : .error }
+
+  private func show(_ bytes: [UInt8], of source: LogSource) {
+    if bytes.isEmpty { return }
     let lines = bytes.split(separator: 0x0A, omittingEmptySubsequences: false)
-    output.write(lines.map { Printable.text(bytes: $0) }.joined(separator: "\n"))
+    output(source).write(lines.map { Printable.text(bytes: $0) }.joined(separator: "\n"))
   }
 
   mutating func skip(_ length: Int, _ reason: SkipReason, of source: LogSource) {
+    close(source)
     let name = source.stream == .output ? "standard output" : "standard error"
     Output.error.write("[\(reason.remark(length, of: name))]\n")
   }
 
-  mutating func close(_ source: LogSource) {}
+  mutating func close(_ source: LogSource) { show(chunks.release(source.task, source.stream), of: source) }
   mutating func end() {}
 }
 
@@ -67,8 +77,9 @@ struct PrefixedLog: LogWriter {
     let rest = lines.removeLast()
     for line in lines { write(line, source) }
     if rest.count > Self.longest {
-      write(rest, source)
-      open[source] = nil
+      let held: Int = ChunkJoiner.unfinished(Array(rest))
+      write(rest.dropLast(held), source)
+      open[source] = Array(rest.suffix(held)).unlessEmpty
     } else {
       open[source] = rest.isEmpty ? nil : Array(rest)
     }
@@ -91,7 +102,7 @@ struct PrefixedLog: LogWriter {
 
   private func write(_ line: ArraySlice<UInt8>, _ source: LogSource) {
     var shown = Line(source.task.name + (source.stream == .error ? " ! " : " | "), .quiet)
-    shown.append(exact: String(decoding: line, as: UTF8.self))
+    shown.append(exact: Printable.text(bytes: line))
     Output.standard.write([shown].rendered(style))
   }
 }

@@ -114,6 +114,7 @@ struct HistoryCommand: Command {
       write(fold.rows[written...])
       written = fold.rows.count
     }
+    if summary.state == .interrupted { fold.interrupt() }
     write(fold.all[written...])
   }
 

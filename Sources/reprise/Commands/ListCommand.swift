@@ -102,7 +102,7 @@ private enum RunbookList {
   private static func line(_ input: InputDeclaration, column: Int) -> Line {
     var line = Line(String(repeating: " ", count: column))
     let value = input.defaultValue.map(\.inputText) ?? input.type.rawValue.uppercased()
-    line.append("--input \(input.name)=" + Commands.quoted(value), .active)
+    line.append(exact: "--input \(input.name)=" + Commands.quoted(value), .active)
     if input.defaultValue == nil { line.append("  required", .attention) }
     if let rule = input.constraint?.rule { line.append("  (\(rule))") }
     let words = firstLine(input.documentation)

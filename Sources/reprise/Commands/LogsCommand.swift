@@ -11,7 +11,8 @@ struct LogsCommand: Command {
     discussion: """
       reprise logs 7f3c                    everything, each line with its task
       reprise logs 7f3c install@db-1       one task: its standard output and standard error byte \
-      for byte, on the same two streams (on a terminal, control characters are shown)
+      for byte, on the same two streams (on a terminal, colours are dropped and other \
+      control characters are shown)
       reprise logs 7f3c --follow           follow until the run ends or stops
       reprise logs 7f3c --json | jq -j 'select(.stream == "error").text'
       """)

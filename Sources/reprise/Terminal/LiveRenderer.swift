@@ -21,6 +21,7 @@ struct LiveRenderer: Renderer {
   var lastDrawn = Timestamp(milliseconds: 0)
   /// The question in the last frame. The view may already have another.
   var prompt: Prompt = .init()
+  var chunks: ChunkJoiner = .init()
 
   var question: ShownQuestion? { prompt.question }
 
@@ -48,7 +49,8 @@ struct LiveRenderer: Renderer {
     case .reconnecting(let host, let reason, let pause, let until):
       view.liveProgress.failedToConnect(
         to: host, reason: reason, after: pause, until: until, at: now)
-    case .output(let task, _, let bytes): view.liveProgress.printed(task, bytes)
+    case .output(let task, let stream, let bytes):
+      view.liveProgress.printed(task, chunks.join(bytes, of: task, stream))
     case .bringing(let task, let count, let size): view.liveProgress.brought(task, count, of: size)
     case .notice(let text): notices.append(Line(text))
     case .unreachable, .asking: break

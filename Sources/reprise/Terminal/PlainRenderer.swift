@@ -16,6 +16,7 @@ struct PlainRenderer: Renderer {
   /// Questions already written to the log.
   var told: Set<ShownQuestion> = []
   var prompt: Prompt = .init()
+  var chunks: ChunkJoiner = .init()
 
   var question: ShownQuestion? { prompt.question }
 
@@ -32,7 +33,8 @@ struct PlainRenderer: Renderer {
       case .notMet(let host, let reason):
         let words = "\(Words.host(host)) is not responding: \(reason); will retry when needed"
         lines.append(log.notice(words, at: now))
-      case .output(let task, _, let bytes): lines += log.printed(task, bytes, at: now)
+      case .output(let task, let stream, let bytes):
+        lines += log.printed(task, chunks.join(bytes, of: task, stream), at: now)
       case .asking(let task): lines += log.asking(task, at: now)
       case .bringing(let task, let count, let size):
         lines += log.brought(task, count, of: size, at: now)

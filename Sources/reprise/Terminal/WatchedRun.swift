@@ -277,10 +277,8 @@ import Synchronization
     if case .lockHeld = error { lead = "Nothing was started. When that run has ended:  " }
     // Don't print the state's password.
     let words = CommandLine.arguments.dropFirst().map { word in
-      let state = common.stateOption
-      return Commands.quoted(
-        state.map { word.replacing($0, with: StateLocation.shown($0)) } ?? word)
+      common.stateOption.map { word.replacing($0, with: StateLocation.shown($0)) } ?? word
     }
-    return Line(lead).ending(with: (["reprise"] + words).joined(separator: " "))
+    return Line(lead).ending(with: Commands.line(["reprise"] + words))
   }
 }

@@ -222,19 +222,8 @@ struct JUnitReport {
   }
 
   private static func escaped(_ text: String) -> String {
-    var result = ""
-    for line in text.split(separator: "\n", omittingEmptySubsequences: false) {
-      if !result.isEmpty { result += "\n" }
-      for character in Printable.text(line) {
-        switch character {
-        case "&": result += "&amp;"
-        case "<": result += "&lt;"
-        case ">": result += "&gt;"
-        case "\"": result += "&quot;"
-        default: result.append(character)
-        }
-      }
-    }
-    return result
+    text.pieces(between: "\n").map {
+      Printable.text($0).escaping(["&": "&amp;", "<": "&lt;", ">": "&gt;", "\"": "&quot;"])
+    }.joined(separator: "\n")
   }
 }
