@@ -28,6 +28,8 @@ let package = Package(
       name: "CCrypto", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(
       name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+    .systemLibrary(
+      name: "CCommonMark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
     .systemLibrary(name: "CSpawn"),
     .target(name: "RunbookCore", resources: [.embedInCode("Actions/Scripts")]),
     .target(name: "RunbookLanguage", dependencies: ["RunbookCore"]),
@@ -75,7 +77,7 @@ let package = Package(
       name: "reprise",
       dependencies: libraries + [
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
-        "RunbookWeb",
+        "RunbookWeb", "CCommonMark",
       ]),
     .target(
       name: "RunbookTestSupport",

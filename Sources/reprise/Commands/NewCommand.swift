@@ -2,17 +2,19 @@ import ArgumentParser
 import Glibc
 import RunbookApp
 import RunbookCore
+import RunbookLanguage
 import RunbookReport
 import RunbookSystem
 
 /// `reprise new NAME`
 struct NewCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "new", abstract: "Create a runbook, optionally from shell history.",
+    commandName: "new", abstract: "Create a runbook, optionally from shell history or a Markdown page.",
     discussion: """
       reprise new restart-app                            prompts for commands and hosts
       fc -ln -20 | reprise new restart-app --from -      from the last 20 commands
       reprise new restart-app --from notes.sh --on db    from a file, on the group db
+      reprise new restart-app --from wiki.md             from a Markdown page
 
       Prompts for each command's check and rollback. Enter skips a question and Ctrl-D skips the \
       rest. Without a terminal, or with --yes, there are no prompts. Gaps are marked in the \
@@ -21,13 +23,16 @@ struct NewCommand: Command {
       An interactive command, such as an editor, becomes a manual step with a confirmation. Values \
       that look like passwords are not saved: the runbook prompts for them. Review it before you \
       share it.
+
+      From a page, headings become phases, shell blocks become steps, instructions become manual \
+      steps and placeholders become inputs. A section titled Rollback becomes NAME-rollback.
       """)
 
   static let isOutputOnly = false
 
   @Argument(help: "Lower-case letters, digits and `-`; or a path that ends in .runbook.")
   var name: String
-  @Option(help: ArgumentHelp("Commands to turn into steps; - is standard input.", valueName: "file"))
+  @Option(help: ArgumentHelp("Commands or a Markdown page; - is standard input.", valueName: "file"))
   var from: String?
   @Option(
     help: ArgumentHelp("A group or hosts of the inventory, or all.", valueName: "hosts"))
@@ -38,7 +43,13 @@ struct NewCommand: Command {
 
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let (directory, file) = try target()
-    let list = try from.map { (source) throws(CommandError) in try commands(of: source) }
+    let source: SourceFile? = try from.map { (path) throws(CommandError) in
+      try TextFile.read(path == "-" ? "/dev/stdin" : path)
+    }
+    if let source, MarkdownPage.recognizes(source) {
+      return try draft(from: MarkdownPage(source), directory, file)
+    }
+    let list = try source.map { (source) throws(CommandError) in try commands(of: source) }
     var typed = list?.commands
     var person = asksNothing ? nil : Questions(isInputTaken: from == "-")
     let known = KnownHosts(directory)
@@ -64,6 +75,55 @@ struct NewCommand: Command {
       try ask(about: index, of: &draft, &person, directory, file)
     }
     let text = try draft.mended(as: file, in: directory)
+    try create([(file, text)], in: directory)
+    let summary: DraftSummary = DraftSummary(draft: draft, file: file, isFound: isFound)
+    summary.write(gaps: summary.gaps(ofHistory: known, isExample: typed == nil))
+    summary.suggestInventory(known)
+    if let caution = list?.caution { Output.error.write("warning: \(caution)\n") }
+    return .done
+  }
+
+  @MainActor private func draft(
+    from page: MarkdownPage, _ directory: RunbookDirectory, _ file: String
+  ) throws(CommandError) -> ExitStatus {
+    var person: Questions? = asksNothing ? nil : Questions(isInputTaken: from == "-")
+    let known: KnownHosts = KnownHosts(directory)
+    let drafted: PageDraft = try PageDraft(
+      page, name: Path.name(of: String(file.dropLast(".runbook".count))),
+      hosts: hosts(known, &person), known: known)
+    guard drafted.drafts.contains(where: { !$0.steps.isEmpty }) else {
+      throw .usage(
+        "the page has no commands and no instructions",
+        help: "put commands in code blocks, and other steps in a numbered list")
+    }
+    let beside: (String) -> String = { Path.join(Path.directory(of: file), $0) }
+    var files: [(path: String, text: String)] = []
+    var summaries: [DraftSummary] = []
+    for var draft in drafted.drafts {
+      let path: String = files.isEmpty ? file : beside(draft.name + ".runbook")
+      try Self.refuseExisting(path)
+      var text: String = try draft.mended(as: path, in: directory)
+      if person != nil {
+        for index in draft.steps.indices where draft.steps[index].kind == .changes {
+          try ask(about: index, of: &draft, &person, directory, path)
+        }
+        text = try draft.mended(as: path, in: directory)
+      }
+      files.append((path, text))
+      summaries.append(DraftSummary(draft: draft, file: path, isFound: isFound, page: drafted))
+    }
+    if let (name, rows) = drafted.hosts.file, !rows.isEmpty {
+      try Self.refuseExisting(beside(name))
+      files.append((beside(name), (["name\taddress\tuser\tport"] + rows).map { $0 + "\n" }.joined()))
+    }
+    try create(files, in: directory)
+    for summary in summaries { summary.write(gaps: summary.gapsOfPage) }
+    return .done
+  }
+
+  private func create(
+    _ files: [(path: String, text: String)], in directory: RunbookDirectory
+  ) throws(CommandError) {
     if directory.path != "", !TextFile.exists(directory.path) {
       guard mkdir(directory.path, 0o777) == 0 else {
         throw .output(reason: "\(directory.path): " + String(cString: strerror(errno)))
@@ -71,11 +131,17 @@ struct NewCommand: Command {
       Output.error.write(
         "\(directory.path) was created; its runs are stored in state/ beside it.\n")
     }
-    try TextFile.create(text, at: file)
-    tell(draft, file, known, isExample: typed == nil)
-    if let caution = list?.caution { Output.error.write("warning: \(caution)\n") }
-    return .done
+    for (path, text) in files { try TextFile.create(text, at: path) }
   }
+
+  private static func refuseExisting(_ file: String) throws(CommandError) {
+    if TextFile.exists(file) {
+      throw .usage("\(file) already exists", help: "edit it, or choose another name")
+    }
+  }
+
+  /// Whether `reprise run` finds the new runbook by its name.
+  private var isFound: Bool { !name.hasSuffix(".runbook") && place.directoryOption == nil }
 
   /// The file to create: beside the other runbooks, or else in a new `runbooks` directory.
   private func target() throws(CommandError) -> (RunbookDirectory, file: String) {
@@ -91,9 +157,7 @@ struct NewCommand: Command {
     }
     let around = place.directory == BuiltInRunbooks.directory ? "runbooks" : place.directory
     let file = isPath ? name : Path.join(around, own + ".runbook")
-    if TextFile.exists(file) {
-      throw .usage("\(file) already exists", help: "edit it, or choose another name")
-    }
+    try Self.refuseExisting(file)
     return (RunbookDirectory(of: file), file)
   }
 
@@ -101,10 +165,9 @@ struct NewCommand: Command {
     "there are no commands to turn into steps",
     help: "the last 20 of this shell: `fc -ln -20 | reprise new NAME --from -`")
 
-  private func commands(of source: String) throws(CommandError) -> CommandList {
+  private func commands(of source: SourceFile) throws(CommandError) -> CommandList {
     let list = try CommandList(
-      TextFile.read(source == "-" ? "/dev/stdin" : source),
-      shell: source == "-" ? Terminal.environment("SHELL").map(Path.name) : nil)
+      source, shell: from == "-" ? Terminal.environment("SHELL").map(Path.name) : nil)
     if list.commands.isEmpty { throw Self.nothing }
     return list
   }
@@ -192,68 +255,6 @@ struct NewCommand: Command {
         draft.answer(nil, for: field, of: index)
         person?.say(Printable.text(problem))
       }
-    }
-  }
-
-  // MARK: - What became of it
-
-  @MainActor private func tell(
-    _ draft: DraftedRunbook, _ file: String, _ known: KnownHosts, isExample: Bool
-  ) {
-    let isFound = !name.hasSuffix(".runbook") && place.directoryOption == nil
-    let run =
-      "reprise run " + (isFound ? name : Commands.quoted(file))
-      + (draft.needsStart ? " --input \(TypedShell.startInput)=DIR" : "")
-    Output.standard.write(
-      "\(file) has \(Words.count(draft.steps.count, "step")). Review it, then:  \(run)\n")
-    var open: [String] = []
-    if isExample { open.append("what it should do: its only step is an example") }
-    let steps = draft.steps.filter { $0.kind == .changes }
-    let names = { (steps: [DraftedRunbook.Step]) in Words.list(steps.map(\.name)) }
-    let unchecked = steps.filter { $0.check == nil }
-    if !unchecked.isEmpty {
-      open.append("how to verify it (`check`): " + names(unchecked))
-    }
-    let undone = steps.filter { $0.undo == nil }
-    if !undone.isEmpty { open.append("how to undo it (`rollback`): " + names(undone)) }
-    if !draft.foreignVariables.isEmpty {
-      open.append(
-        "what is defined only in your shell, such as \(Words.list(draft.foreignVariables.map { "$" + $0 })): set it in the "
-          + "step, or make it an `input`")
-    }
-    let byHand = draft.steps.filter { $0.isByHand }
-    if !byHand.isEmpty { open.append("manual steps that ask for confirmation: " + names(byHand)) }
-    for step in byHand {
-      let words = step.command.split(separator: " ")
-      guard words.count == 2, words[0] == "ssh" else { continue }
-      let isKnown = known.selection(ofLogin: String(words[1])) != nil
-      let host =
-        isKnown
-        ? words[1].split(separator: "@").last.map { " --on " + Commands.quoted(String($0)) } ?? ""
-        : ""
-      open.append(
-        "what was typed there:  ssh \(Commands.quoted(String(words[1]))) 'tail -n 20 ~/.bash_history' | "
-          + "reprise new NAME --from -" + host)
-    }
-    let remote = draft.steps.filter { !$0.isByHand && $0.command.hasPrefix("ssh ") }
-    if !remote.isEmpty {
-      open.append(
-        "what calls `ssh` from here: \(names(remote)). Add its host to the inventory, then write the step with "
-          + "`on` and without `ssh`")
-    }
-    if !open.isEmpty {
-      Output.error.write("Still to fill in:\n" + open.map { "  \($0)\n" }.joined())
-    }
-    if draft.hosts == nil, known.hosts.isEmpty {
-      let inventory = Path.join(Path.directory(of: file), "servers.tsv")
-      Output.error.write(
-        """
-        It runs on this machine. To use other hosts, list them in \(inventory), tab-separated:
-          name    address
-          web-1   10.0.0.11
-        and create a runbook with `reprise new NAME --on all`.
-
-        """)
     }
   }
 }

@@ -71,7 +71,7 @@ struct CommandList {
   }
 
   /// Replaces the no-break spaces of copied text, except in quotes and here-documents.
-  private static func withPlainSpaces(_ command: String) -> String {
+  static func withPlainSpaces(_ command: String) -> String {
     let end = command.firstRange(of: "<<")?.lowerBound ?? command.endIndex
     let head = String(command[..<end].drop { $0.unicodeScalars.allSatisfy(SavedText.isInvisible) })
     let plain = zip(head, TypedShell.outer(head)).map { typed, outer -> Character in

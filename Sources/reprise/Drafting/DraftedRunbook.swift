@@ -29,18 +29,48 @@ struct DraftedRunbook {
     /// The step's hosts, if they differ from the runbook's.
     var hosts: KnownHosts.Selection?
     var needsBash = false
+    /// Whether a read-only command stops the run if it fails.
+    var isTest: Bool = false
     /// The shellcheck codes to disable, for each piece of code.
     var silenced: [String: Set<String>] = [:]
+    var title: String?
+    /// The phases around the step, from the outermost.
+    var phases: [Phase] = []
+    /// Lines of comment before the step.
+    var notes: [String] = []
+    /// All that a person is shown if the step is manual; nil for the beginning of the command.
+    var instruction: String?
+    /// The earlier answer without which the step is skipped.
+    var condition: String?
+    /// The name of the answer, if the step asks whether others are wanted.
+    var decision: String?
 
     var isByHand: Bool { if case .byHand = kind { true } else { false } }
   }
 
-  let name: String
+  struct Phase: Equatable {
+    var name: String
+    var title: String
+  }
+
+  /// A value that the operator supplies. It is declared if code reads it.
+  struct Input {
+    var name: String
+    /// What it stands for.
+    var origin: String
+  }
+
+  var name: String
+  var title: String?
+  var inputs: [Input] = []
+  /// Lines of comment after the last step.
+  var notes: [String] = []
   /// What the steps run on; nil for this machine.
   let hosts: KnownHosts.Selection?
   var steps: [Step] = []
-  private var secrets = TypedSecrets()
-  private var shell: TypedShell
+  var secrets = TypedSecrets()
+  var shell: TypedShell
+  var names: DraftNames
   private let known: KnownHosts
 
   init(_ name: String, hosts: KnownHosts.Selection?, known: KnownHosts, shell: TypedShell) {
@@ -48,6 +78,7 @@ struct DraftedRunbook {
     self.hosts = hosts
     self.known = known
     self.shell = shell
+    names = DraftNames(values: known.siteNames)
   }
 
   // MARK: - From commands
@@ -62,7 +93,7 @@ struct DraftedRunbook {
       typed.contains("<<") && typed.drop { $0 != "\n" } != command.drop { $0 != "\n" }
     if let reason = doubt ?? (hasPasswordInBody ? "its here-document contains a password" : nil) {
       if TypedShell.moves(in: command.replacing("\\n", with: "\n")) > 0 { shell.losePlace() }
-      let name = unused(TypedCommand(command).name)
+      let name = isWanted ? names.step(TypedCommand(command).name) : ""
       if isWanted { steps.append(Step(name: name, kind: .byHand(reason), command: command)) }
       return
     }
@@ -78,7 +109,7 @@ struct DraftedRunbook {
     var step = Step(name: "", kind: .changes, command: command)
     var before = shell.lines(before: command)
     if let (variable, inner) = TypedShell.captured(command) {
-      let output = variable.lowercased()
+      let output = names.value(variable)
       (step.output, step.command) = (output, inner)
       if variable != output { shell.set(variable, "\(variable)=$\(output)") }
     }
@@ -97,17 +128,17 @@ struct DraftedRunbook {
       step.kind = .byHand("it is interactive")
     } else if words.endsOneProcess {
       step.kind = .byHand("the process id differs each time")
-    } else if !words.isText {
+    } else if !words.isText || before?.allSatisfy({ TypedCommand($0).isText }) == false {
       step.kind = .byHand("it contains unsupported characters")
     } else if let before {
       step.before = before
       if words.isReadOnly { step.kind = .looks }
-      step.needsBash = words.isOfBash
+      step.needsBash = words.isOfBash || before.contains { TypedCommand($0).isOfBash }
       if let (user, rest) = words.asUser { (step.user, step.command) = (user, rest) }
     } else {
       step.kind = .byHand("its working directory is unknown")
     }
-    step.name = unused(words.name)
+    step.name = names.step(words.name)
     steps.append(step)
   }
 
@@ -136,97 +167,6 @@ struct DraftedRunbook {
     steps.contains { !$0.isByHand && $0.before.joined().contains("${\(TypedShell.startInput):") }
   }
 
-  private func unused(_ name: String) -> String {
-    var result = name
-    var number = 1
-    while steps.contains(where: { $0.name == result }) {
-      number += 1
-      result = "\(name)-\(number)"
-    }
-    return result
-  }
-
-  // MARK: - To text
-
-  var text: String {
-    let body = steps.map(text).joined(separator: "\n")
-    let title = name.prefix(1).uppercased() + name.dropFirst().replacing("-", with: " ")
-    let code = steps.filter { !$0.isByHand }.map(text).joined()
-    let secrets = secrets.all.filter { code.contains("${\($0)}") }
-      .map { "  secret \($0) from prompt\n" }
-    var declarations = needsStart ? ["input \(TypedShell.startInput): string"] : []
-    for line in ([hosts] + steps.map(\.hosts)).compactMap({ $0?.declarations }).joined()
-    where !declarations.contains(line) {
-      declarations.append(line)
-    }
-    return "runbook \(name) \"\(title)\" {\n"
-      + declarations.map { "  \($0)\n" }.joined() + secrets.joined()
-      + (declarations.isEmpty && secrets.isEmpty ? "" : "\n") + body + "}\n"
-  }
-
-  /// Commands that validate a configuration. If one fails, later steps must not run.
-  private static let tests = [
-    "nginx -t", "sshd -t", "haproxy -c", "visudo -c", "configtest", "named-checkconf", "nft -c",
-    "postfix check", "caddy validate", "bash -n", "sh -n",
-  ]
-
-  private func text(_ step: Step) -> String {
-    if case .byHand(let reason) = step.kind {
-      return """
-          // \(reason)
-          step \(step.name) {
-            confirm "By hand: \(Self.quoted(step.command)). Is it done?"
-          }
-
-        """
-    }
-    var text =
-      "  step \(step.name)" + ((step.hosts ?? hosts).map { " on " + $0.group } ?? "")
-      + " {\n"
-    // A read-only command must not fail the run because of what it finds, unless it validates a
-    // configuration.
-    let isTest = Self.tests.contains { step.command.contains($0) }
-    let ending = step.kind == .looks && step.output == nil && !isTest ? " || true" : ""
-    text += "    run " + code(step.command, step, ending: ending)
-    if let output = step.output { text += "    output \(output)\n" }
-    if let check = step.check {
-      let code = code(check, step, ending: " || exit 1")
-      // Nothing may follow a fence on its line.
-      text += "    check " + (code.hasPrefix("```") ? code : String(code.dropLast()) + " ")
-      text += "within 30s\n"
-    }
-    if let undo = step.undo {
-      text += "    rollback " + code(undo, step)
-    } else if step.kind == .looks {
-      text += "    no rollback \"read-only\"\n"
-    } else {
-      text += "    no rollback \"rollback not written yet\"\n"
-    }
-    if let user = step.user { text += "    as \"\(user)\"\n" }
-    return text + "  }\n"
-  }
-
-  private func code(_ command: String, _ step: Step, ending: String = "") -> String {
-    var lines = step.needsBash ? ["#!/usr/bin/env bash"] : []
-    if let codes = step.silenced[command] {
-      lines.append("# shellcheck disable=" + codes.sorted().joined(separator: ","))
-    }
-    // Match the default `sh -eu`, so that nothing runs after a failed `cd`.
-    if step.needsBash, !step.before.isEmpty { lines.append("set -eu") }
-    lines += step.before
-    lines.append(command + (command.contains("\n") ? "" : ending))
-    let isShort = lines.count == 1 && !lines[0].contains { $0 == "`" || $0 == "\n" }
-    return isShort ? "`\(lines[0])`\n" : "```\n\(lines.joined(separator: "\n"))\n```\n"
-  }
-
-  /// The beginning of a command as a string of the language.
-  private static func quoted(_ command: String) -> String {
-    let lines = command.split(separator: "\n")
-    let first = Printable.text(lines.first?.prefix(200) ?? "")
-    return first.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
-      .replacing("$", with: "$$") + (first.count < command.count ? " …" : "")
-  }
-
   // MARK: - Until it has no mistakes
 
   /// The formatted text, fixed until it has no errors or warnings. Commands that can't be fixed
@@ -239,9 +179,10 @@ struct DraftedRunbook {
       let text = Formatter.format(draft).text ?? text
       let source = SourceFile(name: file, text: text)
       let found = try directory.compile(source).diagnostics + CheckCommand.review([source])
-      let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+      let lines: [String] = text.lines
+      let starts: [Int] = Self.stepStarts(in: lines)
       var hasChanged = false
-      for diagnostic in found where mend(diagnostic, lines) { hasChanged = true }
+      for diagnostic in found where mend(diagnostic, lines, starts) { hasChanged = true }
       if hasChanged { continue }
       let mistakes = found.filter(\.isError)
       if !mistakes.isEmpty { throw .mistakes(mistakes) }
@@ -249,11 +190,21 @@ struct DraftedRunbook {
     }
   }
 
+  /// The index of each step's first line.
+  private static func stepStarts(in lines: [String]) -> [Int] {
+    var isInFence: Bool = false
+    return lines.indices.filter { index in
+      let line: String = CommandList.trimmed(lines[index])
+      if line.utf8.starts(with: "//".utf8) { return false }
+      if isInFence ? line == "```" : line.hasSuffix(" ```") { isInFence.toggle() }
+      return !isInFence && line.hasPrefix("step ")
+    }
+  }
+
   /// Tries to fix the step that a diagnostic points to. Returns false if it can't.
-  private mutating func mend(_ diagnostic: Diagnostic, _ lines: [Substring]) -> Bool {
-    guard let line = diagnostic.origin?.line,
-      let header = lines.prefix(line).last(where: { $0.hasPrefix("  step ") }),
-      let index = steps.firstIndex(where: { $0.name == header.split(separator: " ")[1] }),
+  private mutating func mend(_ diagnostic: Diagnostic, _ lines: [String], _ starts: [Int]) -> Bool {
+    guard let line = diagnostic.origin?.line, lines.indices.contains(line - 1),
+      let index = starts.lastIndex(where: { $0 < line }), steps.indices.contains(index),
       !steps[index].isByHand
     else { return false }
     let step = steps[index]
@@ -280,7 +231,7 @@ struct DraftedRunbook {
     of index: Int, in directory: RunbookDirectory, as file: String
   ) throws(CommandError) -> String? {
     var draft = self
-    draft.steps = [steps[index]]
+    draft.steps = steps[..<index].filter { $0.output != nil || $0.decision != nil } + [steps[index]]
     let source = SourceFile(name: file, text: draft.text)
     let found = try directory.compile(source).diagnostics + CheckCommand.review([source])
     return found.first(where: \.isError).map { $0.summary + ($0.help.map { "; " + $0 } ?? "") }

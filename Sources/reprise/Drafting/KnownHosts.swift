@@ -14,17 +14,25 @@ struct KnownHosts {
   /// The groups of `site.runbook`.
   let groups: [String]
   private(set) var hosts: [String] = []
-  private var users: [String: String] = [:]
+  /// The names that `site.runbook` declares. A runbook can't declare them again.
+  let siteNames: Set<String>
+  private(set) var users: [String: String] = [:]
+  private var addresses: [String: [String]] = [:]
 
   init(_ directory: RunbookDirectory) {
     let site = try? directory.read(Path.join(directory.path, "site.runbook"))
     groups = site.map(SiteGroups.names) ?? []
+    let text: String = String(decoding: site?.bytes ?? [], as: UTF8.self)
+    siteNames = Set(text.matches(of: /(?:input|secret|hosts|shell)\s+(\w+)/).map { String($0.1) })
     let files = TextFile.names(in: directory.path).sorted()
       .filter { [".tsv", ".csv", ".json"].contains(where: $0.hasSuffix) }
-    for declaration in [nil] + files.map({ "inventory " + Self.literal($0) }) where hosts.isEmpty {
+    for declaration in [nil] + files.map({ "inventory " + $0.literal }) where hosts.isEmpty {
       let found = Self.hosts(directory, declaration ?? "")
       hosts = found.map(\.name)
-      for host in found { users[host.name] = host.user }
+      for host in found {
+        users[host.name] = host.user
+        addresses[host.address, default: []].append(host.name)
+      }
       if !hosts.isEmpty { self.declaration = declaration }
     }
   }
@@ -51,15 +59,19 @@ struct KnownHosts {
     guard let host = parts.last, parts.count < 3, hosts.contains(host),
       parts.count == 1 || users[host] == parts[0]
     else { return nil }
-    let word = host.lowercased().map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" }
-    let group = "only_" + String(word)
-    return ((declaration.map { [$0] } ?? []) + ["hosts \(group) is \"\(host)\""], group)
+    return selection(ofHost: host)
   }
 
-  /// The text as a string of the runbook language.
-  private static func literal(_ text: String) -> String {
-    let escaped = text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
-    return "\"" + escaped.replacing("$", with: "$$") + "\""
+  /// The one host that has this name or address.
+  func host(_ word: String) -> String? {
+    if hosts.contains(word) { return word }
+    return addresses[word].flatMap { $0.count == 1 ? $0[0] : nil }
+  }
+
+  func selection(ofHost host: String) -> Selection {
+    let word = host.lowercased().map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" }
+    let group = "only_" + String(word)
+    return ((declaration.map { [$0] } ?? []) + ["hosts \(group) is \(host.literal)"], group)
   }
 
   /// The possible answers, as a list for a prompt.
@@ -79,7 +91,7 @@ struct KnownHosts {
         "no group or host named `\(unknown)`",
         help: Suggestion.help(for: unknown, among: groups + hosts) ?? known)
     }
-    let quoted = names.map(Self.literal).joined(separator: ", ")
+    let quoted = names.map(\.literal).joined(separator: ", ")
     return (inventory + ["hosts chosen is \(quoted)"], "chosen")
   }
 }

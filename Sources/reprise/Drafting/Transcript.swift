@@ -5,7 +5,7 @@ import RunbookReport
 
 /// Text copied from a terminal: commands follow prompts, and other lines are output.
 enum Transcript {
-  private struct Prompt {
+  struct Prompt {
     var login: Substring?
     var directory: Substring?
     var command: Substring
@@ -42,7 +42,7 @@ enum Transcript {
     return commands
   }
 
-  private static func prompt(_ line: String) -> Prompt? {
+  static func prompt(_ line: String) -> Prompt? {
     let line = line.drop(while: \.isWhitespace)
     if let sign = line.first, "$%❯".contains(sign), line.dropFirst().first?.isWhitespace ?? false {
       return Prompt(command: line.dropFirst(2))
@@ -54,7 +54,7 @@ enum Transcript {
     return Prompt(login: match.1, directory: directory, command: line[match.range.upperBound...])
   }
 
-  private static func quoted(_ directory: Substring) -> String {
+  static func quoted(_ directory: Substring) -> String {
     if directory == "~" { return "~" }
     let home = directory.hasPrefix("~/") ? "~/" : ""
     return home + Commands.quoted(String(directory.dropFirst(home.count)))

@@ -14,20 +14,21 @@ struct TypedCommand {
     self.text = text
     plain = text.replacing("2>&1", with: "").replacing("2>/dev/null", with: "")
     parts =
-      plain
-      .split { "|;&\n".contains($0) }
+      plain.unicodeScalars
+      .split { "|;&\n".unicodeScalars.contains($0) }
       .map { part in
-        let words = part.split(separator: " ")
+        let words = part.split(separator: " ").map { Substring($0) }
         return words.first == "sudo" ? Array(words.dropFirst()) : words
       }.filter { !$0.isEmpty }
   }
 
   /// Whether the command can be written into a runbook: it is printable and contains no fence.
   var isText: Bool {
-    !text.contains("\u{FFFD}") && !text.contains("\n```") && !text.hasPrefix("```")
-      && text.split(separator: "\n").allSatisfy {
-        let line = $0.replacing("\t", with: " ")
-        return Printable.text(line) == line
+    !text.has(anyOf: "\u{FFFD}")
+      && text.lines.allSatisfy { line in
+        let plain: String = String(decoding: line.utf8.map { $0 == 9 ? 32 : $0 }, as: UTF8.self)
+        return Printable.text(plain) == plain
+          && !plain.utf8.drop { $0 == 32 }.starts(with: "```".utf8)
       }
   }
 
@@ -94,7 +95,7 @@ struct TypedCommand {
   ]
 
   var isReadOnly: Bool {
-    !plain.contains(">") && !plain.contains("$(") && !plain.contains("`")
+    !plain.has(anyOf: ">`") && !plain.has("$(")
       && parts.allSatisfy { words in
         let options = words.dropFirst().filter { $0.hasPrefix("-") || $0.hasPrefix("+") }
         let isChange =
@@ -115,9 +116,9 @@ struct TypedCommand {
     let signs = [
       "[[", "&>", "<<<", "<(", ">(", "|&", "$'", "((", "=(", "source ", "function ", "echo -e",
       "shopt",
-      "pushd", "popd", "$RANDOM", "PIPESTATUS",
+      "pushd", "popd", "$RANDOM", "PIPESTATUS", "pipefail",
     ]
-    if signs.contains(where: text.contains) { return true }
+    if signs.contains(where: text.has(_:)) { return true }
     // file{,.bak} and {1..3}
     return text.split(separator: "{").dropFirst().contains { part in
       let inner = part.prefix { $0 != "}" && !$0.isWhitespace }
@@ -146,7 +147,7 @@ struct TypedCommand {
 
   /// Whether the command does not depend on the current directory.
   var worksAnywhere: Bool {
-    !plain.contains { "<>`(".contains($0) }
+    !plain.has(anyOf: "<>`(")
       && parts.enumerated().allSatisfy { index, words in
         let arguments = words.dropFirst().filter { !$0.hasPrefix("-") }
         if Self.ofDirectory.contains(words[0]) || words.contains(where: { $0.hasPrefix(".") }) {
@@ -165,16 +166,16 @@ struct TypedCommand {
   /// The target user of `sudo` and the command without it; nil unless `sudo` covers the whole line.
   var asUser: (user: String, command: String)? {
     var words = text.split(separator: " ")[...]
-    guard words.first == "sudo", !text.contains(where: { "|;&<>\n`".contains($0) }),
-      !text.contains("$(")
-    else { return nil }
+    guard words.first == "sudo", !text.has(anyOf: "|;&<>\n`"), !text.has("$(") else { return nil }
     words.removeFirst()
     var user: Substring = "root"
     if words.first == "-u", words.count > 2 {
       user = words[words.startIndex + 1]
       words = words.dropFirst(2)
     }
-    guard let first = words.first, !first.hasPrefix("-"), !first.contains("=") else { return nil }
+    guard let first = words.first, !first.hasPrefix("-"), !first.contains("="),
+      !user.has(anyOf: "$'\"\\")
+    else { return nil }
     return (String(user), String(text[first.startIndex...]))
   }
 
@@ -193,7 +194,7 @@ struct TypedCommand {
       command = command.dropFirst().dropLast()
       special = first == "'" ? "'" : "\"$`\\!"
     }
-    return command.contains(where: special.contains)
+    return command.has(anyOf: special)
       ? nil : (String(words[1]), CommandList.trimmed(String(command)))
   }
 

@@ -71,6 +71,13 @@ struct TypedSecrets {
     "api-key", "access_key", "access-key", "private_key", "credential", "secret_key", "secret-key",
   ]
 
+  /// Whether a variable of this name would hold a secret.
+  static func isSecret(name: String) -> Bool {
+    let last: String = name.lowercased().split(separator: "_").suffix(2).joined(separator: "_")
+    return last != "pwd" && last != "oldpwd" && last != "bypass"
+      && words.contains(where: last.hasSuffix)
+  }
+
   /// If a secret begins at `index`, returns a label for it and its length.
   ///
   /// - Parameter quote: the quote that is open at `index`.
@@ -79,12 +86,13 @@ struct TypedSecrets {
   ) -> (label: String, length: Int)? {
     guard index > 0, " =:\"'p".utf8.contains(text[index - 1]) else { return nil }
     let last = text[index - 1]
+    if last == UInt8(ascii: "p"), index < 2 || text[index - 2] != UInt8(ascii: "-") { return nil }
     // These characters start a variable, path or option, not a secret. Right after an opening quote, only an
     // expansion is ruled out.
     let others = last != quote ? "$/<-@=:\\`{ \"'" : last == UInt8(ascii: "'") ? "'" : "$\\`\""
     if others.utf8.contains(text[index]) { return nil }
     let end = quotes.contains(last) ? [last] : Array(" \t\n'\"&;|<>()`,".utf8)
-    let length = text[index...].prefix { !end.contains($0) }.count
+    var length: Int { text[index...].prefix { !end.contains($0) }.count }
     let before = String(decoding: text[max(0, index - 200)..<index], as: UTF8.self).lowercased()
     let words = before.split(separator: " ", omittingEmptySubsequences: false)
     if words.last?.contains("://") ?? false, last == UInt8(ascii: ":") {

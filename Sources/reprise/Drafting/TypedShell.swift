@@ -8,7 +8,8 @@ struct TypedShell {
   private var settings: [String] = []
   /// The `cd` command for the previous directory, used for `cd -`; nil if that is unknown.
   private var earlier: String?
-  private var variables: [(name: String, line: String)] = []
+  /// Assignments and functions, each with the number of settings that came before it.
+  private var variables: [(name: String, line: String, position: Int)] = []
   /// Whether the current directory is known.
   private var knowsPlace: Bool
 
@@ -58,12 +59,16 @@ struct TypedShell {
   ///
   /// - Returns: the rest; nil where the command begins with something else.
   mutating func take(_ command: String) -> String? {
+    if let name = Self.function(command) {
+      set(name, command)
+      return ""
+    }
     guard let (first, rest) = Self.parts(command) else { return nil }
     let words = first.split(separator: " ")
-    guard let word = words.first, !first.contains("\n"), !first.contains("|") else { return nil }
+    guard let word = words.first, !Self.outer(first).has(anyOf: "\n|") else { return nil }
     switch word {
     // Not tracked: a substitution may give a different directory each time.
-    case "cd" where first.contains("$(") || first.contains("`"), "pushd", "popd": losePlace()
+    case "cd" where Self.substitutes(first), "pushd", "popd": losePlace()
     case "cd": if let target = Self.target(of: first) { move(to: target) } else { losePlace() }
     case "exit", "logout":
       (settings, variables) = ([], [])
@@ -72,16 +77,35 @@ struct TypedShell {
     case "export", "unset", "umask", "source", ".", "ulimit", "shopt", "set":
       settings.append(first)
     default:
-      guard let (name, value) = Self.assignment(first), !value.contains("$("), !value.contains("`")
-      else { return nil }
+      guard let (name, value) = Self.assignment(first), !Self.substitutes(value) else { return nil }
       set(name, first)
     }
     return rest
   }
 
   mutating func set(_ name: String, _ line: String) {
-    variables.removeAll { $0.name == name }
-    variables.append((name, line))
+    variables.append((name, line, settings.count))
+  }
+
+  /// Whether the variable is set, or may have been set by a file that the shell has read.
+  func defines(_ name: String) -> Bool {
+    variables.contains { $0.name == name }
+      || settings.contains { $0.hasPrefix("source ") || $0.hasPrefix(". ") || $0.has(" \(name)=") }
+  }
+
+  /// A new login in its home directory, which knows the values of this shell's variables.
+  var login: TypedShell {
+    var shell: TypedShell = TypedShell(before: [], directory: nil, last: nil)
+    for position in 0...settings.count {
+      for variable in variables where variable.position == position {
+        shell.set(variable.name, variable.line)
+      }
+      guard position < settings.count, settings[position].hasPrefix("export "),
+        let (name, _) = Self.assignment(String(settings[position].dropFirst("export ".count)))
+      else { continue }
+      shell.set(name, settings[position])
+    }
+    return shell
   }
 
   /// The one operand of a `cd`; nil if it has options, redirections or several operands.
@@ -105,6 +129,9 @@ struct TypedShell {
   /// Records a `cd`. Consecutive ones are merged.
   private mutating func move(to target: String) {
     let last = settings.last?.hasPrefix("cd ") ?? false ? settings.removeLast() : nil
+    for index in variables.indices {
+      variables[index].position = min(variables[index].position, settings.count)
+    }
     let known = knowsPlace ? last : nil
     defer { earlier = known }
     if target == "-" {
@@ -123,11 +150,33 @@ struct TypedShell {
 
   /// The setup lines that a command needs to behave as it did when typed; nil if its directory is unknown.
   func lines(before command: String) -> [String]? {
-    let used = variables.filter { command.contains($0.name) }.map(\.line)
     let isAnywhere = TypedCommand(command).worksAnywhere
-    if isAnywhere, settings.allSatisfy({ $0.hasPrefix("cd") }) { return used }
-    if knowsPlace { return settings + used }
-    return isAnywhere ? settings.filter { !$0.hasPrefix("cd ") } + used : nil
+    if isAnywhere, settings.allSatisfy({ $0.hasPrefix("cd") }) {
+      return lines(before: command) { _ in false }
+    }
+    if knowsPlace { return lines(before: command) { _ in true } }
+    return isAnywhere ? lines(before: command) { !$0.hasPrefix("cd ") } : nil
+  }
+
+  /// The wanted settings, and the variables that they or the command need, in the order in which they were typed.
+  private func lines(before command: String, wants: (String) -> Bool) -> [String] {
+    var needed: Set<String> = Set(command.identifiers)
+    var lines: [String] = []
+    for position in (0...settings.count).reversed() {
+      if position < settings.count, wants(settings[position]) {
+        lines.append(settings[position])
+        needed.formUnion(settings[position].identifiers)
+      }
+      for variable in variables.reversed() where variable.position == position {
+        guard needed.remove(variable.name) != nil else { continue }
+        lines.append(variable.line)
+        // A line that mentions its variable twice builds on the earlier value.
+        var words: [String] = variable.line.identifiers
+        if let own = words.firstIndex(of: variable.name) { words.remove(at: own) }
+        needed.formUnion(words)
+      }
+    }
+    return lines.reversed()
   }
 
   /// Splits `cd x && make` into `cd x` and `make`; nil if the first separator is `&` or `;;`.
@@ -162,53 +211,64 @@ struct TypedShell {
 
   /// Masks everything in quotes or parentheses with `_`, leaving only the top-level syntax.
   static func outer(_ command: String) -> String {
-    var quote: Character?
+    var quote: Unicode.Scalar?
     var depth = 0
     var isEscaped = false
+    func isOuter(_ scalar: Unicode.Scalar) -> Bool {
+      if isEscaped {
+        isEscaped = false
+      } else if scalar == "\\", quote != "'" {
+        isEscaped = true
+      } else if quote != nil {
+        if scalar == quote { quote = nil }
+      } else if "'\"`".unicodeScalars.contains(scalar) {
+        quote = scalar
+      } else if scalar == "(" {
+        depth += 1
+      } else if scalar == ")" {
+        depth = max(0, depth - 1)
+      } else {
+        return depth == 0
+      }
+      return false
+    }
     return String(
-      command.map { character in
-        if isEscaped {
-          isEscaped = false
-        } else if character == "\\", quote != "'" {
-          isEscaped = true
-        } else if quote != nil {
-          if character == quote { quote = nil }
-        } else if "'\"`".contains(character) {
-          quote = character
-        } else if character == "(" {
-          depth += 1
-        } else if character == ")" {
-          depth = max(0, depth - 1)
-        } else if depth == 0 {
-          return character
-        }
-        return "_"
+      command.map { character -> Character in
+        // To the shell, a quote is a quote even if a combining mark follows it.
+        let visible: [Unicode.Scalar] = character.unicodeScalars.filter(isOuter)
+        if let sign = visible.first(where: \.isASCII) { return Character(sign) }
+        return character.unicodeScalars.count == 1 && !visible.isEmpty ? character : "_"
       })
   }
 
   /// `name=value` and nothing else.
-  private static func assignment(_ command: String) -> (name: String, value: Substring)? {
-    let name = command.prefix { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
-    let value = command.dropFirst(name.count + 1)
-    guard let first = name.first, !first.isNumber, command.dropFirst(name.count).first == "=" else {
-      return nil
-    }
-    let isWhole =
-      if let quote = value.first, quote == "'" || quote == "\"" {
-        value.count > 1 && value.last == quote && !value.dropFirst().dropLast().contains(quote)
-      } else {
-        value.hasPrefix("$(") && value.last == ")" || !value.contains { " ;&|()<>".contains($0) }
-      }
-    return isWhole ? (String(name), value) : nil
+  static func assignment(_ command: String) -> (name: String, value: String)? {
+    guard let name = command.identifiers.first, command.utf8.starts(with: (name + "=").utf8),
+      name.first?.isNumber == false
+    else { return nil }
+    let value: String = String(command.unicodeScalars.dropFirst(name.count + 1))
+    return outer(value).has(anyOf: " \t\n;&|<>") ? nil : (name, value)
   }
 
-  /// The variable and the command of `name=$(command)`.
+  /// The name of the function that the command defines, if it does nothing else.
+  private static func function(_ command: String) -> String? {
+    guard command.hasSuffix("}") else { return nil }
+    let match = command.prefixMatch(of: /function +(\w+)[ ()]*\s*\{|(\w+) *\(\)\s*\{/)
+    return (match?.1 ?? match?.2).map(String.init)
+  }
+
+  /// Whether the text runs a command to get a value.
+  static func substitutes(_ text: String) -> Bool { text.has("$(") || text.has("`") }
+
+  /// For an assignment that runs a command: the variable, and code that prints its value.
   static func captured(_ command: String) -> (name: String, command: String)? {
-    guard let (name, value) = assignment(command) else { return nil }
-    let text = value.first == "\"" ? value.dropFirst().dropLast() : value
-    guard text.hasPrefix("$("), text.last == ")", !text.dropFirst(2).contains("$(") else {
-      return nil
-    }
-    return (name, String(text.dropFirst(2).dropLast()))
+    guard let (name, value) = assignment(command), substitutes(value) else { return nil }
+    let text = value.first == "\"" && value.last == "\"" ? value.dropFirst().dropLast() : value[...]
+    let isOneCommand: Bool =
+      text.hasPrefix("$(") && text.last == ")" && !text.dropFirst(2).contains("$(")
+      && !text.hasPrefix("$((")
+    let code: String =
+      isOneCommand ? String(text.dropFirst(2).dropLast()) : "\(command)\nprintf '%s\\n' \"$\(name)\""
+    return (name, code)
   }
 }

@@ -1,0 +1,277 @@
+import RunbookApp
+import RunbookReport
+
+/// The runbooks for a page: its procedure and, if it has sections that undo the procedure, its rollback.
+struct PageDraft {
+  private struct Section {
+    var level: Int
+    var phase: DraftedRunbook.Phase
+    var isBackground: Bool
+    /// The question to ask before the section's first step.
+    var question: String?
+    var condition: String?
+    var place: PageHosts.Mention?
+    /// For a rollback section, the terminal to return to after it.
+    var terminal: PageTerminal?
+  }
+
+  private static let stepLimit: Int = 500
+
+  private(set) var drafts: [DraftedRunbook] = []
+  private var steps: PageSteps
+  private var reader: CodeBlockReader = CodeBlockReader()
+  private var sections: [Section] = []
+  /// The names of the phases that undo the procedure.
+  private var rollbacks: Set<String> = []
+  /// Where the last heading or instruction said that the next commands run.
+  private var mentionedPlace: PageHosts.Mention?
+
+  var hosts: PageHosts { steps.hosts }
+  /// The login that the page never leaves.
+  var openLogin: String? {
+    steps.terminal.current.isImplied ? nil : steps.terminal.current.login?.text
+  }
+
+  init(
+    _ page: MarkdownPage, name: String, hosts: KnownHosts.Selection?, known: KnownHosts
+  ) throws(CommandError) {
+    steps = PageSteps(name, hosts: hosts, known: known)
+    steps.draft.title = page.title.map { steps.draft.secrets.hide(in: $0) }
+    // An input must not share its name with a variable of the page.
+    for case .code(_, let text) in page.blocks {
+      for word in text.words where CommandWords.isAssignment(word) && !word.has("=$(") {
+        if text.has("$" + word.identifiers[0]) || text.has("${" + word.identifiers[0]) {
+          steps.draft.names.reserve(value: word.identifiers[0])
+        }
+      }
+    }
+    var rest: ArraySlice<MarkdownPage.Block> = page.blocks[...]
+    while let block = rest.popFirst() {
+      switch block {
+      case .heading(let level, let text): open(text, level: level)
+      case .code(let info, let text): try add(info: info, text: text, introduction: nil)
+      case .prose(let prose):
+        if let command = prose.soleCommand {
+          try add(info: "sh", text: command, introduction: nil)
+        } else if case .code(let info, let text)? = rest.first {
+          rest.removeFirst()
+          try add(info: info, text: text, introduction: prose)
+        } else {
+          add(prose, followedBy: &rest)
+        }
+      }
+      if steps.draft.steps.count > Self.stepLimit {
+        throw MarkdownPage.tooLarge("has more than \(Self.stepLimit) steps")
+      }
+    }
+    close(from: 0)
+    steps.noteSettings()
+    var whole: DraftedRunbook = steps.draft
+    steps.hosts.declare(in: &whole)
+    drafts = split(whole)
+  }
+
+  private func split(_ whole: DraftedRunbook) -> [DraftedRunbook] {
+    var (forward, backward) = (whole, whole)
+    let undoes: (DraftedRunbook.Step) -> Bool = { $0.phases.contains { rollbacks.contains($0.name) } }
+    forward.steps.removeAll(where: undoes)
+    backward.steps = whole.steps.filter(undoes)
+    if forward.steps.isEmpty || backward.steps.isEmpty { return [whole] }
+    backward.name += "-rollback"
+    backward.title = whole.title.map { "Rollback: " + $0 }
+    backward.notes = []
+    forward.notes.append("The page's rollback is in \(backward.name).runbook.")
+    return [forward, backward]
+  }
+
+  // MARK: - Sections
+
+  private mutating func open(_ heading: String, level: Int) {
+    close(from: level)
+    let title: String = steps.draft.secrets.hide(in: heading)
+    let prose: Prose = Prose(title)
+    let name: String = steps.draft.names.step(for: title, otherwise: "section")
+    var section: Section = Section(
+      level: level, phase: .init(name: name, title: title.isEmpty ? name : title),
+      isBackground: prose.namesBackground)
+    if prose.namesRollback {
+      rollbacks.insert(name)
+      section.terminal = steps.terminal
+    } else {
+      section.question = prose.isConditional ? title : nil
+    }
+    sections.append(section)
+    // A subsection runs where its section does.
+    sections[sections.count - 1].place = steps.hosts.mention(in: heading + ":")
+    mentionedPlace = sections.compactMap(\.place).last
+  }
+
+  private mutating func close(from level: Int) {
+    steps.noteSettings()
+    if let last = sections.last, last.level >= level { steps.terminal.endSection() }
+    while let last = sections.last, last.level >= level {
+      sections.removeLast()
+      if let terminal = last.terminal { steps.terminal = terminal }
+    }
+  }
+
+  /// Opens the phases for the next step, and asks the questions of their headings.
+  private mutating func enterSections() {
+    let start: Int = sections.lastIndex { $0.terminal != nil } ?? 0
+    (steps.condition, steps.title) = (nil, nil)
+    for index in sections.indices.dropFirst(start) {
+      if let question = sections[index].question {
+        steps.phases = sections[...index].map(\.phase)
+        steps.add(question: question)
+        (sections[index].question, sections[index].condition) = (nil, steps.condition)
+      }
+      steps.condition = sections[index].condition ?? steps.condition
+    }
+    steps.phases = sections.map(\.phase)
+  }
+
+  // MARK: - Prose
+
+  private mutating func add(_ prose: Prose, followedBy rest: inout ArraySlice<MarkdownPage.Block>) {
+    let isBackground: Bool = sections.last?.isBackground == true && !prose.hasCommand
+    guard prose.isInstruction, !isBackground else {
+      return steps.note((prose.role == .paragraph ? "" : "- ") + prose.text, isWrapped: true)
+    }
+    var text: String = prose.text
+    // The bullets below an instruction are its details.
+    while case .prose(let detail)? = rest.first, detail.role == .bullet, detail.depth > prose.depth,
+      detail.soleCommand == nil, prose.depth > 0 || prose.text.hasSuffix(":")
+    {
+      if case .code? = rest.dropFirst().first { break }
+      text += "\n- " + detail.text
+      rest.removeFirst()
+    }
+    enterSections()
+    steps.add(instruction: text)
+    follow(prose)
+  }
+
+  /// Takes up what an instruction says about the place of the following commands.
+  private mutating func follow(_ prose: Prose) {
+    mentionedPlace = prose.sentences.compactMap(steps.hosts.mention).last ?? mentionedPlace
+    guard !prose.isProhibition else { return }
+    for span in prose.spans where span.words.count > 1 {
+      if let session = SessionCommand(span) {
+        if case .login = session { mentionedPlace = nil } else { moveToMentionedPlace() }
+        steps.terminal.follow(session, command: span)
+      } else if span.hasPrefix("cd "), !span.has(anyOf: "&;|") {
+        moveToMentionedPlace()
+        steps.add(command: span)
+      }
+    }
+  }
+
+  private mutating func moveToMentionedPlace() {
+    if let mentionedPlace { steps.terminal.follow(mentionedPlace) }
+    mentionedPlace = nil
+  }
+
+  // MARK: - Code
+
+  private mutating func add(info: String, text: String, introduction: Prose?) throws(CommandError) {
+    let entries: [CodeBlockReader.Entry] = try reader.entries(
+      info: info, text: text, introduction: introduction)
+    let hasCommands: Bool = entries.contains { entry in
+      if case .command = entry { true } else if case .script = entry { true } else { false }
+    }
+    let hasManual: Bool = entries.contains { if case .manual = $0 { true } else { false } }
+    // The introduction, until a step shows it.
+    var unsaid: String?
+    if hasCommands || hasManual { enterSections() }
+    if let introduction {
+      if hasCommands {
+        introduce(introduction)
+      } else if hasManual {
+        (unsaid, steps.title) = (introduction.text, introduction.sentences.last)
+      } else {
+        var nothing: ArraySlice<MarkdownPage.Block> = []
+        add(introduction, followedBy: &nothing)
+      }
+      if hasCommands || hasManual { follow(introduction) }
+    }
+    if hasCommands || hasManual { moveToMentionedPlace() }
+    steps.isVerification = introduction?.asksToVerify ?? false
+    let blockCondition: String? = steps.condition
+    var rest: ArraySlice<CodeBlockReader.Entry> = entries[...]
+    while let entry = rest.popFirst() {
+      switch entry {
+      case .output(let text): steps.note(text.lines.map { "| " + $0 }.joined(separator: "\n"))
+      case .comment(let text): if hasCommands { comment(text, blockCondition) } else { steps.note(text) }
+      case .script(let code): steps.add(command: code, isScript: true)
+      case .manual(let text, let reason):
+        steps.add(manual: text, reason: reason, introduction: unsaid)
+        unsaid = nil
+      case .command(let command, let prompt): add(command, prompt: prompt, followedBy: &rest)
+      }
+    }
+  }
+
+  /// The last sentence becomes a title. What the code does not do for the reader becomes a manual step.
+  private mutating func introduce(_ prose: Prose) {
+    let sentences: [String] = prose.sentences
+    let last: Prose = Prose(sentences.last ?? "")
+    let title: String = Printable.words(of: last.plain, width: 80)
+    let earlier: Prose = Prose(sentences.dropLast().joined(separator: " "))
+    if prose.isConditional {
+      steps.add(question: prose.text)
+    } else if earlier.isInstruction || last.isForPerson || prose.hasCommand {
+      steps.add(instruction: last.isForPerson || prose.hasCommand ? prose.text : earlier.text)
+    } else if sentences.count > 1 || title != last.plain {
+      steps.note(prose.text, isWrapped: true)
+    }
+    steps.title = title.isEmpty || last.isForPerson ? nil : title
+  }
+
+  /// A comment may give the next command a title, a host or a condition.
+  private mutating func comment(_ text: String, _ blockCondition: String?) {
+    if text.isEmpty { return }
+    let prose: Prose = Prose(text)
+    let isCommand: Bool = CommandWords.isLikely(text)
+    if !isCommand, let mention = steps.hosts.mention(in: text + ":") { steps.terminal.follow(mention) }
+    if !isCommand, prose.isConditional, !text.hasPrefix("shellcheck") {
+      steps.condition = blockCondition
+      steps.add(question: text)
+    } else if steps.title == nil, !isCommand, text.count <= 80, !text.has("shellcheck") {
+      steps.title = text
+    } else {
+      steps.note(text)
+    }
+  }
+
+  private mutating func add(
+    _ written: String, prompt: CodeBlockReader.Prompt?,
+    followedBy rest: inout ArraySlice<CodeBlockReader.Entry>
+  ) {
+    let (command, comment) = QuotedCode(written).withoutComment
+    if let comment { steps.note(comment) }
+    let session: SessionCommand? = SessionCommand(command)
+    if let prompt { steps.terminal.follow(prompt, isBeforeLogin: command.hasPrefix("ssh ")) }
+    steps.terminal.leaveShell(before: command)
+    switch session {
+    case nil:
+      let isService: Bool = ["root", "postgres", "mysql", "redis", "oracle"].contains(prompt?.user)
+      return steps.add(command: command, user: isService ? prompt?.user : nil)
+    case .client?:
+      var lines: [String] = [command]
+      // With prompts, the next shell prompt shows that the client has ended.
+      while let entry = rest.first {
+        if case .command(_, .some) = entry { break }
+        lines.append(entry.text)
+        rest.removeFirst()
+      }
+      return steps.add(manual: lines.joined(separator: "\n"), reason: "it is interactive", introduction: nil)
+    case .shell?: steps.add(manual: command, reason: "it is interactive", introduction: nil)
+    case .exit? where steps.terminal.current.opener != nil:
+      steps.add(manual: command, reason: "", introduction: nil)
+    case .login?, .user?, .exit?:
+      steps.noteSettings()
+      steps.note(command)
+    }
+    if let session { steps.terminal.follow(session, command: command) }
+  }
+}

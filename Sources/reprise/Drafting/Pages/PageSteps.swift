@@ -1,0 +1,210 @@
+import RunbookLanguage
+import RunbookReport
+
+/// Adds the commands and instructions of a page to a draft, each in its place.
+struct PageSteps {
+  var draft: DraftedRunbook
+  var hosts: PageHosts
+  var terminal: PageTerminal = PageTerminal()
+  /// What the next step gets.
+  var phases: [DraftedRunbook.Phase] = []
+  var title: String?
+  var condition: String?
+  var isVerification: Bool = false
+  /// The hosts of `--on`.
+  private let usual: KnownHosts.Selection?
+  /// Commands since the last step that only changed the shell's state.
+  private var settings: [String] = []
+  /// The input for each placeholder and unset variable, by its words in lower case.
+  private var inputs: [[String]: String] = [:]
+
+  init(_ name: String, hosts usual: KnownHosts.Selection?, known: KnownHosts) {
+    draft = DraftedRunbook(name, hosts: nil, known: known, shell: terminal.current.shell)
+    hosts = PageHosts(known)
+    self.usual = usual
+    if let usual { draft.names.reserve(value: usual.group) }
+  }
+
+  /// Keeps text as a comment before the next step.
+  mutating func note(_ text: String, isWrapped: Bool = false) {
+    let hidden: String = draft.secrets.hide(in: text)
+    draft.notes.append(isWrapped && !text.has("\n") ? Words.wrapped(hidden, width: 90) : hidden)
+  }
+
+  /// Turns the settings that no step has taken up into comments.
+  mutating func noteSettings() {
+    for line in settings { note(line) }
+    settings = []
+  }
+
+  mutating func add(instruction: String) {
+    noteSettings()
+    let name: String = draft.names.step(for: instruction, otherwise: "by-hand")
+    var step = DraftedRunbook.Step(name: name, kind: .byHand(""), command: "")
+    step.instruction = draft.secrets.hide(in: instruction)
+    append(step)
+  }
+
+  /// Asks whether the following steps are wanted, and makes them depend on the answer.
+  mutating func add(question: String) {
+    add(instruction: question)
+    let name: String = draft.names.value("do " + question)
+    draft.steps[draft.steps.count - 1].decision = name
+    condition = name
+  }
+
+  mutating func add(manual text: String, reason: String, introduction: String?) {
+    let name: String = draft.names.step(for: title ?? text, otherwise: "by-hand")
+    var step = DraftedRunbook.Step(name: name, kind: .byHand(reason), command: "")
+    step.instruction = instruction(text, introduction)
+    settings = []
+    append(step)
+  }
+
+  /// - Parameter user: the user that the prompt shows, if a step should run as that user.
+  mutating func add(command written: String, user: String? = nil, isScript: Bool = false) {
+    let placeholders: Placeholders = Placeholders(written)
+    if let reason = doubt(written, placeholders) {
+      if TypedShell.moves(in: written) > 0, terminal.current.opener == nil { terminal.current.shell.losePlace() }
+      let name: String = draft.names.step(TypedCommand(placeholders.masked).name)
+      var step = DraftedRunbook.Step(name: name, kind: .byHand(reason), command: "")
+      step.instruction = instruction(written, nil)
+      settings = []
+      return append(step)
+    }
+    let command: String = placeholders.replaced { input($0, origin: $1) }
+    defineVariables(of: command)
+    let shown: String = instruction(written, nil)
+    guard var step = isScript ? script(command) : step(command) else {
+      return settings.append(written)
+    }
+    step.instruction = shown
+    step.isTest = isVerification
+    if step.hosts == nil {
+      let session: PageTerminal.Session = terminal.current
+      step.hosts = session.login.map { hosts.selection($0, &draft.names) } ?? (session.isHere ? nil : usual)
+      step.user = step.user ?? session.user ?? user ?? session.login.flatMap(hosts.user)
+    }
+    settings.removeAll { step.isByHand || step.before.contains($0) }
+    noteSettings()
+    append(step)
+  }
+
+  private mutating func append(_ new: DraftedRunbook.Step) {
+    var step: DraftedRunbook.Step = new
+    (step.phases, step.condition, step.notes) = (phases, condition, draft.notes)
+    if step.command != "" { (step.title, title) = (title.map { draft.secrets.hide(in: $0) }, nil) }
+    draft.notes = []
+    draft.steps.append(step)
+  }
+
+  /// The text for a person, with the place and the settings that it depends on.
+  private mutating func instruction(_ text: String, _ introduction: String?) -> String {
+    let place: String? = terminal.place ?? usual.flatMap { terminal.current.isHere ? nil : "on " + $0.group }
+    let heading: String = "By hand" + (place.map { ", " + $0 } ?? "") + ":"
+    let lines: [String] = [introduction, heading].compactMap(\.self) + settings + [text]
+    return lines.map { draft.secrets.hide(in: $0) }.joined(separator: "\n")
+  }
+
+  /// Nil if the command only changes the shell's state.
+  private mutating func step(_ command: String) -> DraftedRunbook.Step? {
+    let assignment: String = String(command.trimmingPrefix("export "))
+    let captured: String? = TypedShell.captured(assignment)?.name
+    // An output is journaled, so each step that needs a password fetches it again.
+    if let captured, TypedSecrets.isSecret(name: captured) {
+      terminal.current.shell.set(captured, draft.secrets.hide(in: assignment))
+      if assignment != command { _ = terminal.current.shell.take("export " + captured) }
+      return nil
+    }
+    let count: Int = draft.steps.count
+    draft.shell = terminal.current.shell
+    // Any other command that gives a value runs once, not before each later step.
+    draft.add(captured == nil ? command : assignment)
+    let step: DraftedRunbook.Step? = draft.steps.count > count ? draft.steps.removeLast() : nil
+    if let captured, let output = step?.output {
+      if assignment != command { draft.add("export " + captured) }
+      // The rollback is a run of its own, which has to be told the value.
+      draft.inputs.append(.init(name: output, origin: "The value of $\(captured) in the procedure."))
+    }
+    terminal.current.shell = draft.shell
+    return step
+  }
+
+  private mutating func script(_ text: String) -> DraftedRunbook.Step {
+    let code: String = draft.secrets.hide(in: text)
+    let name: String = draft.names.step(for: title ?? "", otherwise: "script")
+    var step = DraftedRunbook.Step(name: name, kind: .changes, command: code, needsBash: true)
+    if TypedCommand(code).needsPerson {
+      step.kind = .byHand("it is interactive")
+    } else if code != text, text.has("<<") {
+      step.kind = .byHand("its here-document contains a password")
+    } else if let before = terminal.current.shell.lines(before: code) {
+      step.before = before
+    } else {
+      step.kind = .byHand("its working directory is unknown")
+    }
+    if TypedShell.moves(in: code) > 0 { terminal.current.shell.losePlace() }
+    return step
+  }
+
+  /// Why the command can't run as it is written.
+  private func doubt(_ command: String, _ placeholders: Placeholders) -> String? {
+    if terminal.current.opener != nil { return "it runs in a shell that a step can't enter" }
+    if !TypedCommand(command).isText { return "it contains unsupported characters" }
+    if !placeholders.areReplaceable { return "its quoted here-document has a placeholder" }
+    let outer: String = TypedShell.outer(placeholders.masked.lines[0])
+    if outer.has(anyOf: "“”‘’–—") { return "it has typographic quotes or dashes" }
+    let words: [String] = outer.words
+    if words.contains(where: { ["...", "…", "[...]"].contains($0) || $0.hasPrefix("[-") || $0.has("XXX") && words[0] != "mktemp" }) {
+      return "the page leaves part of it open"
+    }
+    if command.hasPrefix("<") || command.hasPrefix("{{") { return "the page leaves the command open" }
+    let program: String = words.first { $0 != "sudo" } ?? ""
+    let isInteractive: Bool =
+      ["read", "passwd", "alias", "$EDITOR", "fdisk"].contains(program) && !words.contains("-l")
+      || program == "crontab" && words.contains("-e")
+      || words.prefix(6).contains { $0 == "edit" || $0 == "port-forward" || $0 == "edit-config" }
+      || words.contains("get") && words.contains { $0 == "-w" || $0 == "--watch" }
+    return isInteractive ? "it is interactive" : nil
+  }
+
+  // MARK: - Inputs
+
+  private mutating func input(_ label: String, origin: String) -> String {
+    let key: [String] = label.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)
+    if let name = inputs[key] { return name }
+    let name: String = draft.names.value(label)
+    inputs[key] = name
+    draft.inputs.append(.init(name: name, origin: "The page's \(origin)."))
+    return name
+  }
+
+  /// Makes an input of each variable that the command reads and that nothing has set.
+  private mutating func defineVariables(of command: String) {
+    let words: [String] = command.identifiers
+    for (name, hasFallback) in QuotedCode(command).reads where !hasFallback {
+      let isSetHere: Bool =
+        TypedShell.assignment(command) == nil && Self.assigns(name, in: command)
+        || command.has("for \(name) ")
+        || words.indices.contains { words[$0] == "read" && words[$0...].prefix(8).contains(name) }
+      guard !isSetHere, !terminal.current.shell.defines(name), !Self.isStandard(name),
+        !draft.inputs.contains(where: { $0.name == name })
+      else { continue }
+      let input: String = input(name, origin: "$" + name)
+      if input != name { terminal.current.shell.set(name, "\(name)=$\(input)") }
+    }
+  }
+
+  /// `--name=$name` and `-e NAME=$NAME` assign nothing.
+  private static func assigns(_ name: String, in command: String) -> Bool {
+    command.split { ";&|\n({".contains($0) }.contains { part in
+      part.words.first { !["do", "then", "else", "local", "export"].contains($0) }?
+        .hasPrefix(name + "=") ?? false
+    }
+  }
+
+  private static func isStandard(_ name: String) -> Bool {
+    name == "_" || name.hasPrefix("BASH") || name == "PIPESTATUS"
+      || name == name.uppercased() && ShellCode.foreignVariables("echo $" + name).isEmpty
+  }
+}
