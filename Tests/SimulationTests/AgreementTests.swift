@@ -20,8 +20,10 @@ struct AgreementTests {
     world.answer("version@db1", "15.3")
     let run = try world.simulate(Self.body())
     #expect(try await run.drive() == .ended(.failed))
-    let failure = Failure.output("version", #"the hosts disagree: "15.4" on db2, db3; "15.3" on db1"#)
-    #expect(await run.state.tasks.values.map(\.outcome) == Array(repeating: .failed(failure), count: 3))
+    let failure = Failure.output(
+      "version", #"the hosts disagree: "15.4" on db2, db3; "15.3" on db1"#)
+    #expect(
+      await run.state.tasks.values.map(\.outcome) == Array(repeating: .failed(failure), count: 3))
     #expect(await run.state.outputs.isEmpty)
     for host in 1...3 { world.answer("version@db\(host)", "15.5") }
     #expect(try await run.drive() == .ended(.succeeded))
@@ -61,7 +63,8 @@ struct AgreementTests {
   }
 
   @Test func aForecastFindsTheDifference() async throws {
-    let trial = try await ForecastTrial(TestRunbook("step look on db { output n from `count b` agreed }", hosts: 2))
+    let trial = try await ForecastTrial(
+      TestRunbook("step look on db { output n from `count b` agreed }", hosts: 2))
     #expect(trial["look@db1"]?.isFailure == true)
     #expect(trial.contradictions == [])
   }

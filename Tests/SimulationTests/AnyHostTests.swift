@@ -40,7 +40,9 @@ struct AnyHostTests {
     #expect(world.log == ["act @db2"])
   }
 
-  private func losingTheHost(of step: String, _ body: String) async throws -> (ChangingWorld, Simulation) {
+  private func losingTheHost(of step: String, _ body: String) async throws -> (
+    ChangingWorld, Simulation
+  ) {
     let (world, run) = try await Simulation.killed {
       let world = ChangingWorld()
       return (world, try world.simulate(body))
@@ -96,7 +98,8 @@ struct AnyHostTests {
     let run = try world.simulate(body)
     #expect(try await run.drive() == .ended(.failed))
     world.fail()
-    let review = try await run.review(body, hosts: ["db0", "db1", "db2", "db3"], accept: ["look", "act"])
+    let review = try await run.review(
+      body, hosts: ["db0", "db1", "db2", "db3"], accept: ["look", "act"])
     #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
     #expect(world.log == ["act @db1"])
   }
@@ -108,6 +111,7 @@ struct AnyHostTests {
       runbook.plan, runbook.binding, name: "plan", directory: "/", startsThere: false,
       transport: fleet, clock: FrozenClock(), secrets: nil
     ).forecast()
-    #expect(forecast.items.map { "\($0.task) \($0.verdict)" } == ["look@db2 holds", "act@db2 wouldRun"])
+    #expect(
+      forecast.items.map { "\($0.task) \($0.verdict)" } == ["look@db2 holds", "act@db2 wouldRun"])
   }
 }

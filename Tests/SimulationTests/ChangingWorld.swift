@@ -27,7 +27,9 @@ final class ChangingWorld: Sendable {
   func answer(_ probe: String, _ text: String) { facts.withLock { $0.answers[probe] = text } }
 
   /// Makes a probe print these texts one after the other, and then the last one.
-  func answer(_ probe: String, inTurn texts: [String]) { facts.withLock { $0.series[probe] = texts } }
+  func answer(_ probe: String, inTurn texts: [String]) {
+    facts.withLock { $0.series[probe] = texts }
+  }
 
   /// Every probe that ran, like `log`.
   var probes: [String] { facts.withLock { $0.probes } }

@@ -30,10 +30,13 @@ struct FilteredGroupTests {
     #expect(world.log.sorted() == ["follow db2@db1", "follow db2@db3", "promote@db2"])
   }
 
-  @Test(arguments: [("true", "but `state != \"x\"` holds on 3 hosts"), ("false", "holds on no host")])
+  @Test(arguments: [
+    ("true", "but `state != \"x\"` holds on 3 hosts"), ("false", "holds on no host"),
+  ])
   func tooManyOrTooFewHostsFailTheStep(_ holds: String, _ reason: String) async throws {
     let run = try world(primary: "db2").simulate(
-      Self.body(holds == "true" ? #"state != "x""# : #"state == "x""#).replacing("step first on others", with: "step first on primary")
+      Self.body(holds == "true" ? #"state != "x""# : #"state == "x""#).replacing(
+        "step first on others", with: "step first on primary")
         + " step more on others { check `x` }")
     #expect(try await run.drive() == .ended(.failed))
     guard case .group(_, let text)? = await run.state.steps[Instance("first")]?.failure else {
@@ -55,7 +58,9 @@ struct FilteredGroupTests {
 
   @Test func eachItemSelectsItsOwnHosts() async throws {
     let world = ChangingWorld()
-    for (host, names) in [("db1", "a"), ("db2", "a\nb"), ("db3", "")] { world.answer("names@" + host, names) }
+    for (host, names) in [("db1", "a"), ("db2", "a\nb"), ("db3", "")] {
+      world.answer("names@" + host, names)
+    }
     let run = try world.simulate(
       """
       step look on db { output names: list from `names` }

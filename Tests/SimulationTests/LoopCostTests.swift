@@ -17,7 +17,8 @@ struct LoopCostTests {
       """
     ).initialState
     let now = Timestamp(milliseconds: 0)
-    let description = RunDescription(id: "r", runbook: "test", title: nil, operator: "", machine: "")
+    let description = RunDescription(
+      id: "r", runbook: "test", title: nil, operator: "", machine: "")
     state.apply(Fact(time: now, event: .runStarted(description)))
     for _ in 1...2 {
       let decisions = Scheduler.advance(&state, at: now)
@@ -28,7 +29,8 @@ struct LoopCostTests {
   @Test func tooLargeAProductIsRefusedBeforeTheRunIfTheListsAreKnown() {
     #expect {
       try TestRunbook(
-        "input items = \(Self.list(101)) for x in items { for y in items { for z in items { step s { check `true` } } } }")
+        "input items = \(Self.list(101)) for x in items { for y in items { for z in items { step s { check `true` } } } }"
+      )
     } throws: { "\($0)".contains("nested loops would run 101 × 101 × 101 times") }
   }
 
@@ -36,7 +38,8 @@ struct LoopCostTests {
     let world = ChangingWorld()
     world.answer("names", (1...1001).map(String.init).joined(separator: "\n"))
     let run = try world.simulate(
-      "step find { output names: list from `names` } for x in names { for y in names { step s { run `x` rollback `y` } } }")
+      "step find { output names: list from `names` } for x in names { for y in names { step s { run `x` rollback `y` } } }"
+    )
     #expect(try await run.drive() == .ended(.failed))
     #expect(world.log == [])
   }
@@ -45,7 +48,7 @@ struct LoopCostTests {
   @Test(arguments: 1...20)
   func outagesAreTheSameEitherWay(_ seed: Int) async throws {
     let fleet = SimulatedFleet(answer: { call, _ in
-      var choices = Choices(scrambling: UInt64(seed) &* 1000 &+ UInt64(call.key.ordinal))
+      var choices = Choices(seed: "\(seed) \(call.key)".utf8.reduce(0) { $0 &* 131 &+ UInt64($1) })
       return .init(status: choices.chance(1, in: 6) ? 1 : 0)
     })
     let run = try Simulation(
@@ -60,7 +63,7 @@ struct LoopCostTests {
       """, fleet: fleet)
     _ = try await run.drive()
     var state = run.fold([])
-    for fact in await run.journal.facts {
+    for fact in run.journal.facts {
       state.apply(fact)
       var fresh = state
       fresh.cache = ScheduleCache()

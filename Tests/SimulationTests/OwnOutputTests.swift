@@ -35,7 +35,8 @@ struct OwnOutputTests {
     world.answer("read", "c1")
     world.fail("ready@local")
     let run = try world.simulate(
-      "on failure rollback step create { run `create` check `ready` output id from `read` rollback `remove $id` }")
+      "on failure rollback step create { run `create` check `ready` output id from `read` rollback `remove $id` }"
+    )
     #expect(try await run.drive() == .ended(.rolledBack))
     #expect(world.log.last == "remove c1@local")
   }
@@ -45,7 +46,8 @@ struct OwnOutputTests {
     let world = ChangingWorld()
     world.answer("lag@local", inTurn: ["30", "20", "5", "99"])
     world.fail("small 30@local", "small 20@local")
-    let run = try world.simulate("step wait { output lag: int from `lag` check \(check) within 1h }")
+    let run = try world.simulate(
+      "step wait { output lag: int from `lag` check \(check) within 1h }")
     #expect(try await run.drive() == .ended(.succeeded))
     #expect(await Array(run.state.outputs.values) == [.int(5)])
   }
@@ -55,7 +57,8 @@ struct OwnOutputTests {
     let world = ChangingWorld()
     world.answer("lag", "30")
     world.fail("small 30@local")
-    let run = try world.simulate("step wait { output lag: int from `lag` check \(check) within 1m every 20s }")
+    let run = try world.simulate(
+      "step wait { output lag: int from `lag` check \(check) within 1m every 20s }")
     #expect(try await run.drive() == .ended(.failed))
     #expect(await run.outcome(of: "wait") == .failed(.check(0)))
     #expect((2...5).contains(world.probes.count { $0 == "lag@local" }))

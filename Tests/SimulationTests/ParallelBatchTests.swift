@@ -25,16 +25,21 @@ struct ParallelBatchTests {
     }.most
   }
 
-  @Test(arguments: [("in parallel", 6), ("in parallel up to 2", 2), ("in parallel up to 50%", 3), ("", 1)])
+  @Test(arguments: [
+    ("in parallel", 6), ("in parallel up to 2", 2), ("in parallel up to 50%", 3), ("", 1),
+  ])
   func noMoreThanThatManyAreUnderway(_ width: String, _ most: Int) async throws {
     let world = ChangingWorld()
-    #expect(try await world.simulate(Self.body("by 1 " + width), hosts: 6).drive() == .ended(.succeeded))
+    #expect(
+      try await world.simulate(Self.body("by 1 " + width), hosts: 6).drive() == .ended(.succeeded))
     #expect(mostOut(world.log) == most && world.log.count == 18)
   }
 
   @Test func eachHostWorksThroughItsOwnList() async throws {
     let world = ChangingWorld()
-    for (host, names) in [("db1", "a\nb\nc"), ("db2", "d"), ("db3", "")] { world.answer("names@" + host, names) }
+    for (host, names) in [("db1", "a\nb\nc"), ("db2", "d"), ("db3", "")] {
+      world.answer("names@" + host, names)
+    }
     let run = try world.simulate(
       """
       step look on db { output names: list from `names` }
@@ -59,7 +64,8 @@ struct ParallelBatchTests {
   @Test func aResumeRetriesNoMoreHostsAtOnceThanAllowed() async throws {
     let world = ChangingWorld()
     world.fail("out@db1", "out@db2", "out@db3", "out@db4")
-    let run = try world.simulate(Self.body("by 1 in parallel up to 2", "on failure continue up to 4"), hosts: 5)
+    let run = try world.simulate(
+      Self.body("by 1 in parallel up to 2", "on failure continue up to 4"), hosts: 5)
     #expect(try await run.drive() == .ended(.failed))
     let before = world.log.count
     world.fail()
@@ -95,7 +101,8 @@ struct ParallelBatchTests {
 
   @Test(arguments: [#"= "1, 2,50%""#, #"= ["1", "2", "50%"]"#])
   func batchSizesComeFromAnInput(_ value: String) async throws {
-    let run = try ChangingWorld().simulate("input sizes \(value) " + Self.body("by sizes"), hosts: 10)
+    let run = try ChangingWorld().simulate(
+      "input sizes \(value) " + Self.body("by sizes"), hosts: 10)
     #expect(try await run.drive() == .ended(.succeeded))
     #expect(await run.state.iterations.values.first?.map(\.hosts?.count) == [1, 2, 5, 2])
   }

@@ -9,7 +9,9 @@ package enum BatchSize: Codable, Hashable, Sendable {
   /// The sizes in a string or list; nil if it holds none, or anything else.
   package static func list(in value: Value) -> [BatchSize]? {
     let words: [String] = value.environmentText
-      .split(omittingEmptySubsequences: false) { $0 == "," || $0 == "\n" }.map { String($0).trimmed }
+      .split(omittingEmptySubsequences: false) { $0 == "," || $0 == "\n" }.map {
+        String($0).trimmed
+      }
     let sizes: [BatchSize] = words.compactMap { word in
       let isShare: Bool = word.hasSuffix("%")
       let digits: Substring = word.dropLast(isShare ? 1 : 0)
@@ -56,7 +58,9 @@ extension RunState {
       let environment = index[node].loop?.environment
     else { return nil }
     let total: Int =
-      if case .hosts = size { 0 } else { (iterations[rolling] ?? []).reduce(0) { $0 + ($1.hosts?.count ?? 0) } }
+      if case .hosts = size { 0 } else {
+        (iterations[rolling] ?? []).reduce(0) { $0 + ($1.hosts?.count ?? 0) }
+      }
     return counts([size], of: total, environment: environment).first
   }
 }

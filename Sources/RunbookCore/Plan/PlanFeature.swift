@@ -7,7 +7,8 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
 
 extension Plan {
   package var features: [PlanFeature] {
-    let used: Set<PlanFeature> = Set(body.flatMap(\.features) + (directories == nil ? [] : [.directories]))
+    let used: Set<PlanFeature> = Set(
+      body.flatMap(\.features) + (directories == nil ? [] : [.directories]))
     return PlanFeature.allCases.filter(used.contains)
   }
 }
@@ -32,7 +33,9 @@ extension Step {
   fileprivate var features: [PlanFeature] {
     var used: [PlanFeature] = []
     if isOnAnyHost == true { used.append(.anyHost) }
-    if outputsInRollback != nil || checks.contains(where: \.readsOwnOutputs) { used.append(.ownOutputs) }
+    if outputsInRollback != nil || checks.contains(where: \.readsOwnOutputs) {
+      used.append(.ownOutputs)
+    }
     if hasAgreedOutputs { used.append(.agreedOutputs) }
     if outputs.contains(where: { $0.isNotSecret == true }) { used.append(.notSecretOutputs) }
     if question != nil, timeout != nil { used.append(.questionTimeouts) }

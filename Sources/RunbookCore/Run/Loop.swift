@@ -22,7 +22,9 @@ package struct Loop: Sendable {
 
   /// The error if loops of these lengths, one inside the other, exceed the limit.
   package static func excess(of lengths: [Int]) -> String? {
-    guard lengths.reduce(1, { min($0 * $1, mostIterations + 1) }) > mostIterations else { return nil }
+    guard lengths.reduce(1, { min($0 * $1, mostIterations + 1) }) > mostIterations else {
+      return nil
+    }
     return "nested loops would run \(lengths.map(String.init).joined(separator: " × ")) times; "
       + "the limit is 1,000,000"
   }

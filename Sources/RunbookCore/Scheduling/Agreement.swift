@@ -8,10 +8,14 @@ enum Agreement {
   init(_ step: Step, _ instance: Instance, mayStart: Bool, _ state: inout RunState) {
     var answered: [TaskState] = []
     for host in state.steps[instance]?.hosts ?? [] {
-      guard let task = state.tasks[TaskID(step.path, on: host, batch: instance.batch)] else { continue }
+      guard let task = state.tasks[TaskID(step.path, on: host, batch: instance.batch)] else {
+        continue
+      }
       if task.outcome == .done || task.outcome == nil && Self.hasAnswered(task, step, state) {
         if task.outputFailure == nil { answered.append(task) }
-      } else if task.outcome == nil, task.phase != .toCome || mayStart && !Self.isExcluded(task.id, &state) {
+      } else if task.outcome == nil,
+        task.phase != .toCome || mayStart && !Self.isExcluded(task.id, &state)
+      {
         self = .pending
         return
       }
@@ -35,12 +39,15 @@ enum Agreement {
   }
 
   /// `"15.4" on db1, db2; "15.3" on db3`, the most common value first.
-  private static func difference(in output: OutputDeclaration, at position: Int, among tasks: [TaskState])
+  private static func difference(
+    in output: OutputDeclaration, at position: Int, among tasks: [TaskState]
+  )
     -> String?
   {
     var hosts: [[UInt8]: [String]] = [:]
     for task in tasks {
-      guard let answer = task.lastAnswers.first(where: { $0.stage == .output && $0.index == position }),
+      guard
+        let answer = task.lastAnswers.first(where: { $0.stage == .output && $0.index == position }),
         let value = try? Value(answer: answer, as: output.type)
       else { continue }
       hosts[Array(value.environmentText.utf8), default: []].append(task.id.host ?? "")

@@ -14,7 +14,8 @@ struct AnyHost {
         && !pass.state.isExcluded(node, batch: instance.batch, on: host.name)
     }
     func rank(_ host: Target) -> Int {
-      pass.state.cache.silentHosts.contains(host) ? 2 : pass.state.tasks.contains(task(on: host)) ? 0 : 1
+      pass.state.cache.silentHosts.contains(host)
+        ? 2 : pass.state.tasks.contains(task(on: host)) ? 0 : 1
     }
     let usable: [Target] = present.filter {
       !pass.state.owner.hasGivenUp($0) && !pass.state.isDeferred(task(on: $0))
@@ -27,7 +28,10 @@ struct AnyHost {
       pass.state.cache.silentHosts.formUnion(tried[..<found])
       return tried[found]
     }
-    if tried.isEmpty { return present.first { pass.state.tasks.contains(task(on: $0)) } ?? present.first ?? hosts.first }
+    if tried.isEmpty {
+      return present.first { pass.state.tasks.contains(task(on: $0)) } ?? present.first
+        ?? hosts.first
+    }
     pass.state.cache.searches[instance] = since
     for host in tried { pass.request(.connect(host)) }
     if count < candidates.count { pass.request(.wake(since + count * Self.headStart)) }
@@ -56,7 +60,9 @@ struct AnyHost {
     }
   }
 
-  private func task(on host: Target) -> TaskID { TaskID(step.path, on: host, batch: instance.batch) }
+  private func task(on host: Target) -> TaskID {
+    TaskID(step.path, on: host, batch: instance.batch)
+  }
 }
 
 extension RunState {

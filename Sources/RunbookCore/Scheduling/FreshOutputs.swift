@@ -31,7 +31,8 @@ enum FreshOutputs {
         switch effect {
         case .ask: true
         case .follow: isHeld
-        case .wake(let time): pass.state.questions.contains { pass.state.answerDeadline(of: $0) == time }
+        case .wake(let time):
+          pass.state.questions.contains { pass.state.answerDeadline(of: $0) == time }
         default: false
         }
       }

@@ -35,7 +35,8 @@ enum GroupResolver {
 
   /// Fails unless the outputs have values, and select as many hosts as the group's attributes allow.
   private static func check(
-    _ group: GroupDeclaration, selectsFrom allowed: [String], at place: Instance, _ pass: SchedulingPass
+    _ group: GroupDeclaration, selectsFrom allowed: [String], at place: Instance,
+    _ pass: SchedulingPass
   ) throws(Undecided) {
     func problem(_ reason: String) -> Undecided { Undecided(failure: .group(group.id, reason)) }
     let state: RunState = pass.state
@@ -47,7 +48,9 @@ enum GroupResolver {
     switch group.selection {
     case .found(_, let output):
       subject = "the output \(output.name) names"
-      for word in state.words(of: output, at: place) where !names.contains(word) { names.append(word) }
+      for word in state.words(of: output, at: place) where !names.contains(word) {
+        names.append(word)
+      }
       if !state.formerMembers.isEmpty {
         let pool: [String] = state.pool(of: group.id)
         names.removeAll { state.formerMembers.contains($0) && !pool.contains($0) }
@@ -56,7 +59,8 @@ enum GroupResolver {
         state: state, id: TaskID(place.path, batch: place.batch), isForecast: !pass.waits)
       // `optional` allows an output that names nobody, not one that was never read.
       if names.isEmpty, values.isAbsentEverywhere(output), values.isWithheld(output) {
-        throw problem("the output \(output.name) has no value, because " + values.reason(for: output))
+        throw problem(
+          "the output \(output.name) has no value, because " + values.reason(for: output))
       }
       let lost: Set<String> = Set((state.binding.lost ?? [:]).values.joined())
       for name in names where !everyone.contains(name) && !lost.contains(name) {
@@ -75,7 +79,8 @@ enum GroupResolver {
     case .condition, .names: break
     }
     if names.isEmpty, group.isOptional != true {
-      let isLimited: Bool = state.binding.everyone != nil && group.selectors.contains(where: \.isByHost)
+      let isLimited: Bool =
+        state.binding.everyone != nil && group.selectors.contains(where: \.isByHost)
       throw problem("\(subject) no host" + (isLimited ? " within --limit" : ""))
     }
     if group.isSingle == true, names.count > 1 {

@@ -114,7 +114,9 @@ struct LoopScheduler {
     let outer = state.loops(around: instance).enumerated().map { depth, node in
       state.iterations[Instance(node.name, batch: Array(instance.batch[..<depth]))]?.count ?? 1
     }
-    if let excess = Loop.excess(of: outer + [count]) { throw Undecided(failure: .notStarted(excess)) }
+    if let excess = Loop.excess(of: outer + [count]) {
+      throw Undecided(failure: .notStarted(excess))
+    }
   }
 }
 

@@ -52,7 +52,9 @@ extension RunState {
       if isUnread(name, of: id) {
         lost.removeAll { $0.writer == id && $0.name == name }
         lost.append(LostOutput(writer: id, name: name, cause: .unread))
-      } else if reads.needs(name) || step.rollbackChecks.contains(where: { $0.names.contains(name) }) {
+      } else if reads.needs(name)
+        || step.rollbackChecks.contains(where: { $0.names.contains(name) })
+      {
         lost.append(LostOutput(writer: id, name: name, cause: .neverSet))
       }
     }

@@ -67,11 +67,15 @@ extension RunState {
     }
   }
 
-  private func outage(from failures: [Instance?: OutageBook.Failures], _ known: [Instance: Outage]) -> Outage {
+  private func outage(from failures: [Instance?: OutageBook.Failures], _ known: [Instance: Outage])
+    -> Outage
+  {
     var outage: Outage = Outage()
     var steps: [Set<[Target]>] = []
     for (rolling, failures) in failures {
-      if let rolling, case let hosts = droppedOut(of: rolling, known), hosts.count <= mayFail(in: rolling) ?? 0 {
+      if let rolling, case let hosts = droppedOut(of: rolling, known),
+        hosts.count <= mayFail(in: rolling) ?? 0
+      {
         outage.hosts.formUnion(hosts)
       } else {
         outage.hosts.formUnion(failures.hosts)

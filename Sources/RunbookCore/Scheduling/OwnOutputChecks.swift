@@ -20,7 +20,9 @@ struct OwnOutputChecks {
 
   /// Reads the outputs again when the failed check is due. Returns false once its time is up.
   func reread(_ id: TaskID, for position: Int, _ pass: inout SchedulingPass) -> Bool {
-    guard pass.waits, awaitsNewValues(position), let task = pass.state.tasks[id] else { return false }
+    guard pass.waits, awaitsNewValues(position), let task = pass.state.tasks[id] else {
+      return false
+    }
     if case .polling(let since, _) = task.phase {
       guard
         case .at(let due) = pass.state.nextPollTime(

@@ -28,7 +28,8 @@ struct ParallelBatches {
     for position in begun { advance(position, &pass) }
     let iterations: [Iteration] = pass.state.iterations[loop.instance] ?? []
     let places: Int =
-      pass.state.counts([width], of: iterations.count, environment: loop.loop.environment).first ?? 1
+      pass.state.counts([width], of: iterations.count, environment: loop.loop.environment).first
+      ?? 1
     while isFree, window.underway.count < max(1, places), let position = window.waiting.first,
       !isStopped(window, &pass)
     {
@@ -42,9 +43,13 @@ struct ParallelBatches {
       advance(position, &pass)
     }
     // A task that was reopened meanwhile may belong to a batch that counts as over.
-    if generation == pass.state.cache.generation { pass.state.cache.windows[loop.instance] = window }
+    if generation == pass.state.cache.generation {
+      pass.state.cache.windows[loop.instance] = window
+    }
     if results.contains(.active) { return .active }
-    if results.contains(.idle) || !window.waiting.isEmpty && !isStopped(window, &pass) { return .idle }
+    if results.contains(.idle) || !window.waiting.isEmpty && !isStopped(window, &pass) {
+      return .idle
+    }
     return window.hasFailure ? .failed : .ended
   }
 
@@ -58,7 +63,9 @@ struct ParallelBatches {
       case .ended: break
       case .active, .failed: window.underway.append(position)
       case .idle:
-        let hasBegun: Bool = loop.node.children.contains { pass.state.hasBegun($0, batch: scope.batch) }
+        let hasBegun: Bool = loop.node.children.contains {
+          pass.state.hasBegun($0, batch: scope.batch)
+        }
         if hasBegun, !loop.hasFailed(scope, pass.state) {
           window.underway.append(position)
         } else {

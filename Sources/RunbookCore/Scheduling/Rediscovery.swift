@@ -32,10 +32,12 @@ extension RunState {
     for (position, output) in (index.step(id.step)?.outputs ?? []).enumerated()
     where output.isLasting == true && end.verdict == .complete {
       let answer = answers.first { $0.stage == .output && $0.index == position }
-      guard let answer, answer.answer == .holds, let value = try? Value(answer: answer, as: output.type)
+      guard let answer, answer.answer == .holds,
+        let value = try? Value(answer: answer, as: output.type)
       else {
         let problem =
-          answer?.answer == .cannotTell ? "it contains a secret" : "it is not a valid \(output.type.rawValue)"
+          answer?.answer == .cannotTell
+          ? "it contains a secret" : "it is not a valid \(output.type.rawValue)"
         return [
           .rechecked(
             id, ExchangeEnd(verdict: .outputFailed(position, reason: problem)), answers: answers)
@@ -65,11 +67,15 @@ extension RunState {
   func departure(of id: TaskID) -> String? {
     guard !changedDiscoveries.isEmpty, let host = id.host, !owner.isDriftIgnored else { return nil }
     for group in index.step(id.step)?.group.map(lineage) ?? [] {
-      guard let output = group.selectors.first(where: { !changedDiscoveries.isDisjoint(with: $0.writers) }),
+      guard
+        let output = group.selectors.first(where: {
+          !changedDiscoveries.isDisjoint(with: $0.writers)
+        }),
         selected(by: group.id, among: [host], at: id.instance).isEmpty
       else { continue }
       let verb = if case .found = group.selection { "names" } else { "selects" }
-      return "`\(output.name)` no longer \(verb) \(host); `resume --ignore-drift` runs it there anyway"
+      return
+        "`\(output.name)` no longer \(verb) \(host); `resume --ignore-drift` runs it there anyway"
     }
     return nil
   }
@@ -92,7 +98,9 @@ enum Retargeting {
     guard !waiting.isEmpty, let found = try? GroupResolver.resolve(group, at: instance, &pass).get()
     else { return }
     var members = found.map(Target.host)
-    if step.isOnAnyHost == true { members = [members.first(where: hosts.contains) ?? members.first].compactMap(\.self) }
+    if step.isOnAnyHost == true {
+      members = [members.first(where: hosts.contains) ?? members.first].compactMap(\.self)
+    }
     let (known, wanted) = (Set(hosts), Set(members))
     let joined = members.filter { !known.contains($0) }
     let left = waiting.filter { !wanted.contains($0) }

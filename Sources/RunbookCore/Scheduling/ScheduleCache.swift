@@ -34,7 +34,8 @@ struct ScheduleCache: Sendable {
       if index.node(named: scope.path).map(index.isAlternative) ?? true { outages = nil }
     case .stepFailed(let step, _): outages?.note(TaskID(step.path, batch: step.batch))
     case .taskEnded(let id, .failed), .rollbackTaskEnded(let id, .failed): outages?.note(id)
-    case .rollbackEnded(_, succeeded: false), .rollbackHalted, .rollbackStarted(Instance("")): outages = nil
+    case .rollbackEnded(_, succeeded: false), .rollbackHalted, .rollbackStarted(Instance("")):
+      outages = nil
     default: break
     }
   }

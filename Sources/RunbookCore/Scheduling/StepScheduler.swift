@@ -19,7 +19,8 @@ enum StepScheduler {
     }
     let tasks = TaskScheduler(
       step,
-      agreement: step.hasAgreedOutputs ? Agreement(step, instance, mayStart: mayStart, &pass.state) : nil)
+      agreement: step.hasAgreedOutputs
+        ? Agreement(step, instance, mayStart: mayStart, &pass.state) : nil)
     var results: Set<Advancement> = []
     for host in known.hosts {
       let id = TaskID(step.path, on: host, batch: batch)
@@ -101,7 +102,9 @@ enum StepScheduler {
     else { return nil }
     guard let host = search.choose(among: hosts, &pass) else { return .active }
     // No host is left, or none answers.
-    if old == [host] || pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)) { return nil }
+    if old == [host] || pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)) {
+      return nil
+    }
     return start(step, node: node, instance, on: [host], insteadOf: old, &pass)
   }
 
@@ -133,7 +136,8 @@ enum StepScheduler {
 
   /// - Parameter others: hosts that an `on any` step may have had before.
   private static func start(
-    _ step: Step, node: Int, _ instance: Instance, on hosts: [Target], insteadOf others: [Target] = [],
+    _ step: Step, node: Int, _ instance: Instance, on hosts: [Target],
+    insteadOf others: [Target] = [],
     _ pass: inout SchedulingPass
   ) -> Advancement {
     pass.record(.stepStarted(instance, hosts: hosts))

@@ -251,7 +251,9 @@ struct TaskScheduler {
   private func conclude(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     // What an earlier owner's attempt discovered may be out of date.
     let isComparing = step.hasAgreedOutputs && outputs.isIncomplete(id, pass.state)
-    if step.isLastingDiscovery || isComparing, pass.state.tasks[id].map(pass.state.isOfThisOwner) == false {
+    if step.isLastingDiscovery || isComparing,
+      pass.state.tasks[id].map(pass.state.isOfThisOwner) == false
+    {
       pass.reopen(id)
       return .active
     }
@@ -274,7 +276,9 @@ struct TaskScheduler {
         ? .active : fail(id, .check(position), &pass)
     }
     if ownOutputChecks.begin(id, &pass) { return .active }
-    if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil { return awaitAnswer(id, &pass) }
+    if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil {
+      return awaitAnswer(id, &pass)
+    }
     for place in pass.state.placesOutdated(byAnswerTo: id) { pass.record(.scopeReopened(place)) }
     return pass.end(id, .done)
   }
@@ -282,10 +286,14 @@ struct TaskScheduler {
   /// With a `timeout`, the owner stays until the answer or the deadline, so that the failure policy applies in time.
   private func awaitAnswer(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     guard pass.state.owner.denied == nil else { return .idle }
-    if pass.waits, !isUndoing, let limit = pass.state.amount(step.timeout, environment: step.environment) {
+    if pass.waits, !isUndoing,
+      let limit = pass.state.amount(step.timeout, environment: step.environment)
+    {
       let deadline = pass.state.answerDeadline(of: id) ?? pass.now + limit
       if pass.now >= deadline { return pass.end(id, .failed(.unanswered)) }
-      if pass.state.answerDeadline(of: id) == nil { pass.record(.questionAsked(id, until: deadline)) }
+      if pass.state.answerDeadline(of: id) == nil {
+        pass.record(.questionAsked(id, until: deadline))
+      }
       pass.request(.wake(deadline))
     }
     pass.request(.ask(id))

@@ -141,10 +141,12 @@ final class OutputCollector {
     if answer.stage != .output {
       answer.text = []
     } else if let id = run.state.attempts[key]?.task,
-      let output = run.state.index.step(id.step)?.outputs.dropFirst(answer.index).first, output.isNotSecret == true
+      let output = run.state.index.step(id.step)?.outputs.dropFirst(answer.index).first,
+      output.isNotSecret == true
     {
       answer.text = []
-      run.record(.outputUnreadable(id, name: output.name, problem: "a secret has changed since it was read"))
+      run.record(
+        .outputUnreadable(id, name: output.name, problem: "a secret has changed since it was read"))
     }
     answer.errorText = Array("withheld: a secret has changed since".utf8)
     return answer

@@ -86,7 +86,9 @@ final class SecretKeeper {
       let output = step.outputs[answer.index]
       guard run.state.index.secretFlow.contains(id.step, output.name) else {
         var shown = vault.redactor.redact(answer)
-        guard answer.answer == .holds, !answer.isTruncated, shown.text != answer.text else { return shown }
+        guard answer.answer == .holds, !answer.isTruncated, shown.text != answer.text else {
+          return shown
+        }
         if run.state.tasks[id]?.outcome != .done {
           run.record(.outputUnreadable(id, name: output.name, problem: Self.masked))
         } else {

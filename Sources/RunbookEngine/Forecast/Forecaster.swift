@@ -36,8 +36,10 @@ package struct Forecaster: Sendable {
   /// - Throws: the first secret that a guard needs and that can't be read.
   package func forecast() async throws(SecretProblem) -> Forecast {
     let groups = Set(start.index.steps.compactMap(\.group))
-    let choices = start.index.steps.filter { $0.isOnAnyHost == true }.compactMap(\.group).flatMap(start.pool)
-    await hosts.connect(Set((choices + groups.flatMap { start.members(of: $0, at: nil) }).map(Target.host)))
+    let choices = start.index.steps.filter { $0.isOnAnyHost == true }.compactMap(\.group).flatMap(
+      start.pool)
+    await hosts.connect(
+      Set((choices + groups.flatMap { start.members(of: $0, at: nil) }).map(Target.host)))
     var state = start
     for host in [.local] + start.binding.hosts.map({ Target.host($0.name) }) {
       let space = await hosts.freeBytes(on: host) ?? .max

@@ -144,7 +144,9 @@ actor TaskProber {
       reply.answers += outputs.answers
       if outputs.end.verdict != .complete { reply.end = outputs.end }
     }
-    if !step.changesHost, reply.end.verdict == .complete, let checks = checksOfOutputs(in: reply, id, step, state) {
+    if !step.changesHost, reply.end.verdict == .complete,
+      let checks = checksOfOutputs(in: reply, id, step, state)
+    {
       let result = try await ask(checks, for: id, isForOutputs: true)
       reply = .init(end: result.end, answers: reply.answers + result.answers)
     }
@@ -152,10 +154,14 @@ actor TaskProber {
   }
 
   /// The checks that read the outputs in the reply. Nil if there are none, or an output is invalid or secret.
-  private func checksOfOutputs(in reply: HostInquiry.Reply, _ id: TaskID, _ step: Step, _ state: RunState)
+  private func checksOfOutputs(
+    in reply: HostInquiry.Reply, _ id: TaskID, _ step: Step, _ state: RunState
+  )
     -> Exchange?
   {
-    guard step.checks.contains(where: { $0.readsOwnOutputs && $0.isAskedOnHost }) else { return nil }
+    guard step.checks.contains(where: { $0.readsOwnOutputs && $0.isAskedOnHost }) else {
+      return nil
+    }
     var state = state
     for (position, output) in step.outputs.enumerated() {
       guard !state.index.secretFlow.contains(step.path, output.name),

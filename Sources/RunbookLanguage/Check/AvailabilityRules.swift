@@ -29,7 +29,8 @@ struct AvailabilityRules: FilePass {
         let isOwn = group.id == scope.filePrefix + name
         return (
           "the hosts of `\(name)` may not be known here",
-          (isOwn ? "`hosts \(name)` must come first" : "the `use` that exports it must have succeeded")
+          (isOwn
+            ? "`hosts \(name)` must come first" : "the `use` that exports it must have succeeded")
             + ": put it earlier, and not under a condition"
         )
       }

@@ -22,15 +22,18 @@ struct FlowRules: FilePass {
 
   /// - Parameter names: the outputs of the step that the check reads.
   func check(_ check: CheckSyntax, reading names: [String], of step: StepSyntax) {
-    guard let output = step.outputs.first(where: { $0.source != nil && names.contains($0.name.text) })
+    guard
+      let output = step.outputs.first(where: { $0.source != nil && names.contains($0.name.text) })
     else { return }
     if let length = check.length {
       report(
-        .outputMissing, "`for` would test one value of `\(output.name.text)` again and again", length.range,
+        .outputMissing, "`for` would test one value of `\(output.name.text)` again and again",
+        length.range,
         help: "call the output's command in the check itself")
     } else if let within = check.within, step.outputs.contains(where: { $0.agreed != nil }) {
       report(
-        .outputMissing, "`within` would read the outputs again host by host, but the hosts must agree",
+        .outputMissing,
+        "`within` would read the outputs again host by host, but the hosts must agree",
         within.range, help: "repeat the whole step: `retry 30 every 2s`")
     }
   }
@@ -44,7 +47,8 @@ struct FlowRules: FilePass {
     } else if step.group == nil || step.isOnAnyHost {
       report(
         .needsHost, "`agreed` compares hosts, but this step runs in one place", agreed,
-        help: "write `step \(step.name.text) on \(step.group?.text ?? "GROUP")`, or remove `agreed`")
+        help: "write `step \(step.name.text) on \(step.group?.text ?? "GROUP")`, or remove `agreed`"
+      )
     } else if let again = output.lasting ?? output.fresh {
       report(
         .lastingOutput, "an `agreed` output is read only once", again,

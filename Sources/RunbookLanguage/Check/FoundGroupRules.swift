@@ -13,7 +13,8 @@ struct FoundGroupRules {
     for group in plan.groups {
       switch group.selection {
       case .found(let pool, let output): found[group.id] = (pool, "from output " + output.name)
-      case .filtered(let pool, let condition, _, _): found[group.id] = (pool, "where " + condition.text)
+      case .filtered(let pool, let condition, _, _):
+        found[group.id] = (pool, "where " + condition.text)
       case .condition, .names: break
       }
     }

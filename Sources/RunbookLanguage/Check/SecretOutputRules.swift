@@ -43,21 +43,27 @@ final class SecretOutputRules {
         report(
           "`\(writing.name)` would capture the output of code that uses a secret", writing.place,
           help: Self.advice
-            + (writing.type == .string ? "; otherwise read it separately: `output \(writing.name) from CODE`" : ""))
-      } else if flow.contains(writing.step, writing.name), let conflict = Self.conflict(of: writing) {
-        report("`\(writing.name)` is derived from a secret, so " + conflict, writing.place, help: Self.advice)
+            + (writing.type == .string
+              ? "; otherwise read it separately: `output \(writing.name) from CODE`" : ""))
+      } else if flow.contains(writing.step, writing.name), let conflict = Self.conflict(of: writing)
+      {
+        report(
+          "`\(writing.name)` is derived from a secret, so " + conflict, writing.place,
+          help: Self.advice)
       }
     }
     for reading in readings where flow.contains(reading.reference) {
       report(
         "`\(reading.name)` is derived from a secret and can be read only in code", reading.place,
-        help: "strings and conditions are journaled and shown; use `$\(reading.name)` in code or, if the value "
+        help:
+          "strings and conditions are journaled and shown; use `$\(reading.name)` in code or, if the value "
           + "holds no secret, add `not secret` to its `output`")
     }
     warnAboutSavedValues(plan, flow)
   }
 
-  private static let advice: String = "if the value itself holds no secret, add `not secret` to the output"
+  private static let advice: String =
+    "if the value itself holds no secret, add `not secret` to the output"
 
   private static func conflict(of writing: Writing) -> String? {
     if writing.isLasting { return "it can't be `lasting`" }
@@ -75,7 +81,8 @@ final class SecretOutputRules {
       let table: NameTable = plan.environments[step.environment]
       for reading in flow.readings(of: step.path) {
         func reads(_ code: Code) -> Bool { Mentions(in: code, table).contains(reading.name) }
-        guard case .code(let undo, _) = step.rollback, reads(undo), step.action?.code.map(reads) != true
+        guard case .code(let undo, _) = step.rollback, reads(undo),
+          step.action?.code.map(reads) != true
         else { continue }
         for writer in reading.reference.writers where writer != step.path {
           restorers[OutputSlot(step: writer, name: reading.reference.name)] = step.path
@@ -83,13 +90,16 @@ final class SecretOutputRules {
       }
     }
     for writing in writings {
-      guard let step = restorers[OutputSlot(step: writing.step, name: writing.name)] else { continue }
+      guard let step = restorers[OutputSlot(step: writing.step, name: writing.name)] else {
+        continue
+      }
       loader.report(
         Diagnostic(
           .secretOutput,
           "`\(writing.name)` is derived from a secret and is not stored, so after a resume the rollback of "
             + "`\(step)` may not get the old value", at: writing.place,
-          help: Self.advice + "; otherwise keep the old value in a file on the host", severity: .warning))
+          help: Self.advice + "; otherwise keep the old value in a file on the host",
+          severity: .warning))
     }
   }
 

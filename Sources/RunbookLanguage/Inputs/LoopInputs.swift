@@ -17,10 +17,13 @@ struct LoopInputs {
     var told: Set<String> = []
     for case .sizes(let name, let areSeveral, let least) in plan.questions {
       guard let input = plan.inputs.first(where: { $0.name == name }), let value = inputs[name],
-        let help = Self.help(forSizes: value, areSeveral: areSeveral, least: least), told.insert(name).inserted
+        let help = Self.help(forSizes: value, areSeveral: areSeveral, least: least),
+        told.insert(name).inserted
       else { continue }
       problems.append(
-        Problem(code: .badInput, summary: "input `\(name)` is not a number of hosts", origin: input.origin, help: help))
+        Problem(
+          code: .badInput, summary: "input `\(name)` is not a number of hosts",
+          origin: input.origin, help: help))
     }
     return problems
   }
@@ -32,7 +35,8 @@ struct LoopInputs {
     {
       return nil
     }
-    return "give \(least) or more, or \(least)% to 100%" + (areSeveral ? ", or several as in `1,5,50%`" : "")
+    return "give \(least) or more, or \(least)% to 100%"
+      + (areSeveral ? ", or several as in `1,5,50%`" : "")
   }
 
   /// - Parameter lengths: the lengths of the lists of the enclosing loops, where they are known.
@@ -44,7 +48,8 @@ struct LoopInputs {
     case .step, .group: return []
     // A block that may be skipped is checked when its loops start.
     case .scope(let scope): return scope.when == nil ? inside(scope.body, lengths) : []
-    case .firstOf(let block): return inside(block.alternatives.prefix(1).map(Statement.scope), lengths)
+    case .firstOf(let block):
+      return inside(block.alternatives.prefix(1).map(Statement.scope), lengths)
     case .parallel(let block): return inside(block.branches.map(\.statement), lengths)
     case .rolling(let block): return inside(block.body, lengths)
     case .forEach(let loop):
@@ -56,7 +61,11 @@ struct LoopInputs {
       guard let excess = Loop.excess(of: lengths + [items.count]) else {
         return inside(loop.body, lengths + [items.count])
       }
-      return [Problem(code: .tooLarge, summary: excess, origin: loop.origin, help: "split the work into several runs")]
+      return [
+        Problem(
+          code: .tooLarge, summary: excess, origin: loop.origin,
+          help: "split the work into several runs")
+      ]
     }
   }
 }

@@ -21,7 +21,9 @@ struct CheckLowering: FilePass {
   func lowerChecks(of step: StepSyntax, at path: StepPath, _ context: ReadingContext) -> [Check] {
     if step.outputs.isEmpty { return lower(step.checks, role: .check, context) }
     return step.checks.compactMap { syntax in
-      let (lowered, own) = position.readingOutputs(of: path) { lower(syntax, role: .check, context) }
+      let (lowered, own) = position.readingOutputs(of: path) {
+        lower(syntax, role: .check, context)
+      }
       guard var check = lowered else { return nil }
       // The engine evaluates an expression after the outputs anyway.
       guard !own.isEmpty, check.isAskedOnHost || check.within != nil else { return check }

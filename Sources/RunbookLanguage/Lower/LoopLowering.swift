@@ -16,7 +16,11 @@ struct LoopLowering: FilePass {
       group: group.id, size: .literal(1), onFailure: syntax.body.onFailure ?? .stop,
       environment: scope.environment, body: body, origin: origin(syntax.keyword))
     rolling.width = width
-    if case .hosts(let count)? = mayFail { rolling.mayFail = count } else { rolling.mayFailShare = mayFail }
+    if case .hosts(let count)? = mayFail {
+      rolling.mayFail = count
+    } else {
+      rolling.mayFailShare = mayFail
+    }
     if sizes.count == 1, case .hosts(let count) = sizes[0] {
       rolling.size = count
     } else {
@@ -28,7 +32,9 @@ struct LoopLowering: FilePass {
   /// - Parameters:
   ///   - areSeveral: a string or list may hold several sizes.
   ///   - least: the smallest size that it may hold.
-  private func lower(_ size: RollingSyntax.Size, areSeveral: Bool = false, least: Int = 1) -> BatchSize {
+  private func lower(_ size: RollingSyntax.Size, areSeveral: Bool = false, least: Int = 1)
+    -> BatchSize
+  {
     switch size {
     case .percent(let share): return .percent(share)
     case .hosts(let count):
@@ -44,8 +50,12 @@ struct LoopLowering: FilePass {
       case .secret, .group, .output, .item, .joined: return .hosts(valueLowering.count(count))
       }
       _ = symbols.use(name.text)
-      if let value, let help = LoopInputs.help(forSizes: value, areSeveral: areSeveral, least: least) {
-        report(.outOfRange, "the value of `\(name.text)` is not a number of hosts", name.range, help: help)
+      if let value,
+        let help = LoopInputs.help(forSizes: value, areSeveral: areSeveral, least: least)
+      {
+        report(
+          .outOfRange, "the value of `\(name.text)` is not a number of hosts", name.range,
+          help: help)
       }
       return .given(name.text)
     }
@@ -102,7 +112,9 @@ struct LoopLowering: FilePass {
         report(
           .outputByHost, "`\(name.text)` has one value per host, but a loop needs one list",
           name.range,
-          help: "put the loop in `rolling GROUP by 1 [in parallel]`, or read the list on a `single` group")
+          help:
+            "put the loop in `rolling GROUP by 1 [in parallel]`, or read the list on a `single` group"
+        )
         return nil
       }
     default: break

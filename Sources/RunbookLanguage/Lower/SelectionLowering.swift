@@ -46,7 +46,9 @@ struct SelectionLowering: FilePass {
     if outputs.isEmpty, compilation.main.tree.kind == .runbook {
       report(
         .wrongKind, "this condition reads no output", syntax.range,
-        help: "select from the inventory with `hosts \(hosts.name.text) where …`, or write `on \(pool.text) where …`")
+        help:
+          "select from the inventory with `hosts \(hosts.name.text) where …`, or write `on \(pool.text) where …`"
+      )
     }
     var seen: Set<OutputReference> = []
     return .filtered(
@@ -56,7 +58,8 @@ struct SelectionLowering: FilePass {
 
   /// Groups that depend only on earlier ones can't form a cycle.
   private func isDeclaredEarlier(_ name: String, at range: SourceRange) -> Bool {
-    guard nameResolver.outputThatFinds(name) != nil, case .group(let id)? = symbols.values[name]?.meaning,
+    guard nameResolver.outputThatFinds(name) != nil,
+      case .group(let id)? = symbols.values[name]?.meaning,
       builder.plan.group(id) == nil, !symbols.isDoubtful(name)
     else { return true }
     report(
@@ -66,7 +69,9 @@ struct SelectionLowering: FilePass {
   }
 
   /// `hosts NAME in GROUP from output O`
-  private func found(_ hosts: HostsSyntax, in groupName: Name, from outputName: Name) -> GroupDeclaration.Selection? {
+  private func found(_ hosts: HostsSyntax, in groupName: Name, from outputName: Name)
+    -> GroupDeclaration.Selection?
+  {
     let within = nameResolver.group(groupName)
     guard let symbol = symbols.use(outputName.text) else {
       if !symbols.isDoubtful(outputName.text) {

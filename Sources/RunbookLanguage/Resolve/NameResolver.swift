@@ -216,7 +216,8 @@ struct NameResolver: FilePass {
       case .writtenLater: "`\(writer)`, which writes it, comes later"
       case .emptyList: "`\(writer)` is in a `for` loop, whose list may be empty"
       case .emptyGroup: "`\(writer)` is skipped if its optional group is empty"
-      case .ownStep: "only its `check` and `rollback` can read an output of this step, on the same host"
+      case .ownStep:
+        "only its `check` and `rollback` can read an output of this step, on the same host"
       case .condition:
         "`\(writer)` or an enclosing block may be skipped by `when`, `where` or `unless`"
       case .otherAlternative: "`\(writer)` is in another alternative of `first of`"

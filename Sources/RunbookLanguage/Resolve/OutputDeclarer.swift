@@ -73,7 +73,8 @@ struct OutputDeclarer: FilePass {
     let isByHost = !writer.isSingle && group?.isOneByName == false
     return make(
       writer, in: scope.file, path: position.prefix + writer.path,
-      chain: marked(writer.chain, isByHost: isByHost, ownGroup), group: group?.id, isByHost: isByHost)
+      chain: marked(writer.chain, isByHost: isByHost, ownGroup), group: group?.id,
+      isByHost: isByHost)
   }
 
   private func make(

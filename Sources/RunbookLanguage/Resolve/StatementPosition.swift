@@ -41,7 +41,9 @@ final class StatementPosition {
   }
 
   /// Runs `body`, which may read the outputs of `step`, and returns those that it did read.
-  func readingOutputs<Result>(of step: StepPath, _ body: () -> Result) -> (Result, [OutputReference]) {
+  func readingOutputs<Result>(of step: StepPath, _ body: () -> Result) -> (
+    Result, [OutputReference]
+  ) {
     ownReads = (step, [])
     defer { ownReads = nil }
     let result = body()

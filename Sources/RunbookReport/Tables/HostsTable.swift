@@ -15,7 +15,8 @@ package struct HostsTable {
     let hosts = Dictionary(binding.hosts.map { ($0.name, $0) }) { first, _ in first }
     groups = plan.groups.map { declared in
       let members = binding.groups[declared.id] ?? []
-      return Group(id: declared.id, hosts: members.compactMap { hosts[$0] }, within: declared.within)
+      return Group(
+        id: declared.id, hosts: members.compactMap { hosts[$0] }, within: declared.within)
     }
   }
 

@@ -20,7 +20,8 @@ struct DraftSummary {
     let isRollback: Bool = page.map { $0.drafts[0].name != draft.name } ?? false
     Output.standard.write(
       "\(file) has \(Words.count(draft.steps.count, "step"))"
-        + (isRollback ? " from the page's rollback. If you need it" : ". Review it, then") + ":  \(run)\n")
+        + (isRollback ? " from the page's rollback. If you need it" : ". Review it, then")
+        + ":  \(run)\n")
     if !gaps.isEmpty {
       Output.error.write("Still to fill in:\n" + gaps.map { "  \($0)\n" }.joined())
     }
@@ -56,10 +57,13 @@ struct DraftSummary {
           : "its hosts: \(path) has those that the page names; check that they are yours")
     }
     if let login = page.openLogin {
-      open.append("where the page leaves \(Printable.text(login)): without `exit`, all later steps run there")
+      open.append(
+        "where the page leaves \(Printable.text(login)): without `exit`, all later steps run there")
     }
-    open += gap("what runs on this machine (add `on` for another)", automated.filter { $0.hosts == nil })
-    open += gap("what it must show (`check`)", automated.filter { $0.kind == .looks && $0.output == nil })
+    open += gap(
+      "what runs on this machine (add `on` for another)", automated.filter { $0.hosts == nil })
+    open += gap(
+      "what it must show (`check`)", automated.filter { $0.kind == .looks && $0.output == nil })
     return open + commonGaps + remoteGap
   }
 
@@ -94,8 +98,11 @@ struct DraftSummary {
   }
 
   private var remoteGap: [String] {
-    gap("what calls `ssh` from here", draft.steps.filter { !$0.isByHand && $0.command.hasPrefix("ssh ") })
-      .map { $0 + ". Add its host to the inventory, then write the step with `on` and without `ssh`" }
+    gap(
+      "what calls `ssh` from here",
+      draft.steps.filter { !$0.isByHand && $0.command.hasPrefix("ssh ") }
+    )
+    .map { $0 + ". Add its host to the inventory, then write the step with `on` and without `ssh`" }
   }
 
   private func gap(_ what: String, _ steps: [DraftedRunbook.Step]) -> [String] {

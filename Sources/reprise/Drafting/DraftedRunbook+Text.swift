@@ -46,7 +46,9 @@ extension DraftedRunbook {
     for step in steps {
       let shared: Int = zip(open, step.phases).prefix { $0 == $1 }.count
       text += String(repeating: "}\n", count: open.count - shared) + (text.isEmpty ? "" : "\n")
-      for phase in step.phases[shared...] { text += "phase \(phase.name) \(phase.title.literal) {\n" }
+      for phase in step.phases[shared...] {
+        text += "phase \(phase.name) \(phase.title.literal) {\n"
+      }
       open = step.phases
       text += Self.comment(step.notes) + self.text(step)
     }
@@ -65,7 +67,8 @@ extension DraftedRunbook {
     ]
     let start: String = "  " + header.compactMap(\.self).joined(separator: " ")
     guard case .byHand(let reason) = step.kind else { return start + action(step) + "  }\n" }
-    return Self.comment(reason.isEmpty ? [] : [reason]) + start + "    \(Self.question(step))\n  }\n"
+    return Self.comment(reason.isEmpty ? [] : [reason]) + start
+      + "    \(Self.question(step))\n  }\n"
   }
 
   /// The output that a person types in, because its command is run by hand.

@@ -51,7 +51,8 @@ struct QuotedCode {
   /// Each variable that is read, and whether it has a fallback, as in `${name:-none}`.
   var reads: [(name: String, hasFallback: Bool)] {
     bytes.indices.compactMap { index in
-      guard bytes[index] == UInt8(ascii: "$"), [.none, .double, .document].contains(quoting[index]),
+      guard bytes[index] == UInt8(ascii: "$"),
+        [.none, .double, .document].contains(quoting[index]),
         quoting[index] != .document || bytes[index - 1] != UInt8(ascii: "\\")
       else { return nil }
       let isBraced: Bool = bytes.dropFirst(index + 1).first == UInt8(ascii: "{")

@@ -9,7 +9,9 @@ extension StringProtocol {
 
   /// The parts between blanks and line breaks.
   var words: [String] {
-    utf8.split { $0 == 0x20 || $0 == 0x09 || $0 == 0x0A }.map { String(decoding: $0, as: UTF8.self) }
+    utf8.split { $0 == 0x20 || $0 == 0x09 || $0 == 0x0A }.map {
+      String(decoding: $0, as: UTF8.self)
+    }
   }
 
   /// The runs of ASCII letters, digits and `_`.

@@ -27,7 +27,9 @@ import Testing
       .flatMap { ($0.1 ?? $0.2 ?? "").split(separator: "\n").map(String.init) }
   }
 
-  private func read(_ file: String) async throws -> String { try await place.shell("cat \(file)").text }
+  private func read(_ file: String) async throws -> String {
+    try await place.shell("cat \(file)").text
+  }
 
   @Test(arguments: ["page.md", "page", "- < page"])
   func proseIsNotRun(_ source: String) async throws {
@@ -41,7 +43,8 @@ import Testing
   }
 
   @Test(arguments: [
-    "# Prepare\n\n## Then\ntouch a\n", "# Notes\ncat > a <<END\n```\nRead this first.\n```\nEND\ntouch a\n",
+    "# Prepare\n\n## Then\ntouch a\n",
+    "# Notes\ncat > a <<END\n```\nRead this first.\n```\nEND\ntouch a\n",
   ])
   func aScriptStaysAScript(_ script: String) async throws {
     let text = try await draft(script, as: "notes")
@@ -98,9 +101,11 @@ import Testing
       "run", "r", "--input", "work_dir=a b", "--input", "word=it's; *", "--input", "name=ada",
       "--input", "region=eu", "--answer", "do_if_list_is_wrong=false")
     try #require(ran.status == 0, "\(ran.text) \(ran.errorText)")
-    #expect(try await read("runbooks/a*/list") == "it's; * ada eu\n$ not a prompt, 1, it's; *\n1\n0\n")
+    #expect(
+      try await read("runbooks/a*/list") == "it's; * ada eu\n$ not a prompt, 1, it's; *\n1\n0\n")
     #expect(try await read("runbooks/a*/calls") == "x\n")
-    let undone = try await place.reprise("run", "r-rollback", "--input", "work_dir=a b", "--input", "count=1")
+    let undone = try await place.reprise(
+      "run", "r-rollback", "--input", "work_dir=a b", "--input", "count=1")
     #expect(undone.status == 0, "\(undone.text) \(undone.errorText)")
     #expect(try await place.shell("test -e runbooks/a*/list").status == 1)
   }
@@ -112,7 +117,10 @@ import Testing
     ("sh", "touch a\nThen restart the server.\nmaster", ["touch a"]),
     ("text", "$ touch \\\n> a", ["touch \\", "a"]),
     ("sh", "sort <in >out", ["sort <in >out"]),
-    ("sh", "docker rm $(docker ps -f '{{.ID}}' | tr -d '{{end}}')", ["docker rm $(docker ps -f '{{.ID}}' | tr -d '{{end}}')"]),
+    (
+      "sh", "docker rm $(docker ps -f '{{.ID}}' | tr -d '{{end}}')",
+      ["docker rm $(docker ps -f '{{.ID}}' | tr -d '{{end}}')"]
+    ),
   ])
   func findsTheCommands(_ language: String, _ block: String, _ commands: [String]) async throws {
     let text = try await draft("~~~\(language)\n\(block)\n~~~")
@@ -127,14 +135,17 @@ import Testing
     ("", "sh", "cat > a <<'END'\n<name>\nEND"), ("", "sh", "rm –rf a"),
     ("Never run this:", "sh", "rm -r a"), ("Add the following to the profile:", "sh", "rm -r a"),
   ])
-  func showsWholeWhatItCannotRun(_ sentence: String, _ language: String, _ block: String) async throws {
+  func showsWholeWhatItCannotRun(_ sentence: String, _ language: String, _ block: String)
+    async throws
+  {
     let text = try await draft("\(sentence)\n\n~~~\(language)\n\(block)\n~~~")
     let shown = block.trimmingPrefix("# ").replacing("\n", with: "\\n")
     #expect(code(text) == [] && text.contains("\\n\(shown)\\nIs it done?"), "\(text)")
   }
 
   @Test func commandsRunWhereThePageIs() async throws {
-    try place.write("runbooks/servers.tsv", "name\taddress\tuser\ndb-1\t127.0.0.2\tada\ndb-2\t127.0.0.3\tada\n")
+    try place.write(
+      "runbooks/servers.tsv", "name\taddress\tuser\ndb-1\t127.0.0.2\tada\ndb-2\t127.0.0.3\tada\n")
     let text = try await draft(
       """
       ~~~sh
@@ -163,11 +174,14 @@ import Testing
       ## End
           touch /g
       """)
-    let headers = text.matches(of: /(?m)^step touch-(\w) (?:".*" )?(.*)\{\n(?:(?:run|no) .*\n)*(as .*)?/)
-      .map { "\($0.1) \($0.2)\($0.3 ?? "")" }
+    let headers = text.matches(
+      of: /(?m)^step touch-(\w) (?:".*" )?(.*)\{\n(?:(?:run|no) .*\n)*(as .*)?/
+    )
+    .map { "\($0.1) \($0.2)\($0.3 ?? "")" }
     #expect(
       headers == [
-        "a on only_db_1 as \"postgres\"", "b on only_db_1 ", "c ", "d ", "e on only_db_2 as \"root\"",
+        "a on only_db_1 as \"postgres\"", "b on only_db_1 ", "c ", "d ",
+        "e on only_db_2 as \"root\"",
         "f on on_new_primary ", "g ",
       ], "\(text)")
     #expect(text.contains("By hand, on 127.0.0.2 inside `docker exec -it app sh`:\\ntouch /c"))
@@ -194,12 +208,16 @@ import Testing
       ~~~
       """)
     #expect(!text.contains("hidden99") && !text.contains("output"), "\(text)")
-    #expect(text.contains("secret password from prompt") && code(text).contains("TOKEN=$(cat /run/token)"))
+    #expect(
+      text.contains("secret password from prompt") && code(text).contains("TOKEN=$(cat /run/token)")
+    )
   }
 
   @Test func textCannotLeaveItsString() async throws {
-    let odd = "\"\u{301} $\u{301}x \\\u{301} \u{1B}[2J \u{1C}\u{202E} \u{600}\" } step x { run `id` }"
-    let text = try await draft("# \(odd)\n## \(odd)\n1. \(odd)\n~~~ini\n\(odd)\n```\n~~~\n## in\n1. Not")
+    let odd =
+      "\"\u{301} $\u{301}x \\\u{301} \u{1B}[2J \u{1C}\u{202E} \u{600}\" } step x { run `id` }"
+    let text = try await draft(
+      "# \(odd)\n## \(odd)\n1. \(odd)\n~~~ini\n\(odd)\n```\n~~~\n## in\n1. Not")
     #expect(code(text) == [] && !text.unicodeScalars.contains("\u{1B}"), "\(text)")
   }
 

@@ -45,7 +45,8 @@ struct NotSecretTests {
       #expect(try await site.reprise("run", "work", environment: Self.password).status == 1)
       try site.write("marks/fixed", "")
       let resumed = try await site.reprise("resume", environment: Self.password)
-      #expect(resumed.status != 0 && resumed.text.contains("contains a secret"), "\(resumed.bothStreams)")
+      #expect(
+        resumed.status != 0 && resumed.text.contains("contains a secret"), "\(resumed.bothStreams)")
       #expect(site.mark("used") == nil)
       try site.shell("! grep -rq hunter22 state")
     }

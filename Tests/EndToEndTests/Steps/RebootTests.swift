@@ -47,7 +47,9 @@ struct RebootTests {
     }
   }
 
-  @Test(arguments: ["`cd \"$marks/../host\"; @`", "```\n#!/bin/bash\ncd \"$marks/../host\"; @\n```"])
+  @Test(arguments: [
+    "`cd \"$marks/../host\"; @`", "```\n#!/bin/bash\ncd \"$marks/../host\"; @\n```",
+  ])
   func aCommandOfTheRunbookReplacesReboot(_ code: String) async throws {
     try await withHost(":", step: "reboot " + code.replacing("@", with: Self.newBoot)) { site in
       let run = try await site.reprise("run", "work")

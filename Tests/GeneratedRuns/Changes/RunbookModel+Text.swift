@@ -121,7 +121,8 @@ extension RunbookModel.Block {
   var header: String {
     switch kind {
     case .phase(let when): "phase p\(id)\(when?.clause ?? "")"
-    case .rolling(let size): "rolling db by \(size)" + (id.isMultiple(of: 3) ? " in parallel up to 1" : "")
+    case .rolling(let size):
+      "rolling db by \(size)" + (id.isMultiple(of: 3) ? " in parallel up to 1" : "")
     case .items: "for item in \(RunbookModel.items)"
     }
   }

@@ -67,7 +67,9 @@ extension TaskState {
 
   /// The index of the check to poll: one that failed and has `within`, or one that must keep holding (`for`).
   private static func polledCheck(_ end: ExchangeEnd, among checks: [Check]) -> Int? {
-    if end.verdict == .complete { return checks.firstIndex { $0.mustGoOnHolding && !$0.readsOwnOutputs } }
+    if end.verdict == .complete {
+      return checks.firstIndex { $0.mustGoOnHolding && !$0.readsOwnOutputs }
+    }
     guard case .checkFailed(let position) = end.verdict, position < checks.count else { return nil }
     return checks[position].within == nil ? nil : position
   }

@@ -42,28 +42,38 @@ struct CodeBlockReader {
     info: String, text: String, introduction: Prose?
   ) throws(CommandError) -> [Entry] {
     var lines: [String] = Self.dedented(text.lines)
-    var language: String = info.lowercased().split { " {},:.".contains($0) }.first.map(String.init) ?? ""
+    var language: String =
+      info.lowercased().split { " {},:.".contains($0) }.first.map(String.init) ?? ""
     // A command on the line of the opening fence.
-    if !Self.shells.contains(language), info.words.count > 1, !info.has("="), CommandWords.isKnown(info) {
+    if !Self.shells.contains(language), info.words.count > 1, !info.has("="),
+      CommandWords.isKnown(info)
+    {
       (language, lines) = ("", [info] + lines)
     }
     guard let first = lines.first else { return [] }
     let whole: String = lines.joined(separator: "\n")
     let isShell: Bool = Self.shells.contains(language)
     let isSession: Bool = isShell || Self.sessions.contains(language)
-    if introduction?.isProhibition == true { return [.manual(whole, reason: "the page warns against it")] }
+    if introduction?.isProhibition == true {
+      return [.manual(whole, reason: "the page warns against it")]
+    }
     if isSession || Self.texts.contains(language), try hasPrompts(lines) {
       return try transcript(lines, isShell: isShell)
     }
     let isOutput: Bool =
       Self.printed.contains(language)
       || introduction?.announcesOutput == true && introduction?.isInstruction == false
-        && (isSession && !isShell || Self.texts.contains(language) || ["json", "yaml"].contains(language))
-    if isOutput, !lines.contains(where: CommandWords.isLikely), !lines.contains(where: Self.isClient) {
+        && (isSession && !isShell || Self.texts.contains(language)
+          || ["json", "yaml"].contains(language))
+    if isOutput, !lines.contains(where: CommandWords.isLikely),
+      !lines.contains(where: Self.isClient)
+    {
       return [.output(whole)]
     }
     guard isSession else { return [.manual(whole, reason: "`\(language)` is not shell code")] }
-    if introduction?.announcesFile == true { return [.manual(whole, reason: "it belongs in a file")] }
+    if introduction?.announcesFile == true {
+      return [.manual(whole, reason: "it belongs in a file")]
+    }
     if first.hasPrefix("#!") {
       let isBash: Bool = first.identifiers.contains { $0 == "sh" || $0 == "bash" }
       return isBash && !["$1", "${1", "$@"].contains(where: whole.has(_:))
@@ -76,7 +86,8 @@ struct CodeBlockReader {
   private static func dedented(_ lines: [String]) -> [String] {
     let isBlank: (String) -> Bool = { CommandList.trimmed($0).isEmpty }
     let kept: [String] = lines.drop(while: isBlank).reversed().drop(while: isBlank).reversed()
-    let indentation: Int = kept.filter { !isBlank($0) }.map { $0.utf8.prefix { $0 == 0x20 }.count }.min() ?? 0
+    let indentation: Int =
+      kept.filter { !isBlank($0) }.map { $0.utf8.prefix { $0 == 0x20 }.count }.min() ?? 0
     return kept.map { String(decoding: $0.utf8.dropFirst(indentation), as: UTF8.self) }
   }
 
@@ -95,7 +106,8 @@ struct CodeBlockReader {
     }
     // `db-1 $ `, `db-1:~# `, `sh-5.1# `, `~/src$ `
     guard !CommandWords.isKnown(line),
-      let match = line.prefix(200).prefixMatch(of: #/(?:([\w.-]+)(?::[~\/][^\s$#]*)?|[~\/][^\s$#]*)( ?\$|#) /#),
+      let match = line.prefix(200).prefixMatch(
+        of: #/(?:([\w.-]+)(?::[~\/][^\s$#]*)?|[~\/][^\s$#]*)( ?\$|#) /#),
       CommandWords.isPossible(String(line[match.range.upperBound...]))
     else { return nil }
     let isHost: Bool = !["sh-", "bash-"].contains { match.1?.hasPrefix($0) ?? true }
@@ -108,7 +120,8 @@ struct CodeBlockReader {
   private static func isClient(_ line: String) -> Bool {
     line.has(anyOf: "#>")
       && line.prefix(100).prefixMatch(
-        of: /\s*(?:[\w-]+[=-]\*?[#>]|\w[\w.:()\[\]-]*>|MariaDB \[\S*\]>|\[\S+\] \S+>|>>>) +\S/) != nil
+        of: /\s*(?:[\w-]+[=-]\*?[#>]|\w[\w.:()\[\]-]*>|MariaDB \[\S*\]>|\[\S+\] \S+>|>>>) +\S/)
+        != nil
       && !CommandWords.isKnown(line)
   }
 
@@ -137,21 +150,25 @@ struct CodeBlockReader {
     return lines.first?.hasPrefix("#") == true
   }
 
-  private mutating func transcript(_ lines: [String], isShell: Bool) throws(CommandError) -> [Entry] {
+  private mutating func transcript(_ lines: [String], isShell: Bool) throws(CommandError) -> [Entry]
+  {
     var entries: [Entry] = []
     var rest: ArraySlice<String> = lines[...]
     let hasOtherPrompts: Bool = lines.contains { Self.prompt($0) != nil }
     while let line = rest.popFirst() {
       let isRoot: Bool = !isShell && !hasOtherPrompts
-      let root: Prompt? = isRoot ? Self.afterHash(line).map { Prompt(user: "root", command: $0) } : nil
+      let root: Prompt? =
+        isRoot ? Self.afterHash(line).map { Prompt(user: "root", command: $0) } : nil
       if let prompt = Self.prompt(line) ?? root {
         let start: String = CommandList.trimmed(prompt.command)
         if start.isEmpty { continue }
         if start.hasPrefix("#") {
           entries.append(.comment(String(start.drop { "# ".contains($0) })))
         } else if let command = try command(start, &rest, isPrompted: true) {
-          let isCommand: Bool = CommandWords.isPossible(start) || CommandWords.isKnown(start.words[0])
-          entries.append(isCommand ? .command(command, prompt: prompt) : .manual(command, reason: Self.unsure))
+          let isCommand: Bool =
+            CommandWords.isPossible(start) || CommandWords.isKnown(start.words[0])
+          entries.append(
+            isCommand ? .command(command, prompt: prompt) : .manual(command, reason: Self.unsure))
         } else {
           let text: String = Self.take(start, &rest) { Self.prompt($0) == nil }
           entries.append(.manual(text, reason: "the command is incomplete"))
@@ -205,9 +222,11 @@ struct CodeBlockReader {
       let isAssignment: Bool = CommandWords.isAssignment(first)
       let isCommand: Bool =
         CommandWords.isLikely(line)
-        || isAssignment && (isShell || lines.contains(where: CommandWords.isKnown) || line.has("$("))
+        || isAssignment
+          && (isShell || lines.contains(where: CommandWords.isKnown) || line.has("$("))
         || isShell && CommandWords.isPossible(line)
-          && (commands.isEmpty || line.has(anyOf: "$'\"|(") || line.words.count > 1 && line.has(anyOf: "-/")
+          && (commands.isEmpty || line.has(anyOf: "$'\"|(")
+            || line.words.count > 1 && line.has(anyOf: "-/")
             || commands.contains { $0.words.first == first || $0.hasPrefix(first + "(") })
       guard isCommand else {
         // After output or a sentence, nothing tells the next command from more of the same.
@@ -233,8 +252,12 @@ struct CodeBlockReader {
       && commands.enumerated().contains { index, command in
         if ["$?", "$!", "$_"].contains(where: command.has(_:)) && index > 0 { return true }
         let first: String = command.words.first ?? ""
-        if ["trap", "wait", "eval", "exec", "declare", "pushd", "mapfile"].contains(first) { return true }
-        guard ["if", "for", "while", "until", "case", "[", "test"].contains(first) else { return false }
+        if ["trap", "wait", "eval", "exec", "declare", "pushd", "mapfile"].contains(first) {
+          return true
+        }
+        guard ["if", "for", "while", "until", "case", "[", "test"].contains(first) else {
+          return false
+        }
         let later: Set<String> = Set(commands[(index + 1)...].flatMap { QuotedCode($0).variables })
         return command.identifiers.contains("exit") || later.contains { command.has($0 + "=") }
       }
@@ -246,20 +269,24 @@ struct CodeBlockReader {
   ) throws(CommandError) -> String? {
     var command: String = CommandList.withPlainSpaces(first)
     var lines: ArraySlice<String> = rest
-    let hasSecondPrompt: Bool = isPrompted && (rest.first == ">" || rest.first?.hasPrefix("> ") == true)
+    let hasSecondPrompt: Bool =
+      isPrompted && (rest.first == ">" || rest.first?.hasPrefix("> ") == true)
     while true {
       let isInDocument: Bool = QuotedCode(command).isInDocument
       if !isInDocument {
         // A blank after a continuation's backslash is a flaw of the page.
         if CommandList.trimmed(command).hasSuffix("\\") { command = CommandList.trimmed(command) }
         questions += 1
-        if questions > Self.questionLimit { throw MarkdownPage.tooLarge("has too many lines of code") }
+        if questions > Self.questionLimit {
+          throw MarkdownPage.tooLarge("has too many lines of code")
+        }
         if !ShellLines.isOpen(Placeholders(command).masked) { break }
       }
       guard let next = lines.popFirst(), rest.count - lines.count < 200,
         isInDocument || !isPrompted || Self.prompt(next) == nil
       else { return nil }
-      command += "\n" + (!hasSecondPrompt ? next : next == ">" ? "" : String(next.trimmingPrefix("> ")))
+      command +=
+        "\n" + (!hasSecondPrompt ? next : next == ">" ? "" : String(next.trimmingPrefix("> ")))
     }
     rest = lines
     return CommandList.trimmed(command)

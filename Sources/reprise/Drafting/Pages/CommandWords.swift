@@ -6,7 +6,8 @@ enum CommandWords {
     let first: String = words[0]
     let name: String = first.split(separator: "/").last.map(String.init) ?? ""
     return programs.contains(first) || ["./", "../", "~/"].contains(where: first.hasPrefix)
-      || first.has("bin/") || name.hasSuffix(".sh") || first.hasSuffix("ctl") || first.hasPrefix("pg_")
+      || first.has("bin/") || name.hasSuffix(".sh") || first.hasSuffix("ctl")
+      || first.hasPrefix("pg_")
         && words.contains { $0.hasPrefix("-") }
       || words.count > 1 && first.has("=") && programs.contains(words[1])
   }
@@ -25,7 +26,8 @@ enum CommandWords {
     guard let words = words(ofCommand: line) else { return false }
     let first: String = words[0]
     if isKnown(line) || isAssignment(first) { return true }
-    guard let start = first.first, start.isLowercase && start.isASCII || "/$({[._\"<".contains(start)
+    guard let start = first.first,
+      start.isLowercase && start.isASCII || "/$({[._\"<".contains(start)
     else { return false }
     // Output comes in columns.
     return !TypedShell.outer(CommandList.trimmed(line)).has("   ") || line.hasSuffix("\\")

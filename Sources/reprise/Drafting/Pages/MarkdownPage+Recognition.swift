@@ -5,14 +5,19 @@ extension MarkdownPage {
   /// Whether the file is a page rather than a script or a history. A `#` line alone decides nothing.
   static func recognizes(_ file: SourceFile) -> Bool {
     let name: String = file.name.lowercased()
-    if [".md", ".markdown", ".mdown", ".mkd", ".mdx"].contains(where: name.hasSuffix) { return true }
+    if [".md", ".markdown", ".mdown", ".mkd", ".mdx"].contains(where: name.hasSuffix) {
+      return true
+    }
     if [".sh", ".bash", ".zsh"].contains(where: name.hasSuffix) { return false }
-    let text: String = String(decoding: SavedText.normalized(file.bytes).prefix(1 << 18), as: UTF8.self)
+    let text: String = String(
+      decoding: SavedText.normalized(file.bytes).prefix(1 << 18), as: UTF8.self)
     let lines: [String] = Array(text.lines.drop { CommandList.trimmed($0).isEmpty })
     guard !text.hasPrefix("#!"), HistoryFormat(of: lines, fileName: file.name) == .plain else {
       return false
     }
-    let hasHeading: Bool = lines.contains { $0.hasPrefix("#") && $0.drop { $0 == "#" }.first == " " }
+    let hasHeading: Bool = lines.contains {
+      $0.hasPrefix("#") && $0.drop { $0 == "#" }.first == " "
+    }
     for (index, line) in lines.enumerated() {
       let start: Substring = line.drop { $0 == " " || $0 == ">" }
       let isMarkup: Bool =

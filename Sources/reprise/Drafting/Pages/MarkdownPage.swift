@@ -128,11 +128,13 @@ struct MarkdownPage {
     prose.depth = lists
     let parent: Node? = cmark_node_parent(node)
     if cmark_node_get_type(parent) == CMARK_NODE_ITEM, cmark_node_previous(node) == nil {
-      let isOrdered: Bool = cmark_node_get_list_type(cmark_node_parent(parent)) == CMARK_ORDERED_LIST
+      let isOrdered: Bool =
+        cmark_node_get_list_type(cmark_node_parent(parent)) == CMARK_ORDERED_LIST
       let isTask: Bool = ["[ ] ", "[x] ", "[X] "].contains(where: prose.text.hasPrefix)
       if isTask { prose.text.removeFirst(4) }
       prose.role = isOrdered || isTask ? .step : .bullet
-    } else if let only = cmark_node_first_child(node), cmark_node_get_type(only) == CMARK_NODE_STRONG,
+    } else if let only = cmark_node_first_child(node),
+      cmark_node_get_type(only) == CMARK_NODE_STRONG,
       cmark_node_next(only) == nil, lists == 0, prose.spans.isEmpty, prose.text.count < 100,
       !prose.isInstruction
     {

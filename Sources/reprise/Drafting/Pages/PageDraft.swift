@@ -73,7 +73,9 @@ struct PageDraft {
 
   private func split(_ whole: DraftedRunbook) -> [DraftedRunbook] {
     var (forward, backward) = (whole, whole)
-    let undoes: (DraftedRunbook.Step) -> Bool = { $0.phases.contains { rollbacks.contains($0.name) } }
+    let undoes: (DraftedRunbook.Step) -> Bool = {
+      $0.phases.contains { rollbacks.contains($0.name) }
+    }
     forward.steps.removeAll(where: undoes)
     backward.steps = whole.steps.filter(undoes)
     if forward.steps.isEmpty || backward.steps.isEmpty { return [whole] }
@@ -201,7 +203,8 @@ struct PageDraft {
     while let entry = rest.popFirst() {
       switch entry {
       case .output(let text): steps.note(text.lines.map { "| " + $0 }.joined(separator: "\n"))
-      case .comment(let text): if hasCommands { comment(text, blockCondition) } else { steps.note(text) }
+      case .comment(let text):
+        if hasCommands { comment(text, blockCondition) } else { steps.note(text) }
       case .script(let code): steps.add(command: code, isScript: true)
       case .manual(let text, let reason):
         steps.add(manual: text, reason: reason, introduction: unsaid)
@@ -232,7 +235,9 @@ struct PageDraft {
     if text.isEmpty { return }
     let prose: Prose = Prose(text)
     let isCommand: Bool = CommandWords.isLikely(text)
-    if !isCommand, let mention = steps.hosts.mention(in: text + ":") { steps.terminal.follow(mention) }
+    if !isCommand, let mention = steps.hosts.mention(in: text + ":") {
+      steps.terminal.follow(mention)
+    }
     if !isCommand, prose.isConditional, !text.hasPrefix("shellcheck") {
       steps.condition = blockCondition
       steps.add(question: text)
@@ -264,7 +269,8 @@ struct PageDraft {
         lines.append(entry.text)
         rest.removeFirst()
       }
-      return steps.add(manual: lines.joined(separator: "\n"), reason: "it is interactive", introduction: nil)
+      return steps.add(
+        manual: lines.joined(separator: "\n"), reason: "it is interactive", introduction: nil)
     case .shell?: steps.add(manual: command, reason: "it is interactive", introduction: nil)
     case .exit? where steps.terminal.current.opener != nil:
       steps.add(manual: command, reason: "", introduction: nil)

@@ -46,11 +46,14 @@ enum PageHTML {
         isPreformatted = !isEnd
         // The language is named in this tag or in the `<code>` after it.
         let next: String = String(decoding: rest.prefix(80).prefix { $0 != 0x3E }, as: UTF8.self)
-        let language: Substring? = (tag + next).firstMatch(of: /(?:lang="|language-|brush: )(\w+)/)?.1
-        result += isEnd ? "\n~~~~~~\n" : "\n\n~~~~~~\(name == "pre" ? String(language ?? "") : "html")\n"
+        let language: Substring? = (tag + next).firstMatch(of: /(?:lang="|language-|brush: )(\w+)/)?
+          .1
+        result +=
+          isEnd ? "\n~~~~~~\n" : "\n\n~~~~~~\(name == "pre" ? String(language ?? "") : "html")\n"
       case _ where isPreformatted: result += codeTags.contains(name) ? "" : inline(tag)
       case "h1", "h2", "h3", "h4", "h5", "h6":
-        result += "\n\n" + (isEnd ? "" : String(repeating: "#", count: Int(name.suffix(1)) ?? 1) + " ")
+        result +=
+          "\n\n" + (isEnd ? "" : String(repeating: "#", count: Int(name.suffix(1)) ?? 1) + " ")
       case "li": result += isEnd ? "\n" : item
       case _ where blockTags.contains(name): result += "\n\n"
       default:

@@ -68,10 +68,12 @@ struct PageHosts {
       if isOwn {
         let isOnly: Bool = entries.count { $0.login.host == login.host } == 1
         let name: String = isOnly ? login.host : login.text
-        file?.rows.append([name, login.host, login.user ?? "", login.port ?? ""].joined(separator: "\t"))
+        file?.rows.append(
+          [name, login.host, login.user ?? "", login.port ?? ""].joined(separator: "\t"))
         lines.append("hosts \(group) is \(name.literal)")
       } else {
-        let input: String = draft.names.value(login.isLiteral ? "name of " + login.host : login.host + " name")
+        let input: String = draft.names.value(
+          login.isLiteral ? "name of " + login.host : login.host + " name")
         inputs[group] = input
         lines += [
           "/// The inventory's name for \(login.host.literal); separate several with blanks.\n"
@@ -80,7 +82,9 @@ struct PageHosts {
       }
       for index in draft.steps.indices where draft.steps[index].hosts?.group == group {
         draft.steps[index].hosts = (lines, group)
-        if !isOwn, login.user == "root", draft.steps[index].user == nil { draft.steps[index].user = "root" }
+        if !isOwn, login.user == "root", draft.steps[index].user == nil {
+          draft.steps[index].user = "root"
+        }
       }
     }
   }
@@ -88,12 +92,15 @@ struct PageHosts {
   // MARK: - In words
 
   private static let nouns: Set<String> = [
-    "host", "hosts", "node", "nodes", "server", "servers", "machine", "machines", "box", "instance", "vm",
+    "host", "hosts", "node", "nodes", "server", "servers", "machine", "machines", "box", "instance",
+    "vm",
   ]
   private static let roles: Set<String> = [
     "primary", "replica", "replicas", "standby", "leader", "master", "secondary", "bastion",
   ]
-  private static let workstations: Set<String> = ["laptop", "workstation", "local", "localhost", "desktop"]
+  private static let workstations: Set<String> = [
+    "laptop", "workstation", "local", "localhost", "desktop",
+  ]
 
   static func isWorkstation(_ host: String) -> Bool {
     host.lowercased().identifiers.contains { workstations.contains($0) || $0.hasPrefix("macbook") }
@@ -110,11 +117,16 @@ struct PageHosts {
       let isOrder: Bool = earlier.contains(where: ["run", "execute", "exécuter"].contains)
       if lower[index] == "locally", isOrder { return .here }
       let isLogin: Bool =
-        ["to", "into", "onto"].contains(lower[index]) && earlier.suffix(2).contains(where: ["ssh", "log", "login"].contains)
-      guard isLogin || lower[index] == "on" || lower[index] == "sur", index + 1 < words.count else { continue }
+        ["to", "into", "onto"].contains(lower[index])
+        && earlier.suffix(2).contains(where: ["ssh", "log", "login"].contains)
+      guard isLogin || lower[index] == "on" || lower[index] == "sur", index + 1 < words.count else {
+        continue
+      }
       let next: String = words[index + 1]
       if known.host(next) != nil { return .host(Login(host: next)) }
-      guard isLogin || isOrder || index == 0 || text.hasSuffix(":") || ["then", "now"].contains(earlier.last)
+      guard
+        isLogin || isOrder || index == 0 || text.hasSuffix(":")
+          || ["then", "now"].contains(earlier.last)
       else { continue }
       let isHostName: Bool =
         next.first?.isLetter == true && next.has(anyOf: "0123456789") && next.has(anyOf: "-.")
@@ -122,10 +134,15 @@ struct PageHosts {
       if isHostName, Login(host: next).isLiteral { return .host(Login(host: next)) }
       let phrase: ArraySlice<String> = lower[(index + 1)...].prefix(4)
       if phrase.prefix(2).contains(where: Self.workstations.contains) { return .here }
-      guard let end = phrase.firstIndex(where: { Self.nouns.contains($0) || Self.roles.contains($0) }) else { continue }
-      let description: [String] = phrase[...end].filter { !["the", "a", "that", "this", "same"].contains($0) }
+      guard
+        let end = phrase.firstIndex(where: { Self.nouns.contains($0) || Self.roles.contains($0) })
+      else { continue }
+      let description: [String] = phrase[...end].filter {
+        !["the", "a", "that", "this", "same"].contains($0)
+      }
       let login: Login = Login(host: description.joined(separator: " "), isDescription: true)
-      return description.count == 1 && Self.nouns.contains(description[0]) ? .same(login) : .host(login)
+      return description.count == 1 && Self.nouns.contains(description[0])
+        ? .same(login) : .host(login)
     }
     return nil
   }

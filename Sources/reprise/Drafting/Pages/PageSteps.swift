@@ -65,7 +65,9 @@ struct PageSteps {
   mutating func add(command written: String, user: String? = nil, isScript: Bool = false) {
     let placeholders: Placeholders = Placeholders(written)
     if let reason = doubt(written, placeholders) {
-      if TypedShell.moves(in: written) > 0, terminal.current.opener == nil { terminal.current.shell.losePlace() }
+      if TypedShell.moves(in: written) > 0, terminal.current.opener == nil {
+        terminal.current.shell.losePlace()
+      }
       let name: String = draft.names.step(TypedCommand(placeholders.masked).name)
       var step = DraftedRunbook.Step(name: name, kind: .byHand(reason), command: "")
       step.instruction = instruction(written, nil)
@@ -82,7 +84,8 @@ struct PageSteps {
     step.isTest = isVerification
     if step.hosts == nil {
       let session: PageTerminal.Session = terminal.current
-      step.hosts = session.login.map { hosts.selection($0, &draft.names) } ?? (session.isHere ? nil : usual)
+      step.hosts =
+        session.login.map { hosts.selection($0, &draft.names) } ?? (session.isHere ? nil : usual)
       step.user = step.user ?? session.user ?? user ?? session.login.flatMap(hosts.user)
     }
     settings.removeAll { step.isByHand || step.before.contains($0) }
@@ -100,7 +103,8 @@ struct PageSteps {
 
   /// The text for a person, with the place and the settings that it depends on.
   private mutating func instruction(_ text: String, _ introduction: String?) -> String {
-    let place: String? = terminal.place ?? usual.flatMap { terminal.current.isHere ? nil : "on " + $0.group }
+    let place: String? =
+      terminal.place ?? usual.flatMap { terminal.current.isHere ? nil : "on " + $0.group }
     let heading: String = "By hand" + (place.map { ", " + $0 } ?? "") + ":"
     let lines: [String] = [introduction, heading].compactMap(\.self) + settings + [text]
     return lines.map { draft.secrets.hide(in: $0) }.joined(separator: "\n")
@@ -124,7 +128,8 @@ struct PageSteps {
     if let captured, let output = step?.output {
       if assignment != command { draft.add("export " + captured) }
       // The rollback is a run of its own, which has to be told the value.
-      draft.inputs.append(.init(name: output, origin: "The value of $\(captured) in the procedure."))
+      draft.inputs.append(
+        .init(name: output, origin: "The value of $\(captured) in the procedure."))
     }
     terminal.current.shell = draft.shell
     return step
@@ -155,10 +160,15 @@ struct PageSteps {
     let outer: String = TypedShell.outer(placeholders.masked.lines[0])
     if outer.has(anyOf: "“”‘’–—") { return "it has typographic quotes or dashes" }
     let words: [String] = outer.words
-    if words.contains(where: { ["...", "…", "[...]"].contains($0) || $0.hasPrefix("[-") || $0.has("XXX") && words[0] != "mktemp" }) {
+    if words.contains(where: {
+      ["...", "…", "[...]"].contains($0) || $0.hasPrefix("[-")
+        || $0.has("XXX") && words[0] != "mktemp"
+    }) {
       return "the page leaves part of it open"
     }
-    if command.hasPrefix("<") || command.hasPrefix("{{") { return "the page leaves the command open" }
+    if command.hasPrefix("<") || command.hasPrefix("{{") {
+      return "the page leaves the command open"
+    }
     let program: String = words.first { $0 != "sudo" } ?? ""
     let isInteractive: Bool =
       ["read", "passwd", "alias", "$EDITOR", "fdisk"].contains(program) && !words.contains("-l")

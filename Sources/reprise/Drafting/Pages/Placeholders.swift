@@ -6,7 +6,8 @@ struct Placeholders {
   init(_ command: String) {
     code = QuotedCode(command)
     // Go templates and Ansible use braces themselves.
-    let hasTemplates: Bool = ["{{.", "{{ .", "{{range", "{{ range", "ansible"].contains(where: command.has(_:))
+    let hasTemplates: Bool = ["{{.", "{{ .", "{{range", "{{ range", "ansible"].contains(
+      where: command.has(_:))
     let hasMarkup: Bool = command.has("</") || command.has("/>")
     var index: Int = 0
     while index < code.bytes.count {
@@ -26,7 +27,9 @@ struct Placeholders {
   var labels: [String] { found.map(\.label) }
 
   /// Whether a variable can stand in each place.
-  var areReplaceable: Bool { !found.contains { code.quoting[$0.range.lowerBound] == .literalDocument } }
+  var areReplaceable: Bool {
+    !found.contains { code.quoting[$0.range.lowerBound] == .literalDocument }
+  }
 
   /// The command with a plain word in each place, so that a shell can parse it.
   var masked: String { replacing { _, _ in "x" } }
@@ -71,8 +74,10 @@ struct Placeholders {
     else { return nil }
     // `sort <in >out` and `sort <in 2>errors` are redirections.
     let label: String = String(decoding: inner, as: UTF8.self)
-    return label.hasSuffix(" ") || label.hasSuffix(" 2") && bytes[inner.endIndex...].count > 1
-      && bytes[inner.endIndex + 1] != 0x20 ? nil : (inner.endIndex + 1, label)
+    return label.hasSuffix(" ")
+      || label.hasSuffix(" 2") && bytes[inner.endIndex...].count > 1
+        && bytes[inner.endIndex + 1] != 0x20
+      ? nil : (inner.endIndex + 1, label)
   }
 
   private func braced(at index: Int) -> (end: Int, label: String)? {
@@ -89,7 +94,8 @@ struct Placeholders {
   private func shouted(at index: Int) -> (end: Int, label: String)? {
     let bytes: [UInt8] = code.bytes
     let previous: UInt8 = index > 0 ? bytes[index - 1] : 0x20
-    guard "YyRC".utf8.contains(bytes[index]), !previous.isOfIdentifier, !"${".utf8.contains(previous),
+    guard "YyRC".utf8.contains(bytes[index]), !previous.isOfIdentifier,
+      !"${".utf8.contains(previous),
       let prefix = ["YOUR_", "YOUR-", "your_", "your-", "REPLACE_", "CHANGEME", "CHANGE_ME"]
         .first(where: { bytes[index...].starts(with: $0.utf8) })
     else { return nil }
@@ -97,6 +103,8 @@ struct Placeholders {
       .prefix { $0.isOfIdentifier || $0 == 0x2D && prefix.hasSuffix("-") }
     guard bytes[word.endIndex...].first != UInt8(ascii: "=") else { return nil }
     let label: String = String(decoding: word, as: UTF8.self)
-    return (word.endIndex, label.lowercased().hasPrefix("your") ? String(label.dropFirst(5)) : label)
+    return (
+      word.endIndex, label.lowercased().hasPrefix("your") ? String(label.dropFirst(5)) : label
+    )
   }
 }

@@ -17,7 +17,8 @@ struct Prose {
     let lines: [String] = text.lines
     // Line breaks matter in a table, and before a command that nobody marked as code.
     self.text = lines.dropFirst().reduce(into: lines[0]) { text, line in
-      let keepsBreak: Bool = line.has("|") || Transcript.hasPrompt(line) || CommandWords.isKnown(line)
+      let keepsBreak: Bool =
+        line.has("|") || Transcript.hasPrompt(line) || CommandWords.isKnown(line)
       text += (keepsBreak ? "\n" : " ") + line
     }
     self.spans = spans
@@ -63,7 +64,8 @@ struct Prose {
     guard spans.count == 1, CommandWords.isLikely(spans[0]) else { return nil }
     let rest: [String] = Self.words(text.replacing("`\(spans[0])`", with: ""))
       .filter { !Self.fillers.contains($0) }
-    let isOrder: Bool = rest.count == 1 && ["run", "execute", "exécuter", "lancer"].contains(rest[0])
+    let isOrder: Bool =
+      rest.count == 1 && ["run", "execute", "exécuter", "lancer"].contains(rest[0])
     return isOrder || rest.isEmpty && role == .step ? spans[0] : nil
   }
 
@@ -92,13 +94,16 @@ struct Prose {
       && Self.files.contains { Self.has($0, in: words) }
   }
   var asksToVerify: Bool {
-    ["verify", "ensure", "confirm", "validate", "vérifier"].contains(where: Self.words(text).contains)
+    ["verify", "ensure", "confirm", "validate", "vérifier"].contains(
+      where: Self.words(text).contains)
   }
 
   /// Whether it is the heading of a section that undoes the procedure.
   var namesRollback: Bool {
     let words: [String] = Self.words(text)
-    let isOnlyUndo: Bool = words.allSatisfy { Self.undoing.contains($0) || Self.generic.contains($0) }
+    let isOnlyUndo: Bool = words.allSatisfy {
+      Self.undoing.contains($0) || Self.generic.contains($0)
+    }
     return Self.rollbacks.contains { Self.has($0, in: words) }
       && !["before", "for", "no", "prepare", "test"].contains(words.first ?? "")
       || isOnlyUndo && words.contains(where: Self.undoing.contains)
@@ -163,7 +168,8 @@ struct Prose {
     troubleshooting, roll back, rollback, undo, revert, if, dépannage, facultatif
     """)
   private static let prohibitions: [[String]] = phrases(
-    "never, not run, don t run, not use, don t use, not do, don t do, not execute, avoid running, jamais")
+    "never, not run, don t run, not use, don t use, not do, don t do, not execute, avoid running, jamais"
+  )
   private static let outputs: [[String]] = phrases(
     """
     output, outputs, result, results, response, look like, looks like, should see, will see, prints, returns,
@@ -177,7 +183,9 @@ struct Prose {
     """)
   private static let rollbacks: [[String]] = phrases(
     "rollback, rollbacks, roll back, rolling back, backout, back out, backing out, retour arrière")
-  private static let undoing: Set<String> = ["undo", "undoing", "revert", "reverting", "annulation"]
+  private static let undoing: Set<String> = [
+    "undo", "undoing", "revert", "reverting", "annulation",
+  ]
   private static let generic: Set<String> = Set(
     "change changes how it plan procedure step steps the this to".words)
   private static let background: [[String]] = phrases(

@@ -62,7 +62,9 @@ enum SessionCommand {
 
   private static func ssh(_ command: String) -> SessionCommand? {
     // A placeholder may have blanks in it.
-    let joined: String = Placeholders(command).replaced { label, _ in label.identifiers.joined(separator: "_") }
+    let joined: String = Placeholders(command).replaced { label, _ in
+      label.identifiers.joined(separator: "_")
+    }
     var rest: ArraySlice<String> = joined.words.dropFirst()
     var login: PageHosts.Login = PageHosts.Login(host: "")
     var isPlain: Bool = true
@@ -81,7 +83,8 @@ enum SessionCommand {
         if parts.count > 1 { login.user = parts[0] }
       } else {
         let remote: [String] = ([word] + rest).map { $0.filter { !"'\"".contains($0) } }
-        return user(remote) != nil || opensShell(remote) || remote.count == 1 && shells.contains(remote[0])
+        return user(remote) != nil || opensShell(remote)
+          || remote.count == 1 && shells.contains(remote[0])
           ? .shell(program: "ssh") : nil
       }
     }
@@ -95,9 +98,12 @@ enum SessionCommand {
     let words: [String] = Array(all.drop { $0 == "sudo" })
     guard let first = words.first, let last = words.last, !words.contains("|") else { return false }
     let endsInShell: Bool = shells.contains(last)
-    let hasTerminal: Bool = words.contains { ["-it", "-ti", "-t", "--tty", "--stdin"].contains($0) }
+    let hasTerminal: Bool = words.contains {
+      ["-it", "-ti", "-t", "--tty", "--stdin"].contains($0)
+    }
     let operands: Int = words.indices.count { index in
-      !words[index].hasPrefix("-") && (index == 0 || words[index - 1].count != 2 || !words[index - 1].hasPrefix("-"))
+      !words[index].hasPrefix("-")
+        && (index == 0 || words[index - 1].count != 2 || !words[index - 1].hasPrefix("-"))
     }
     switch first {
     case "chroot": return words.count == 2 || endsInShell
@@ -113,9 +119,13 @@ enum SessionCommand {
   }
 
   private static func opensClient(_ words: [String]) -> Bool {
-    guard !words.contains(where: { $0.has(anyOf: "|<>;&=") && !$0.hasPrefix("-") && !CommandWords.isAssignment($0) }),
+    guard
+      !words.contains(where: {
+        $0.has(anyOf: "|<>;&=") && !$0.hasPrefix("-") && !CommandWords.isAssignment($0)
+      }),
       let index = words.firstIndex(where: { word in
-        word.hasSuffix("psql") || ["mysql", "mariadb", "mongo", "mongosh", "redis-cli", "cqlsh"].contains(word)
+        word.hasSuffix("psql")
+          || ["mysql", "mariadb", "mongo", "mongosh", "redis-cli", "cqlsh"].contains(word)
       }),
       index == 0 || words[0] == "sudo" && (index == 1 || index == 3 && words[1].hasSuffix("u"))
         || CommandWords.isAssignment(words[0])
@@ -129,7 +139,8 @@ enum SessionCommand {
       }
     }
     return !arguments.contains { word in
-      ["--command", "--file", "--execute", "--eval", "--list", "--version"].contains(where: word.hasPrefix)
+      ["--command", "--file", "--execute", "--eval", "--list", "--version"].contains(
+        where: word.hasPrefix)
         || word.hasPrefix("-") && !word.hasPrefix("--") && !word.hasPrefix("-p") && word.count < 7
           && word.has(anyOf: "cfelV")
         || word.hasSuffix(".js")

@@ -19,7 +19,9 @@ import time
 import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
-PACKAGES = "mariadb-server-core mariadb-client-core knot knot-dnsutils knot-dnssecutils nats-server jq"
+PACKAGES = (
+    "mariadb-server-core mariadb-client-core knot knot-dnsutils knot-dnssecutils nats-server jq"
+)
 PASSWORD = "port-of-call"
 
 
@@ -63,12 +65,18 @@ class Host:
     def start(self, *command):
         with open(self.directory / "log", "ab") as log:
             self.lab.servers.append(
-                subprocess.Popen(command, cwd=self.directory, env=self.lab.environment, stdout=log, stderr=log)
+                subprocess.Popen(
+                    command, cwd=self.directory, env=self.lab.environment, stdout=log, stderr=log
+                )
             )
 
     def run(self, *command):
         return subprocess.check_output(
-            command, cwd=self.directory, env=self.lab.environment, text=True, stderr=subprocess.STDOUT
+            command,
+            cwd=self.directory,
+            env=self.lab.environment,
+            text=True,
+            stderr=subprocess.STDOUT,
         ).strip()
 
 
@@ -83,22 +91,33 @@ class Lab:
         }
         self.environment = {**os.environ, **self.variables}
         for name in ("identity", "host"):
-            subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", directory / name], check=True)
+            subprocess.run(
+                ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", directory / name], check=True
+            )
 
     def hosts(self, **services):
         network = f"127.{random.randrange(1, 255)}.{random.randrange(255)}"
         hosts = [Host(self, name, f"{network}.{n}") for n, name in enumerate(services, 1)]
         key = (self.directory / "host.pub").read_text()
-        (self.directory / "known_hosts").write_text("".join(f"[{host.address}]:2222 {key}" for host in hosts))
+        (self.directory / "known_hosts").write_text(
+            "".join(f"[{host.address}]:2222 {key}" for host in hosts)
+        )
         (self.directory / "servers.tsv").write_text(
             "name\taddress\tport\tuser\tdirectory\tservices\n"
-            + "".join(f"{h.name}\t{h.address}\t2222\troot\t{h.directory}\t{services[h.name]}\n" for h in hosts)
+            + "".join(
+                f"{h.name}\t{h.address}\t2222\troot\t{h.directory}\t{services[h.name]}\n"
+                for h in hosts
+            )
         )
         return hosts
 
     def kill_and_resume(self, runbook, step, **inputs):
         """Kills the engine as it starts the action of `step`, and requires that no action runs twice."""
-        environment = {**os.environ, "MARIADB_PASSWORD": PASSWORD, "REPRISE_STATE": str(self.directory / "journal")}
+        environment = {
+            **os.environ,
+            "MARIADB_PASSWORD": PASSWORD,
+            "REPRISE_STATE": str(self.directory / "journal"),
+        }
         command = [self.reprise, "run", HERE / f"{runbook}.runbook", "--json", "--yes"]
         command += [f"--input={name}={value}" for name, value in inputs.items()]
         command += ["--inventory=servers.tsv", "--identity=identity", "--known-hosts=known_hosts"]
@@ -113,7 +132,9 @@ class Lab:
             raise SystemExit(f"{runbook} ended with {engine.returncode} before {step}")
         subprocess.run([self.reprise, "resume", "--yes"], check=True, **options)
         shown = subprocess.check_output([self.reprise, "show", "--json"], **options)
-        killed = [task for task in map(json.loads, shown.splitlines()) if task["step"].endswith(step)]
+        killed = [
+            task for task in map(json.loads, shown.splitlines()) if task["step"].endswith(step)
+        ]
         expect(f"attempts of {step}", {task["attempts"] for task in killed}, {1})
 
     def close(self):
@@ -130,7 +151,9 @@ class Lab:
 
 def mariadb_switchover(lab):
     def sql(host, statements):
-        return host.run("mariadb", "--no-defaults", "-S", "socket", "-u", "root", "-BN", "-e", statements)
+        return host.run(
+            "mariadb", "--no-defaults", "-S", "socket", "-u", "root", "-BN", "-e", statements
+        )
 
     hosts = old, new, other = lab.hosts(db1="mariadb", db2="mariadb", db3="mariadb")
     base = ["--no-defaults", f"--basedir={lab.software}/usr", "--innodb-log-file-size=8M"]
@@ -191,7 +214,9 @@ def knot_record(lab):
         host.start("knotd", "-c", "knot.conf")
         wait_for("the zone", lambda host=host: lookup(host, "www.shop.test") == "127.0.0.10")
 
-    lab.kill_and_resume("knot-record", "record", zone="shop.test.", label="www", target="127.0.0.20")
+    lab.kill_and_resume(
+        "knot-record", "record", zone="shop.test.", label="www", target="127.0.0.20"
+    )
 
     expect("addresses", {lookup(host, "www.shop.test") for host in hosts}, {"127.0.0.20"})
     expect("different SOA records", len({lookup(host, "shop.test", "SOA") for host in hosts}), 1)
@@ -224,11 +249,22 @@ def nats_upgrade(lab):
             f'pid_file: "{host.directory}/nats.pid"\njetstream {{ store_dir: "{host.directory}" }}\n'
             f'cluster {{ name: east, listen: "{host.address}:6222", routes: [{routes}] }}\n'
         )
-        host.run("start-stop-daemon", "--start", "--background", "--exec", host.directory / "nats-server", "--", "-c", host.directory / "nats.conf")
+        host.run(
+            "start-stop-daemon",
+            "--start",
+            "--background",
+            "--exec",
+            host.directory / "nats-server",
+            "--",
+            "-c",
+            host.directory / "nats.conf",
+        )
     for host in hosts:
         wait_for("NATS", lambda host=host: monitor(host, "healthz"))
     stream = json.dumps({"name": "ORDERS", "subjects": ["orders"], "num_replicas": 3})
-    wait_for("a stream", lambda: "error" not in request(hosts[0], "$JS.API.STREAM.CREATE.ORDERS", stream))
+    wait_for(
+        "a stream", lambda: "error" not in request(hosts[0], "$JS.API.STREAM.CREATE.ORDERS", stream)
+    )
     expect("the first message", request(hosts[0], "orders", "before").get("seq"), 1)
     leader = monitor(hosts[0], "jsz")["meta_cluster"]["leader"]
     version = hosts[0].run(program, "--version").rpartition("v")[2]
@@ -237,12 +273,20 @@ def nats_upgrade(lab):
     lab.kill_and_resume("nats-upgrade", "follower/start", program=program)
 
     expect("versions", {monitor(host, "varz")["version"] for host in hosts}, {version})
-    expect("the last to start", max(hosts, key=lambda host: monitor(host, "varz")["start"]).name, leader)
+    expect(
+        "the last to start",
+        max(hosts, key=lambda host: monitor(host, "varz")["start"]).name,
+        leader,
+    )
     wait_for("the stream", lambda: "error" not in request(hosts[0], "$JS.API.STREAM.INFO.ORDERS"))
     expect("the next message", request(hosts[0], "orders", "after").get("seq"), 2)
 
 
-PORTS = {"mariadb-switchover": mariadb_switchover, "knot-record": knot_record, "nats-upgrade": nats_upgrade}
+PORTS = {
+    "mariadb-switchover": mariadb_switchover,
+    "knot-record": knot_record,
+    "nats-upgrade": nats_upgrade,
+}
 
 
 def main(reprise, *names):
