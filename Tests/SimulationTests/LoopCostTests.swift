@@ -63,7 +63,7 @@ struct LoopCostTests {
       """, fleet: fleet)
     _ = try await run.drive()
     var state = run.fold([])
-    for fact in run.journal.facts {
+    for fact in await run.journal.facts {
       state.apply(fact)
       var fresh = state
       fresh.cache = ScheduleCache()
