@@ -13,12 +13,12 @@ extension DraftedRunbook {
   /// The inputs that code reads and no step provides.
   var usedInputs: [Input] {
     let provided: Set<String> = Set(
-      steps.compactMap { $0.isByHand ? Self.askedOutput(of: $0) : $0.output })
+      steps.compactMap { $0.isByHand ? $0.decision ?? Self.askedOutput(of: $0) : $0.output })
     let read: Set<String> = Set(
       steps.filter { !$0.isByHand }.flatMap { step in
         (step.before + [step.command, step.check ?? "", step.undo ?? ""])
           .flatMap { QuotedCode($0).variables }
-      })
+      } + steps.compactMap(\.condition).flatMap(\.words))
     return inputs.filter { read.contains($0.name) && !provided.contains($0.name) }
   }
 
@@ -32,9 +32,9 @@ extension DraftedRunbook {
     for input in usedInputs {
       lines.append("/// " + Printable.text(input.origin))
       // An empty value would turn `rm -r /srv/<name>` into something else.
+      let type: String = input.isDecision ? "bool" : "string matching \".+\""
       lines.append(
-        TypedSecrets.isSecret(name: input.name)
-          ? "secret \(input.name) from prompt" : "input \(input.name): string matching \".+\"")
+        input.isSecret ? "secret \(input.name) from prompt" : "input \(input.name): \(type)")
     }
     let code: String = automated.map(action).joined()
     return lines + secrets.all.filter { code.has("${\($0)}") }.map { "secret \($0) from prompt" }

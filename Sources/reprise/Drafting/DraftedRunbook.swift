@@ -40,7 +40,7 @@ struct DraftedRunbook {
     var notes: [String] = []
     /// All that a person is shown if the step is manual; nil for the beginning of the command.
     var instruction: String?
-    /// The earlier answer without which the step is skipped.
+    /// The earlier answers, joined by `and`, without which the step is skipped.
     var condition: String?
     /// The name of the answer, if the step asks whether others are wanted.
     var decision: String?
@@ -58,6 +58,10 @@ struct DraftedRunbook {
     var name: String
     /// What it stands for.
     var origin: String
+    /// Whether it is a yes or no, not a text.
+    var isDecision: Bool = false
+
+    var isSecret: Bool { !isDecision && TypedSecrets.isSecret(name: name) }
   }
 
   var name: String

@@ -12,6 +12,8 @@ struct TypedShell {
   private var variables: [(name: String, line: String, position: Int)] = []
   /// Whether the current directory is known.
   private var knowsPlace: Bool
+  /// The answer without which the next commands are not typed. Their settings are repeated behind a test of it.
+  var condition: String?
 
   /// - Parameters:
   ///   - commands: all commands typed since the starting point.
@@ -60,7 +62,7 @@ struct TypedShell {
   /// - Returns: the rest; nil where the command begins with something else.
   mutating func take(_ command: String) -> String? {
     if let name = Self.function(command) {
-      set(name, command)
+      assign(name, command)
       return ""
     }
     guard let (first, rest) = Self.parts(command) else { return nil }
@@ -75,12 +77,30 @@ struct TypedShell {
       losePlace()
     case _ where Self.isJump(first): losePlace()
     case "export", "unset", "umask", "source", ".", "ulimit", "shopt", "set":
-      settings.append(first)
+      settings.append(guarded(first))
     default:
       guard let (name, value) = Self.assignment(first), !Self.substitutes(value) else { return nil }
-      set(name, first)
+      assign(name, first)
     }
     return rest
+  }
+
+  /// Like `set`, but subject to the condition.
+  mutating func assign(_ name: String, _ line: String) {
+    if condition == nil { set(name, line) } else { settings.append(guarded(line)) }
+  }
+
+  private func guarded(_ line: String) -> String {
+    condition.map { "if [ \"$\($0)\" = true ]; then \(line); fi" } ?? line
+  }
+
+  /// The setting without its test of this answer, or of any answer.
+  static func unguarded(_ line: String, by answer: String? = nil) -> String {
+    guard line.hasPrefix("if [ "),
+      let match = line.prefixMatch(of: /if \[ "\$(\w+)" = true \]; then /),
+      answer.map({ $0 == match.1 }) ?? true
+    else { return line }
+    return String(line[match.range.upperBound...].dropLast("; fi".count))
   }
 
   mutating func set(_ name: String, _ line: String) {
@@ -90,7 +110,9 @@ struct TypedShell {
   /// Whether the variable is set, or may have been set by a file that the shell has read.
   func defines(_ name: String) -> Bool {
     variables.contains { $0.name == name }
-      || settings.contains { $0.hasPrefix("source ") || $0.hasPrefix(". ") || $0.has(" \(name)=") }
+      || settings.contains { line in
+        line.has(" \(name)=") || ["source ", ". "].contains(where: Self.unguarded(line).hasPrefix)
+      }
   }
 
   /// A new login in its home directory, which knows the values of this shell's variables.
@@ -128,6 +150,10 @@ struct TypedShell {
 
   /// Records a `cd`. Consecutive ones are merged.
   private mutating func move(to target: String) {
+    guard condition == nil else {
+      earlier = nil
+      return target == "-" ? losePlace() : settings.append(guarded("cd " + target))
+    }
     let last = settings.last?.hasPrefix("cd ") ?? false ? settings.removeLast() : nil
     for index in variables.indices {
       variables[index].position = min(variables[index].position, settings.count)
@@ -151,11 +177,11 @@ struct TypedShell {
   /// The setup lines that a command needs to behave as it did when typed; nil if its directory is unknown.
   func lines(before command: String) -> [String]? {
     let isAnywhere = TypedCommand(command).worksAnywhere
-    if isAnywhere, settings.allSatisfy({ $0.hasPrefix("cd") }) {
+    if isAnywhere, settings.allSatisfy({ Self.unguarded($0).hasPrefix("cd") }) {
       return lines(before: command) { _ in false }
     }
     if knowsPlace { return lines(before: command) { _ in true } }
-    return isAnywhere ? lines(before: command) { !$0.hasPrefix("cd ") } : nil
+    return isAnywhere ? lines(before: command) { !Self.unguarded($0).hasPrefix("cd ") } : nil
   }
 
   /// The wanted settings, and the variables that they or the command need, in the order in which they were typed.

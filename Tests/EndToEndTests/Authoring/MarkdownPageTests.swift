@@ -143,6 +143,101 @@ import Testing
     #expect(code(text) == [] && text.contains("\\n\(shown)\\nIs it done?"), "\(text)")
   }
 
+  @Test(arguments: [
+    "Do not run this. It wipes the disk:\n~~~sh\nrm -r a\n~~~",
+    "Never run these:\n\n1. `rm -r a`",
+    "Never run these:\n~~~sh\nrm -r b\n~~~\n~~~sh\nrm -r a\n~~~",
+    "## What not to do\n~~~sh\nrm -r a\n~~~",
+    "~~~sh\n# never do this\nrm -r a\n~~~",
+    "~~~sh\nrm -r a # do not run in production\n~~~",
+    "1. ~~`rm -r a`~~",
+    "You should see:\n~~~sh\nrm -r a\n~~~",
+    "~~~sh\ncat job\n#!/bin/sh\nrm -r a\n~~~",
+    "~~~sh\nwhich rm\n/bin/rm\n~~~",
+    "~~~sh\nrm logs if needed\n~~~",
+    "These are restarted:\n\n1. `rm`",
+  ])
+  func runsOnlyWhatThePageOrders(_ page: String) async throws {
+    let text = try await draft(page)
+    #expect(!code(text).contains { $0.hasPrefix("rm") || $0.hasPrefix("/bin/rm") }, "\(text)")
+    #expect(text.contains(/confirm .*rm/), "\(text)")
+  }
+
+  @Test(arguments: [(true, "test\nb\nc\nd\ne\n"), (false, "live\ne\n")])
+  func anAnswerGovernsAllThatDependsOnIt(_ answer: Bool, _ expected: String) async throws {
+    try await draft(
+      """
+      ~~~sh
+      mkdir sub
+      LOG=$PWD/log
+      KIND=live
+      ~~~
+      If testing:
+      ~~~sh
+      KIND=test
+      cd sub
+      ~~~
+      Check if it is right:
+      ~~~sh
+      echo $KIND >> "$LOG"
+      touch here
+      ~~~
+      If broken:
+
+      1. Run `echo b >> "$LOG"`.
+      2. Go on:
+         ~~~sh
+         echo c >> "$LOG"
+         ~~~
+
+      At last:
+      ~~~sh
+      echo d >> "$LOG" # if slow
+      echo e >> "$LOG"
+      ~~~
+      ## Rollback
+      ~~~sh
+      rm here
+      ~~~
+      """.replacing("$PWD", with: try await place.shell("printf %s \"$PWD\"").text))
+    let answers = ["do_if_testing", "do_if_broken", "do_echo_d_log_if"].flatMap { ["--answer", "\($0)=\(answer)"] }
+    let ran = try await place.shell("\"$reprise\" run r " + answers.joined(separator: " "))
+    try #require(ran.status == 0, "\(ran.text) \(ran.errorText)")
+    #expect(try await read("log") == expected)
+    let marker = answer ? "runbooks/sub/here" : "runbooks/here"
+    #expect(try await place.shell("test -e \(marker)").status == 0)
+    let undone = try await place.reprise("run", "r-rollback", "--input", "do_if_testing=\(answer)")
+    #expect(undone.status == 0, "\(undone.text) \(undone.errorText)")
+  }
+
+  @Test func anOptionalLoginTakesNoOtherCommandsAlong() async throws {
+    let text = try await draft(
+      """
+      ## Troubleshooting
+      ~~~sh
+      ssh 127.0.0.8
+      touch /a
+      ~~~
+      ## Finish
+          touch /b
+      If it lags, `ssh 127.0.0.9`.
+
+          touch /c
+      Mark it:
+
+          touch /d
+      """)
+    #expect(text.contains("step touch-b {"), "\(text)")
+    #expect(text.contains(/step touch-d .* on only_127_0_0_9 when do_if_it_lags/), "\(text)")
+  }
+
+  @Test func valuesLeftToTheReaderAreInputs() async throws {
+    let text = try await draft(
+      "~~~sh\n# Staging\nexport SITE=a\n# Production\nexport SITE=b\ntouch /path/to/file\n~~~\n~~~\n$sudo sync\n~~~")
+    #expect(code(text).contains("export SITE=\"${site}\""), "\(text)")
+    #expect(code(text).contains("touch \"${path_to_file}\"") && code(text).last == "sync", "\(text)")
+  }
+
   @Test func commandsRunWhereThePageIs() async throws {
     try place.write(
       "runbooks/servers.tsv", "name\taddress\tuser\ndb-1\t127.0.0.2\tada\ndb-2\t127.0.0.3\tada\n")

@@ -31,6 +31,7 @@ struct CodeBlockReader {
   ]
   private static let texts: Set<String> = ["none", "plain", "plaintext", "text", "txt"]
   private static let printed: Set<String> = ["log", "logs", "mermaid", "output", "plantuml"]
+  static let warned: String = "the page warns against it"
   private static let unsure: String = "this may be a command, its output or a sentence"
   /// Each question may start a process.
   private static let questionLimit: Int = 2_000
@@ -55,13 +56,13 @@ struct CodeBlockReader {
     let isShell: Bool = Self.shells.contains(language)
     let isSession: Bool = isShell || Self.sessions.contains(language)
     if introduction?.isProhibition == true {
-      return [.manual(whole, reason: "the page warns against it")]
+      return [.manual(whole, reason: Self.warned)]
     }
     if isSession || Self.texts.contains(language), try hasPrompts(lines) {
       return try transcript(lines, isShell: isShell)
     }
     let isOutput: Bool =
-      Self.printed.contains(language)
+      Self.printed.contains(language) || introduction?.showsOutput == true
       || introduction?.announcesOutput == true && introduction?.isInstruction == false
         && (isSession && !isShell || Self.texts.contains(language)
           || ["json", "yaml"].contains(language))
@@ -70,6 +71,7 @@ struct CodeBlockReader {
     {
       return [.output(whole)]
     }
+    if introduction?.showsOutput == true { return [.manual(whole, reason: Self.unsure)] }
     guard isSession else { return [.manual(whole, reason: "`\(language)` is not shell code")] }
     if introduction?.announcesFile == true {
       return [.manual(whole, reason: "it belongs in a file")]
@@ -103,6 +105,11 @@ struct CodeBlockReader {
         : Prompt(
           user: login.first, host: login.last, directory: prompt.directory.map(Transcript.quoted),
           command: String(prompt.command))
+    }
+    if line.hasPrefix("$"), line.words.count > 1, CommandWords.isKnown(line.dropFirst().words.first ?? ""),
+      !line.words[0].has(anyOf: "/{(.")
+    {
+      return Prompt(command: String(line.dropFirst()))
     }
     // `db-1 $ `, `db-1:~# `, `sh-5.1# `, `~/src$ `
     guard !CommandWords.isKnown(line),
@@ -208,6 +215,11 @@ struct CodeBlockReader {
     while let next = rest.popFirst() {
       let line: String = CommandList.withPlainSpaces(CommandList.trimmed(next))
       if line.isEmpty { continue }
+      if line.hasPrefix("#!") {
+        let text: String = Self.take(next, &rest) { _ in true }
+        entries.append(.manual(text, reason: "it is the content of a file"))
+        continue
+      }
       if line.hasPrefix("#") {
         entries.append(.comment(String(line.drop { "# ".contains($0) })))
         continue
@@ -228,7 +240,7 @@ struct CodeBlockReader {
           && (commands.isEmpty || line.has(anyOf: "$'\"|(")
             || line.words.count > 1 && line.has(anyOf: "-/")
             || commands.contains { $0.words.first == first || $0.hasPrefix(first + "(") })
-      guard isCommand else {
+      guard isCommand, !Self.isListed(line, after: entries.last) else {
         // After output or a sentence, nothing tells the next command from more of the same.
         let text: String = Self.take(next, &rest) { !$0.hasPrefix("#") || !isShell }
         entries.append(.manual(text, reason: Self.unsure))
@@ -244,6 +256,15 @@ struct CodeBlockReader {
     let isPlain: Bool = !entries.contains { if case .manual = $0 { true } else { false } }
     return isPlain && !commands.contains { SessionCommand($0) != nil }
       ? [.script(whole)] : [.manual(whole, reason: "its commands depend on each other")]
+  }
+
+  /// Whether the line is a path that the command before it may have printed, as `which` does.
+  private static func isListed(_ line: String, after entry: Entry?) -> Bool {
+    guard case .command(let command, _)? = entry, line.words.count == 1 else { return false }
+    let program: String = command.words.first { $0 != "sudo" } ?? ""
+    return TypedCommand(command).isReadOnly
+      ? line.has("/") || ["cat", "ls"].contains(program)
+      : ["command", "find", "locate", "readlink", "realpath", "type"].contains(program) && line.has("/")
   }
 
   /// Whether a command depends on state that a step can't repeat, such as an exit status or a trap.

@@ -29,6 +29,7 @@ enum CommandWords {
     guard let start = first.first,
       start.isLowercase && start.isASCII || "/$({[._\"<".contains(start)
     else { return false }
+    if Prose.verbs.contains(first), !line.has(anyOf: "-/$=._'\"<") { return false }
     // Output comes in columns.
     return !TypedShell.outer(CommandList.trimmed(line)).has("   ") || line.hasSuffix("\\")
   }
@@ -48,7 +49,9 @@ enum CommandWords {
     let outer: [String] = TypedShell.outer(code).words
     let hasSyntax: Bool =
       code.has(anyOf: "|;$=") || outer.contains { $0.hasPrefix("-") && $0.count > 1 }
-    let common: Int = Set(outer).intersection(sentenceWords).count
+    let common: Int =
+      Set(outer).intersection(sentenceWords).count
+      + (hasSyntax ? 0 : Set(outer.dropFirst()).intersection(connectives).count)
     let endsAsSentence: Bool =
       words.count > 2 && ".:!?".contains(code.last ?? " ")
       && outer.dropFirst().allSatisfy { $0.dropLast().allSatisfy(\.isLetter) && $0.count > 1 }
@@ -62,6 +65,10 @@ enum CommandWords {
     the this that these those is are was were been you your we should must sure please it its of
     again have has not les une est dans vous
     """.words)
+
+  /// Words of sentences that commands with options or shell syntax have too.
+  private static let connectives: Set<String> = Set(
+    "after and before both but can each every if necessary needed or remaining then until what when which will".words)
 
   private static let programs: Set<String> = Set(
     """

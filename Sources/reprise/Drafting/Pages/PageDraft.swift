@@ -11,8 +11,30 @@ struct PageDraft {
     var question: String?
     var condition: String?
     var place: PageHosts.Mention?
-    /// For a rollback section, the terminal to return to after it.
-    var terminal: PageTerminal?
+    /// The heading, if it warns against the section's commands.
+    var warning: String?
+    var isRollback: Bool
+    /// The terminal before the section.
+    var terminal: PageTerminal
+  }
+
+  /// A condition or warning that governs the code after it, and perhaps a list.
+  private struct Branch {
+    var opener: Prose
+    var coversList: Bool
+    var condition: String?
+    var warning: String?
+
+    func contains(_ block: MarkdownPage.Block) -> Bool {
+      switch block {
+      case .heading: false
+      case .code: true
+      case .prose(let prose):
+        coversList
+          && (prose.depth > opener.depth
+            || prose.depth == opener.depth && prose.role == .paragraph && opener.role != .paragraph)
+      }
+    }
   }
 
   private static let stepLimit: Int = 500
@@ -21,6 +43,9 @@ struct PageDraft {
   private var steps: PageSteps
   private var reader: CodeBlockReader = CodeBlockReader()
   private var sections: [Section] = []
+  private var branches: [Branch] = []
+  /// The words that warn against the next commands.
+  private var warning: String?
   /// The names of the phases that undo the procedure.
   private var rollbacks: Set<String> = []
   /// Where the last heading or instruction said that the next commands run.
@@ -47,6 +72,7 @@ struct PageDraft {
     }
     var rest: ArraySlice<MarkdownPage.Block> = page.blocks[...]
     while let block = rest.popFirst() {
+      while branches.last?.contains(block) == false { branches.removeLast() }
       switch block {
       case .heading(let level, let text): open(text, level: level)
       case .code(let info, let text): try add(info: info, text: text, introduction: nil)
@@ -55,7 +81,8 @@ struct PageDraft {
           try add(info: "sh", text: command, introduction: nil)
         } else if case .code(let info, let text)? = rest.first {
           rest.removeFirst()
-          try add(info: info, text: text, introduction: prose)
+          let governsMore: Bool = governs(prose, rest, coversList: prose.role != .paragraph)
+          try add(info: info, text: text, introduction: prose, governsMore: governsMore)
         } else {
           add(prose, followedBy: &rest)
         }
@@ -95,10 +122,12 @@ struct PageDraft {
     let name: String = steps.draft.names.step(for: title, otherwise: "section")
     var section: Section = Section(
       level: level, phase: .init(name: name, title: title.isEmpty ? name : title),
-      isBackground: prose.namesBackground)
-    if prose.namesRollback {
+      isBackground: prose.namesBackground, isRollback: prose.namesRollback,
+      terminal: steps.terminal)
+    if section.isRollback {
       rollbacks.insert(name)
-      section.terminal = steps.terminal
+    } else if prose.isProhibition {
+      section.warning = title
     } else {
       section.question = prose.isConditional ? title : nil
     }
@@ -113,13 +142,16 @@ struct PageDraft {
     if let last = sections.last, last.level >= level { steps.terminal.endSection() }
     while let last = sections.last, last.level >= level {
       sections.removeLast()
-      if let terminal = last.terminal { steps.terminal = terminal }
+      // What follows an optional section can't count on its login.
+      let endsLogin: Bool =
+        last.condition != nil && steps.terminal.current.condition != last.terminal.current.condition
+      if last.isRollback || endsLogin { steps.terminal = last.terminal }
     }
   }
 
   /// Opens the phases for the next step, and asks the questions of their headings.
   private mutating func enterSections() {
-    let start: Int = sections.lastIndex { $0.terminal != nil } ?? 0
+    let start: Int = sections.lastIndex(where: \.isRollback) ?? 0
     (steps.condition, steps.title) = (nil, nil)
     for index in sections.indices.dropFirst(start) {
       if let question = sections[index].question {
@@ -130,11 +162,40 @@ struct PageDraft {
       steps.condition = sections[index].condition ?? steps.condition
     }
     steps.phases = sections.map(\.phase)
+    steps.condition = branches.last?.condition ?? steps.condition
+    warning = (sections.map(\.warning) + branches.map(\.warning)).compactMap(\.self).last
+  }
+
+  /// Asks the question of a conditional sentence, or keeps its warning.
+  private mutating func branch(at prose: Prose, coversList: Bool) {
+    if prose.isProhibition {
+      steps.note(prose.text, isWrapped: true)
+    } else {
+      steps.add(question: prose.text)
+    }
+    branches.append(
+      Branch(
+        opener: prose, coversList: coversList, condition: steps.condition,
+        warning: prose.isProhibition ? prose.text : nil))
+  }
+
+  /// Whether commands depend on the sentence although none follows it directly.
+  private func governs(_ prose: Prose, _ rest: ArraySlice<MarkdownPage.Block>, coversList: Bool) -> Bool {
+    guard prose.isConditional || prose.isProhibition else { return false }
+    if !prose.isProhibition, !prose.moves.isEmpty { return true }
+    return rest.prefix(while: Branch(opener: prose, coversList: coversList).contains).contains { block in
+      if case .prose(let item) = block { item.soleCommand != nil } else { true }
+    }
   }
 
   // MARK: - Prose
 
   private mutating func add(_ prose: Prose, followedBy rest: inout ArraySlice<MarkdownPage.Block>) {
+    if governs(prose, rest, coversList: prose.introducesList) {
+      enterSections()
+      branch(at: prose, coversList: prose.introducesList)
+      return follow(prose)
+    }
     let isBackground: Bool = sections.last?.isBackground == true && !prose.hasCommand
     guard prose.isInstruction, !isBackground else {
       return steps.note((prose.role == .paragraph ? "" : "- ") + prose.text, isWrapped: true)
@@ -156,12 +217,12 @@ struct PageDraft {
   /// Takes up what an instruction says about the place of the following commands.
   private mutating func follow(_ prose: Prose) {
     mentionedPlace = prose.sentences.compactMap(steps.hosts.mention).last ?? mentionedPlace
-    guard !prose.isProhibition else { return }
-    for span in prose.spans where span.words.count > 1 {
+    guard !prose.isProhibition, warning == nil else { return }
+    for span in prose.moves {
       if let session = SessionCommand(span) {
         if case .login = session { mentionedPlace = nil } else { moveToMentionedPlace() }
-        steps.terminal.follow(session, command: span)
-      } else if span.hasPrefix("cd "), !span.has(anyOf: "&;|") {
+        steps.terminal.follow(session, command: span, condition: steps.condition)
+      } else {
         moveToMentionedPlace()
         steps.add(command: span)
       }
@@ -175,7 +236,8 @@ struct PageDraft {
 
   // MARK: - Code
 
-  private mutating func add(info: String, text: String, introduction: Prose?) throws(CommandError) {
+  /// - Parameter governsMore: whether the introduction is a condition or warning for later blocks too.
+  private mutating func add(info: String, text: String, introduction: Prose?, governsMore: Bool = false) throws(CommandError) {
     let entries: [CodeBlockReader.Entry] = try reader.entries(
       info: info, text: text, introduction: introduction)
     let hasCommands: Bool = entries.contains { entry in
@@ -184,10 +246,13 @@ struct PageDraft {
     let hasManual: Bool = entries.contains { if case .manual = $0 { true } else { false } }
     // The introduction, until a step shows it.
     var unsaid: String?
-    if hasCommands || hasManual { enterSections() }
+    if hasCommands || hasManual || governsMore { enterSections() }
     if let introduction {
       if hasCommands {
         introduce(introduction)
+      } else if governsMore {
+        branch(at: introduction, coversList: introduction.role != .paragraph)
+        unsaid = introduction.isProhibition ? introduction.text : nil
       } else if hasManual {
         (unsaid, steps.title) = (introduction.text, introduction.sentences.last)
       } else {
@@ -205,6 +270,8 @@ struct PageDraft {
       case .output(let text): steps.note(text.lines.map { "| " + $0 }.joined(separator: "\n"))
       case .comment(let text):
         if hasCommands { comment(text, blockCondition) } else { steps.note(text) }
+      case .script(let code) where warning != nil, .command(let code, _) where warning != nil:
+        steps.add(manual: code, reason: CodeBlockReader.warned, introduction: warning)
       case .script(let code): steps.add(command: code, isScript: true)
       case .manual(let text, let reason):
         steps.add(manual: text, reason: reason, introduction: unsaid)
@@ -221,7 +288,7 @@ struct PageDraft {
     let title: String = Printable.words(of: last.plain, width: 80)
     let earlier: Prose = Prose(sentences.dropLast().joined(separator: " "))
     if prose.isConditional {
-      steps.add(question: prose.text)
+      branch(at: prose, coversList: prose.role != .paragraph)
     } else if earlier.isInstruction || last.isForPerson || prose.hasCommand {
       steps.add(instruction: last.isForPerson || prose.hasCommand ? prose.text : earlier.text)
     } else if sentences.count > 1 || title != last.plain {
@@ -238,7 +305,9 @@ struct PageDraft {
     if !isCommand, let mention = steps.hosts.mention(in: text + ":") {
       steps.terminal.follow(mention)
     }
-    if !isCommand, prose.isConditional, !text.hasPrefix("shellcheck") {
+    if !isCommand, prose.isProhibition {
+      warning = text
+    } else if !isCommand, prose.isConditional, !text.hasPrefix("shellcheck") {
       steps.condition = blockCondition
       steps.add(question: text)
     } else if steps.title == nil, !isCommand, text.count <= 80, !text.has("shellcheck") {
@@ -253,7 +322,15 @@ struct PageDraft {
     followedBy rest: inout ArraySlice<CodeBlockReader.Entry>
   ) {
     let (command, comment) = QuotedCode(written).withoutComment
-    if let comment { steps.note(comment) }
+    let blockCondition: String? = steps.condition
+    defer { steps.condition = blockCondition }
+    if let comment {
+      let prose: Prose = Prose(comment)
+      if prose.isProhibition {
+        return steps.add(manual: written, reason: CodeBlockReader.warned, introduction: nil)
+      }
+      if prose.isConditional { steps.add(question: written) } else { steps.note(comment) }
+    }
     let session: SessionCommand? = SessionCommand(command)
     if let prompt { steps.terminal.follow(prompt, isBeforeLogin: command.hasPrefix("ssh ")) }
     steps.terminal.leaveShell(before: command)
@@ -278,6 +355,6 @@ struct PageDraft {
       steps.noteSettings()
       steps.note(command)
     }
-    if let session { steps.terminal.follow(session, command: command) }
+    if let session { steps.terminal.follow(session, command: command, condition: steps.condition) }
   }
 }

@@ -1,7 +1,7 @@
 /// Reduces the HTML in a page to Markdown. Unknown tags stay, since `<host>` is a placeholder.
 enum PageHTML {
   private static let inlineTags: Set<String> = [
-    "a", "b", "del", "em", "font", "i", "img", "ins", "mark", "s", "small", "span", "strong", "sub",
+    "a", "b", "em", "font", "i", "img", "ins", "mark", "small", "span", "strong", "sub",
     "sup", "u",
   ]
   private static let blockTags: Set<String> = [
@@ -12,6 +12,7 @@ enum PageHTML {
 
   static func inline(_ tag: String) -> String {
     let name: String = name(of: tag)
+    if ["del", "s", "strike"].contains(name) { return "~~" }
     if tag.hasPrefix("<!--") || inlineTags.contains(name) { return "" }
     return name == "br" ? "\n" : codeTags.contains(name) ? "`" : tag
   }

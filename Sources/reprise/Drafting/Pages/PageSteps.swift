@@ -15,6 +15,8 @@ struct PageSteps {
   private let usual: KnownHosts.Selection?
   /// Commands since the last step that only changed the shell's state.
   private var settings: [String] = []
+  /// The values that variables were given since the last command that could read them.
+  private var unread: [String: String] = [:]
   /// The input for each placeholder and unset variable, by its words in lower case.
   private var inputs: [[String]: String] = [:]
 
@@ -51,6 +53,10 @@ struct PageSteps {
     let name: String = draft.names.value("do " + question)
     draft.steps[draft.steps.count - 1].decision = name
     condition = name
+    // The rollback is a run of its own, which has to be told the answer.
+    let step: String = draft.steps[draft.steps.count - 1].name
+    draft.inputs.append(
+      .init(name: name, origin: "The answer to \(step) in the procedure.", isDecision: true))
   }
 
   mutating func add(manual text: String, reason: String, introduction: String?) {
@@ -74,7 +80,7 @@ struct PageSteps {
       settings = []
       return append(step)
     }
-    let command: String = placeholders.replaced { input($0, origin: $1) }
+    let command: String = withoutAlternatives(placeholders.replaced { input($0, origin: $1) })
     defineVariables(of: command)
     let shown: String = instruction(written, nil)
     guard var step = isScript ? script(command) : step(command) else {
@@ -82,6 +88,7 @@ struct PageSteps {
     }
     step.instruction = shown
     step.isTest = isVerification
+    if let condition { step.before = step.before.map { TypedShell.unguarded($0, by: condition) } }
     if step.hosts == nil {
       let session: PageTerminal.Session = terminal.current
       step.hosts =
@@ -96,6 +103,10 @@ struct PageSteps {
   private mutating func append(_ new: DraftedRunbook.Step) {
     var step: DraftedRunbook.Step = new
     (step.phases, step.condition, step.notes) = (phases, condition, draft.notes)
+    if step.hosts != nil, let login = terminal.current.condition, login != condition {
+      step.condition = login + (condition.map { " and " + $0 } ?? "")
+    }
+    if step.decision == nil, step.kind != .byHand("") { unread = [:] }
     if step.command != "" { (step.title, title) = (title.map { draft.secrets.hide(in: $0) }, nil) }
     draft.notes = []
     draft.steps.append(step)
@@ -114,9 +125,11 @@ struct PageSteps {
   private mutating func step(_ command: String) -> DraftedRunbook.Step? {
     let assignment: String = String(command.trimmingPrefix("export "))
     let captured: String? = TypedShell.captured(assignment)?.name
+    terminal.current.shell.condition = condition
+    defer { terminal.current.shell.condition = nil }
     // An output is journaled, so each step that needs a password fetches it again.
     if let captured, TypedSecrets.isSecret(name: captured) {
-      terminal.current.shell.set(captured, draft.secrets.hide(in: assignment))
+      terminal.current.shell.assign(captured, draft.secrets.hide(in: assignment))
       if assignment != command { _ = terminal.current.shell.take("export " + captured) }
       return nil
     }
@@ -187,6 +200,21 @@ struct PageSteps {
     inputs[key] = name
     draft.inputs.append(.init(name: name, origin: "The page's \(origin)."))
     return name
+  }
+
+  /// A second value for a variable that nothing has read is an alternative, so the operator chooses.
+  private mutating func withoutAlternatives(_ command: String) -> String {
+    let line: String = String(command.trimmingPrefix("export "))
+    for name in QuotedCode(command).variables { unread[name] = nil }
+    guard condition == nil, let (name, value) = TypedShell.assignment(line),
+      !TypedShell.substitutes(value)
+    else { return command }
+    if unread[name, default: value] == value {
+      unread[name] = value
+      return command
+    }
+    let input: String = input(name, origin: "$\(name), for which it gives several values")
+    return (line == command ? "" : "export ") + "\(name)=\"${\(input)}\""
   }
 
   /// Makes an input of each variable that the command reads and that nothing has set.

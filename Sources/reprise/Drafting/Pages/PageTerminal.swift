@@ -10,6 +10,8 @@ struct PageTerminal {
     var opener: (program: String, command: String)?
     /// Whether only a sentence or a prompt led here. Such a session ends with its section.
     var isImplied: Bool = false
+    /// The answer without which nobody has logged in.
+    var condition: String?
     var shell: TypedShell = TypedShell(before: [], directory: nil, last: nil)
   }
 
@@ -28,10 +30,10 @@ struct PageTerminal {
     return parts.isEmpty ? nil : parts.joined(separator: " ")
   }
 
-  mutating func follow(_ session: SessionCommand, command: String) {
+  mutating func follow(_ session: SessionCommand, command: String, condition: String?) {
     expectsNewPrompt = true
     switch session {
-    case .login(let login): go(to: Session(login: login))
+    case .login(let login): go(to: Session(login: login, condition: condition))
     case .user(let user, let isLogin):
       outer.append(current)
       current.user = user

@@ -1,4 +1,4 @@
-/// The places in a command that the reader is meant to fill in: `<host>`, `{{ host }}` and `YOUR_HOST`.
+/// The places in a command that the reader is meant to fill in: `<host>`, `{{ host }}`, `YOUR_HOST` and `/path/to/file`.
 struct Placeholders {
   private let code: QuotedCode
   private var found: [(range: Range<Int>, label: String)] = []
@@ -14,7 +14,7 @@ struct Placeholders {
       let isCode: Bool = ![.comment, .escaped].contains(code.quoting[index])
       guard isCode,
         let (end, label) = angled(at: index, hasMarkup) ?? (hasTemplates ? nil : braced(at: index))
-          ?? shouted(at: index)
+          ?? shouted(at: index) ?? path(at: index)
       else {
         index += 1
         continue
@@ -89,6 +89,16 @@ struct Placeholders {
       words[0].utf8.first?.isLetter == true
     else { return nil }
     return (inner.endIndex + 2, words[0])
+  }
+
+  private func path(at index: Int) -> (end: Int, label: String)? {
+    guard code.bytes[index...].starts(with: "/path/to/".utf8),
+      index == 0 || " ='\":@".utf8.contains(code.bytes[index - 1])
+    else { return nil }
+    let word: ArraySlice<UInt8> = code.bytes[index...].prefix { $0.isOfIdentifier || "/.-".utf8.contains($0) }
+    // In `/path/to/*.log`, the slash stays.
+    let end: Int = word.endIndex - (word.last == UInt8(ascii: "/") ? 1 : 0)
+    return (end, String(decoding: word[..<end].dropFirst(), as: UTF8.self))
   }
 
   private func shouted(at index: Int) -> (end: Int, label: String)? {

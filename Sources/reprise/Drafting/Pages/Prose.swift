@@ -61,13 +61,25 @@ struct Prose {
 
   /// The command, if the text is nothing but "Run `command`", or a numbered item that is only a command.
   var soleCommand: String? {
-    guard spans.count == 1, CommandWords.isLikely(spans[0]) else { return nil }
+    guard spans.count == 1, CommandWords.isLikely(spans[0]), !text.has("~~") else { return nil }
     let rest: [String] = Self.words(text.replacing("`\(spans[0])`", with: ""))
       .filter { !Self.fillers.contains($0) }
     let isOrder: Bool =
       rest.count == 1 && ["run", "execute", "exécuter", "lancer"].contains(rest[0])
-    return isOrder || rest.isEmpty && role == .step ? spans[0] : nil
+    // A single word may be an entry in a list of services or files.
+    return isOrder || rest.isEmpty && role == .step && spans[0].words.count > 1 ? spans[0] : nil
   }
+
+  /// The commands in it that log in somewhere or change the directory.
+  var moves: [String] {
+    spans.filter { span in
+      span.words.count > 1
+        && (SessionCommand(span) != nil || span.hasPrefix("cd ") && !span.has(anyOf: "&;|"))
+    }
+  }
+
+  /// Whether a list after it belongs to it.
+  var introducesList: Bool { role != .paragraph || text.hasSuffix(":") }
 
   /// Whether it asks for something that the code after it does not do.
   var isForPerson: Bool {
@@ -79,13 +91,26 @@ struct Prose {
   var isConditional: Bool {
     sentences.suffix(2).contains { sentence in
       let words: [String] = Self.words(sentence)
-      return Self.conditions.contains { words.starts(with: $0) }
+      // "Check if it runs" means "whether".
+      return zip([""] + words, words).contains { $1 == "if" && !Self.inquiries.contains($0) }
+        || Self.conditions.contains { words.starts(with: $0) }
         || Self.reservations.contains { Self.has($0, in: words) }
     }
   }
 
   /// Whether it warns against the code after it.
-  var isProhibition: Bool { lastSentence(hasAnyOf: Self.prohibitions) }
+  var isProhibition: Bool {
+    let isRemedy: Bool = lastSentence(hasAnyOf: [["instead"], ["plutôt"]])
+    return sentences.suffix(isRemedy ? 1 : 2).map { Self.words($0) }.contains { words in
+      Self.prohibitions.contains { Self.has($0, in: words) }
+    }
+  }
+  /// Whether it plainly says that the code after it is output.
+  var showsOutput: Bool {
+    lastSentence(hasAnyOf: Self.sights)
+      && !Self.verbs.contains(Self.words(sentences.last ?? "").first ?? "")
+      && !lastSentence(hasAnyOf: Self.phrases("command, commands, run, running, with, using"))
+  }
   var announcesOutput: Bool { lastSentence(hasAnyOf: Self.outputs) }
   /// Whether the code after it belongs in a file.
   var announcesFile: Bool {
@@ -144,7 +169,7 @@ struct Prose {
     announce ask call click contact coordinate escalate inform notify page schedule silence tell wait
     warn ensure make warning caution danger important attendre attendez prévenir prévenez
     """.words)
-  private static let verbs: Set<String> = personal.union(
+  static let verbs: Set<String> = personal.union(
     """
     add apply approve attach back change check choose clean clear close comment compare configure confirm
     connect consider copy create decrease delete deploy determine disable do don download drain drop edit
@@ -165,16 +190,19 @@ struct Prose {
   private static let reservations: [[String]] = phrases(
     """
     unless, in case, otherwise, optional, optionally, alternative, alternatively, last resort, emergency,
-    troubleshooting, roll back, rollback, undo, revert, if, dépannage, facultatif
+    troubleshooting, roll back, rollback, undo, revert, example, examples, dépannage, facultatif, exemple
     """)
   private static let prohibitions: [[String]] = phrases(
-    "never, not run, don t run, not use, don t use, not do, don t do, not execute, avoid running, jamais"
+    "never, not run, don t run, not use, don t use, not do, don t do, not execute, avoid running, not to do, jamais"
   )
   private static let outputs: [[String]] = phrases(
     """
     output, outputs, result, results, response, look like, looks like, should see, will see, prints, returns,
     shows, similar to, error, message, logs, résultat, sortie
     """)
+  private static let sights: [[String]] = phrases("output, should see, will see, sortie")
+  private static let inquiries: Set<String> = Set(
+    "check checking confirm determine even know see test validate verify".words)
   private static let files: [[String]] = phrases(
     """
     save this, save it, save the following, following content, following contents, this content,
