@@ -12,7 +12,9 @@ struct DraftSummary {
   @MainActor func write(gaps: [String]) {
     let inputs: [String] =
       hostInputs.map { $0 + "=HOST" }
-      + draft.usedInputs.filter { !$0.isSecret }.map { $0.name + ($0.isDecision ? "=BOOL" : "=VALUE") }
+      + draft.usedInputs.filter { !$0.isSecret }.map {
+        $0.name + ($0.isDecision ? "=BOOL" : "=VALUE")
+      }
       + (draft.needsStart ? ["\(TypedShell.startInput)=DIR"] : [])
     let run: String =
       "reprise run " + (isFound ? draft.name : Commands.quoted(file))

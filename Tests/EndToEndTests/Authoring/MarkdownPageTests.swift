@@ -200,7 +200,9 @@ import Testing
       rm here
       ~~~
       """.replacing("$PWD", with: try await place.shell("printf %s \"$PWD\"").text))
-    let answers = ["do_if_testing", "do_if_broken", "do_echo_d_log_if"].flatMap { ["--answer", "\($0)=\(answer)"] }
+    let answers = ["do_if_testing", "do_if_broken", "do_echo_d_log_if"].flatMap {
+      ["--answer", "\($0)=\(answer)"]
+    }
     let ran = try await place.shell("\"$reprise\" run r " + answers.joined(separator: " "))
     try #require(ran.status == 0, "\(ran.text) \(ran.errorText)")
     #expect(try await read("log") == expected)
@@ -233,9 +235,11 @@ import Testing
 
   @Test func valuesLeftToTheReaderAreInputs() async throws {
     let text = try await draft(
-      "~~~sh\n# Staging\nexport SITE=a\n# Production\nexport SITE=b\ntouch /path/to/file\n~~~\n~~~\n$sudo sync\n~~~")
+      "~~~sh\n# Staging\nexport SITE=a\n# Production\nexport SITE=b\ntouch /path/to/file\n~~~\n~~~\n$sudo sync\n~~~"
+    )
     #expect(code(text).contains("export SITE=\"${site}\""), "\(text)")
-    #expect(code(text).contains("touch \"${path_to_file}\"") && code(text).last == "sync", "\(text)")
+    #expect(
+      code(text).contains("touch \"${path_to_file}\"") && code(text).last == "sync", "\(text)")
   }
 
   @Test func commandsRunWhereThePageIs() async throws {

@@ -106,7 +106,8 @@ struct CodeBlockReader {
           user: login.first, host: login.last, directory: prompt.directory.map(Transcript.quoted),
           command: String(prompt.command))
     }
-    if line.hasPrefix("$"), line.words.count > 1, CommandWords.isKnown(line.dropFirst().words.first ?? ""),
+    if line.hasPrefix("$"), line.words.count > 1,
+      CommandWords.isKnown(line.dropFirst().words.first ?? ""),
       !line.words[0].has(anyOf: "/{(.")
     {
       return Prompt(command: String(line.dropFirst()))
@@ -264,7 +265,8 @@ struct CodeBlockReader {
     let program: String = command.words.first { $0 != "sudo" } ?? ""
     return TypedCommand(command).isReadOnly
       ? line.has("/") || ["cat", "ls"].contains(program)
-      : ["command", "find", "locate", "readlink", "realpath", "type"].contains(program) && line.has("/")
+      : ["command", "find", "locate", "readlink", "realpath", "type"].contains(program)
+        && line.has("/")
   }
 
   /// Whether a command depends on state that a step can't repeat, such as an exit status or a trap.

@@ -68,7 +68,8 @@ enum CommandWords {
 
   /// Words of sentences that commands with options or shell syntax have too.
   private static let connectives: Set<String> = Set(
-    "after and before both but can each every if necessary needed or remaining then until what when which will".words)
+    "after and before both but can each every if necessary needed or remaining then until what when which will"
+      .words)
 
   private static let programs: Set<String> = Set(
     """

@@ -180,10 +180,13 @@ struct PageDraft {
   }
 
   /// Whether commands depend on the sentence although none follows it directly.
-  private func governs(_ prose: Prose, _ rest: ArraySlice<MarkdownPage.Block>, coversList: Bool) -> Bool {
+  private func governs(_ prose: Prose, _ rest: ArraySlice<MarkdownPage.Block>, coversList: Bool)
+    -> Bool
+  {
     guard prose.isConditional || prose.isProhibition else { return false }
     if !prose.isProhibition, !prose.moves.isEmpty { return true }
-    return rest.prefix(while: Branch(opener: prose, coversList: coversList).contains).contains { block in
+    return rest.prefix(while: Branch(opener: prose, coversList: coversList).contains).contains {
+      block in
       if case .prose(let item) = block { item.soleCommand != nil } else { true }
     }
   }
@@ -237,7 +240,9 @@ struct PageDraft {
   // MARK: - Code
 
   /// - Parameter governsMore: whether the introduction is a condition or warning for later blocks too.
-  private mutating func add(info: String, text: String, introduction: Prose?, governsMore: Bool = false) throws(CommandError) {
+  private mutating func add(
+    info: String, text: String, introduction: Prose?, governsMore: Bool = false
+  ) throws(CommandError) {
     let entries: [CodeBlockReader.Entry] = try reader.entries(
       info: info, text: text, introduction: introduction)
     let hasCommands: Bool = entries.contains { entry in

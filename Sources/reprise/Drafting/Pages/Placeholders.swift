@@ -95,7 +95,9 @@ struct Placeholders {
     guard code.bytes[index...].starts(with: "/path/to/".utf8),
       index == 0 || " ='\":@".utf8.contains(code.bytes[index - 1])
     else { return nil }
-    let word: ArraySlice<UInt8> = code.bytes[index...].prefix { $0.isOfIdentifier || "/.-".utf8.contains($0) }
+    let word: ArraySlice<UInt8> = code.bytes[index...].prefix {
+      $0.isOfIdentifier || "/.-".utf8.contains($0)
+    }
     // In `/path/to/*.log`, the slash stays.
     let end: Int = word.endIndex - (word.last == UInt8(ascii: "/") ? 1 : 0)
     return (end, String(decoding: word[..<end].dropFirst(), as: UTF8.self))
