@@ -56,7 +56,8 @@ import Testing
   }
 
   /// The messages of ansible-core 2.19; the end-to-end tests run the installed version.
-  @Test func onlyTheScriptsOwnErrorIsTakenFromAnsibles() {
+  @Test(arguments: ["", "[ERROR]: "]) func onlyTheScriptsOwnErrorIsTakenFromAnsibles(_ lead: String)
+  {
     let failure = ScriptFailure(
       ansibleErrors: """
         [WARNING]: Failed to parse inventory with 'script' plugin: Inventory script returned non-zero exit code 3.
@@ -65,12 +66,12 @@ import Testing
         Origin: <inventory plugin 'script' with source '/inv/cloud.sh'>
 
         Standard error from inventory script:
-        token
+        \(lead)token
           expired
 
         [WARNING]: Failed to parse inventory with 'ini' plugin: Expected key=value host variable assignment, got: hidden99
         """)
-    #expect(failure?.path == "/inv/cloud.sh" && failure?.message == "token expired")
+    #expect(failure?.path == "/inv/cloud.sh" && failure?.message == lead + "token expired")
   }
 
   @Test(arguments: ["[db]\na\n", "a ansible_host=::1\n", "web[01:03]\n", "all:\n  hosts:\n"])

@@ -45,6 +45,37 @@ struct FilteredGroupTests {
     #expect(text.hasSuffix(reason))
   }
 
+  @Test(
+    arguments: [
+      "step a { run `follow $primary_addresses` rollback `undo` }",
+      #"step a { confirm "Follow $primary?" }"#,
+      #"step a when primary != "db9" { run `act` rollback `undo` }"#,
+      "step a on db where not host in primary { run `act` rollback `undo` }",
+      "hosts rest optional in db where not host in primary step a on rest { run `act` rollback `undo` }",
+    ], [0, 2])
+  func aGroupThatIsOnlyReadIsCheckedToo(_ reader: String, _ primaries: Int) async throws {
+    let world = ChangingWorld()
+    world.answer("state", "replica")
+    for host in ["db1", "db2"].prefix(primaries) { world.answer("state@" + host, "primary") }
+    let run = try world.simulate(
+      #"step look on db { output state from `state` } hosts primary single in db where state == "primary" "#
+        + reader)
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(world.log == [])
+  }
+
+  @Test(arguments: [("db1 db2", RunOutcome.failed), ("db1", .succeeded), ("", .succeeded)])
+  func aSingleGroupFromAnOutputIsNeverReadAsSeveralHosts(_ names: String, _ outcome: RunOutcome)
+    async throws
+  {
+    let world = ChangingWorld()
+    world.answer("who", names)
+    let run = try world.simulate(
+      "step look { output names from `who` } hosts primary single in db from output names step a { check `follow $primary` }"
+    )
+    #expect(try await run.drive() == .ended(outcome))
+  }
+
   @Test func aFailedStepFollowsALastingOutput() async throws {
     let world = world(primary: "db2")
     world.fail("promote@db2")

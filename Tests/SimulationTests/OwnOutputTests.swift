@@ -64,6 +64,26 @@ struct OwnOutputTests {
     #expect((2...5).contains(world.probes.count { $0 == "lag@local" }))
   }
 
+  @Test(arguments: [(["NULL", "30", "NULL", "5"], RunOutcome.succeeded), (["NULL"], .failed)])
+  func withinOutlastsAnUnreadableOutput(_ answers: [String], _ outcome: RunOutcome) async throws {
+    let world = ChangingWorld()
+    world.answer("lag@local", inTurn: answers)
+    let run = try world.simulate(
+      "step wait { output lag: int from `lag` check lag < 10 within 1m every 10s }")
+    #expect(try await run.drive() == .ended(outcome))
+    #expect((4...8).contains(world.probes.count))
+  }
+
+  @Test func withinOutlastsAnOutputWhoseCodeFails() async throws {
+    let world = ChangingWorld()
+    world.answer("lag", "5")
+    world.fail("lag@local")
+    let run = try world.simulate(
+      "step wait { output lag: int from `lag` check lag < 10 within 1m every 20s }")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect((3...6).contains(world.probes.count))
+  }
+
   @Test func suchACheckSettlesNoDoubt() async throws {
     let (world, run) = try await ChangingWorld.losingAHost(
       "step install on db { run `slow` output id from `read` check `inspect $id` rollback `undo` }")

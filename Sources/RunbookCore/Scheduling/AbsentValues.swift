@@ -54,6 +54,7 @@ struct AbsentValues {
   /// The cheapest questions come first: nearly every task has all its values.
   private func failure(in environment: Int, isRead: (String) -> Bool) -> Failure? {
     var absent: [OutputReference] = []
+    var groups: [GroupID] = []
     for (name, meaning) in state.plan.environments[environment].meanings {
       for piece in meaning.pieces {
         switch piece {
@@ -66,7 +67,14 @@ struct AbsentValues {
             absent.append(output)
           }
         case .group(let group):
-          absent += state.selectors(of: group).filter {
+          let selectors: [OutputReference] = state.selectors(of: group)
+          if !selectors.isEmpty, selectors.allSatisfy(comesEarlier),
+            state.members(of: group, at: id.instance).isEmpty,
+            NameTable.forms(of: name).contains(where: isRead)
+          {
+            groups.append(group)
+          }
+          absent += selectors.filter {
             isDue($0) && isAbsentEverywhere($0) && NameTable.forms(of: name).contains(where: isRead)
               && isWithheld($0)
           }
@@ -74,16 +82,31 @@ struct AbsentValues {
         }
       }
     }
-    return absent.min { $0.name < $1.name }.map {
-      .output($0.name, "it has no value, because " + reason(for: $0))
+    if let output = absent.min(by: { $0.name < $1.name }) {
+      return .output(output.name, "it has no value, because " + reason(for: output))
     }
+    return groups.sorted().lazy.compactMap(failure(reading:)).first
+  }
+
+  /// A forecast can judge a group only if it knows the values of all hosts.
+  private func failure(reading group: GroupID) -> Failure? {
+    let failure = SelectionCheck(state: state, place: id.instance).failure(reading: group)
+    guard failure != nil, isForecast else { return failure }
+    let isKnown: Bool = state.selectors(of: group).allSatisfy { output in
+      output.writers.flatMap(tasks).allSatisfy { $0.outputsSet.contains(output.name) }
+    }
+    return isKnown ? failure : nil
   }
 
   /// Whether the output might lack a value although it comes from an earlier step.
   private func isDue(_ output: OutputReference) -> Bool {
-    guard output.defaultValue == nil || !state.unknownOutputs.isEmpty,
-      !output.writers.contains(id.step), let own = state.index.node(of: id.step)
-    else { return false }
+    (output.defaultValue == nil || !state.unknownOutputs.isEmpty) && comesEarlier(output)
+  }
+
+  private func comesEarlier(_ output: OutputReference) -> Bool {
+    guard !output.writers.contains(id.step), let own = state.index.node(of: id.step) else {
+      return false
+    }
     return output.writers.contains { state.index.node(of: $0) ?? own < own }
   }
 

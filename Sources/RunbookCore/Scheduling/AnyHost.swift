@@ -66,6 +66,14 @@ struct AnyHost {
 }
 
 extension RunState {
+  /// Whether only `on any` steps could use the host, and none has chosen it.
+  package func isPassedOver(_ host: String) -> Bool {
+    func has(_ group: GroupID?) -> Bool { group.map(pool)?.contains(host) ?? false }
+    let steps: [Step] = index.steps.filter { has($0.group) }
+    return !steps.isEmpty && steps.allSatisfy { $0.isOnAnyHost == true }
+      && !plan.locks.contains { has($0.group) } && !tasks.keys.contains { $0.host == host }
+  }
+
   /// Tells a forecast which hosts an `on any` step would pass over.
   package mutating func avoid(_ hosts: some Sequence<Target>) { cache.silentHosts.formUnion(hosts) }
 }

@@ -8,6 +8,17 @@ extension RunState {
   func decide(
     _ condition: Expression, environment: Int, at place: Instance, on host: String? = nil
   ) -> Result<Bool, Undecided> {
+    let groups = SelectionCheck(state: self, place: place)
+    if let failure = groups.failure(ofGroupsIn: condition, environment: environment) {
+      return .failure(Undecided(failure: failure))
+    }
+    return truth(of: condition, environment: environment, at: place, on: host)
+  }
+
+  /// Like `decide`, but trusts the groups that the condition names.
+  func truth(
+    of condition: Expression, environment: Int, at place: Instance, on host: String?
+  ) -> Result<Bool, Undecided> {
     func value(of expression: Expression) -> Value? {
       evaluate(expression, environment: environment, at: place, on: host)
     }

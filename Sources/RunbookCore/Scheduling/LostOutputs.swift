@@ -61,6 +61,13 @@ extension RunState {
     return lost.sorted { ($0.name, $0.writer.description) < ($1.name, $1.writer.description) }
   }
 
+  /// Whether the rollback's code would fail for lack of an output of its own step.
+  package func lacksOwnOutput(inRollback id: TaskID) -> Bool {
+    guard let step = index.step(id.step), let names = step.outputsInRollback else { return false }
+    let reads = StepReads(step, plan.environments[step.environment], isRollback: true)
+    return names.contains { tasks[id]?.outputsSet.contains($0) == false && reads.needs($0) }
+  }
+
   /// Considers only the last writer that has started, since it replaces the earlier alternatives.
   private func lostValues(of reference: OutputReference, readBy id: TaskID) -> [LostOutput] {
     let name = reference.name

@@ -18,6 +18,17 @@ struct OwnOutputChecks {
       && step.rereads(for: step.checks[position])
   }
 
+  /// Counts an output that could not be read as a failed try of a check that waits for it. Returns false if there is no
+  /// such check, or if its time is up.
+  func reread(_ id: TaskID, after failure: Failure, _ pass: inout SchedulingPass) -> Bool {
+    guard case .output(let name, _) = failure, pass.state.tasks[id]?.outputFailure == nil,
+      let position = step.checks.firstIndex(where: {
+        $0.within != nil && $0.ownOutputs?.contains(name) == true
+      })
+    else { return false }
+    return reread(id, for: position, &pass)
+  }
+
   /// Reads the outputs again when the failed check is due. Returns false once its time is up.
   func reread(_ id: TaskID, for position: Int, _ pass: inout SchedulingPass) -> Bool {
     guard pass.waits, awaitsNewValues(position), let task = pass.state.tasks[id] else {

@@ -134,7 +134,7 @@ struct TaskScheduler {
       return fail(id, .action(status: end.status ?? -1, timedOut: end.timedOut), &pass)
     case .checkFailed(let position): return fail(id, .check(position), &pass)
     case .outputFailed(let position, _):
-      return fail(id, outputs.failure(at: position, end, task.lastAnswers), &pass)
+      return failOutput(id, outputs.failure(at: position, end, task.lastAnswers), &pass)
     case .notStarted
     where (!task.earlierOutputs.isEmpty || pass.state.isOutdated(id)) && !isUndoing
       && pass.state.cancelledBy == nil:
@@ -202,7 +202,8 @@ struct TaskScheduler {
         }
         return pass.end(id, .doneByCheck)
       case .outputFailed(let output, _):
-        return fail(id, outputs.failure(at: output, last, task.lastAnswers), &pass)
+        let failure: Failure = outputs.failure(at: output, last, task.lastAnswers)
+        return isSettling ? fail(id, failure, &pass) : failOutput(id, failure, &pass)
       case .checkFailed where !isSettling && ownOutputChecks.awaitsNewValues(position):
         return ownOutputChecks.reread(id, for: position, &pass)
           ? .active : fail(id, .check(position), &pass)
@@ -265,7 +266,7 @@ struct TaskScheduler {
       }
     }
     if let failure = outputs.take(id, &pass)?.failure ?? pass.state.tasks[id]?.outputFailure {
-      return fail(id, failure, &pass)
+      return failOutput(id, failure, &pass)
     }
     if let key = outputs.attemptToRead(id, pass.state) {
       pass.request(.readOutput(key))
@@ -298,6 +299,13 @@ struct TaskScheduler {
     }
     pass.request(.ask(id))
     return .idle
+  }
+
+  private func failOutput(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
+    !isUndoing && ownOutputChecks.reread(id, after: failure, &pass)
+      ? .active : fail(id, failure, &pass)
   }
 
   /// Schedules another attempt if `retry` allows one and nothing of the last is left running; otherwise fails the task.

@@ -11,7 +11,7 @@ package enum ColourCode {
   package static let escape: UInt8 = 0x1B
   private static let mostParameterBytes: Int = 64
 
-  /// What `bytes` begins with. Besides SGR (`ESC [ 31 m`), the codes are `ESC [ K`, which grep and gcc add to every
+  /// What `bytes` begins with. Besides SGR (`ESC [ 31 m`), the codes are `ESC [ K` or `ESC [ 0 K`, which grep and gcc add to every
   /// colour, and `ESC ( B`, which `tput sgr0` adds.
   package static func match(_ bytes: ArraySlice<UInt8>) -> Match {
     guard bytes.first == escape else { return .other }
@@ -25,7 +25,9 @@ package enum ColourCode {
     switch (kind, last) {
     case (UInt8(ascii: "["), UInt8(ascii: "m")), (UInt8(ascii: "("), UInt8(ascii: "B")):
       return .code(length: count + 3)
-    case (UInt8(ascii: "["), UInt8(ascii: "K")) where count == 0: return .code(length: 3)
+    case (UInt8(ascii: "["), UInt8(ascii: "K"))
+    where count == 0 || count == 1 && rest.first == UInt8(ascii: "0"):
+      return .code(length: count + 3)
     default: return .other
     }
   }

@@ -68,7 +68,10 @@ package struct Forecaster: Sendable {
     await hosts.close()
     var forecast = Forecast()
     forecast.items = consensus.rows
-    forecast.unreachable = await hosts.unreachable
+    let chosen: Set<Target> = Set(forecast.items.map(\.task.target))
+    forecast.unreachable = await hosts.unreachable.filter { host, _ in
+      chosen.contains(host) || host.name.map(start.isPassedOver) != true
+    }
     return forecast
   }
 

@@ -20,22 +20,40 @@ struct FlowRules: FilePass {
     if case .noReturn(_, let file?, _)? = step.rollback { checkOverride(file) }
   }
 
-  /// - Parameter names: the outputs of the step that the check reads.
-  func check(_ check: CheckSyntax, reading names: [String], of step: StepSyntax) {
-    guard
-      let output = step.outputs.first(where: { $0.source != nil && names.contains($0.name.text) })
-    else { return }
-    if let length = check.length {
-      report(
-        .outputMissing, "`for` would test one value of `\(output.name.text)` again and again",
-        length.range,
-        help: "call the output's command in the check itself")
-    } else if let within = check.within, step.outputs.contains(where: { $0.agreed != nil }) {
-      report(
-        .outputMissing,
-        "`within` would read the outputs again host by host, but the hosts must agree",
-        within.range, help: "repeat the whole step: `retry 30 every 2s`")
+  /// Returns false if the check can't rely on the values of these outputs of its own step.
+  func allows(_ check: CheckSyntax, reading outputs: [OutputReference], of step: StepSyntax) -> Bool
+  {
+    let call: String = "call the output's command in the check itself"
+    for output in step.outputs where output.source != nil {
+      guard let read = outputs.first(where: { $0.name == output.name.text }) else { continue }
+      let problem: (summary: String, range: SourceRange, help: String)
+      if let length = check.length {
+        problem = (
+          "`for` would test one value of `\(read.name)` again and again", length.range, call
+        )
+      } else if let lasting = output.lasting {
+        problem = ("the check of `\(read.name)` would not see its later values", lasting, call)
+      } else if check.isLasting {
+        problem = (
+          "`lasting` would test one value of `\(read.name)` again and again", check.range, call
+        )
+      } else if let within = check.within, step.outputs.contains(where: { $0.agreed != nil }) {
+        problem = (
+          "`within` would read the outputs again host by host, but the hosts must agree",
+          within.range,
+          "repeat the whole step: `retry 30 every 2s`"
+        )
+      } else {
+        continue
+      }
+      // With a default, the check has a value to read.
+      loader.report(
+        Diagnostic(
+          .outputMissing, problem.summary, at: Place(scope.file, problem.range), help: problem.help,
+          severity: read.defaultValue == nil ? .error : .warning))
+      return false
     }
+    return true
   }
 
   private func checkAgreement(on output: OutputSyntax, _ step: StepSyntax) {

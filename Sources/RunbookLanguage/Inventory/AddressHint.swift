@@ -11,6 +11,11 @@ struct AddressHint: Sendable {
     "ipv6",
   ]
 
+  /// Addresses in columns such as `ilo_ip` belong to something other than the host's SSH server.
+  private static let foreignWords: Set<Substring> = [
+    "bmc", "drac", "gateway", "gw", "idrac", "ilo", "ipmi", "mac", "netmask", "version", "vip",
+  ]
+
   /// The likely columns, from left to right.
   static func all(in inventory: Inventory, headings: [TableScanner.Field]) -> [AddressHint] {
     let hosts: [Host] = inventory.rows.filter { $0.problem == nil }.map(\.host)
@@ -28,10 +33,12 @@ struct AddressHint: Sendable {
     }
   }
 
-  /// Values that hosts share, such as a gateway, are not their addresses unless the heading says so.
+  /// Values that hosts share, such as a name server, are not their addresses unless the heading says only that.
   private static func holdsAddresses(_ column: String, _ hosts: [Host]) -> Bool {
-    let words: [Substring] = column.split(separator: "_")
-    guard !words.isEmpty, !words.contains("mac"), !Inventory.mayHoldCredentials(column) else {
+    let words: [Substring] = column.replacing("ipaddress", with: "_ip").split(separator: "_")
+    guard !words.isEmpty, foreignWords.isDisjoint(with: words),
+      !Inventory.mayHoldCredentials(column)
+    else {
       return false
     }
     let values: [String] = hosts.compactMap { host in
@@ -40,6 +47,7 @@ struct AddressHint: Sendable {
       }
     }
     let numeric: Int = values.count { HostAddress.isNumeric($0[...]) }
+    if values.count > 1, Set(values).count == 1, column == "dns" || words.count > 1 { return false }
     guard headingWords.isDisjoint(with: words) else {
       return numeric > 0 || values.contains { $0.contains(".") && HostList.isWord($0[...]) }
     }

@@ -26,9 +26,11 @@ struct CheckLowering: FilePass {
       }
       guard var check = lowered else { return nil }
       // The engine evaluates an expression after the outputs anyway.
-      guard !own.isEmpty, check.isAskedOnHost || check.within != nil else { return check }
-      check.ownOutputs = own.map(\.name)
-      FlowRules(scope: scope).check(syntax, reading: own.map(\.name), of: step)
+      if !own.isEmpty, FlowRules(scope: scope).allows(syntax, reading: own, of: step),
+        check.isAskedOnHost || check.within != nil
+      {
+        check.ownOutputs = own.map(\.name)
+      }
       return check
     }
   }

@@ -39,7 +39,7 @@ struct LoopLowering: FilePass {
     case .percent(let share): return .percent(share)
     case .hosts(let count):
       guard case .name(let name) = count, let symbol = symbols.values[name.text],
-        symbol.type == .string || symbol.type == .list
+        symbol.type == .string || symbol.type == .list || symbol.type == .int && least == 0
       else { return .hosts(valueLowering.count(count)) }
       let value: Value?
       switch symbol.meaning {
@@ -57,7 +57,7 @@ struct LoopLowering: FilePass {
           .outOfRange, "the value of `\(name.text)` is not a number of hosts", name.range,
           help: help)
       }
-      return .given(name.text)
+      return symbol.type == .int ? .hosts(.name(name.text)) : .given(name.text)
     }
   }
 

@@ -25,6 +25,7 @@ struct SelectionLowering: FilePass {
   {
     let within: Symbol.Group? = nameResolver.group(pool)
     let context = ReadingContext(place: .hosts, group: within?.id ?? pool.text)
+    let told: Int = loader.diagnostics.all.count
     guard let condition = typeChecker.condition(syntax, context), let within,
       ([pool.text] + condition.names).allSatisfy({ isDeclaredEarlier($0, at: syntax.range) })
     else { return nil }
@@ -43,7 +44,8 @@ struct SelectionLowering: FilePass {
       }
     }
     // In a part that is checked by itself, any parameter may stand for an output.
-    if outputs.isEmpty, compilation.main.tree.kind == .runbook {
+    if outputs.isEmpty, loader.diagnostics.all.count == told, compilation.main.tree.kind == .runbook
+    {
       report(
         .wrongKind, "this condition reads no output", syntax.range,
         help:

@@ -35,12 +35,14 @@ struct OptionParser: Grammar {
       advance()
       return (word, token.range)
     }
+    func quoted(_ name: String) -> String { name == "not" ? "`not secret`" : "`\(name)`" }
     if options.seen & (1 << position) != 0 {
-      errors.report(.repeatedForm, "`\(word)` appears twice", token.range, help: "keep one of them")
+      errors.report(
+        .repeatedForm, "\(quoted(word)) appears twice", token.range, help: "keep one of them")
     } else if position < options.last {
       errors.report(
-        .formOrder, "`\(word)` is out of order", token.range,
-        help: "the order is \(options.names.map { "`\($0)`" }.joined(separator: ", "))")
+        .formOrder, "\(quoted(word)) is out of order", token.range,
+        help: "the order is \(options.names.map(quoted).joined(separator: ", "))")
     }
     options.seen |= 1 << position
     options.last = max(options.last, position)

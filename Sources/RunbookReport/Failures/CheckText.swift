@@ -15,6 +15,9 @@ struct CheckText {
       lines.append(
         Self.line("found", found(answer, step), remark: "(" + remarks(check, answer, task) + ")"))
     }
+    if answer == nil, let values = values(in: check, step, task.id) {
+      lines.append(Self.line("found", values))
+    }
     if let answer, let line = Self.translation(check, answer) {
       lines.append(Self.line("write", line, remark: "where \(answer.status) means no"))
     }
@@ -74,6 +77,17 @@ struct CheckText {
     return text
   }
 
+  /// `lag = 50`, for the step's own outputs in an expression.
+  private func values(in check: Check, _ step: Step, _ id: TaskID) -> String? {
+    guard case .expression(let expression) = check.subject else { return nil }
+    let values: [String] = step.outputs.map(\.name).filter(expression.names.contains).compactMap { name in
+      state.evaluate(.name(name), environment: step.environment, at: id.instance, on: id.host).map {
+        name + " = " + Printable.head(of: Printable.text(Expression.literal($0).text), width: 100)
+      }
+    }
+    return values.isEmpty ? nil : values.joined(separator: ", ")
+  }
+
   private func found(_ answer: ProbeAnswer, _ step: Step) -> String {
     if step.keepsNothing ?? false { return "not kept (`keep nothing`)" }
     for bytes in [answer.text, answer.errorText] {
@@ -95,7 +109,13 @@ struct CheckText {
       let began = state.lastForwardAttempt(of: task)?.endedAt
     {
       let span = last.milliseconds - began.milliseconds
-      parts.append("tried \(task.pollCount + 1) times in \(DurationText.elapsed(span + 500))")
+      let time: String = DurationText.elapsed(span + 500)
+      // Such a check shares its polls with the outputs.
+      if !check.readsOwnOutputs {
+        parts.append("tried \(task.pollCount + 1) times in \(time)")
+      } else if check.within != nil {
+        parts.append("tried for \(time)")
+      }
     }
     return parts.joined(separator: ", ")
   }

@@ -58,7 +58,7 @@ package struct ClosingText {
   }
 
   private var leftBehind: LeftBehindText { LeftBehindText(situation, state) }
-  private var questions: QuestionText { QuestionText(state: state, commands: commands) }
+  private var questions: QuestionText { QuestionText(state: state, clock: clock, commands: commands) }
   private var notUndone: [Line] { StillChangedText(changed: situation.stillChanged, state: state).notUndone }
   private var owed: [Line] { StillChangedText(changed: situation.stillChanged, state: state).owed }
 

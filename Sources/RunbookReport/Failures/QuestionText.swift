@@ -3,6 +3,7 @@ import RunbookCore
 /// Open questions, with the commands that answer them.
 struct QuestionText {
   let state: RunState
+  let clock: ClockText
   let commands: Commands
 
   /// For a run whose process is waiting for the answer.
@@ -39,7 +40,7 @@ struct QuestionText {
         let all = state.inInventoryOrder(ids, by: \.host)
         line.append(" " + ids[0].step + state.place(all), .strong)
         return line.continued(
-          by: ": " + text + (state.answerersText(ids[0].step).map { " (\($0))" } ?? ""))
+          by: ": " + text + (state.answerTerms(ids[0], clock).map { " (\($0))" } ?? ""))
       }
   }
 }

@@ -73,7 +73,7 @@ package struct LiveView: Sendable {
     if isDetaching {
       lines.append(
         Line("Detaching; `\(command)` continues. Press Ctrl-C again to exit now.", .quiet))
-    } else if let question = waitingQuestion(width: width) {
+    } else if let question = waitingQuestion(width: width, now: now) {
       let room = min(height / 3, height - 2 - lines.count - question.count)
       if room > 0 { lines += RunInput.lines(of: state, width: width, maxLines: room) }
       lines += question
@@ -92,9 +92,12 @@ package struct LiveView: Sendable {
   package var question: TaskID? { state.question }
 
   /// The question, wrapped and never truncated: the operator must be able to read all of it.
-  private func waitingQuestion(width: Int) -> [Line]? {
+  private func waitingQuestion(width: Int, now: Timestamp) -> [Line]? {
     guard let id = question, var question = state.prompt(id) else { return nil }
     if let who = state.answerersText(id.step) { question += " (\(who))" }
+    if let deadline = state.answerDeadline(of: id) {
+      question += " (\(DurationText.clock(max(0, deadline.milliseconds - now.milliseconds))) left)"
+    }
     var answers = isUnclear ? "  type y or n, then Enter " : "  [y/n] "
     if let asked = state.index.step(id.step)?.askedValue { answers = "  [\(asked.type.rawValue)] " }
     let pieces = Words.wrapped(question, width: max(20, width - 2 - answers.count))

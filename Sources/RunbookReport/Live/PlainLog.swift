@@ -161,7 +161,7 @@ package struct PlainLog: Sendable {
     line.append(" \(id.step): ")
     var lines = stamped(line, now).continued(by: text, .strong)
     line = lines.removeLast()
-    if let who = state.answerersText(id.step) { line.append(" (\(who))") }
+    if let who = state.answerTerms(id, clock) { line.append(" (\(who))") }
     let value = state.index.step(id.step)?.askedValue.map { "a value (\($0.type.rawValue))" }
     line.append("  type \(value ?? "y or n"), then Enter", .strong)
     return RunInput.lines(of: state) + lines + [line]
@@ -171,7 +171,7 @@ package struct PlainLog: Sendable {
   package func asked(_ ids: [TaskID]) -> [Line] {
     if ids.isEmpty { return [] }
     return RunInput.lines(of: state)
-      + QuestionText(state: state, commands: commands).asked(ids)
+      + QuestionText(state: state, clock: clock, commands: commands).asked(ids)
   }
 
   package func notice(_ text: String, at now: Timestamp) -> Line { stamped(Line(text), now) }

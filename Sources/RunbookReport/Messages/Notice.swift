@@ -114,7 +114,7 @@ package struct Notices: Sendable {
     asked.formUnion(new)
     let absent: String = Words.without(state.namesLeftBehind)
     let who =
-      (state.answerersText(path).map { " (\($0))" } ?? "") + (absent.isEmpty ? "" : " (the run continues\(absent))")
+      (state.answerTerms(first, nil).map { " (\($0))" } ?? "") + (absent.isEmpty ? "" : " (the run continues\(absent))")
     tell(.asks, "❓ " + (state.prompt(first) ?? "") + who + pending(RunSituation(asJournaled: state)) + inputs, fact)
   }
 

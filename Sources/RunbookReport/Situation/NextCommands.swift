@@ -89,7 +89,7 @@ package struct NextCommands: Sendable {
   /// For unreachable hosts that will not return.
   private static func leaving(_ state: RunState) -> [NextCommand] {
     // A host that refused the first login is not gone.
-    let hosts = state.abandonable.filter {
+    let hosts = state.abandonable.filter { !state.isPassedOver($0) }.filter {
       state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil
         || state.hasTouchedHosts
     }
@@ -132,7 +132,8 @@ extension RunState {
       // If the action may still be running, ask the host again instead of starting a second copy.
       let choices: [NextCommand] =
         doubt == .valueLost
-        ? [.accept(name), .skipRollback(name), .rerun(name)]
+        ? [.accept(name), .skipRollback(name)]
+          + (lacksOwnOutput(inRollback: id) ? [] : [.rerun(name)])
         : [doubt.mayBeRunning ? .resume : .rerun(name), .accept(name)]
       return OpenDoubt(doubt: doubt, tasks: [id], choices: choices)
     }

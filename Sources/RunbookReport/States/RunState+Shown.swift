@@ -75,6 +75,23 @@ extension RunState {
       "seul \(names.joined(separator: " ou ")) peut répondre")
   }
 
+  /// Who may answer the task's question, and until when; nil if anyone may, at any time.
+  ///
+  /// - Parameter clock: nil for readers whose time zone is not known. They get the length of the time limit.
+  package func answerTerms(_ id: TaskID, _ clock: ClockText?, _ words: ReportWords = ReportWords(.en)) -> String? {
+    var terms: [String] = [answerersText(id.step, words)].compactMap(\.self)
+    if let step = index.step(id.step), let limit = amount(step.timeout, environment: step.environment) {
+      if let clock, let deadline = answerDeadline(of: id) {
+        let time: String = clock.dateAndTime(deadline)
+        terms.append(words("the step fails at \(time) without an answer", "sans réponse, l'étape échoue le \(time)"))
+      } else {
+        let length: String = DurationText.written(limit)
+        terms.append(words("the step fails after \(length) without an answer", "sans réponse, l'étape échoue après \(length)"))
+      }
+    }
+    return terms.isEmpty ? nil : terms.joined(separator: "; ")
+  }
+
   /// How long a task took, in milliseconds: its last attempt from start to end, or to `now`. While it
   /// is being undone: how long that takes.
   ///

@@ -128,7 +128,13 @@ struct ApproveCommand: Command {
   @MainActor private func notAsked(
     _ summary: RunSummary, _ store: any RunStore
   ) async throws -> CommandError {
-    _ = try question(try await store.find(run), try await store.state(of: summary.id))
+    let state: RunState = try await store.state(of: summary.id)
+    let asked: Instance = try question(try await store.find(run), state)
+    if let deadline = state.questions(of: asked).compactMap(state.answerDeadline).min(), deadline <= SystemClock().now() {
+      return .usage(
+        "the time to answer `\(step)` ended at \(ClockText.local.dateAndTime(deadline))",
+        help: "`\(common.commands.resume(state))` fails the step, and applies its `on failure`")
+    }
     return .usage(
       "`\(step)` of run \(summary.id) was no longer waiting for an answer",
       help: "to see its status: `\(common.commands.show(summary.id))`")

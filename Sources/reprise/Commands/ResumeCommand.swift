@@ -347,9 +347,12 @@ struct ResumeCommand: Command {
   @MainActor private func introduction(_ opening: RunOpening) -> [Line] {
     for step in opening.notAsked {
       var line = Line(step, .strong)
-      let isOpen = opening.state.questions.contains { $0.step == step }
-      line.append(
-        isOpen ? " asks something else now, so it was not approved" : " has not asked yet: it can't be approved in advance")
+      switch opening.state.questions.first(where: { $0.step == step }) {
+      case nil: line.append(" has not asked yet: it can't be approved in advance")
+      case let id? where opening.state.isTooLate(toAnswer: id, at: SystemClock().now()):
+        line.append(" was not approved: the time to answer has ended")
+      case _?: line.append(" asks something else now, so it was not approved")
+      }
       Output.error.write([line].rendered(common.errorStyle))
     }
     let reopened = opening.reopened.filter { !opening.state.isDeferred($0) && !opening.state.isGone($0) }

@@ -97,7 +97,7 @@ struct TypedShell {
   /// The setting without its test of this answer, or of any answer.
   static func unguarded(_ line: String, by answer: String? = nil) -> String {
     guard line.hasPrefix("if [ "),
-      let match = line.prefixMatch(of: /if \[ "\$(\w+)" = true \]; then /),
+      let match = line.prefixMatch(of: #/if \[ "\$(\w+)" = true \]; then /#),
       answer.map({ $0 == match.1 }) ?? true
     else { return line }
     return String(line[match.range.upperBound...].dropLast("; fi".count))

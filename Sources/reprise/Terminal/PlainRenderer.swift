@@ -47,8 +47,10 @@ struct PlainRenderer: Renderer {
       asked = question
       if let asked { lines += log.question(asked.task, at: now) }
     }
-    if isPatient {
-      let open = log.state.questions.compactMap { ShownQuestion($0, in: log.state) }
+    if !isAttended {
+      // The run also waits for a question with a time limit.
+      let open = log.state.questions.filter { isPatient || log.state.answerDeadline(of: $0) != nil }
+        .compactMap { ShownQuestion($0, in: log.state) }
       lines += log.asked(open.filter { told.insert($0).inserted }.map(\.task))
     }
     if !lines.isEmpty { Output.standard.write(lines.rendered(style)) }

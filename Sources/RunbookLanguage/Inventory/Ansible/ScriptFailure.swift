@@ -17,12 +17,13 @@ package struct ScriptFailure {
       Self.parts(of: text, between: "Inventory script (", and: ") had an execution error:")
       ?? Self.parts(of: text, after: "Inventory script returned non-zero exit code")
     guard let (path, rest) = found else { return nil }
+    let body: Substring = rest.trimmingPrefix(" Standard error from inventory script:")
+    // The script's own message may begin like one of Ansible's.
+    let searched: Substring = body.dropFirst(body.hasPrefix(" [WARNING]:") ? 0 : 2)
     let end: String.Index? = ["[WARNING]:", "[ERROR]:", "ERROR! "].compactMap {
-      rest.firstRange(of: $0)?.lowerBound
+      searched.firstRange(of: $0)?.lowerBound
     }.min()
-    let said: String = String(
-      rest[..<(end ?? rest.endIndex)].trimmingPrefix(" Standard error from inventory script:")
-    ).trimmed
+    let said: String = String(body[..<(end ?? body.endIndex)]).trimmed
     self.path = String(path)
     message = said.count > Self.longest ? "…" + said.suffix(Self.longest) : said
   }

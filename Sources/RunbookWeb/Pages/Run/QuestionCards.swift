@@ -29,7 +29,7 @@ struct QuestionCards {
       "<li><b>\(wording.text)</b><span class=\"quiet\">\(view.place(of: wording.tasks))</span></li>"
     }
     let list: Markup = wordings.count == 1 ? "" : "<ul class=\"spaced wordings\">\(items)</ul>"
-    let answerers: Markup? = state.answerersText(step.path, words).map { " · \($0)" }
+    let answerers: Markup? = state.answerTerms(ids[0], view.context.clock, words).map { " · \($0)" }
     let warning = state.pointOfNoReturn(after: ids[0]).flatMap { next -> Markup? in
       next.pointOfNoReturn.map {
         """
