@@ -50,7 +50,7 @@ import Testing
 
   @Test(arguments: [
     ("web[08-10,3].lan\ndb\n", "web08.lan web09.lan web10.lan web3.lan db"),
-    ("r{1..2}n[9-10]", "r1n9 r1n10 r2n9 r2n10"),
+    ("[web-1]:22", "web-1"), ("r{1..2}n[9-10]", "r1n9 r1n10 r2n9 r2n10"),
     ("ada@127.0.0.[1-2]:22\n", "127.0.0.1 127.0.0.2"),
     ("# lab\nweb[1-2]  db.lan\n", "web1 web2 db.lan"),
   ])
@@ -64,7 +64,8 @@ import Testing
     ("name role\nweb1 db", "separated by spaces"), ("web[3-1]", "host range"),
     ("a[1-200]b[1-200]", "host range"),
     ("web[1-99999999999]", "host range"), ("web[01:03]", "web[01-03]"),
-    ("name\nweb[1-3]", "range of hosts"),
+    ("name\nweb[1-3]", "range of hosts"), ("web1 rack1", "space-separated list"),
+    ("web[a-c]", "host range"), ("127.0.0.[08-10]", "host range"), ("ada@127.0.0.[255-256]:22", "host range"),
   ])
   func namesWhatItRefuses(_ text: String, _ cause: String) throws {
     let found = try HostSelection(text.utf8)
@@ -77,6 +78,8 @@ import Testing
     ("name,address,ip\na,a,127.0.0.1", false), ("name,gateway\na,127.0.0.1\nb,127.0.0.1", false),
     ("name,ip\n127.0.0.1,127.0.0.2", false), ("name,mac address\na,02:00:00:00:00:01", false),
     ("name,email address\na,ada@example.com", false), ("name,ip\na,", false),
+    ("name,ilo_ip\na,127.0.0.1", false), ("name,dns\na,127.0.0.53\nb,127.0.0.53", false),
+    ("name,PrivateIpAddress\na,127.0.0.1", true),
   ])
   func warnsOfAnUnusedAddress(_ table: String, _ warns: Bool) throws {
     let found = try HostSelection(table.utf8)

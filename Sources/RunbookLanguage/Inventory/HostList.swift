@@ -99,7 +99,10 @@ enum HostList {
   /// Whether words in a row are clearly hosts, and not a host with its role or address, or a script's message.
   private static func areHosts(_ entries: [Entry]) -> Bool {
     let addresses: [String] = entries.map(\.address)
+    // Hosts resemble each other: `web1 web2 db1`, but not `web1 rack1`.
+    let stems: Set<String> = Set(addresses.map { $0.filter { !$0.isNumber } })
     return Set(addresses.map { HostAddress.isNumeric($0[...]) }).count == 1
+      && (stems.count < addresses.count || addresses.allSatisfy { $0.contains(".") })
       && addresses.allSatisfy {
         Int($0) == nil && ($0.contains(where: \.isNumber) || $0.dropLast().contains("."))
       }

@@ -8,8 +8,10 @@ enum HostRange {
 
   /// Whether the word has something like a range, also an invalid one or Ansible's `web[01:03]`.
   static func occurs(in word: String) -> Bool {
-    guard let inner = split(word[...])?.inner, !HostAddress.isNumeric(inner) else { return false }
-    return inner.contains(where: \.isNumber) || inner.contains(":")
+    guard let (before, inner, _) = split(word[...]), !HostAddress.isNumeric(inner) else { return false }
+    // `[web-1]:22`, as in known_hosts.
+    if before.isEmpty || before.last == "@", inner.contains(where: \.isLetter) { return false }
+    return inner.contains { $0.isNumber || ":-,".contains($0) }
   }
 
   /// The words that it stands for, in order; itself if it has no range. Nil if a range is invalid, or if there are more
@@ -24,7 +26,15 @@ enum HostRange {
       heads = heads.flatMap { head in numbers.map { head + before + $0 } }
       rest = after
     }
-    return heads.map { $0 + rest }
+    let words: [String] = heads.map { $0 + rest }
+    return words.contains(where: isBadAddress) ? nil : words
+  }
+
+  /// Four numbers of which one exceeds 255, or has a leading zero, which resolvers read as octal.
+  private static func isBadAddress(_ word: String) -> Bool {
+    let parts: [String] = word.drop { word.contains("@") && $0 != "@" }.trimmingPrefix("@").prefix { $0 != ":" }.pieces(between: ".")
+    return parts.count == 4 && parts.allSatisfy { $0.allSatisfy(\.isNumber) }
+      && parts.contains { UInt8($0).map(String.init) != $0 }
   }
 
   private static func split(_ word: Substring) -> (

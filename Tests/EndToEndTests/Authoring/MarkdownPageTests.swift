@@ -204,7 +204,7 @@ import Testing
       ["--answer", "\($0)=\(answer)"]
     }
     let ran = try await place.shell("\"$reprise\" run r " + answers.joined(separator: " "))
-    try #require(ran.status == 0, "\(ran.text) \(ran.errorText)")
+    try #require(ran.status == 0, "\(ran.text)")
     #expect(try await read("log") == expected)
     let marker = answer ? "runbooks/sub/here" : "runbooks/here"
     #expect(try await place.shell("test -e \(marker)").status == 0)
