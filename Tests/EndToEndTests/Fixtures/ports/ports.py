@@ -221,7 +221,7 @@ def knot_record(lab):
     expect("addresses", {lookup(host, "www.shop.test") for host in hosts}, {"127.0.0.20"})
     expect("different SOA records", len({lookup(host, "shop.test", "SOA") for host in hosts}), 1)
     status = primary.run("knotc", "-c", "knot.conf", "-e", "zone-status", "shop.test", "+freeze")
-    expect("the zone's status", status, "[shop.test.] freeze: -")
+    expect("the zone's status", status, "[shop.test.] freeze: - | XFR-freeze: -")
 
 
 def nats_upgrade(lab):
