@@ -88,7 +88,8 @@ extension DraftedRunbook {
     if let output = askedOutput(of: step) {
       return "ask \(output): string " + (instruction + "\nWhat is the value?").literal
     }
-    return "confirm " + (instruction + "\nIs it done?").literal
+    let isWarning: Bool = step.kind == .byHand(CodeBlockReader.warned)
+    return "confirm " + (instruction + (isWarning ? "\nContinue?" : "\nIs it done?")).literal
   }
 
   /// Commands that validate a configuration. If one fails, later steps must not run.

@@ -140,11 +140,14 @@ import Testing
   {
     let text = try await draft("\(sentence)\n\n~~~\(language)\n\(block)\n~~~")
     let shown = block.trimmingPrefix("# ").replacing("\n", with: "\\n")
-    #expect(code(text) == [] && text.contains("\\n\(shown)\\nIs it done?"), "\(text)")
+    let question = sentence.hasPrefix("Never") ? "Continue?" : "Is it done?"
+    #expect(code(text) == [] && text.contains("\\n\(shown)\\n\(question)"), "\(text)")
   }
 
   @Test(arguments: [
     "Do not run this. It wipes the disk:\n~~~sh\nrm -r a\n~~~",
+    "Do NOT delete it with:\n~~~sh\nrm -r a\n~~~", "Avoid:\n~~~sh\nrm -r a\n~~~",
+    "If 1 leads:\n~~~sh\nssh db-1\n~~~\nOtherwise:\n~~~sh\nssh db-2\n~~~\nClean up:\n~~~sh\nrm -r a\n~~~",
     "Never run these:\n\n1. `rm -r a`",
     "Never run these:\n~~~sh\nrm -r b\n~~~\n~~~sh\nrm -r a\n~~~",
     "## What not to do\n~~~sh\nrm -r a\n~~~",
@@ -231,6 +234,20 @@ import Testing
       """)
     #expect(text.contains("step touch-b {"), "\(text)")
     #expect(text.contains(/step touch-d .* on only_127_0_0_9 when do_if_it_lags/), "\(text)")
+  }
+
+  @Test(arguments: [
+    ("Do not run this on the primary:\n\n    rm -r a\n\n## Next\n\n    touch /b", "step touch-b {"),
+    ("~~~sh\nsudo systemctl reboot\n~~~", "Is it done?"),
+    ("~~~sh\ntouch /b\n# Look at it\n~~~", "// Look at it"),
+    ("On db1:\n\n    touch /b", " on only_db1 {"),
+    ("~~~sh\n# if it hangs\nkill 12\n\n# start again\ntouch /b\n~~~", " when do_start_again {"),
+    ("~~~sh\ntouch [FILE_NAME] /b[A-Z]\n~~~", #"touch "${file_name}" /b[A-Z]"#),
+    ("~~~sh\n/opt/bin/redis-cli -h 127.0.0.1\n~~~", "Is it done?"),
+  ])
+  func wordingDecidesWhereAndWhetherACommandRuns(_ page: String, _ expected: String) async throws {
+    let text = try await draft(page)
+    #expect(text.contains(expected), "\(text)")
   }
 
   @Test func valuesLeftToTheReaderAreInputs() async throws {

@@ -133,7 +133,9 @@ struct PageDraft {
     }
     sections.append(section)
     // A subsection runs where its section does.
-    sections[sections.count - 1].place = steps.hosts.mention(in: heading + ":")
+    if section.warning == nil {
+      sections[sections.count - 1].place = steps.hosts.mention(in: heading + ":")
+    }
     mentionedPlace = sections.compactMap(\.place).last
   }
 
@@ -219,8 +221,8 @@ struct PageDraft {
 
   /// Takes up what an instruction says about the place of the following commands.
   private mutating func follow(_ prose: Prose) {
-    mentionedPlace = prose.sentences.compactMap(steps.hosts.mention).last ?? mentionedPlace
     guard !prose.isProhibition, warning == nil else { return }
+    mentionedPlace = prose.sentences.compactMap(steps.hosts.mention).last ?? mentionedPlace
     for span in prose.moves {
       if let session = SessionCommand(span) {
         if case .login = session { mentionedPlace = nil } else { moveToMentionedPlace() }
@@ -274,7 +276,10 @@ struct PageDraft {
       switch entry {
       case .output(let text): steps.note(text.lines.map { "| " + $0 }.joined(separator: "\n"))
       case .comment(let text):
-        if hasCommands { comment(text, blockCondition) } else { steps.note(text) }
+        let isFollowed: Bool = rest.contains {
+          if case .comment = $0 { false } else if case .output = $0 { false } else { true }
+        }
+        if hasCommands, isFollowed { comment(text, blockCondition) } else { steps.note(text) }
       case .script(let code) where warning != nil, .command(let code, _) where warning != nil:
         steps.add(manual: code, reason: CodeBlockReader.warned, introduction: warning)
       case .script(let code): steps.add(command: code, isScript: true)
@@ -307,12 +312,15 @@ struct PageDraft {
     if text.isEmpty { return }
     let prose: Prose = Prose(text)
     let isCommand: Bool = CommandWords.isLikely(text)
-    if !isCommand, let mention = steps.hosts.mention(in: text + ":") {
+    if !isCommand, !prose.isProhibition, let mention = steps.hosts.mention(in: text + ":") {
       steps.terminal.follow(mention)
     }
+    // Nothing shows whether an earlier comment's condition reaches this far, so the operator is asked.
+    let mayEndCondition: Bool =
+      steps.condition != blockCondition && steps.draft.steps.last?.decision == nil
     if !isCommand, prose.isProhibition {
       warning = text
-    } else if !isCommand, prose.isConditional, !text.hasPrefix("shellcheck") {
+    } else if !isCommand, prose.isConditional || mayEndCondition, !text.hasPrefix("shellcheck") {
       steps.condition = blockCondition
       steps.add(question: text)
     } else if steps.title == nil, !isCommand, text.count <= 80, !text.has("shellcheck") {

@@ -128,8 +128,13 @@ struct PageHosts {
         isLogin || isOrder || index == 0 || text.hasSuffix(":")
           || ["then", "now"].contains(earlier.last)
       else { continue }
+      // "On db1:", but not "the backup on S3".
+      let standsAlone: Bool =
+        (index == 0 || isLogin || isOrder) && index + 2 == words.count
+        && next.first?.isLowercase == true
       let isHostName: Bool =
-        next.first?.isLetter == true && next.has(anyOf: "0123456789") && next.has(anyOf: "-.")
+        next.first?.isLetter == true && next.has(anyOf: "0123456789")
+        && (next.has(anyOf: "-.") || standsAlone)
         || next.split(separator: ".").compactMap { UInt8($0) }.count == 4
       if isHostName, Login(host: next).isLiteral { return .host(Login(host: next)) }
       let phrase: ArraySlice<String> = lower[(index + 1)...].prefix(4)

@@ -41,7 +41,7 @@ struct PageSteps {
 
   mutating func add(instruction: String) {
     noteSettings()
-    let name: String = draft.names.step(for: instruction, otherwise: "by-hand")
+    let name: String = stepName(for: instruction, otherwise: "by-hand")
     var step = DraftedRunbook.Step(name: name, kind: .byHand(""), command: "")
     step.instruction = draft.secrets.hide(in: instruction)
     append(step)
@@ -50,7 +50,7 @@ struct PageSteps {
   /// Asks whether the following steps are wanted, and makes them depend on the answer.
   mutating func add(question: String) {
     add(instruction: question)
-    let name: String = draft.names.value("do " + question)
+    let name: String = draft.names.value("do " + draft.secrets.hide(in: question))
     draft.steps[draft.steps.count - 1].decision = name
     condition = name
     // The rollback is a run of its own, which has to be told the answer.
@@ -60,9 +60,9 @@ struct PageSteps {
   }
 
   mutating func add(manual text: String, reason: String, introduction: String?) {
-    let name: String = draft.names.step(for: title ?? text, otherwise: "by-hand")
+    let name: String = stepName(for: title ?? text, otherwise: "by-hand")
     var step = DraftedRunbook.Step(name: name, kind: .byHand(reason), command: "")
-    step.instruction = instruction(text, introduction)
+    step.instruction = instruction(text, introduction, isWarning: reason == CodeBlockReader.warned)
     settings = []
     append(step)
   }
@@ -74,7 +74,8 @@ struct PageSteps {
       if TypedShell.moves(in: written) > 0, terminal.current.opener == nil {
         terminal.current.shell.losePlace()
       }
-      let name: String = draft.names.step(TypedCommand(placeholders.masked).name)
+      let name: String = draft.names.step(
+        TypedCommand(draft.secrets.hide(in: placeholders.masked)).name)
       var step = DraftedRunbook.Step(name: name, kind: .byHand(reason), command: "")
       step.instruction = instruction(written, nil)
       settings = []
@@ -100,12 +101,19 @@ struct PageSteps {
     append(step)
   }
 
+  /// A name is made of the text's words, which must not include a password.
+  private mutating func stepName(for text: String, otherwise: String) -> String {
+    let hidden: String = draft.secrets.hide(in: text)
+    return draft.names.step(for: hidden, otherwise: otherwise)
+  }
+
   private mutating func append(_ new: DraftedRunbook.Step) {
     var step: DraftedRunbook.Step = new
     (step.phases, step.condition, step.notes) = (phases, condition, draft.notes)
     if step.hosts != nil, let login = terminal.current.condition, login != condition {
       step.condition = login + (condition.map { " and " + $0 } ?? "")
     }
+    if step.kind != .byHand("") { terminal.current.unusedLogins = [] }
     if step.decision == nil, step.kind != .byHand("") { unread = [:] }
     if step.command != "" { (step.title, title) = (title.map { draft.secrets.hide(in: $0) }, nil) }
     draft.notes = []
@@ -113,10 +121,13 @@ struct PageSteps {
   }
 
   /// The text for a person, with the place and the settings that it depends on.
-  private mutating func instruction(_ text: String, _ introduction: String?) -> String {
+  private mutating func instruction(
+    _ text: String, _ introduction: String?, isWarning: Bool = false
+  ) -> String {
     let place: String? =
       terminal.place ?? usual.flatMap { terminal.current.isHere ? nil : "on " + $0.group }
-    let heading: String = "By hand" + (place.map { ", " + $0 } ?? "") + ":"
+    let heading: String =
+      isWarning ? "The page warns against:" : "By hand" + (place.map { ", " + $0 } ?? "") + ":"
     let lines: [String] = [introduction, heading].compactMap(\.self) + settings + [text]
     return lines.map { draft.secrets.hide(in: $0) }.joined(separator: "\n")
   }
@@ -150,7 +161,7 @@ struct PageSteps {
 
   private mutating func script(_ text: String) -> DraftedRunbook.Step {
     let code: String = draft.secrets.hide(in: text)
-    let name: String = draft.names.step(for: title ?? "", otherwise: "script")
+    let name: String = stepName(for: title ?? "", otherwise: "script")
     var step = DraftedRunbook.Step(name: name, kind: .changes, command: code, needsBash: true)
     if TypedCommand(code).needsPerson {
       step.kind = .byHand("it is interactive")
@@ -183,6 +194,12 @@ struct PageSteps {
       return "the page leaves the command open"
     }
     let program: String = words.first { $0 != "sudo" } ?? ""
+    let stops: Set<String> = ["halt", "kexec", "poweroff", "reboot", "shutdown"]
+    if terminal.current.login == nil, usual == nil || terminal.current.isHere,
+      stops.contains(program) || program == "systemctl" && words.contains(where: stops.contains)
+    {
+      return "it would stop this machine"
+    }
     let isInteractive: Bool =
       ["read", "passwd", "alias", "$EDITOR", "fdisk"].contains(program) && !words.contains("-l")
       || program == "crontab" && words.contains("-e")

@@ -12,6 +12,8 @@ struct PageTerminal {
     var isImplied: Bool = false
     /// The answer without which nobody has logged in.
     var condition: String?
+    /// The commands that opened this session under a condition, until a step uses it.
+    var unusedLogins: [String] = []
     var shell: TypedShell = TypedShell(before: [], directory: nil, last: nil)
   }
 
@@ -33,7 +35,19 @@ struct PageTerminal {
   mutating func follow(_ session: SessionCommand, command: String, condition: String?) {
     expectsNewPrompt = true
     switch session {
-    case .login(let login): go(to: Session(login: login, condition: condition))
+    case .login(let login):
+      var session: Session = Session(login: login, condition: condition)
+      if condition != nil {
+        session.unusedLogins =
+          (condition == current.condition ? [] : current.unusedLogins) + [command]
+      }
+      // Alternative logins: only a person knows which of them the next commands are for.
+      if session.unusedLogins.count > 1 {
+        (session.login, session.opener) = (
+          nil, ("", session.unusedLogins.joined(separator: "` or `"))
+        )
+      }
+      go(to: session)
     case .user(let user, let isLogin):
       outer.append(current)
       current.user = user

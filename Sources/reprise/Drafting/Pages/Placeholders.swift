@@ -1,4 +1,4 @@
-/// The places in a command that the reader is meant to fill in: `<host>`, `{{ host }}`, `YOUR_HOST` and `/path/to/file`.
+/// The places in a command that the reader is meant to fill in: `<host>`, `{{ host }}`, `[HOST]`, `YOUR_HOST` and `/path/to/file`.
 struct Placeholders {
   private let code: QuotedCode
   private var found: [(range: Range<Int>, label: String)] = []
@@ -14,7 +14,7 @@ struct Placeholders {
       let isCode: Bool = ![.comment, .escaped].contains(code.quoting[index])
       guard isCode,
         let (end, label) = angled(at: index, hasMarkup) ?? (hasTemplates ? nil : braced(at: index))
-          ?? shouted(at: index) ?? path(at: index)
+          ?? bracketed(at: index) ?? shouted(at: index) ?? path(at: index)
       else {
         index += 1
         continue
@@ -89,6 +89,20 @@ struct Placeholders {
       words[0].utf8.first?.isLetter == true
     else { return nil }
     return (inner.endIndex + 2, words[0])
+  }
+
+  /// `[A-Z]` and `[YN]` are patterns.
+  private func bracketed(at index: Int) -> (end: Int, label: String)? {
+    let bytes: [UInt8] = code.bytes
+    guard bytes[index] == UInt8(ascii: "["), code.quoting[index] == .none,
+      index == 0 || " =@:/".utf8.contains(bytes[index - 1])
+    else { return nil }
+    let inner: ArraySlice<UInt8> = bytes[(index + 1)...].prefix(80)
+      .prefix { (0x41...0x5A).contains($0) || "_|".utf8.contains($0) }
+    let label: String = String(decoding: inner, as: UTF8.self)
+    let isName: Bool = inner.count > 2 || label == "IP" || label == "ID"
+    return isName && bytes[inner.endIndex...].first == UInt8(ascii: "]")
+      ? (inner.endIndex + 1, label) : nil
   }
 
   private func path(at index: Int) -> (end: Int, label: String)? {

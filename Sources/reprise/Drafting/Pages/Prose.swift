@@ -100,6 +100,13 @@ struct Prose {
 
   /// Whether it warns against the code after it.
   var isProhibition: Bool {
+    let last: [String] = Self.words(sentences.last ?? "")
+    if let refusal = Self.refusals.first(where: { last.starts(with: $0) }),
+      !last.contains("instead"),
+      !Self.reminders.contains(last.dropFirst(refusal.count).first ?? "")
+    {
+      return true
+    }
     let isRemedy: Bool = lastSentence(hasAnyOf: [["instead"], ["plutôt"]])
     return sentences.suffix(isRemedy ? 1 : 2).map { Self.words($0) }.contains { words in
       Self.prohibitions.contains { Self.has($0, in: words) }
@@ -184,7 +191,7 @@ struct Prose {
     vérifier vérifiez
     """.words)
   private static let obligations: [[String]] = phrases(
-    "must, you should, you need, we need, you have to, make sure, be sure, il faut, doit")
+    "must, you should, you need, may need, we need, you have to, make sure, be sure, il faut, doit")
   private static let conditions: [[String]] = phrases(
     "or, when, should, option, method, variant, si, ou, sinon")
   private static let reservations: [[String]] = phrases(
@@ -195,6 +202,11 @@ struct Prose {
   private static let prohibitions: [[String]] = phrases(
     "never, not run, don t run, not use, don t use, not do, don t do, not execute, avoid running, not to do, jamais"
   )
+  private static let refusals: [[String]] = phrases(
+    "do not, don t, you must not, you should not, avoid")
+  /// After a refusal, these make it an order: "Do not forget to run".
+  private static let reminders: Set<String> = Set(
+    "continue downtime forget hesitate proceed skip wait worry".words)
   private static let outputs: [[String]] = phrases(
     """
     output, outputs, result, results, response, look like, looks like, should see, will see, prints, returns,

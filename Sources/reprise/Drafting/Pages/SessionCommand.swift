@@ -119,19 +119,20 @@ enum SessionCommand {
   }
 
   private static func opensClient(_ words: [String]) -> Bool {
+    func program(_ word: String) -> Substring { word.split(separator: "/").last ?? "" }
     guard
       !words.contains(where: {
         $0.has(anyOf: "|<>;&=") && !$0.hasPrefix("-") && !CommandWords.isAssignment($0)
       }),
       let index = words.firstIndex(where: { word in
         word.hasSuffix("psql")
-          || ["mysql", "mariadb", "mongo", "mongosh", "redis-cli", "cqlsh"].contains(word)
+          || ["mysql", "mariadb", "mongo", "mongosh", "redis-cli", "cqlsh"].contains(program(word))
       }),
       index == 0 || words[0] == "sudo" && (index == 1 || index == 3 && words[1].hasSuffix("u"))
         || CommandWords.isAssignment(words[0])
     else { return false }
     let arguments: [String] = Array(words[(index + 1)...])
-    if words[index] == "redis-cli" {
+    if program(words[index]) == "redis-cli" {
       // Any word but an option or its value is a command.
       return arguments.indices.allSatisfy { position in
         ["-h", "-p", "-a", "-n", "-c", "-u", "--tls"].contains(arguments[position])
