@@ -150,7 +150,7 @@ package struct RunbookGenerator {
       let (own, chosen) = ("own_\(stepCount)", "chosen_\(stepCount)")
       add(depth, "phase \(name("phase")) {")
       add(depth + 1, "step look on db { output \(own) from `id` not secret agreed check `test \"$\(own)\"` }")
-      add(depth + 1, "hosts \(chosen) optional in db where \(own) != host")
+      add(depth + 1, "hosts \(chosen) optional in all where \(own) != host")
       add(depth + 1, "rolling \(chosen) by 1, 50% in parallel up to count { on failure continue up to 10%")
       add(depth + 2, "step boot on any \(chosen) { reboot `kexec -e` within wait } }")
       add(depth + 1, "step keep { confirm \"Keep it?\" timeout wait }")

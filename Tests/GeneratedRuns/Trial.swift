@@ -304,6 +304,8 @@ package struct Trial: Sendable {
       let printed = SimulatedWorld.output(name, attempt.task.host ?? "local")
       let kept = String(
         decoding: try await journal.output(of: key, .output, limit: 1 << 20), as: UTF8.self)
+      // The engine itself ends a reboot that never came, also one that the host has no record of.
+      if end == .stopped(timedOut: true), kept.isEmpty { continue }
       if kept != printed {
         violations.append(
           Violation(.output, "\(attempt.task) printed «\(printed)», kept «\(kept)»"))

@@ -77,7 +77,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 59
+  static let caseCount = 61
 
   private static let runs: [Event] =
     [

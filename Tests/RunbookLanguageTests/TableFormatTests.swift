@@ -65,7 +65,8 @@ import Testing
     ("a[1-200]b[1-200]", "host range"),
     ("web[1-99999999999]", "host range"), ("web[01:03]", "web[01-03]"),
     ("name\nweb[1-3]", "range of hosts"), ("web1 rack1", "space-separated list"),
-    ("web[a-c]", "host range"), ("127.0.0.[08-10]", "host range"), ("ada@127.0.0.[255-256]:22", "host range"),
+    ("web[a-c]", "host range"), ("127.0.0.[08-10]", "host range"),
+    ("ada@127.0.0.[255-256]:22", "host range"),
   ])
   func namesWhatItRefuses(_ text: String, _ cause: String) throws {
     let found = try HostSelection(text.utf8)

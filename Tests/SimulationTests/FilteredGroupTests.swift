@@ -31,7 +31,7 @@ struct FilteredGroupTests {
   }
 
   @Test(arguments: [
-    ("true", "but `state != \"x\"` holds on 3 hosts"), ("false", "holds on no host"),
+    ("true", "but `state != \"x\"` holds on 3 hosts: db1, db2, db3"), ("false", "holds on no host"),
   ])
   func tooManyOrTooFewHostsFailTheStep(_ holds: String, _ reason: String) async throws {
     let run = try world(primary: "db2").simulate(
@@ -43,12 +43,16 @@ struct FilteredGroupTests {
       throw TestFailure("the step has not failed")
     }
     #expect(text.hasSuffix(reason))
+    #expect(await !run.state.hasFinalMisselection)
   }
 
   @Test(
     arguments: [
       "step a { run `follow $primary_addresses` rollback `undo` }",
       #"step a { confirm "Follow $primary?" }"#,
+      "shell `follow() { echo $primary_addresses; }` step a { run `follow` rollback `undo` }",
+      #"step a { require primary != "" run `act` rollback `undo` }"#,
+      "step a { run `act ${primary:-}` rollback `undo` }",
       #"step a when primary != "db9" { run `act` rollback `undo` }"#,
       "step a on db where not host in primary { run `act` rollback `undo` }",
       "hosts rest optional in db where not host in primary step a on rest { run `act` rollback `undo` }",
@@ -62,6 +66,7 @@ struct FilteredGroupTests {
         + reader)
     #expect(try await run.drive() == .ended(.failed))
     #expect(world.log == [])
+    #expect(await run.state.hasFinalMisselection == !(reader.contains("require") && primaries == 0))
   }
 
   @Test(arguments: [("db1 db2", RunOutcome.failed), ("db1", .succeeded), ("", .succeeded)])

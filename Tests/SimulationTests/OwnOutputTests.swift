@@ -84,6 +84,13 @@ struct OwnOutputTests {
     #expect((3...6).contains(world.probes.count))
   }
 
+  @Test func aFunctionThatACheckCallsGetsTheValueToo() async throws {
+    let run = try ChangingWorld().simulate(
+      "shell `small() { test $lag -lt 10; }` step wait { output lag: int = 0 from `lag` check `small` }"
+    )
+    #expect(await run.state.index.step("wait")?.checks.map(\.ownOutputs) == [["lag"]])
+  }
+
   @Test func suchACheckSettlesNoDoubt() async throws {
     let (world, run) = try await ChangingWorld.losingAHost(
       "step install on db { run `slow` output id from `read` check `inspect $id` rollback `undo` }")
@@ -95,7 +102,7 @@ struct OwnOutputTests {
 
   @Test func aForecastRunsThem() async throws {
     let trial = try await ForecastTrial(
-      TestRunbook("step look on db { output n from `echo x` check `test $n on db1` }", hosts: 2))
+      TestRunbook("step look on db { output n from `echo x` check `on $n db1` }", hosts: 2))
     #expect(trial["look@db2"] == .stops(.check, 0, .doesNotHold))
     #expect(trial.contradictions == [])
   }

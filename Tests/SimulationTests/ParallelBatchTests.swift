@@ -61,6 +61,16 @@ struct ParallelBatchTests {
     #expect(world.log.count { $0.hasPrefix("in@") } == 4)
   }
 
+  @Test func noBatchStartsWhileAFailedOneIsRolledBack() async throws {
+    let world = ChangingWorld()
+    world.fail("change@db1")
+    let run = try world.simulate(
+      "rolling db by 1 in parallel up to 2 { on failure rollback step a on db { run `change` rollback `slow` } }",
+      hosts: 4)
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(world.log.sorted() == ["change@db1", "change@db2", "slow@db1"])
+  }
+
   @Test func aResumeRetriesNoMoreHostsAtOnceThanAllowed() async throws {
     let world = ChangingWorld()
     world.fail("out@db1", "out@db2", "out@db3", "out@db4")

@@ -236,7 +236,7 @@ extension Amount {
   }
 
   /// As a duration, in seconds.
-  var duration: String {
+  package var duration: String {
     switch self {
     case .literal(let number): Value.duration(number).environmentText + "s"
     case .name(let name): name

@@ -21,17 +21,21 @@ struct StepReads {
   }
 
   /// Whether the step reads the name, and has no fallback of its own such as `${name:-none}`.
-  func needs(_ name: String) -> Bool {
+  func needs(_ name: String) -> Bool { reads(name, evenWithFallback: false) }
+
+  func reads(_ name: String, evenWithFallback: Bool) -> Bool {
     inStrings.contains(name)
       || codes.contains { code, mentions in
         guard mentions.contains(name) else { return false }
         let isCalled = code.isShell && mentions.isInFunctions(name)
-        return Self.reads(name, in: code.text, isShell: code.isShell)
-          || isCalled && Self.reads(name, in: table.shell, isShell: true)
+        return Self.reads(name, in: code.text, isShell: code.isShell, evenWithFallback)
+          || isCalled && Self.reads(name, in: table.shell, isShell: true, evenWithFallback)
       }
   }
 
-  private static func reads(_ name: String, in text: String, isShell: Bool) -> Bool {
+  private static func reads(
+    _ name: String, in text: String, isShell: Bool, _ evenWithFallback: Bool
+  ) -> Bool {
     text.split(separator: "\n").contains { line in
       line.ranges(of: name).contains { range in
         let (before, after) = (line[..<range.lowerBound], line[range.upperBound...])
@@ -40,7 +44,8 @@ struct StepReads {
         }
         guard isShell else { return before.last.map("\"'{$.".contains) ?? false }
         if before.hasSuffix("${") {
-          return !["-", ":-", "+", ":+", "=", ":="].contains(where: after.hasPrefix)
+          return evenWithFallback
+            || !["-", ":-", "+", ":+", "=", ":="].contains(where: after.hasPrefix)
         }
         // Also the usual ways in which embedded code reads its environment, and a bare name in arithmetic.
         return [

@@ -38,6 +38,24 @@ extension RunState {
   /// The outputs that select a group's hosts, from the group outwards.
   func selectors(of group: GroupID) -> [OutputReference] { lineage(of: group).flatMap(\.selectors) }
 
+  /// Whether a condition has selected too many or too few hosts from values that a resume does not read again.
+  package var hasFinalMisselection: Bool {
+    let failures: [Failure] =
+      steps.values.compactMap(\.failure)
+      + tasks.values.compactMap {
+        if case .failed(let failure)? = $0.outcome { failure } else { nil }
+      }
+    return failures.contains { failure in
+      guard case .group(let id, _) = failure, case .filtered? = plan.group(id)?.selection else {
+        return false
+      }
+      let writers: Set<StepPath> = Set(selectors(of: id).flatMap(\.writers))
+      let outputs: [OutputDeclaration] = writers.compactMap(index.step).flatMap(\.outputs)
+      return !outputs.contains { $0.isLasting == true || $0.isFresh == true }
+        && !tasks.values.contains { $0.hasFailed && writers.contains($0.id.step) }
+    }
+  }
+
   func lastingSelector(of group: GroupID) -> OutputReference? {
     selectors(of: group).first { output in
       output.writers.contains { writer in

@@ -11,7 +11,12 @@ struct AbsentValues {
     lazy var reads = StepReads(
       step, state.plan.environments[step.environment], isRollback: isRollback)
     lazy var undecided = undecidedNames(in: isRollback ? [] : step.checks, step)
+    lazy var tested = Set(
+      (isRollback ? [] : step.requires + step.unless + step.checks).flatMap(\.names))
     return failure(in: step.environment) { reads.needs($0) || undecided.contains($0) }
+      ?? failure(ofGroupsIn: step.environment) {
+        reads.reads($0, evenWithFallback: true) || tested.contains($0)
+      }
       ?? step.userEnvironment.flatMap { environment in
         failure(in: environment) { step.user?.names.contains($0) ?? false }
       }
@@ -54,7 +59,6 @@ struct AbsentValues {
   /// The cheapest questions come first: nearly every task has all its values.
   private func failure(in environment: Int, isRead: (String) -> Bool) -> Failure? {
     var absent: [OutputReference] = []
-    var groups: [GroupID] = []
     for (name, meaning) in state.plan.environments[environment].meanings {
       for piece in meaning.pieces {
         switch piece {
@@ -67,14 +71,7 @@ struct AbsentValues {
             absent.append(output)
           }
         case .group(let group):
-          let selectors: [OutputReference] = state.selectors(of: group)
-          if !selectors.isEmpty, selectors.allSatisfy(comesEarlier),
-            state.members(of: group, at: id.instance).isEmpty,
-            NameTable.forms(of: name).contains(where: isRead)
-          {
-            groups.append(group)
-          }
-          absent += selectors.filter {
+          absent += state.selectors(of: group).filter {
             isDue($0) && isAbsentEverywhere($0) && NameTable.forms(of: name).contains(where: isRead)
               && isWithheld($0)
           }
@@ -82,8 +79,23 @@ struct AbsentValues {
         }
       }
     }
-    if let output = absent.min(by: { $0.name < $1.name }) {
-      return .output(output.name, "it has no value, because " + reason(for: output))
+    return absent.min { $0.name < $1.name }.map {
+      .output($0.name, "it has no value, because " + reason(for: $0))
+    }
+  }
+
+  /// For a group that outputs select, and that no step has run on yet.
+  private func failure(ofGroupsIn environment: Int, isRead: (String) -> Bool) -> Failure? {
+    var groups: [GroupID] = []
+    for (name, meaning) in state.plan.environments[environment].meanings {
+      for case .group(let group) in meaning.pieces
+      where state.binding.groups[group]?.isEmpty ?? true {
+        guard state.members(of: group, at: id.instance).isEmpty,
+          state.selectors(of: group).allSatisfy(comesEarlier),
+          NameTable.forms(of: name).contains(where: isRead)
+        else { continue }
+        groups.append(group)
+      }
     }
     return groups.sorted().lazy.compactMap(failure(reading:)).first
   }

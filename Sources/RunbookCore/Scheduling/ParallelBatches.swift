@@ -30,9 +30,11 @@ struct ParallelBatches {
     let places: Int =
       pass.state.counts([width], of: iterations.count, environment: loop.loop.environment).first
       ?? 1
-    while isFree, window.underway.count < max(1, places), let position = window.waiting.first,
-      !isStopped(window, &pass)
-    {
+    // The first this many batches underway are known not to be failing.
+    var sound: Int = 0
+    while isFree, window.underway.count < max(1, places), let position = window.waiting.first {
+      sound += window.underway[sound...].prefix { !isFailing($0, pass.state) }.count
+      if window.hasFailure || sound < window.underway.count, exceedsThreshold(&pass) { break }
       if pass.endsTurnEarly() {
         results.insert(.active)
         break
@@ -47,7 +49,9 @@ struct ParallelBatches {
       pass.state.cache.windows[loop.instance] = window
     }
     if results.contains(.active) { return .active }
-    if results.contains(.idle) || !window.waiting.isEmpty && !isStopped(window, &pass) {
+    if results.contains(.idle)
+      || !window.waiting.isEmpty && !(window.hasFailure && exceedsThreshold(&pass))
+    {
       return .idle
     }
     return window.hasFailure ? .failed : .ended
@@ -76,9 +80,15 @@ struct ParallelBatches {
     return window
   }
 
-  /// Whether failures keep further batches from starting.
-  private func isStopped(_ window: Window, _ pass: inout SchedulingPass) -> Bool {
-    guard window.hasFailure else { return false }
+  /// Whether something has failed in a batch that is still finishing, or being rolled back.
+  private func isFailing(_ position: Int, _ state: RunState) -> Bool {
+    let scope: Instance = loop.instance.iteration(at: position)
+    return state.rollbacks[scope] == .underway
+      || state.tasks(in: loop.node.id, scope).contains { state.tasks[$0]?.hasFailed == true }
+  }
+
+  /// Whether the failures so far keep further batches from starting.
+  private func exceedsThreshold(_ pass: inout SchedulingPass) -> Bool {
     let mayFail: Int = pass.state.mayFail(in: loop.instance) ?? 0
     return mayFail == 0 || pass.state.droppedOut(of: loop.instance).count > mayFail
   }

@@ -36,7 +36,8 @@ struct SelectionCheck {
         }
       }
       let names = state.selected(by: group.id, among: everyone(group, allowed), at: place)
-      return failure(of: group, count: names.count, "`\(condition.text)` holds on")
+      let listed: String = (1...5).contains(names.count) ? ": " + names.joined(separator: ", ") : ""
+      return failure(of: group, count: names.count, "`\(condition.text)` holds on", listed)
     case .condition, .names: return nil
     }
   }
@@ -82,13 +83,15 @@ struct SelectionCheck {
     return state.words(of: output, at: place).filter { seen.insert($0).inserted }
   }
 
-  private func failure(of group: GroupDeclaration, count: Int, _ subject: String) -> Failure? {
+  private func failure(
+    of group: GroupDeclaration, count: Int, _ subject: String, _ listed: String = ""
+  ) -> Failure? {
     if count == 0, group.isOptional != true {
       let isLimited: Bool =
         state.binding.everyone != nil && group.selectors.contains(where: \.isByHost)
       return .group(group.id, "\(subject) no host" + (isLimited ? " within --limit" : ""))
     }
     guard group.isSingle == true, count > 1 else { return nil }
-    return .group(group.id, "it is `single`, but \(subject) \(count) hosts")
+    return .group(group.id, "it is `single`, but \(subject) \(count) hosts" + listed)
   }
 }

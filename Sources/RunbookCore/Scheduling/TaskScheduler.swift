@@ -81,7 +81,9 @@ struct TaskScheduler {
         expression, environment: step.environment, at: id.instance, on: id.host)
       {
       case .success(let holds): if holds != check.isNegated { return pass.end(id, .satisfied) }
-      case .failure: return pass.end(id, .failed(.unlessCannotTell(position)))
+      case .failure(let reason):
+        if case .group = reason.failure { return pass.end(id, .failed(reason.failure)) }
+        return pass.end(id, .failed(.unlessCannotTell(position)))
       }
     }
     if let reason = pass.state.missingPrecondition(of: id) {

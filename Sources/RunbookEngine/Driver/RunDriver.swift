@@ -187,6 +187,8 @@ package actor RunDriver {
   private func act(
     on effects: Set<Effect>, fresh: Set<AttemptKey>, _ group: inout DiscardingTaskGroup
   ) {
+    // An answer from the options causes another turn, which asks for the timers that are still needed.
+    let isAnswered: Bool = inbox.answersSome(of: effects)
     for effect in effects {
       switch effect {
       case .connect(let host): hosts.connect(host, &group)
@@ -200,7 +202,7 @@ package actor RunDriver {
       case .unlock(let host): inquiries.ask(.unlock(host))
       case .readOutput(let key): output.read(key, &group)
       case .ask(let id): inbox.answerFromOptions(id)
-      case .wake(let time): timer.wake(at: time, &group)
+      case .wake(let time): if !isAnswered { timer.wake(at: time, &group) }
       }
     }
   }

@@ -53,7 +53,7 @@ extension NameTable {
 
   func names(in codes: [Code]) -> [String] {
     let mentions = codes.map { Mentions(in: $0, self) }
-    // `Mentions` follows only secrets and outputs into `shell` functions.
+    // `Mentions` follows no group from the inventory into `shell` functions.
     let inShell = codes.contains(where: \.isShell) ? SecretFlow.words(of: shell) : []
     return meanings.sorted { $0.key < $1.key }.flatMap { name, meaning in
       Self.suffixes.map { name + $0 }.filter { variable in

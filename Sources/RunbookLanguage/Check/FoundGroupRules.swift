@@ -52,6 +52,7 @@ struct FoundGroupRules {
       case .rolling(let block):
         checkUse(of: block.group, at: block.origin, word: "rolling", resolved, rolled)
         resolved.formUnion(lineage(of: block.group))
+        checkWholeGroups(in: block.body, of: block.group, resolved)
         _ = visit(block.body, resolved: resolved, rolled: rolled.union([block.group]))
       case .forEach(let loop): _ = visit(loop.body, resolved: resolved, rolled: rolled)
       case .scope(let scope):
@@ -69,6 +70,24 @@ struct FoundGroupRules {
       }
     }
     return resolved
+  }
+
+  /// A group that was resolved before a `rolling` over its pool keeps all its hosts in every batch.
+  private func checkWholeGroups(in body: [Statement], of pool: GroupID, _ resolved: Set<GroupID>) {
+    for statement in body {
+      if case .scope(let scope) = statement { checkWholeGroups(in: scope.body, of: pool, resolved) }
+      guard case .step(let step) = statement, step.changesHost, step.condition == nil,
+        step.isOnAnyHost != true,
+        let group = step.group.flatMap(plan.group), case .filtered = group.selection,
+        group.isSingle != true,
+        resolved.contains(group.id), lineage(of: group.id).dropFirst().contains(pool)
+      else { continue }
+      warn(
+        .batchSelection,
+        "`\(step.name)` runs on all hosts of `\(group.name)` in every batch of `\(name(pool))`",
+        at: step.origin, length: step.name.utf8.count,
+        help: "write `rolling \(group.name)`, or `on \(name(pool)) where host in \(group.name)`")
+    }
   }
 
   private func checkUse(

@@ -8,7 +8,9 @@ enum HostRange {
 
   /// Whether the word has something like a range, also an invalid one or Ansible's `web[01:03]`.
   static func occurs(in word: String) -> Bool {
-    guard let (before, inner, _) = split(word[...]), !HostAddress.isNumeric(inner) else { return false }
+    guard let (before, inner, _) = split(word[...]), !HostAddress.isNumeric(inner) else {
+      return false
+    }
     // `[web-1]:22`, as in known_hosts.
     if before.isEmpty || before.last == "@", inner.contains(where: \.isLetter) { return false }
     return inner.contains { $0.isNumber || ":-,".contains($0) }
@@ -32,7 +34,9 @@ enum HostRange {
 
   /// Four numbers of which one exceeds 255, or has a leading zero, which resolvers read as octal.
   private static func isBadAddress(_ word: String) -> Bool {
-    let parts: [String] = word.drop { word.contains("@") && $0 != "@" }.trimmingPrefix("@").prefix { $0 != ":" }.pieces(between: ".")
+    let parts: [String] = word.drop { word.contains("@") && $0 != "@" }.trimmingPrefix("@").prefix {
+      $0 != ":"
+    }.pieces(between: ".")
     return parts.count == 4 && parts.allSatisfy { $0.allSatisfy(\.isNumber) }
       && parts.contains { UInt8($0).map(String.init) != $0 }
   }

@@ -32,7 +32,13 @@ struct CodeLowering: FilePass {
     }
     if context.role != .shell { checkDialect(of: syntax) }
     useWords(of: syntax.text, isShell: isShell, context.role)
-    if !isShell, position.mayReadOwnOutputs { noteOwnReads(inScript: syntax.text) }
+    if position.mayReadOwnOutputs {
+      if isShell {
+        noteOwnReads(inFunctionsOf: syntax.text)
+      } else {
+        noteOwnReads(inScript: syntax.text)
+      }
+    }
     let wantsCommands = !library.reach.isEmpty && context.role != .shell
     guard isShell, wantsCommands || ShellCode.needsScan(syntax.text) else { return code }
     let shell = ShellCode(syntax.text, wantsCommands: wantsCommands)
@@ -40,6 +46,20 @@ struct CodeLowering: FilePass {
     guardRules.checkGuard(shell, syntax, context.role)
     if wantsCommands { guardRules.checkCalls(shell, syntax, context) }
     return code
+  }
+
+  private func noteOwnReads(inFunctionsOf text: String) {
+    if library.text.isEmpty { return }
+    lazy var words: Set<String> = SecretFlow.words(of: text)
+    for (name, symbol) in symbols.values.filter({ library.mentions[$0.key] != nil }).sorted(by: {
+      $0.key < $1.key
+    }) {
+      guard case .output(let output) = symbol.kind, !library.assigned.contains(name),
+        library.text.contains("$" + name) || library.text.contains("${" + name),
+        !words.isDisjoint(with: library.callers(of: name))
+      else { continue }
+      _ = position.noteOwnRead(of: output.reference)
+    }
   }
 
   /// Code in another language is not parsed, so look for the usual ways in which it reads its environment.

@@ -28,10 +28,12 @@ struct NameTableBuilder: FilePass {
     for name in library.directories.keys { callers[name] = library.callers(of: name) }
     for (name, meaning) in table.meanings {
       switch meaning {
+      case .group(let id) where builder.plan.group(id)?.within != nil: break
       case .literal, .input, .group, .item: continue
       case .secret, .output, .joined: break
       }
-      for word in [name, name + "_by_host"] where library.mentions[word] != nil {
+      for word in [name, name + "_by_host", name + "_addresses"] where library.mentions[word] != nil
+      {
         callers[word] = library.callers(of: word)
       }
     }

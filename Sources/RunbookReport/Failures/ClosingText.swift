@@ -77,6 +77,9 @@ package struct ClosingText {
     case .failed where state.isRollbackHalted:
       return (hasFailedNow ? failures : []) + owed + noReturn + alternatives
         + last("stopped its rollback", ". To run forward again:  ")
+    case .failed where state.hasFinalMisselection:
+      return failures + notUndone + owed + noReturn + alternatives
+        + last("stopped", "; a resume reads only `lasting` outputs again. After fixing it, start again:  ")
     case .failed:
       let lead =
         situation.next.main != .resumeAdopting

@@ -89,6 +89,7 @@ package struct PlanGraph: Sendable {
     } else if step.pointOfNoReturn == nil {
       parts.append("read-only")
     }
+    if step.question != nil, let limit = step.timeout { parts.append("time limit " + limit.duration) }
     if step.pointOfNoReturn != nil { parts.append("point of no return") }
     if step.isLastingDiscovery { parts.append("lasting") }
     return parts.joined(separator: " · ")

@@ -34,6 +34,8 @@ package struct NextCommands: Sendable {
       alternatives = [.startAgain(on: nil)]
     case .failed where state.isRollbackHalted:
       (main, alternatives) = (.resume, pastNoReturn + [.close])
+    case .failed where state.hasFinalMisselection:
+      (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
     case .failed:
       main = state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
       alternatives =

@@ -202,7 +202,9 @@ package struct ForecastText {
   private func words(_ row: ForecastRow) -> String {
     switch row.verdict {
     case .wouldRun: return "would run"
-    case .wouldAsk: return "would ask: " + (question(row) ?? "a person")
+    case .wouldAsk:
+      let limit: String = index.step(row.task.step)?.timeout.map { " (time limit \($0.duration))" } ?? ""
+      return "would ask\(limit): " + (question(row) ?? "a person")
     case .holds where index.step(row.task.step)?.pointOfNoReturn != nil: return "would be crossed"
     case .holds:
       return isOnlyUndone(row.task)

@@ -62,6 +62,10 @@ package struct StepGraphText {
         line.append(piece)
       }
     }
+    if let deadline = own.tasks.filter(state.isUnanswered).compactMap({ state.answerDeadline(of: $0.id) }).min() {
+      let left: Int = deadline.milliseconds - now.milliseconds
+      line.append(left > 0 ? "   \(DurationText.elapsed(left)) left to answer" : "   the time to answer has ended", .attention)
+    }
     switch step.rollback {
     case .notNeeded: break
     case .noReturn(let point): line.append("   point of no return: \(point.reason)", .attention)

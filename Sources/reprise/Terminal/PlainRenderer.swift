@@ -49,7 +49,7 @@ struct PlainRenderer: Renderer {
     }
     if !isAttended {
       // The run also waits for a question with a time limit.
-      let open = log.state.questions.filter { isPatient || log.state.answerDeadline(of: $0) != nil }
+      let open = log.state.questions.filter { id in log.state.answerDeadline(of: id).map { now < $0 } ?? isPatient }
         .compactMap { ShownQuestion($0, in: log.state) }
       lines += log.asked(open.filter { told.insert($0).inserted }.map(\.task))
     }

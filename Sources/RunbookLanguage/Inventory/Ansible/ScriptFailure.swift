@@ -12,7 +12,9 @@ package struct ScriptFailure {
   /// Nil if no script has failed.
   package init?(ansibleErrors: String) {
     // Before version 2.19, Ansible wraps its messages.
-    let text: String = ansibleErrors.replacing(#/\x{1B}\[[0-9;]*m/#, with: "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
+    let text: String = ansibleErrors.replacing(#/\x{1B}\[[0-9;]*m/#, with: "").split(
+      whereSeparator: \.isWhitespace
+    ).joined(separator: " ")
     let found: (path: Substring, rest: Substring)? =
       Self.parts(of: text, between: "Inventory script (", and: ") had an execution error:")
       ?? Self.parts(of: text, after: "Inventory script returned non-zero exit code")
