@@ -66,6 +66,19 @@ struct StoredAdoptionTests {
     #expect(takeLog() == "finished\n")
   }
 
+  @Test(arguments: ["forms.sqlite", "forms.pgsql"], [true, false])
+  func keepTheEverydayForms(_ journal: String, _ isResumed: Bool) async throws {
+    let reprise = try await load(journal, in: Workplace())
+    try "not-for-the-journal\n".write(
+      toFile: Self.directory + "/token", atomically: true, encoding: .utf8)
+    let shown = try await reprise("show").text
+    #expect(shown.contains("any of 2 hosts") && shown.contains("left to answer"), "\(shown)")
+    let ended = try await reprise(
+      isResumed ? "resume work --without h1,h2 --approve go" : "rollback work")
+    #expect(ended.status == 0, "\(ended.text)")
+    #expect(takeLog() == (isResumed ? nil : "unprepared\n"))
+  }
+
   @Test(arguments: journals.suffix(2))
   func stillNameTheLostHostsAndTheCopy(_ journal: String) async throws {
     let reprise = try await load(journal, in: Workplace())
