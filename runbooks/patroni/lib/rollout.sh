@@ -10,4 +10,7 @@ rollout() {
   roll "$@"
 }
 
+# has_pools SURVEY: prints whether a PgBouncer is to be paused.
+has_pools() { case $1 in *'"pools": {'*) echo true ;; *) echo false ;; esac; }
+
 roll() { member_program "$rollout_program" "$patroni_config" "$@" </dev/null; }

@@ -15,6 +15,7 @@ PROGRAMS = {
     "survey": "rollout.survey",
     "switch": "rollout.switch",
     "restart": "rollout.restart",
+    "configure": "configuration.command",
     "versions": "rollout.versions",
     "reclone": "replacement.recloning",
     "replace": "replacement.command",

@@ -30,6 +30,11 @@ def about_settings(c: Cluster, run: str) -> list[str]:
         who = "this run" if by == run else f"run {by}"
         if name == "pause":
             sentences.append(f"Patroni is PAUSED by {who}. Do not resume it by hand.")
+        elif name == "paused_pools":
+            sentences.append(
+                f"PgBouncer may still be PAUSED by {who}. If clients wait for longer than"
+                " max_pause, send RESUME to its console."
+            )
         else:
             former = "unset" if was == "null" else was
             sentences.append(f"{name} is still CHANGED by {who}; it was {former}.")

@@ -5,13 +5,15 @@ from __future__ import annotations
 import contextlib
 import socket
 
+from reprise_patroni.documents import Json
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout.base import Rollout, dotted
+from reprise_patroni.rollout.base import dotted
+from reprise_patroni.rollout.pools import Pausing
 from reprise_patroni.rollout.quorum import require_quorum
 from reprise_patroni.rollout.topology import Topology
 
 
-class Restarting(Rollout):
+class Restarting(Pausing):
     def strategy(self, goal: str, reboot: str) -> str:
         """Words that say how the leader is treated, and whether writes stop for a restart."""
         down = [f"{host}: {f['problem']}" for host, f in self.hosts.items() if "problem" in f]
@@ -45,6 +47,7 @@ class Restarting(Rollout):
             replicas and f"One replica at a time: {replicas}.",
             "switch" in words and f"Then one switchover, and {leader}.",
             "switch" in words and self.cautions(""),
+            ("first" in words or "switch" in words) and self.pooling(),
             "in-place" in words
             and f"No member can replace {leader}: writes stop while it is down.",
             "blocking" in words and "Commits wait while the only synchronous standby is down.",
@@ -70,12 +73,19 @@ class Restarting(Rollout):
         # The timeout keeps a slow leader from failing over. With the role, Patroni itself refuses
         # a replica that has just been promoted.
         in_place = self._is_in_place(strategy)
-        body = {"timeout": int(float(patience))} if in_place else {"role": "replica"}
+        self._restart({"timeout": int(float(patience))} if in_place else {"role": "replica"})
+
+    def _restart(self, body: Json) -> None:
         # The step's check waits for a slow start.
         with contextlib.suppress(socket.timeout):
             status, text = self._change("POST", "/restart", body)
             if status == 503 and "still starting" not in text:
                 raise Refusal(text)
+
+    def restart_paused(self, patience: str, run: str) -> None:
+        """Restarts the leader in place, while the pools hold their clients."""
+        with self._paused(run):
+            self.restart("in-place", patience)
 
     def restarted(self) -> None:
         status = self._get("/patroni")

@@ -16,7 +16,7 @@ PENDING = f"""
 
 
 class Survey(Rollout):
-    def identify(self) -> str:
+    def identify(self, pgbouncers: str = "", address: str = "", max_pause: str = "0") -> str:
         cluster = self._read()
         me = cluster.member(self._name())
         if not me.runs:
@@ -39,6 +39,12 @@ class Survey(Rollout):
         )
         if me.leads and is_unexplained:
             facts["pending"] = self._pending()
+        if pgbouncers.strip(", \t\n"):
+            facts["pools"] = {
+                "listed": pgbouncers,
+                "address": address,
+                "max_pause": float(max_pause),
+            }
         return ("leader " if me.leads else "replica ") + json.dumps(facts)
 
     def _pending(self) -> Json:

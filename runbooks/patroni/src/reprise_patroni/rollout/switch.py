@@ -10,7 +10,8 @@ from typing import TypeVar
 
 from reprise_patroni.access import temporary
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout.base import UNREADABLE, Rollout
+from reprise_patroni.rollout.base import UNREADABLE
+from reprise_patroni.rollout.pools import Pausing
 from reprise_patroni.system import insist
 
 T = TypeVar("T")
@@ -29,7 +30,7 @@ def retry(attempt: Callable[[], T], seconds: float) -> T:
         time.sleep(1)
 
 
-class Switching(Rollout):
+class Switching(Pausing):
     def resolve(self, candidate: str) -> str:
         """The member name of a candidate, which may also be given by its host."""
         if candidate and candidate not in self.surveyed:
@@ -40,6 +41,9 @@ class Switching(Rollout):
     def successor(self, candidate: str, max_lag: str) -> str:
         cluster, name = self._read(), self.resolve(candidate)
         return name if name == cluster.leader.name else cluster.successor(name, int(max_lag)).name
+
+    def side_effects(self, successor: str) -> str:
+        return " ".join(filter(None, [self.pooling(), self.cautions(successor)]))
 
     def replaced(self, former: str, wanted: str) -> str:
         leader = self._read().leader.name
@@ -67,13 +71,15 @@ class Switching(Rollout):
         seconds = float(patience)
         name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
         with self._synchronous(name, seconds, run):
-            status, text = self._change(
-                "POST", "/switchover", {"leader": former, "candidate": name}
-            )
-            print(text, flush=True)
-            # Patroni stops waiting after 20 s, and a checkpoint can take longer.
-            limit = seconds if status == 200 or "unknown" in text else min(seconds, 30)
-            retry(lambda: self.replaced(former, ""), limit)
+            with self._paused(run):
+                status, text = self._change(
+                    "POST", "/switchover", {"leader": former, "candidate": name}
+                )
+                print(text, flush=True)
+                # Patroni stops waiting after 20 s, and a checkpoint can take longer.
+                if "unknown" in text:
+                    retry(lambda: self.replaced(former, ""), seconds)
+            retry(lambda: self.replaced(former, ""), seconds if status == 200 else min(seconds, 30))
         self.replaced(former, wanted)
 
     @contextlib.contextmanager

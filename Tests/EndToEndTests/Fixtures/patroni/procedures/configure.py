@@ -1,0 +1,131 @@
+"""A change that needs a restart, one that needs a reload, and a rule; with a PgBouncer to pause."""
+
+import json
+
+from lab_cluster import eventually
+from pools import VARIANT, Bench, assert_released
+from procedure import Base
+
+RULE = "host all guest all reject"
+PREFIX = "%m 'it' \\ [%p] "
+
+
+class Procedure(Base):
+    runbook = "configure"
+    lab = VARIANT
+    stride = 40
+
+    def inputs(self, writer):
+        self.before = self.dynamic()
+        quoted = PREFIX.replace("'", "''")
+        changes = f"max_connections=120 work_mem=8MB log_line_prefix='{quoted}'"
+        return {"set": changes, "add_hba": RULE, "pgbouncers": "pg2"}
+
+    def dynamic(self):
+        return json.loads(self.cluster.rest(self.cluster.leader(), "/config"))
+
+    def each(self, statement):
+        return {self.cluster.sql(host, statement) for host in self.cluster.hosts}
+
+    def verify(self):
+        assert self.each("SHOW max_connections") == {"120"}
+        assert self.each("SHOW work_mem") == {"8MB"}
+        assert self.each("SELECT current_setting('log_line_prefix') || '.'") == {PREFIX + "."}
+        assert self.each("SELECT auth_method FROM pg_hba_file_rules LIMIT 1") == {"reject"}
+        assert_released(self.cluster)
+
+    def afterwards(self):
+        self.rollback_goes_unnoticed()
+        self.bad_input_is_refused()
+        self.overrides_are_found()
+        self.reload_restarts_nothing()
+        self.member_that_does_not_return_causes_a_rollback()
+        self.locked_out_login_causes_a_rollback()
+        self.limits_move_both_ways_at_once()
+        self.rules_are_taken_from_the_files()
+
+    def rollback_goes_unnoticed(self):
+        with Bench(self.cluster, ["pg2"]) as bench:
+            self.cluster.reprise("rollback", "configure", "--yes")
+            bench.wait()
+        assert self.each("SHOW max_connections") == {"100"}
+        assert self.each("SHOW work_mem") == {"4MB"}
+        assert self.dynamic() == self.before
+        assert_released(self.cluster)
+
+    def bad_input_is_refused(self):
+        for reason, inputs in {
+            "give set, reset": {},
+            "did you mean work_mem?": {"set": "wrok_mem=8MB"},
+            'invalid value for parameter "work_mem"': {"set": "work_mem=8mb"},
+            "Patroni would ignore max_connections=10": {"set": "max_connections=10"},
+            "must be less than max_connections": {"set": "superuser_reserved_connections=100"},
+            "library absent is not installed": {"set": "shared_preload_libraries=hstore,absent"},
+            "Patroni manages it": {"set": "port=5433"},
+            "invalid authentication method": {"add_hba": "host all all all scram"},
+            "would lock out replicator": {"remove_hba": "host replication replicator all scram-sha-256"},
+        }.items():
+            self.cluster.refuses(reason, "configure", **inputs)
+        self.cluster.refuses("would also reach", "configure", "--limit=pg1", set="work_mem=8MB")
+
+    def overrides_are_found(self):
+        cluster = self.cluster
+        cluster.sql("pg3", "ALTER SYSTEM SET work_mem = '1MB'")
+        cluster.refuses("ALTER SYSTEM RESET work_mem", "configure", set="work_mem=8MB")
+        cluster.sql("pg3", "ALTER SYSTEM RESET work_mem")
+        cluster.edit("pg2", "s/^postgresql:/&\\n  parameters: {work_mem: 4MB}/")
+        cluster.refuses("own Patroni configuration overrides", "configure", set="work_mem=8MB")
+        cluster.edit("pg2", "/^  parameters: {work_mem/d")
+
+    def reload_restarts_nothing(self):
+        cluster = self.cluster
+        started = cluster.each("postmaster_start_time")
+        cluster.sql(cluster.leader(), "ALTER ROLE postgres SET work_mem = '1MB'")
+        changes = "work_mem=8192 DateStyle='iso, dmy' app.tenant=7 statement_timeout=1h"
+        text = " ".join(cluster.start("configure", set=changes).split())
+        assert "work_mem stays overridden for role postgres" in text, text
+        cluster.sql(cluster.leader(), "ALTER ROLE postgres RESET work_mem")
+        eventually(lambda: self.each("SHOW work_mem") == {"8MB"})
+        assert self.each("SHOW app.tenant") == {"7"}
+        assert "Change the configuration?" not in cluster.start("configure", set=changes)
+        cluster.start("configure", reset="work_mem,datestyle,app.tenant,statement_timeout")
+        assert self.each("SHOW work_mem") == {"4MB"}
+        assert cluster.each("postmaster_start_time") == started
+        assert self.dynamic() == self.before
+
+    def assert_rolled_back(self, reason, **inputs):
+        cluster, leader = self.cluster, self.cluster.leader()
+        started = cluster.status(leader)["postmaster_start_time"]
+        text = " ".join(cluster.start("configure", status=None, **inputs).split())
+        assert reason in text and "is rolled back" in text, text
+        assert cluster.leader() == leader
+        assert cluster.status(leader)["postmaster_start_time"] == started
+        assert self.dynamic() == self.before
+        assert not any(cluster.each("pending_restart"))
+
+    def member_that_does_not_return_causes_a_rollback(self):
+        self.assert_rolled_back("restart failed", set="unix_socket_group=absent")
+
+    def locked_out_login_causes_a_rollback(self):
+        self.assert_rolled_back("is locked out", add_hba="host replication all all ident")
+        self.assert_rolled_back("is locked out", add_hba="host all postgres 127.0.0.1/32 ident")
+
+    def limits_move_both_ways_at_once(self):
+        changes = "max_connections=80 max_worker_processes=12 wal_buffers=-1"
+        with Bench(self.cluster, ["pg2"]) as bench:
+            self.cluster.start("configure", set=changes, pgbouncers="pg2")
+            bench.wait()
+        assert self.each("SHOW max_connections") == {"80"}
+        assert self.each("SHOW max_worker_processes") == {"12"}
+
+    def rules_are_taken_from_the_files(self):
+        cluster = self.cluster
+        rules = "SELECT string_agg(auth_method, ' ') FROM pg_hba_file_rules"
+        (before,) = self.each(rules)
+        cluster.configure(postgresql={"pg_hba": None})
+        eventually(lambda: "pg_hba" not in self.dynamic()["postgresql"])
+        cluster.start("configure", add_hba=RULE)
+        assert self.each(rules) == {"reject " + before}
+        cluster.reprise("rollback", "configure", "--yes")
+        assert self.each(rules) == {before}
+        eventually(lambda: "pg_hba" not in self.dynamic()["postgresql"])

@@ -1,0 +1,175 @@
+"""The commands of patroni/configure that write a change, and make the members run with it.
+
+The restarts work towards what the DCS says now, and by each member's present role. So they also
+serve a rollback, and a cluster that has failed over meanwhile.
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+
+from reprise_patroni.access import temporary
+from reprise_patroni.configuration.change import Change, Values, hba_of, parameters_of, rules_in
+from reprise_patroni.configuration.logins import try_logins
+from reprise_patroni.configuration.review import Reviewing
+from reprise_patroni.documents import Json, section
+from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.rollout.pools import Overrun
+from reprise_patroni.rollout.switch import Switching, retry
+from reprise_patroni.system import read
+
+WRITE_SECONDS = 30
+
+
+class Configuring(Reviewing, Switching):
+    def unchanged(self, planned: str) -> None:
+        self._read().require_unpaused()
+        _, foreign = self._patch(Change.load(planned))
+        require(not foreign, f"somebody has changed {', '.join(foreign)} meanwhile")
+
+    def write(self, planned: str, patience: str) -> None:
+        """Every member does, so that none is indispensable."""
+        _, foreign = self._patch(Change.load(planned))
+        require(not foreign, f"somebody has changed {', '.join(foreign)} meanwhile")
+        self._write(Change.load(planned), float(patience))
+
+    def revert(self, planned: str, patience: str) -> None:
+        change = Change.load(planned).inverse()
+        if foreign := self._write(change, float(patience)):
+            print(f"Left as somebody has set it since: {', '.join(foreign)}", flush=True)
+
+    def disown(self, planned: str) -> None:
+        """Once every member has its old rules back, Patroni need not manage them any longer."""
+        change = Change.load(planned)
+
+        def remove() -> None:
+            if hba_of(self._get("/config")) and "pg_hba" not in self._patch(change.inverse())[1]:
+                temporary.patch(self.member, {"postgresql": {"pg_hba": None}})
+
+        if change.adopts:
+            retry(remove, WRITE_SECONDS)
+
+    def _patch(self, change: Change) -> tuple[Json, list[str]]:
+        return change.patch(self._get("/config"), self._hba_lines() if change.adopts else [])
+
+    def _write(self, change: Change, seconds: float) -> list[str]:
+        def attempt() -> list[str]:
+            body, foreign = self._patch(change)
+            if body:
+                temporary.patch(self.member, {"postgresql": body})
+                raise Refusal("Patroni does not show the change")
+            return foreign
+
+        foreign = retry(attempt, min(seconds, WRITE_SECONDS))
+        retry(lambda: self._require_loaded(change), seconds)
+        return foreign
+
+    def _require_loaded(self, change: Change) -> None:
+        """Patroni saves this file after it has written PostgreSQL's, and has had them reloaded."""
+        dynamic = self._get("/config")
+        saved = section(
+            json.loads(read(f"{self.member.postgresql['data_dir']}/patroni.dynamic.json"))
+        )
+        is_same = all(
+            parameters_of(saved).get(n) == parameters_of(dynamic).get(n) for n in change.values
+        )
+        require(is_same and hba_of(saved) == hba_of(dynamic), "Patroni has not loaded the change")
+
+    def logins_work(self, findings: str) -> None:
+        """Those that worked before. A member that the run has left behind does not count."""
+        now, name = try_logins(self.member, self._name()), self._name()
+        peers = tuple(f" {peer}" for peer in self.surveyed)
+        for label in json.loads(findings)["logins"]:
+            if label.endswith(peers) or label.endswith(f" on {name}"):
+                require(not now.get(label), f"{label} is locked out: {now.get(label)}")
+
+    def _values(self, planned: str) -> Values:
+        dynamic = parameters_of(self._get("/config"))
+        return {name: dynamic.get(name) for name in Change.load(planned).values}
+
+    def reloaded(self, planned: str) -> None:
+        server, values = self._parameters(), self._values(planned)
+        waiting = server.needing_restart(values)
+        stale = [name for name in server.stale(values) if name not in waiting]
+        require(not stale, f"PostgreSQL has not taken {', '.join(stale)}: see its log")
+        if Change.load(planned).edits and (rules := hba_of(self._get("/config"))):
+            require(rules_in(rules) == self._hba_lines(), f"{self._hba_file()} has other rules")
+
+    def effective(self, planned: str) -> None:
+        change = Change.load(planned)
+        body, foreign = self._patch(change)
+        require(not body and not foreign, "somebody has changed the configuration meanwhile")
+        self.reloaded(planned)
+        waiting = self._parameters().needing_restart(change.values)
+        require(not waiting, f"PostgreSQL still runs with the old {', '.join(waiting)}")
+
+    def restart_replica(self, planned: str, patience: str, stage: str, direction: str) -> None:
+        """At the stage `early`, a limit that the leader has yet to lower is no reason to restart."""
+        seconds = float(patience)
+        waiting = retry(lambda: self._waiting(planned, direction), seconds)
+        if not waiting or retry(lambda: self._read().leader.name, seconds) == self._name():
+            return
+
+        def lowered() -> list[str]:
+            return self._parameters().lowered(self._values(planned))
+
+        if stage == "early" and waiting == [name for name in waiting if name in lowered()]:
+            return
+        if stage == "late":
+            retry(lambda: require(not lowered(), "the leader has not lowered its limits"), seconds)
+        retry(self.settled, seconds)
+        self.may_stop("blocking", "false")
+        print(f"Restarting for {', '.join(waiting)}", flush=True)
+        self.restart("", patience)
+        retry(self.settled, seconds)
+
+    def restart_leader(
+        self, planned: str, max_lag: str, patience: str, run: str, direction: str
+    ) -> None:
+        seconds = float(patience)
+        self.watch_pools(run, patience)
+        if retry(lambda: self._read().leader.name, seconds) != self._name():
+            return
+        if not retry(lambda: self._waiting(planned, direction), seconds):
+            return
+        retry(self.settled, seconds)
+        cluster = self._read()
+        cluster.require_unpaused()
+        is_alone = all(
+            cluster.never_leads(m) or m.name not in self.surveyed for m in cluster.replicas
+        )
+        try:
+            if is_alone or self._parameters().lowered(self._values(planned)):
+                with self._paused(run):
+                    self._restart({"timeout": int(seconds)})
+            else:
+                self.switch(self._name(), "", max_lag, patience, run)
+        except Overrun as error:
+            # A rollback would only make the clients wait again.
+            print(error, file=sys.stderr, flush=True)
+        retry(self.settled, seconds)
+
+    def _waiting(self, planned: str, direction: str) -> list[str]:
+        """The parameters for which this member must restart. A rollback spares a server that has
+        run since before the change, whatever was pending then."""
+        status = self._get("/patroni")
+        require(status.get("state") == "running", f"PostgreSQL is {status.get('state')}")
+        is_untouched = status.get("postmaster_start_time") == self.surveyed[self._name()]["started"]
+        if direction == "back" and is_untouched:
+            return []
+        return self._parameters().needing_restart(self._values(planned))
+
+    def restored(self, planned: str) -> None:
+        self.reloaded(planned)
+        waiting = self._waiting(planned, "back")
+        require(not waiting, f"PostgreSQL still runs with the new {', '.join(waiting)}")
+
+    def tidy(self, run: str) -> None:
+        """Ends what an interrupted change of leader has left."""
+        self.release_pools(run)
+        self.restore_count()
+
+
+def main(argv: list[str]) -> None:
+    Configuring.run(argv)

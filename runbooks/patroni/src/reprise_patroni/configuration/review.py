@@ -1,0 +1,148 @@
+"""The commands of patroni/configure that only look: they plan, validate and describe a change."""
+
+from __future__ import annotations
+
+import json
+import os
+import textwrap
+
+from reprise_patroni.configuration import hba
+from reprise_patroni.configuration.change import Change, digest, edited, hba_of, requested, rules_in
+from reprise_patroni.configuration.logins import try_logins
+from reprise_patroni.configuration.parameters import Parameters
+from reprise_patroni.documents import Json
+from reprise_patroni.refusal import require
+from reprise_patroni.rollout.restart import Restarting
+from reprise_patroni.system import read
+
+WIDTH = 72
+MOST_NOTES = 20
+
+
+class Reviewing(Restarting):
+    def plan(self, assignments: str, resets: str, add: str, remove: str, replace: str) -> str:
+        """Patroni gives the change to every member, so every member must be checked."""
+        values, has_rules = requested(assignments, resets), bool(add or remove or replace)
+        require(values or has_rules, "give set, reset, add_hba, remove_hba or pg_hba")
+        down = [f"{host}: {f['problem']}" for host, f in self.hosts.items() if "problem" in f]
+        require(not down, "; ".join(down) + ". Run patroni/repair")
+        cluster = self._read()
+        cluster.require_unpaused()
+        others = ", ".join(m.name for m in cluster.members if m.name not in self.surveyed)
+        require(not others, f"the change would also reach {others}, which the run leaves out")
+        require(
+            not (cluster.is_synchronous and "synchronous_standby_names" in values),
+            "Patroni manages synchronous_standby_names in synchronous mode",
+        )
+        old = (hba_of(cluster.config) or self._hba_lines()) if has_rules else []
+        new = edited(old, add, remove, replace) if has_rules else []
+        return Change.of(cluster.config, values, old, new).dump()
+
+    def inspect(self, planned: str, lock_out: str) -> str:
+        """Refuses what would not work on this member, and says what the change means for it."""
+        change, server = Change.load(planned), self._parameters()
+        values = change.values
+        server.validate(values)
+        notes = [
+            f"{name} stays overridden for {', '.join(scopes[:5])}{' and more' * (len(scopes) > 5)}."
+            for name, scopes in server.overrides().items()
+            if name in values
+        ]
+        unknown = [name for name in values if name not in server.settings]
+        notes += [f"No loaded library defines {name}, so it is not validated." for name in unknown]
+        if change.edits:
+            notes += self._inspect_rules(change, server, lock_out)
+        restart = server.needing_restart(values)
+        pending = [n for n, row in server.settings.items() if row["pending_restart"]]
+        if restart and (earlier := [name for name in pending if name not in values]):
+            notes.append(f"The restart also applies, for good: {', '.join(earlier)}.")
+        logins = try_logins(self.member, self._name())
+        findings = {
+            "shown": {
+                name: server.settings[name]["shown"] for name in values if name not in unknown
+            },
+            "stale": server.stale(values),
+            "restart": restart,
+            "lowered": server.lowered(values),
+            "notes": notes[:MOST_NOTES],
+            "logins": [label for label, failure in logins.items() if not failure],
+        }
+        return json.dumps(findings)
+
+    def _inspect_rules(self, change: Change, server: Parameters, lock_out: str) -> list[str]:
+        require(
+            not self.member.postgresql.get("pg_hba"),
+            "this member's own Patroni configuration overrides pg_hba: remove it there, and reload",
+        )
+        file, lines = self._hba_file(), self._hba_lines()
+        used = server.settings["hba_file"]["setting"]
+        require(used == file, f"hba_file is {used}, which Patroni does not write")
+        managed = hba_of(self._get("/config")) or lines
+        require(
+            rules_in(managed) == lines and digest(managed) == change.digests[0],
+            f"{file} differs from the leader's or from the dynamic configuration, and would be"
+            " overwritten: make them agree",
+        )
+        rules = hba.parsed(os.path.dirname(server.postgres), file, change.rules(managed))
+        return hba.consequences(self.member, rules, lock_out.replace(",", " ").split())
+
+    def work(self, planned: str, found: str) -> str:
+        """Words that say what there is to do."""
+        change, findings = Change.load(planned), findings_in(found)
+        differs = change.edits or any(old != new for old, new in change.parameters.values())
+        words = ["write"] * bool(differs or gathered(findings, "stale"))
+        return " ".join(words + ["restart"] * bool(gathered(findings, "restart"))) or "nothing"
+
+    def difference(self, planned: str, found: str) -> str:
+        change, findings = Change.load(planned), findings_in(found)
+        restart, lines = gathered(findings, "restart"), []
+        for name, value in change.values.items():
+            shown = dict.fromkeys(repr(one["shown"].get(name, "")) for one in findings)
+            wanted = "its default" if value is None else repr(value)
+            effect = "restart" if name in restart else "reload"
+            effect = effect if name in gathered(findings, "stale") else "in effect already"
+            lines.append(f"  {name}: {' or '.join(shown)} -> {wanted} ({effect})")
+        lines += ["  pg_hba (reload):"] * bool(change.edits) + change.rule_difference()
+        notes = gathered(findings, "notes")
+        notes += ["From now on Patroni writes pg_hba.conf, without its comments."] * change.adopts
+        notes.append(self._restarts(findings) if restart else "No restart is needed.")
+        return "\n".join(
+            lines + [textwrap.fill(note, WIDTH, break_on_hyphens=False) for note in notes]
+        )
+
+    def _restarts(self, findings: list[Json]) -> str:
+        cluster, lowered = self._read(), ", ".join(gathered(findings, "lowered"))
+        leader, is_alone = cluster.leader.name, all(map(cluster.never_leads, cluster.replicas))
+        sentences = [
+            cluster.replicas and "The replicas restart one at a time.",
+            lowered
+            and f"To lower {lowered}, the leader {leader} restarts in place, and each replica after it.",
+            not lowered
+            and is_alone
+            and f"No member can replace {leader}, which restarts in place.",
+            (lowered or is_alone) and "Writes stop meanwhile.",
+            not (lowered or is_alone)
+            and f"Then one switchover restarts {leader}. {self.cautions('')}",
+            any(map(cluster.commits_need, cluster.replicas))
+            and "Commits wait while the only synchronous standby is down.",
+            self.pooling(),
+        ]
+        return " ".join(str(sentence).strip() for sentence in sentences if sentence)
+
+    def _parameters(self) -> Parameters:
+        return Parameters(self.member, self.server_program())
+
+    def _hba_file(self) -> str:
+        directory = self.member.postgresql.get("config_dir") or self.member.postgresql["data_dir"]
+        return os.path.abspath(f"{directory}/pg_hba.conf")
+
+    def _hba_lines(self) -> list[str]:
+        return rules_in(read(self._hba_file()).replace("\\\n", "").splitlines())
+
+
+def findings_in(by_host: str) -> list[Json]:
+    return [json.loads(line.partition("\t")[2]) for line in by_host.splitlines() if line]
+
+
+def gathered(findings: list[Json], key: str) -> list[str]:
+    return list(dict.fromkeys(item for one in findings for item in one[key]))
