@@ -18,6 +18,10 @@ PROGRAMS = {
     "versions": "rollout.versions",
     "reclone": "replacement.recloning",
     "replace": "replacement.command",
+    "add": "membership.adding",
+    "fitness": "membership.fitness",
+    "remove": "membership.removing",
+    "verify": "verification.command",
     "successor": "access.successor",
     "condition": "diagnosis.condition",
 }

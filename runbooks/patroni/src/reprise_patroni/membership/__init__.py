@@ -1,0 +1,1 @@
+"""Adds a member to the cluster, or removes one."""

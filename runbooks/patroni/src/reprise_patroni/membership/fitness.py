@@ -1,0 +1,64 @@
+"""Whether this host can become a member. It has no configuration yet.
+
+Argument: the PLAN of adding.py. Standard input holds the future settings, as JSON, and the exit
+status is 1 for a refusal. With an empty input it prints what the operator should know.
+"""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sys
+
+from reprise_patroni import releases
+from reprise_patroni.access.member import Member
+from reprise_patroni.access.network import is_open, split_address
+from reprise_patroni.documents import Json, lookup
+from reprise_patroni.membership.adding import details_of
+from reprise_patroni.postgres import backrest
+from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.rollout.quorum import is_local
+from reprise_patroni.system import run
+
+PORTS = {"restapi.listen": 8008, "postgresql.listen": 5432, "raft.self_addr": 0}
+
+
+def check(member: Member, details: Json) -> None:
+    address, path = details["address"], member.login()["PATH"]
+    require(is_local(address), f"{address} is not an address of this host")
+    for key, default in PORTS.items():
+        port = split_address(lookup(member.settings, key) or "", default)[1]
+        is_taken = port and (is_open(address, port) or is_open("localhost", port))
+        require(not is_taken, f"port {port} is in use: stop what listens there")
+    name = lookup(member.settings, "postgresql.bin_name.postgres") or "postgres"
+    program = shutil.which(name, path=path)
+    require(program, f"PostgreSQL {details['major']} is not installed in {path}")
+    version = run(str(program), "--version").split()[2]
+    require(
+        version.split(".")[0] == str(details["major"]),
+        f"{program} is PostgreSQL {version}, but the cluster runs {details['major']}",
+    )
+    member.replication_login(details["leader"])
+
+
+def cautions(details: Json) -> list[str]:
+    found = []
+    if releases.installed() != details["patroni"]:
+        found.append(f"It has Patroni {releases.installed()}, not {details['patroni']}.")
+    if details["backrest"]:
+        try:
+            backrest.info(details["backrest"])
+        except (Refusal, OSError, ValueError, LookupError):
+            found.append("pgBackRest finds no stanza there: as the leader it could NOT ARCHIVE.")
+    return found
+
+
+def main(argv: list[str]) -> None:
+    details = details_of(argv[0])
+    try:
+        if settings := sys.stdin.read().strip():
+            check(Member(json.loads(settings)), details)
+        else:
+            print("\n".join(cautions(details)))
+    except (Refusal, OSError, ImportError) as error:
+        sys.exit(str(error))
