@@ -28,6 +28,12 @@ import Testing
     #expect(text.contains("passed: restore:rejoined/clone:reboot: serving;"), "\(text)")
   }
 
+  @Test(.enabled(if: hasLab, "needs root, namespaces and cgroup2"))
+  func backupsAreVerifiedAndMembersReplaced() async throws {
+    let text = try await run("members.py", Sample.isWhole ? [] : ["sample"])
+    #expect(text.contains(Sample.isWhole ? "passed: raft" : "passed: sample"), "\(text)")
+  }
+
   @Test(.enabled(if: hasLab && hasMicromamba, "needs root, namespaces, cgroup2 and micromamba"))
   func theOldestAndTheNewestVersionsWork() async throws {
     let names = Sample.of(["oldest", "newest"], 1, for: "Patroni versions")

@@ -54,9 +54,8 @@ with_installation() {
 # keep_former FILE: a copy that a repeated step does not replace.
 keep_former() {
   test ! -e "$1.before-$reprise_run" || return 0
-  cp -pL -- "$1" "$1.new-$reprise_run"
-  sync -- "$1.new-$reprise_run"
-  mv -- "$1.new-$reprise_run" "$1.before-$reprise_run"
+  cp -pL --remove-destination -- "$1" "$1.new-$reprise_run" && sync -- "$1.new-$reprise_run" &&
+    mv -- "$1.new-$reprise_run" "$1.before-$reprise_run"
 }
 
 # relist [ADDRESS…]: names the DCS's present nodes in this member's files, and none at those addresses.
@@ -69,7 +68,7 @@ relist() {
     test "$(sha256sum <"$file")" = "$digest  -" ||
       { echo "$file is not as Patroni sees it: restart its container, and resume" >&2; return 1; }
     keep_former "$file"
-    cp -a -- "$file" "$file.new-$reprise_run"
+    cp -a --remove-destination -- "$file" "$file.new-$reprise_run"
     printf %s "$text" | base64 -d >"$file.new-$reprise_run"
     sync -- "$file.new-$reprise_run"
     if [ "$patroni_manager" = docker ]; then
@@ -81,13 +80,13 @@ relist() {
     else
       mv -- "$file.new-$reprise_run" "$file"
     fi
-    echo "Updated $file; it was as $file.before-$reprise_run is."
+    echo "Updated $file. The former text is in $file.before-$reprise_run."
   done <<TEXT
 $(planned "$changes" change)
 TEXT
 }
 
-# How Patroni and etcd run here now, for `revive`.
+# How Patroni and etcd are started here now, for `revive`.
 autostarts() {
   discover || return 2
   if [ -n "$patroni_unit" ]; then printf 'patroni-%s ' "$(unit_property UnitFileState)"; fi
@@ -99,7 +98,7 @@ autostarts() {
   echo "etcd-$(unit_property UnitFileState etcd.service)"
 }
 
-# retire SECONDS NODE: stops Patroni for good, and with a NODE also etcd.
+# retire SECONDS NODE: stops Patroni for good, and also etcd if NODE is its ID. Raft's has a colon.
 retire() {
   discover || return 2
   if [ -n "$patroni_unit" ]; then systemctl disable --now -- "$patroni_unit"; fi

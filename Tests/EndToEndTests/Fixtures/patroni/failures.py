@@ -23,6 +23,9 @@ from primaries import PrimaryWatch
 from writer import Writer
 
 PROCEDURES = ("switchover", "restart", "update", "upgrade", "restore")
+PROCEDURES += ("add-member", "remove-member", "verify-backup")
+# It changes nothing, so it does not state the cluster's condition. The operator asks for that.
+OBSERVER = "verify-backup"
 # Without a standby from this step on, the loss of the leader loses writes.
 UNREPLICATED = {"upgrade": "start", "restore": "replace/halt"}
 OPTIONS = ("--reconnect-for=15s",)
@@ -31,7 +34,7 @@ ARCHIVE_CHECK = ("pgbackrest", "--stanza=main", "check")
 
 
 def procedure_of(name, cluster):
-    module = "switchover_synchronous" if name == "switchover" else name
+    module = "switchover_synchronous" if name == "switchover" else name.replace("-", "_")
     procedure = importlib.import_module("procedures." + module).Procedure(cluster)
     procedure.databases = []
     return procedure
@@ -40,12 +43,15 @@ def procedure_of(name, cluster):
 class Operator:
     """Reads the screen, and types what it offers."""
 
-    def __init__(self, cluster, fault):
-        self.cluster, self.fault = cluster, fault
+    def __init__(self, cluster, fault, diagnoses=False):
+        self.cluster, self.fault, self.diagnoses = cluster, fault, diagnoses
         self.screens, self.typed = [], []
         self.is_removed = False
 
     def read(self, screen):
+        if self.diagnoses:
+            found = self.cluster.start("diagnose", *OPTIONS, status=None)
+            screen = re.sub(r"(?m)^.*(reprise |new run).*$", "", found) + screen
         self.screens.append(screen)
         if os.environ.get("SCREENS"):
             print(screen)
@@ -83,7 +89,7 @@ class Cell:
         self.cluster, self.name, self.step = cluster, name, step
         self.procedure = procedure_of(name, cluster)
         self.fault = FAULTS[fault](cluster)
-        self.operator = Operator(cluster, self.fault)
+        self.operator = Operator(cluster, self.fault, name == OBSERVER)
         self.attempts, self.struck = set(), None
 
     def is_due(self, event):
@@ -105,7 +111,7 @@ class Cell:
                         self.struck = time.time()
             screen.seek(0)
             errors = screen.read()
-        self.operator.read(errors + self.cluster.reprise("show", status=None).stdout)
+        self.operator.read(errors + self.cluster.reprise("show", self.name, status=None).stdout)
         return self.struck is not None
 
     def began(self, step):
@@ -128,7 +134,7 @@ class Cell:
             except AssertionError:
                 return False
 
-        return eventually(lambda: next(filter(leads, self.cluster.hosts), None), 60)
+        return eventually(lambda: next(filter(leads, self.cluster.all_hosts), None), 60)
 
     def check_writes(self, writer, leader):
         times = dict(writer.acknowledged)
@@ -158,6 +164,7 @@ class Cell:
                 config = json.loads(eventually(lambda: cluster.rest(leader, "/config"), 30))
                 assert not config.get("pause") or "PAUSED" in screen, screen
                 assert "synchronous_node_count" not in config or "CHANGED" in screen, screen
+                assert "member_slots_ttl" not in config or "CHANGED" in screen, screen
                 if not config.get("pause") and self.name in UNREPLICATED:
                     eventually(lambda: self.procedure.postgres(leader, *ARCHIVE_CHECK) == "", 60)
                 ending = "serving, but paused" if config.get("pause") else "serving"
@@ -166,6 +173,8 @@ class Cell:
                 ending = "not serving, as the screen says"
             assert not watch.overlaps(), watch.overlaps()
         state = json.loads(cluster.reprise("report", self.name, "--format=json").stdout)["state"]
+        if state == "succeeded":
+            self.procedure.verify_despite(self.fault.lost)
         typed = "; ".join(operator.typed) or "nothing"
         return (
             f"{ending}; the run is {state}; longest outage {writer.outage():.0f} s; typed {typed}"
@@ -182,7 +191,8 @@ def cells_of(name, cluster):
             rows = cluster.reprise("plan", file, *options, "--json").stdout.splitlines()
     steps = dict.fromkeys(json.loads(row)["step"] for row in rows)
     # Until it has looked at the cluster, a run has changed nothing and can state nothing.
-    later = list(steps)[list(steps).index("condition/state") + 1 :]
+    first = 0 if name == OBSERVER else list(steps).index("condition/state") + 1
+    later = list(steps)[first:]
     # By then a replica has the new data, and does not stream yet.
     later += ["rejoined/clone+"] * (name == "upgrade")
     return [f"{name}:{step}:{fault}" for step in later for fault in FAULTS]

@@ -44,6 +44,8 @@ class Cluster:
         self.directory = Path(os.environ["PATRONI_LAB"])
         self.inventory = self.directory / "hosts.txt"
         self.hosts = []
+        # The hosts that have the software, but were no members when the lab came up.
+        self.spares = []
         # The primary's host, if this is a standby cluster.
         self.upstream = None
 
@@ -54,11 +56,24 @@ class Cluster:
         try:
             if is_new:
                 run(LAB, "up", env={**os.environ, **variables})
-            self.hosts = [line.split("@")[1] for line in self.inventory.read_text().split()]
+            self.inventory = self.directory / "hosts.txt"
+            self.hosts, self.spares = (
+                [line.split("@")[1] for line in file.read_text().split()]
+                for file in (self.inventory, self.directory / "spares.txt")
+            )
             yield
         finally:
             if is_new:
                 run(LAB, "down")
+
+    def list_in_inventory(self, *hosts):
+        """For the runs that start from now on."""
+        self.inventory = self.directory / "listed.txt"
+        self.inventory.write_text("".join(f"admin@{host}\n" for host in hosts))
+
+    @property
+    def all_hosts(self):
+        return list(dict.fromkeys(self.hosts + self.spares))
 
     def on(self, host, *command, **options):
         return run(LAB, "exec", host, *command, **options).stdout.strip()

@@ -14,7 +14,7 @@ from writer import LOGIN, patroni_python
 
 class PrimaryWatch:
     def __init__(self, cluster):
-        self.command = (LAB, "run", patroni_python(cluster), "-B", __file__, *cluster.hosts)
+        self.command = (LAB, "run", patroni_python(cluster), "-B", __file__, *cluster.all_hosts)
         # By host, the periods [first, last] in which one connection found it out of recovery.
         self.periods = {}
 

@@ -32,6 +32,10 @@ class Base:
         """Asserts the end state, as soon as the run has ended."""
         raise NotImplementedError
 
+    def verify_despite(self, lost):
+        """For failures.py: what a run that says it has succeeded must have done. `lost` is the host
+        that is gone for good, if any."""
+
     def discarded_since(self, leader):
         """The time from which the run discards writes on purpose, if it has."""
 

@@ -34,7 +34,7 @@ class Writer:
         cluster = self.cluster
         primary = cluster.upstream or cluster.leader()
         cluster.sql(primary, f"CREATE TABLE {self.table} (id int PRIMARY KEY)")
-        hosts = cluster.upstream or ",".join(cluster.hosts)
+        hosts = cluster.upstream or ",".join(cluster.all_hosts)
         command = (LAB, "run", patroni_python(cluster), "-B", __file__, hosts, self.table)
         self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
         self.reader = threading.Thread(target=self.read, daemon=True)

@@ -6,7 +6,6 @@ A PLAN has lines KEY<tab>VALUE, which shell code reads too.
 from __future__ import annotations
 
 import json
-import sys
 
 from reprise_patroni import releases
 from reprise_patroni.documents import Json, lookup, section
@@ -186,10 +185,10 @@ class Adding(Membership):
     def follows(self) -> None:
         cluster = self._read()
         me = cluster.member(self._name())
-        require(me.runs, f"{me.name} is {me.state}")
+        hint = ", and the cluster is paused" * cluster.is_paused
+        require(me.runs, f"{me.name} is {me.state}{hint}")
         is_exempt = me.leads or me.tags.get("nostream")
         require(is_exempt or cluster.streams(me), f"{me.name} does not stream yet")
-        print(f"{me.name} follows {cluster.leader.name}", file=sys.stderr)
 
 
 def main(argv: list[str]) -> None:

@@ -20,8 +20,7 @@ def client_addresses(nodes: list[Voter]) -> list[str]:
 
 
 def tolerance(kind: str, count: int) -> str:
-    survives = {0: "no failure", 1: "the loss of one"}.get((count - 1) // 2)
-    return f"{kind} then has {count} nodes, and survives {survives or f'the loss of {(count - 1) // 2}'}"
+    return f"{kind} then has {count} nodes, of which {(count - 1) // 2 or 'NONE'} may fail"
 
 
 class Membership(Rollout):

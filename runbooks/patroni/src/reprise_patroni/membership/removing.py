@@ -113,7 +113,7 @@ class Removing(Membership):
             "gone": sorted(gone),
             "summary": self._describe(leaver, node, nodes, set(listed) - {name}),
         }
-        return json.dumps(plan)
+        return json.dumps(plan, indent=0)
 
     def _describe(self, leaver: Leaver, node: Voter | None, nodes: list[Voter], rest: set[str]) -> str:
         kind = self._dcs.kind

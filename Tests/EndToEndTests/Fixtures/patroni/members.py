@@ -1,0 +1,134 @@
+"""members.py REPRISE [SCENARIO...]: replaces members of a cluster. Each scenario gets a new lab in
+$PATRONI_LAB. Without an argument, all but `sample` run.
+"""
+
+import signal
+import sys
+
+from lab_cluster import LAB, Cluster, eventually, run
+from membership import CONFIG, address, assert_members, assert_no_password, voters
+from procedures import verify_backup
+from writer import Writer
+
+DATA = "/var/lib/postgresql/15/main"
+# Debian's way: variables in /etc/default/etcd.
+WITH_VARIABLES = """
+    printf '[Service]\\nEnvironmentFile=-/etc/default/etcd\\nExecStart=/usr/bin/etcd\\n[Install]\\nWantedBy=multi-user.target\\n' \\
+      >/etc/systemd/system/etcd.service
+    systemctl daemon-reload
+    test -e /etc/etcd.yml || exit 0
+    sed -E 's/^([^:]*): /ETCD_\\U\\1=/; :a; s/^([^=]*)-/\\1_/; ta' /etc/etcd.yml >/etc/default/etcd
+    systemctl restart etcd
+"""
+
+
+def replace_a_lost_host(cluster, lost):
+    """Afterwards the cluster survives a restart of everything, and then the loss of another host."""
+    left = [host for host in cluster.hosts if host != lost]
+    cluster.configure(synchronous_mode=True)
+    eventually(lambda: any(cluster.each("sync_standby")))
+    with Writer(cluster) as writer:
+        run(LAB, "lose", lost)
+        cluster.hosts = left
+        cluster.leader()
+        cluster.list_in_inventory(*left, "pg4")
+        cluster.refuses("patroni/remove-member first", "add-member", member="pg4")
+        cluster.list_in_inventory(*left)
+        replica = next(host for host in left if host != cluster.leader())
+        cluster.refuses("the last synchronous standby", "remove-member", member=replica)
+        cluster.list_in_inventory(*left, lost)
+        cluster.start("remove-member", member=lost)
+        assert_members(cluster, *left)
+        cluster.list_in_inventory(*left, "pg4")
+        assert_no_password(cluster, cluster.start("add-member", member="pg4"))
+        assert_members(cluster, *left, "pg4")
+        writer.wait()
+    assert set(writer.acknowledged) <= writer.stored(cluster.leader())
+    for host in cluster.hosts:
+        run(LAB, "power-cut", host)
+    eventually(lambda: any(cluster.each("sync_standby")))
+    assert_members(cluster, *left, "pg4")
+    cluster.start("diagnose")
+    with Writer(cluster) as writer:
+        run(LAB, "lose", left[0])
+        writer.wait()
+
+
+def etcd(cluster):
+    replace_a_lost_host(cluster, "pg1")
+
+
+def raft(cluster):
+    replace_a_lost_host(cluster, "pg3")
+
+
+def refusals(cluster):
+    """Then a failure that is rolled back, and a member that comes and goes, with etcd's variables."""
+    three = list(cluster.hosts)
+    cluster.refuses("run patroni/switchover first", "remove-member", member="pg1")
+    cluster.refuses("knows nothing of pg7", "remove-member", member="pg7")
+    cluster.refuses("list pg4 in the inventory", "add-member", member="pg4")
+    cluster.refuses("is a member already", "add-member", member="pg2")
+    cluster.on("pg2", "systemctl", "stop", "etcd")
+    cluster.refuses("would lose its quorum", "remove-member", member="pg3")
+    cluster.on("pg2", "systemctl", "start", "etcd")
+    cluster.list_in_inventory("pg1", "pg2")
+    cluster.refuses("does not reach its host", "remove-member", member=address("pg3"))
+
+    for host in cluster.all_hosts:
+        cluster.on(host, "sh", "-ec", WITH_VARIABLES)
+        eventually(lambda: cluster.on("pg1", "etcdctl", "endpoint", "health", "--cluster") or True)
+    cluster.list_in_inventory(*cluster.all_hosts)
+    cluster.refuses("has a member pg2 already", "add-member", member="pg4", member_name="PG2")
+    cluster.refuses("not an address of this", "add-member", member="pg4", member_address="192.0.2.9")
+    for spoil, mend, reason in (
+        (f"mkdir -p {DATA}/x", f"rmdir {DATA}/x", f"{DATA} is not empty"),
+        ("mv /etc/patroni/rest.key /root", "mv /root/rest.key /etc/patroni", "rest.key is missing"),
+    ):
+        cluster.on("pg4", "sh", "-c", spoil)
+        cluster.refuses(reason, "add-member", member="pg4")
+        cluster.on("pg4", "sh", "-c", mend)
+
+    files = ("sh", "-c", "ls /etc/patroni /etc/default; cat /etc/default/etcd")
+    before = cluster.on("pg4", *files)
+    cluster.on("pg4", "chmod", "-x", "/usr/bin/etcd")
+    text = cluster.start("add-member", status=1, member="pg4", join_etcd="yes", start_time="5s")
+    assert "A learner costs no quorum" in " ".join(text.split()), text
+    assert voters(cluster, "pg1") == set(map(address, three))
+    cluster.reprise("rollback", "add-member", "--yes")
+    assert address("pg4") not in cluster.on("pg1", "etcdctl", "member", "list")
+    assert cluster.on("pg4", *files) == before
+    cluster.on("pg4", "chmod", "+x", "/usr/bin/etcd")
+
+    _, file, _, *options = cluster.arguments("add-member", {"member": "pg4"})
+    preview = cluster.reprise("plan", file, *options, "--full").stdout
+    text = cluster.start("add-member", member="pg4", join_etcd="yes", like="pg2")
+    assert_members(cluster, *three, "pg4")
+    assert_no_password(cluster, preview, text)
+    cluster.start("remove-member", member="pg4")
+    assert_members(cluster, *three)
+    cluster.on("pg4", "test", "-e", CONFIG)
+
+
+def sample(cluster):
+    """For `make test`: a sound backup, a damaged one, and a gap in the archive."""
+    verification = verify_backup.Procedure(cluster)
+    verification.prepare()
+    verification.essentials()
+
+
+SCENARIOS = {"etcd": etcd, "raft": raft, "refusals": refusals, "sample": sample}
+
+
+def main(reprise, *names):
+    # An exit takes the lab down.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    for name in names or [name for name in SCENARIOS if name != "sample"]:
+        cluster = Cluster(reprise)
+        with cluster.running({"LAB_SPARES": "1", "LAB_VARIANTS": "raft" * (name == "raft")}):
+            SCENARIOS[name](cluster)
+        print("passed:", name, flush=True)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

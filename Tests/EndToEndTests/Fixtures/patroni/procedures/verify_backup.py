@@ -1,0 +1,108 @@
+"""A backup that is sound, while the client writes; then the ways in which one is not."""
+
+import contextlib
+
+from lab_cluster import eventually
+from replacing import Replacing
+
+REPOSITORY = "/var/lib/pgbackrest"
+FILES = f"find {REPOSITORY} -type f -exec md5sum {{}} + | sort"
+LEFTOVERS = ("find", "/var/lib/postgresql", "/tmp", "-name", "*verify*")
+ARCHIVED = "SELECT last_archived_wal FROM pg_stat_archiver"
+
+
+class Procedure(Replacing):
+    runbook = "verify-backup"
+    switchovers = 0
+    stride = 3
+
+    def prepare(self):
+        self.leader = self.cluster.leader()
+        self.sql("CREATE TABLE proof AS SELECT 0 AS n")
+        self.backrest("--type=full", "backup")
+        self.segments = [self.write(n) for n in (1, 2, 3)]
+
+    def sql(self, statement):
+        return self.cluster.sql(self.leader, statement)
+
+    def write(self, n):
+        """Returns the archived segment that holds the row."""
+        self.sql(f"INSERT INTO proof VALUES ({n})")
+        segment = self.sql("SELECT pg_walfile_name(pg_switch_wal())")
+        eventually(lambda: self.sql(ARCHIVED) >= segment)
+        return segment
+
+    def inputs(self, writer):
+        return {"query": "SELECT max(n) = 3 FROM proof"}
+
+    def verify(self):
+        self.verify_despite(None)
+        assert "restores, on pg" in self.cluster.reprise("show", self.runbook).stdout
+
+    def verify_despite(self, lost):
+        for host in set(self.cluster.hosts) - {lost}:
+            assert not eventually(lambda host=host: [self.cluster.on(host, *LEFTOVERS)])[0]
+
+    def snapshot(self):
+        cluster = self.cluster
+        files = cluster.on(self.leader, "sh", "-c", FILES)
+        return self.state(), cluster.each("postmaster_start_time"), files
+
+    def says(self, words, status=1, **inputs):
+        """The cluster and the repository stay exactly as they are."""
+        before = self.snapshot()
+        text = self.cluster.start(self.runbook, status=status, **inputs)
+        assert words in " ".join(text.split()), text
+        assert self.snapshot() == before
+        self.verify_despite(None)
+
+    @contextlib.contextmanager
+    def spoiled(self, pattern, command):
+        """Applies the command to the one file of the repository that matches, as $0."""
+        (file,) = self.cluster.on(self.leader, "find", REPOSITORY, "-path", pattern).split()
+        self.cluster.on(self.leader, "sh", "-ec", f'cp -a "$0" /root/sound; {command}', file)
+        yield
+        self.cluster.on(self.leader, "cp", "-a", "/root/sound", file)
+
+    def essentials(self):
+        table = self.sql("SELECT pg_relation_filepath('proof')")
+        self.says("every page's checksum; your query", status=0, **self.inputs(None))
+        # A valid file, so only its checksum can tell.
+        with self.spoiled(f"*/{table}.lz4", 'cp "${0%/base/*}/PG_VERSION.lz4" "$0"'):
+            self.says("can NOT be restored")
+        with self.spoiled(f"*/{self.segments[1]}-*", 'rm "$0"'):
+            self.says(f"GAP: the segment ending in {self.segments[1][8:]} is missing")
+
+    def afterwards(self):
+        cluster = self.cluster
+        self.segments.append(self.write(3))
+        self.essentials()
+        with self.spoiled(f"*/{self.segments[-1]}-*", 'truncate -s 100 "$0"'):
+            self.says("GAP")
+        with self.spoiled(f"*/{self.segments[-1]}-*", 'rm "$0"'):
+            self.says("archiving fails or lags", patience="1s")
+        self.says("the query returns 'f'", query="SELECT max(n) = 4 FROM proof")
+        self.says("older than max_age", max_age="1s")
+        self.says("is inside /var/lib/postgresql/15/main", directory="/var/lib/postgresql/15/main/x")
+        self.says("runs on no such host", member="pg9")
+
+        self.add_tablespace()
+        self.write(3)
+        self.says("the tablespace fast is newer than the backup")
+        self.backrest("--type=incr", "backup")
+        self.sql("UPDATE spaced SET \"?column?\" = 42")
+        self.write(3)
+        self.says("restores, on pg1", status=0, member="pg1", query="SELECT (TABLE spaced) = 42")
+        self.assert_tablespace()
+
+        cluster.start("switchover", candidate="pg2")
+        self.leader = cluster.leader()
+        self.write(4)
+        self.says("on timeline 2", status=0, query="SELECT max(n) = 4 FROM proof")
+
+        # A page that was damaged before the backup has the right checksum as a file.
+        self.sql("CHECKPOINT")
+        table = "/var/lib/postgresql/15/main/" + self.sql("SELECT pg_relation_filepath('proof')")
+        cluster.on(self.leader, "dd", f"of={table}", "bs=1", "seek=4000", "conv=notrunc", input="x")
+        self.backrest("--type=full", "backup")
+        self.says("the recovered data is DAMAGED")
