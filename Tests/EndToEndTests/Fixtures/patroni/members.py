@@ -80,7 +80,9 @@ def refusals(cluster):
         eventually(lambda: cluster.on("pg1", "etcdctl", "endpoint", "health", "--cluster") or True)
     cluster.list_in_inventory(*cluster.all_hosts)
     cluster.refuses("has a member pg2 already", "add-member", member="pg4", member_name="PG2")
-    cluster.refuses("not an address of this", "add-member", member="pg4", member_address="192.0.2.9")
+    cluster.refuses(
+        "not an address of this", "add-member", member="pg4", member_address="192.0.2.9"
+    )
     for spoil, mend, reason in (
         (f"mkdir -p {DATA}/x", f"rmdir {DATA}/x", f"{DATA} is not empty"),
         ("mv /etc/patroni/rest.key /root", "mv /root/rest.key /etc/patroni", "rest.key is missing"),

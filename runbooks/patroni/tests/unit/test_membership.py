@@ -176,8 +176,12 @@ class Leaving(WithoutNames):
         removing.require_spare(cluster(nosync, mode, "sync"), "c")
         removing.require_spare(cluster(nosync, {}), "b")
         for needing in (cluster(nosync, mode, "sync"), cluster({}, {}, "sync")):
-            self.assertRaisesRegex(Refusal, "last synchronous", removing.require_spare, needing, "b")
-        self.assertRaisesRegex(Refusal, "is the leader", removing.require_spare, cluster({}, {}), "a")
+            self.assertRaisesRegex(
+                Refusal, "last synchronous", removing.require_spare, needing, "b"
+            )
+        self.assertRaisesRegex(
+            Refusal, "is the leader", removing.require_spare, cluster({}, {}), "a"
+        )
 
     def test_slots_are_named_as_by_patroni(self):
         self.assertEqual(removing.slot_name("DB-1.a+"), "db_1_au0043")

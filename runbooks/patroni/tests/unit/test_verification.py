@@ -18,7 +18,11 @@ MIB = 1 << 20
 
 class Archive(unittest.TestCase):
     def test_names_and_positions_agree(self):
-        for size, name in ((16, "00000001000000FF"), (4, "00000001000003FF"), (1024, "0000000100000003")):
+        for size, name in (
+            (16, "00000001000000FF"),
+            (4, "00000001000003FF"),
+            (1024, "0000000100000003"),
+        ):
             segments = Segments(size * MIB)
             self.assertEqual(segments.start("00000007" + name), (2 << 32) - size * MIB)
             self.assertEqual(segments.suffix((2 << 32) - 1), name)
@@ -79,6 +83,12 @@ class Scratch(unittest.TestCase):
         self.assertEqual(scratch.location(f"{self.home}/data", ""), f"{self.home}/data.verify")
 
     def test_a_disk_that_fills_stops_the_work(self):
-        with mock.patch.object(places, "RESERVE", 1 << 70), mock.patch.object(scratch, "WATCH_SECONDS", 0.01):
-            with self.assertRaisesRegex(Refusal, "MiB free"), scratch.sparing_the_disk(str(self.home)):
+        with (
+            mock.patch.object(places, "RESERVE", 1 << 70),
+            mock.patch.object(scratch, "WATCH_SECONDS", 0.01),
+        ):
+            with (
+                self.assertRaisesRegex(Refusal, "MiB free"),
+                scratch.sparing_the_disk(str(self.home)),
+            ):
                 time.sleep(60)

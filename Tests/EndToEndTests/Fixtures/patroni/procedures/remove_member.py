@@ -15,7 +15,9 @@ class Procedure(Base):
         cluster = self.cluster
         assert_members(cluster, "pg1", "pg2")
         for unit in ("patroni", "etcd"):
-            states = cluster.on("pg3", "systemctl", "show", "-pActiveState", "-pUnitFileState", unit)
+            states = cluster.on(
+                "pg3", "systemctl", "show", "-pActiveState", "-pUnitFileState", unit
+            )
             assert "=active" not in states and "=disabled" in states, states
         cluster.on("pg3", "test", "-e", "/var/lib/postgresql/15/main/global/pg_control")
 

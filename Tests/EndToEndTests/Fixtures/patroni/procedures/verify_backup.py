@@ -83,14 +83,16 @@ class Procedure(Replacing):
             self.says("archiving fails or lags", patience="1s")
         self.says("the query returns 'f'", query="SELECT max(n) = 4 FROM proof")
         self.says("older than max_age", max_age="1s")
-        self.says("is inside /var/lib/postgresql/15/main", directory="/var/lib/postgresql/15/main/x")
+        self.says(
+            "is inside /var/lib/postgresql/15/main", directory="/var/lib/postgresql/15/main/x"
+        )
         self.says("runs on no such host", member="pg9")
 
         self.add_tablespace()
         self.write(3)
         self.says("the tablespace fast is newer than the backup")
         self.backrest("--type=incr", "backup")
-        self.sql("UPDATE spaced SET \"?column?\" = 42")
+        self.sql('UPDATE spaced SET "?column?" = 42')
         self.write(3)
         self.says("restores, on pg1", status=0, member="pg1", query="SELECT (TABLE spaced) = 42")
         self.assert_tablespace()

@@ -124,7 +124,9 @@ class Adding(Membership):
     def kit(self, config: str, plan: str) -> str:
         """One line, which Reprise can mask. A resume reads it again, so it needs no cluster."""
         own, details = Installation.from_input(config), details_of(plan)
-        return encoded(Kit(own, self.member.settings, details["values"], details["etcd"]).contents())
+        return encoded(
+            Kit(own, self.member.settings, details["values"], details["etcd"]).contents()
+        )
 
     def _own_node(self, plan: str) -> tuple[list[str], Voter | None, list[Voter]]:
         """The peer addresses of the new node, the node if the DCS has it, and the others."""

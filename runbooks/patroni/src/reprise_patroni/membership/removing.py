@@ -115,7 +115,9 @@ class Removing(Membership):
         }
         return json.dumps(plan, indent=0)
 
-    def _describe(self, leaver: Leaver, node: Voter | None, nodes: list[Voter], rest: set[str]) -> str:
+    def _describe(
+        self, leaver: Leaver, node: Voter | None, nodes: list[Voter], rest: set[str]
+    ) -> str:
         kind = self._dcs.kind
         others = [one for one in nodes if one != node]
         voting = [one for one in others if not one.is_learner]

@@ -127,7 +127,9 @@ class Verification(Rollout):
             Took=["{} to restore, {} to recover, {} to check".format(*took)],
             Checked=[
                 f"{databases} databases with {tables} tables",
-                "every page's checksum" if has_checksums else "every row, as there are no checksums",
+                "every page's checksum"
+                if has_checksums
+                else "every row, as there are no checksums",
                 "your query" * bool(query),
             ],
         )
