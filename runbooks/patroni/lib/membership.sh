@@ -86,12 +86,32 @@ $(planned "$changes" change)
 TEXT
 }
 
+# The enabled units that run or start the member's container by its name.
+container_units() (
+  set +f
+  starts="docker (container )?(run .*--name[ =]|start (.* )?)$patroni_container( |\$)"
+  for file in /etc/systemd/system/*.wants/*.service; do
+    text=$(sed -e :a -e '/\\$/{N;s/\\\n/ /;ba' -e '}' -- "$file" 2>/dev/null) || continue
+    if filter "$text" grep -Eq "^ExecStart=.*$starts"; then basename "$file"; fi
+  done
+)
+
+# has_container NAME [OPTION…]: whether `docker ps` lists it. One that was started with --rm goes when it stops.
+has_container() (
+  named=$1
+  shift
+  listed=$(docker ps "$@" --format '{{.Names}}') || exit 2
+  filter "$listed" grep -qxF -- "$named"
+)
+
 # How Patroni and etcd are started here now, for `revive`.
 autostarts() {
   discover || return 2
   if [ -n "$patroni_unit" ]; then printf 'patroni-%s ' "$(unit_property UnitFileState)"; fi
   if [ "$patroni_manager" = docker ]; then
     printf 'policy=%s ' "$(container_property '{{or .HostConfig.RestartPolicy.Name "no"}}')"
+    printf 'container=%s ' "$patroni_container"
+    for wrapper in $(container_units); do printf 'wrapper=%s ' "$wrapper"; done
   fi
   if patroni_runs; then printf 'patroni-runs '; fi
   if etcd_runs; then printf 'etcd-runs '; fi
@@ -104,7 +124,10 @@ retire() {
   if [ -n "$patroni_unit" ]; then systemctl disable --now -- "$patroni_unit"; fi
   if [ "$patroni_manager" = docker ]; then
     docker update --restart no -- "$patroni_container" >/dev/null
-    stop_container "$patroni_container" "$1"
+    for wrapper in $(container_units); do systemctl disable --now "$wrapper"; done
+    if has_container "$patroni_container"; then stop_container "$patroni_container" "$1"; fi
+  else
+    rollout "" halt "$1"
   fi
   case $2 in
     '' | *:*) ;;
@@ -112,8 +135,26 @@ retire() {
   esac
 }
 
+# container_in AUTOSTARTS
+container_in() { filter " $1" sed -n 's/.* container=\([^ ]*\).*/\1/p'; }
+
+# still_runs AUTOSTARTS
+still_runs() {
+  if [ -n "$(container_in "$1")" ]; then has_container "$(container_in "$1")"; else patroni_runs; fi
+}
+
 # revive AUTOSTARTS: undoes `retire`.
 revive() {
+  stopped=$(container_in "$1")
+  for word in $1; do
+    case $word in wrapper=*) systemctl enable "${word#*=}" ;; esac
+  done
+  if [ -n "$stopped" ] && ! has_container "$stopped" --all; then
+    for word in $1; do
+      case $word in wrapper=*) systemctl start "${word#*=}" ;; esac
+    done
+    for _ in $(seq 100); do if has_container "$stopped"; then break; else sleep 0.2; fi; done
+  fi
   discover || return 2
   for word in $1; do
     case $word in

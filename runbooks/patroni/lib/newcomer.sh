@@ -7,6 +7,7 @@ service_of_model() {
   printf '%s\t%s\n' manager "$patroni_manager" config "$patroni_config" python "$patroni_python" user "$patroni_user"
   if [ "$patroni_manager" = docker ]; then
     printf '%s\t%s\n' container "$patroni_container" image "$(container_property '{{.Config.Image}}')"
+    for wrapper in $(container_units); do printf 'wrapper\t%s\n' "$wrapper"; done
   else
     printf '%s\t%s\n' unit "$patroni_unit" command "$(started_by "$patroni_unit")"
   fi
@@ -54,9 +55,7 @@ is_blank() (
   if [ -n "$container" ]; then
     image_id "$(planned "$1" image)" >/dev/null ||
       refuse "the image is not on this host: docker pull $(planned "$1" image)"
-    if docker container inspect -- "$container" >/dev/null 2>&1; then
-      refuse "this host has a container $container already: remove it"
-    fi
+    if has_container "$container" --all; then refuse "this host has a container $container already: remove it"; fi
   else
     must_be_idle "$unit" "$(planned "$1" command)"
   fi
@@ -121,15 +120,14 @@ install_kit() {
   each_planned "$contents" directory put_directory
   each_planned "$contents" file put_file
   test -n "$container" || return 0
-  has_container() { docker container inspect -- "$container" >/dev/null 2>&1; }
   request=$(unpacked "$(planned "$contents" request)")
-  has_container || {
+  has_container "$container" --all || {
     printf 'POST /containers/create?name=%s HTTP/1.0\r\nHost: docker\r\n' "$container"
     printf 'Content-Type: application/json\r\nContent-Length: %s\r\n\r\n%s' "${#request}" "$request"
     # Docker may cancel a request whose connection is half closed.
-    for _ in $(seq 100); do if has_container; then break; else sleep 0.2; fi; done
+    for _ in $(seq 100); do if has_container "$container" --all; then break; else sleep 0.2; fi; done
   } | docker system dial-stdio
-  has_container
+  has_container "$container" --all
 }
 
 take_back_file() {
@@ -142,7 +140,7 @@ take_back_file() {
 uninstall_kit() {
   as_planned "$1"
   if [ -n "$container" ]; then
-    if docker container inspect -- "$container" >/dev/null 2>&1; then docker rm -- "$container"; fi
+    if has_container "$container" --all; then docker rm -- "$container"; fi
   else
     (must_be_idle "$unit" "$(planned "$1" command)")
   fi
@@ -150,5 +148,6 @@ uninstall_kit() {
 }
 
 name_replaced() { test ! -s "$1" || echo "Its $1 is replaced, and kept beside the new one."; }
+name_wrapper() { echo "The unit $1 is NOT copied: the container gets only the member's restart policy."; }
 drop_placeholder() { test -s "$1.before-$reprise_run" || rm -f -- "$1.before-$reprise_run"; }
 set_aside() { test ! -e "$1" || mv -- "$1" "$1.undone-$reprise_run"; }

@@ -6,7 +6,7 @@ import signal
 import sys
 
 from lab_cluster import LAB, Cluster, eventually, run
-from membership import CONFIG, address, assert_members, assert_no_password, voters
+from membership import CONFIG, SLOTS, address, assert_members, assert_no_password, voters
 from procedures import verify_backup
 from writer import Writer
 
@@ -43,13 +43,12 @@ def replace_a_lost_host(cluster, lost):
         assert_no_password(cluster, cluster.start("add-member", member="pg4"))
         assert_members(cluster, *left, "pg4")
         writer.wait()
-    assert set(writer.acknowledged) <= writer.stored(cluster.leader())
-    for host in cluster.hosts:
-        run(LAB, "power-cut", host)
-    eventually(lambda: any(cluster.each("sync_standby")))
-    assert_members(cluster, *left, "pg4")
-    cluster.start("diagnose")
-    with Writer(cluster) as writer:
+        assert set(writer.acknowledged) <= writer.stored(cluster.leader())
+        for host in cluster.hosts:
+            run(LAB, "power-cut", host)
+        eventually(lambda: any(cluster.each("sync_standby")))
+        assert_members(cluster, *left, "pg4")
+        cluster.start("diagnose")
         run(LAB, "lose", left[0])
         writer.wait()
 
@@ -112,6 +111,46 @@ def refusals(cluster):
     cluster.on("pg4", "test", "-e", CONFIG)
 
 
+def local_etcd(cluster):
+    """Each Patroni knows only the etcd beside it. Then the new member's Patroni crashes."""
+    three = list(cluster.hosts)
+    for host in three:
+        cluster.edit(host, "s/^  hosts: .*/  host: 127.0.0.1:2379/")
+    cluster.list_in_inventory(*cluster.all_hosts)
+    cluster.refuses("can't reach the DCS", "add-member", member="pg4")
+    hba = f"{DATA}/pg_hba.conf"
+    cluster.on("pg3", "sed", "-i", f"1i host replication all {address('pg4')}/32 reject", hba)
+    cluster.sql("pg3", "SELECT pg_reload_conf()")
+    cluster.refuses("can't replicate from pg3", "add-member", member="pg4", join_etcd="yes")
+    cluster.on("pg3", "sed", "-i", "1d", hba)
+    cluster.sql("pg3", "SELECT pg_reload_conf()")
+    cluster.start("add-member", member="pg4", join_etcd="yes")
+    assert voters(cluster, "pg4") == set(map(address, cluster.all_hosts))
+
+    cluster.on("pg4", "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "patroni")
+    cluster.start("remove-member", member="pg4")
+    cluster.on("pg4", "pgrep", "-x", "postgres", status=1)
+    assert cluster.sql("pg1", SLOTS).split() == ["pg2", "pg3"]
+
+
+def by_address(cluster):
+    """The DCS has forgotten the dead member's name, and a backup tool has a slot."""
+    cluster.configure(ignore_slots=[{"name": "barman"}])
+    cluster.configure(postgresql={"parameters": {"synchronous_standby_names": "ANY 2 (pg2,pg3)"}})
+    quorum = "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'"
+    eventually(lambda: cluster.sql("pg1", quorum) == "2")
+    cluster.refuses("commits would wait for pg3", "remove-member", member="pg3")
+    cluster.configure(postgresql={"parameters": {"synchronous_standby_names": None}})
+    cluster.sql("pg1", "SELECT pg_create_physical_replication_slot('barman')")
+    run(LAB, "lose", "pg3")
+    eventually(lambda: "pg3" not in cluster.rest("pg1", "/cluster"))
+    eventually(lambda: cluster.sql("pg1", "SELECT count(*) FROM pg_stat_replication") == "1")
+    cluster.list_in_inventory("pg1", "pg2")
+    cluster.start("remove-member", member=address("pg3"))
+    assert cluster.sql("pg1", SLOTS).split() == ["barman", "pg2"]
+    assert voters(cluster, "pg1") == {address("pg1"), address("pg2")}
+
+
 def sample(cluster):
     """For `make test`: a sound backup, a damaged one, and a gap in the archive."""
     verification = verify_backup.Procedure(cluster)
@@ -119,7 +158,7 @@ def sample(cluster):
     verification.essentials()
 
 
-SCENARIOS = {"etcd": etcd, "raft": raft, "refusals": refusals, "sample": sample}
+SCENARIOS = {one.__name__: one for one in (etcd, raft, refusals, local_etcd, by_address, sample)}
 
 
 def main(reprise, *names):

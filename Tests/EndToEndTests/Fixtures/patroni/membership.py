@@ -7,6 +7,7 @@ from lab_cluster import eventually
 
 CONFIG = "/etc/patroni/patroni.yml"
 HOSTS = ("pg1", "pg2", "pg3", "pg4")
+SLOTS = "SELECT slot_name FROM pg_replication_slots ORDER BY 1"
 PASSWORDS = ("lab-superuser-password", "lab-replication-password", "lab-rest-password")
 
 
@@ -42,9 +43,8 @@ def assert_members(cluster, *hosts):
         assert {address(one) for one in HOSTS if address(one) in text} == addresses
         assert cluster.on(host, "stat", "-c", "%U %a", CONFIG) == "postgres 600"
         assert cluster.on(host, "systemctl", "is-enabled", "patroni") == "enabled"
-        slots = "SELECT slot_name FROM pg_replication_slots ORDER BY 1"
         others = sorted(set(hosts) - {host})
-        eventually(lambda h=host, q=slots, o=others: cluster.sql(h, q).split() == o, 30)
+        eventually(lambda h=host, o=others: cluster.sql(h, SLOTS).split() == o, 30)
 
 
 def assert_no_password(cluster, *screens):

@@ -98,6 +98,16 @@ class Addresses(WithoutNames):
         ):
             self.assertEqual(addresses.relisted({"etcd3": etcd}, nodes, {"b"}), wanted)
 
+    def test_a_member_that_names_only_its_own_etcd(self):
+        details = {"etcd": {"name": "db4"}, "address": "192.0.2.4", "nodes": ["http://b:1"]}
+        settings = {"etcd3": {"host": "192.0.2.1:1"}}
+        moved = addresses.own_etcd(settings, {"192.0.2.1"}, MOVE)
+        self.assertEqual(moved, {"etcd3.host": "192.0.2.4:1"})
+        self.assertEqual(addresses.own_etcd(settings, {"192.0.2.2"}, MOVE), {})
+        for key, own in (("host", "192.0.2.4:1"), ("hosts", "localhost:1"), ("host", "[::1]:1")):
+            joining = adding.while_joining({"etcd3": {key: own}}, details)
+            self.assertEqual(joining, {"etcd3": {key: "b:1"}})
+
     def test_raft_does_not_list_itself(self):
         settings = {"raft": {"self_addr": "a:1", "partner_addrs": ["c:1", "b:1"]}}
         self.assertEqual(addresses.relisted(settings, ["a:1", "b:1", "c:1"], set()), {})
@@ -159,11 +169,11 @@ class Leaving(WithoutNames):
         self.assertIsNone(removing.find_node(sharing, [node(3)], {"192.0.2.3"}))
 
     def test_the_last_synchronous_standby_stays(self):
-        def cluster(tags, config, state="async"):
+        def cluster(tags, config, state="async", other="async"):
             roles = {"a": "leader", "b": "sync_standby", "c": "replica"}
             senders = [
                 {"application_name": name, "state": "streaming", "sync_state": sync}
-                for name, sync in (("b", state), ("c", "async"))
+                for name, sync in (("b", state), ("c", other))
             ]
             statuses = {name: {"state": "running"} for name in roles}
             statuses["a"].update(xlog={"location": 1}, replication=senders)
@@ -175,13 +185,37 @@ class Leaving(WithoutNames):
         removing.require_spare(cluster({}, mode, "sync"), "b")
         removing.require_spare(cluster(nosync, mode, "sync"), "c")
         removing.require_spare(cluster(nosync, {}), "b")
-        for needing in (cluster(nosync, mode, "sync"), cluster({}, {}, "sync")):
-            self.assertRaisesRegex(
-                Refusal, "last synchronous", removing.require_spare, needing, "b"
-            )
+        with self.assertRaisesRegex(Refusal, "last synchronous"):
+            removing.require_spare(cluster(nosync, mode, "sync"), "b")
+        with self.assertRaisesRegex(Refusal, "commits would wait"):
+            removing.require_spare(cluster({}, {}, "sync"), "b")
+        quorum = cluster({}, {}, "quorum", "quorum")
+        removing.require_spare(quorum, "b", "ANY 1 (b, c)")
+        with self.assertRaisesRegex(Refusal, "commits would wait"):
+            removing.require_spare(quorum, "b", "any 2 (b, c)")
         self.assertRaisesRegex(
             Refusal, "is the leader", removing.require_spare, cluster({}, {}), "a"
         )
+
+    def test_a_dead_member_is_named_by_its_slot(self):
+        for wanted, found, absent, name in (
+            ("192.0.2.3", node(3), {"db3", "db5"}, "db3"),
+            ("db-3.example", None, {"db_3"}, "db-3"),
+            ("192.0.2.3", node(3), {"db5"}, "192.0.2.3"),
+            ("db5", node(3), {"db3", "db5"}, "db5"),
+        ):
+            leaver = removing.Leaver(wanted, "", set())
+            self.assertEqual(removing.former_name(leaver, found, absent), name)
+
+    def test_a_slot_that_patroni_ignores_is_no_members(self):
+        slots = {"a": False, "barman": False, "busy": True, "gone": False}
+        for ignored, absent in (
+            ([], {"barman", "gone"}),
+            ([{"name": "barman"}, {"type": "logical"}, {"plugin": "x"}], {"gone"}),
+            ([{"type": "physical"}], set()),
+        ):
+            cluster = Topology({"members": [{"name": "a"}]}, {"ignore_slots": ignored}, {"a": {}})
+            self.assertEqual(removing.absent_slots(cluster, slots), absent)
 
     def test_slots_are_named_as_by_patroni(self):
         self.assertEqual(removing.slot_name("DB-1.a+"), "db_1_au0043")

@@ -9,14 +9,20 @@ import json
 
 from reprise_patroni import releases
 from reprise_patroni.documents import Json, lookup, section
-from reprise_patroni.membership.addresses import PATRONI_ADDRESSES, Move, entries, relisted
+from reprise_patroni.membership.addresses import (
+    PATRONI_ADDRESSES,
+    Move,
+    entries,
+    own_etcd,
+    relisted,
+)
 from reprise_patroni.membership.base import CHANGE_SECONDS, Membership, client_addresses, tolerance
 from reprise_patroni.membership.editing import with_values
 from reprise_patroni.membership.etcd_config import EtcdConfig
 from reprise_patroni.membership.installation import Installation, encoded, line, values_in
 from reprise_patroni.membership.kit import Kit
 from reprise_patroni.membership.removing import slot_name
-from reprise_patroni.membership.voters import Etcd, Raft, Voter, aliases, host_of
+from reprise_patroni.membership.voters import LOOPBACK, Dcs, Etcd, Raft, Voter, aliases, dcs_of, host_of
 from reprise_patroni.postgres import backrest, places
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement import question
@@ -38,6 +44,14 @@ def require_room_for_a_node(kind: str, nodes: list[Voter]) -> None:
 
 def details_of(plan: str) -> Json:
     return section(json.loads(values_in(plan, "details")[0]))
+
+
+def while_joining(settings: Json, details: Json) -> Json:
+    """The settings may name only the new node of etcd, which serves no client until it votes."""
+    if not details["etcd"]:
+        return settings
+    own = aliases(details["address"], *LOOPBACK)
+    return with_values(settings, relisted(settings, details["nodes"], own))
 
 
 class Adding(Membership):
@@ -67,10 +81,17 @@ class Adding(Membership):
                 values.update(move.values(settings, ("postgresql.proxy_address",)))
         values.update(relisted(with_values(settings, values), client_addresses(nodes), set()))
         etcd = EtcdConfig(own.given).values(move, nodes) if joins and dcs.kind == "etcd" else {}
+        if etcd:
+            values.update(own_etcd(settings, aliases(self.address()), move))
+        sources = [one for one in cluster.replicas if one.runs and not cluster.never_leads(one)]
         details = {
             "values": values,
             "etcd": etcd,
-            "leader": {key: members[cluster.leader.name].get(key) for key in ("host", "port")},
+            "nodes": client_addresses(nodes),
+            "sources": [
+                {key: members[one.name].get(key) for key in ("name", "host", "port")}
+                for one in (cluster.leader, *sources)
+            ],
             "address": address,
             "patroni": releases.installed(),
             "major": self._installed() // 10000,
@@ -128,9 +149,12 @@ class Adding(Membership):
             Kit(own, self.member.settings, details["values"], details["etcd"]).contents()
         )
 
+    def _joined(self, plan: str) -> Dcs:
+        return dcs_of(while_joining(self.member.settings, details_of(plan)))
+
     def _own_node(self, plan: str) -> tuple[list[str], Voter | None, list[Voter]]:
         """The peer addresses of the new node, the node if the DCS has it, and the others."""
-        details, nodes = details_of(plan), self._dcs.nodes()
+        details, nodes = details_of(plan), self._joined(plan).nodes()
         own = details["etcd"].get("initial-advertise-peer-urls")
         peers = entries(own or details["values"]["raft.self_addr"])
         found = next((node for node in nodes if set(node.peers) & set(peers)), None)
@@ -143,7 +167,7 @@ class Adding(Membership):
         def attempt() -> None:
             peers, node, _ = self._own_node(plan)
             if not node:
-                Etcd(self.member.settings).enlist(peers)
+                Etcd(self._joined(plan).settings).enlist(peers)
 
         insist(attempt, CHANGE_SECONDS)
 
@@ -153,7 +177,7 @@ class Adding(Membership):
         def attempt() -> None:
             if node := self._own_node(plan)[1]:
                 require(node.is_learner, f"{node} votes by now: use patroni/remove-member")
-                self._dcs.remove(node)
+                self._joined(plan).remove(node)
 
         insist(attempt, CHANGE_SECONDS)
 
@@ -166,7 +190,7 @@ class Adding(Membership):
         """Gives the running node its vote. A Raft node asks for that itself, but only once."""
 
         def attempt() -> None:
-            dcs, (peers, node, others) = self._dcs, self._own_node(plan)
+            dcs, (peers, node, others) = self._joined(plan), self._own_node(plan)
             if node and not node.is_learner:
                 return
             require_room_for_a_node(dcs.kind, others)

@@ -102,3 +102,12 @@ def relisted(settings: Json, nodes: list[str], gone: set[str]) -> Json:
         if after != before:
             changes[f"{name}.hosts"] = after if isinstance(etcd["hosts"], list) else ",".join(after)
     return changes
+
+
+def own_etcd(settings: Json, old: set[str], move: Move) -> Json:
+    """The changes for a member that gets a node of etcd, if the copied one names only its own."""
+    keys = [f"{name}.{key}" for name in ("etcd", "etcd3") for key in ("host", "url")]
+    named = {key: str(lookup(settings, key) or "") for key in keys}
+    # The changes are journaled, and a URL may hold a password.
+    own = {k: v for k, v in named.items() if "@" not in v and aliases(host_of(v)) & old}
+    return {key: with_host(value, move.address) for key, value in own.items()}

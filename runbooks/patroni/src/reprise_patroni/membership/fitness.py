@@ -7,14 +7,17 @@ status is 1 for a refusal. With an empty input it prints what the operator shoul
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import sys
 
 from reprise_patroni import releases
+from reprise_patroni.access.dcs import ask_dcs
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.network import is_open, split_address
 from reprise_patroni.documents import Json, lookup
-from reprise_patroni.membership.adding import details_of
+from reprise_patroni.membership.adding import details_of, while_joining
+from reprise_patroni.membership.voters import Raft
 from reprise_patroni.postgres import backrest
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.rollout.quorum import is_local
@@ -38,7 +41,27 @@ def check(member: Member, details: Json) -> None:
         version.split(".")[0] == str(details["major"]),
         f"{program} is PostgreSQL {version}, but the cluster runs {details['major']}",
     )
-    member.replication_login(details["leader"])
+    for source in details["sources"]:
+        require_replication(member, source)
+    require_dcs(while_joining(member.settings, details))
+
+
+def require_replication(member: Member, source: Json) -> None:
+    """From each member that leads or may lead: pg_hba can differ between them."""
+    try:
+        member.replication_login(source)
+    except Refusal as error:
+        reason = str(error).partition(": ")[2]
+        raise Refusal(f"this host can't replicate from {source['name']}: {reason}") from None
+
+
+def require_dcs(settings: Json) -> None:
+    """Otherwise Patroni would wait for it, past the point of no return."""
+    if "raft" in settings:
+        Raft(settings).nodes()
+    else:
+        error = ask_dcs(settings, lambda *_: True)[1]
+        require(not error, f"this host can't reach the DCS with the copied settings: {error}")
 
 
 def cautions(details: Json) -> list[str]:
@@ -54,11 +77,14 @@ def cautions(details: Json) -> list[str]:
 
 
 def main(argv: list[str]) -> None:
-    details = details_of(argv[0])
+    details, status = details_of(argv[0]), 0
     try:
         if settings := sys.stdin.read().strip():
             check(Member(json.loads(settings)), details)
         else:
-            print("\n".join(cautions(details)))
+            print("\n".join(cautions(details)), flush=True)
     except (Refusal, OSError, ImportError) as error:
-        sys.exit(str(error))
+        print(error, file=sys.stderr)
+        status = 1
+    # The DCS client's threads cannot be stopped.
+    os._exit(status)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import re
 from typing import NamedTuple
 
@@ -11,6 +12,7 @@ from reprise_patroni.access import temporary
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.membership.base import CHANGE_SECONDS, Membership, tolerance
 from reprise_patroni.membership.voters import Voter, aliases, host_of, require_majority_without
+from reprise_patroni.postgres import server
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement import question
 from reprise_patroni.rollout.topology import Topology
@@ -56,19 +58,47 @@ def find_node(leaver: Leaver, nodes: list[Voter], staying: set[str]) -> Voter | 
     return found[0] if found else None
 
 
-def require_spare(cluster: Topology, name: str) -> None:
+def absent_slots(cluster: Topology, slots: dict[str, bool]) -> set[str]:
+    """Those that Patroni keeps for members which the DCS no longer lists."""
+    foreign = [section(one) for one in cluster.config.get("ignore_slots") or []]
+    names = [one.get("name") for one in foreign if one.get("type", "physical") == "physical" and not one.keys() & {"database", "plugin"}]
+    idle = {name for name, is_active in slots.items() if not is_active and None not in names}
+    return idle - set(names) - {slot_name(one.name) for one in cluster.members}
+
+
+def former_name(leaver: Leaver, node: Voter | None, absent: set[str]) -> str:
+    """Once a dead member's entry has expired, only its slot has its name. That is usually also the
+    name of its node, or of its host."""
+    guesses = [leaver.name, node.name if node else "", leaver.name.partition(".")[0]]
+    return next((name for name in guesses if slot_name(name) in absent), leaver.name)
+
+
+def is_awaited(cluster: Topology, name: str, standby_names: str) -> bool:
+    """Whether a synchronous_standby_names that Patroni does not manage needs that standby."""
+    states = {one: sender.get("sync_state") for one, sender in cluster.leader.senders.items()}
+    own, others = states.pop(name, ""), list(states.values())
+    if own == "quorum":
+        wanted = re.match(r"(?i)\s*any\s+(\d+)", standby_names)
+        return others.count("quorum") < (int(wanted[1]) if wanted else 1)
+    return own == "sync" and "potential" not in others
+
+
+def require_spare(cluster: Topology, name: str, standby_names: str = "") -> None:
     require(cluster.leader.name != name, f"{name} is the leader: run patroni/switchover first")
     cluster.require_unpaused()
-    others = [one for one in cluster.replicas if one.name != name and cluster.streams(one)]
-    for leaver in cluster.replicas:
-        if leaver.name == name and leaver.runs:
-            is_last = cluster.is_synchronous and not any(map(cluster.can_be_synchronous, others))
-            require(
-                not (is_last and cluster.can_be_synchronous(leaver))
-                and not (cluster.commits_need(leaver) and not cluster.is_synchronous),
-                f"{name} is the last synchronous standby: first add a member, or turn synchronous"
-                " replication off",
-            )
+    if not cluster.is_synchronous:
+        require(
+            not is_awaited(cluster, name, standby_names),
+            f"commits would wait for {name} for ever: first change synchronous_standby_names",
+        )
+        return
+    able = [one for one in cluster.replicas if one.runs and cluster.can_be_synchronous(one)]
+    require(
+        name not in [one.name for one in able]
+        or any(one.name != name and cluster.streams(one) for one in able),
+        f"{name} is the last synchronous standby: first add a member, or turn synchronous"
+        " replication off",
+    )
 
 
 class Removing(Membership):
@@ -87,7 +117,7 @@ class Removing(Membership):
         listed = {name: host_of(entry["api_url"]) for name, entry in self._entries().items()}
         leaver = find_leaver(wanted, dict(zip(hosts.split(), addresses.split())), own, listed)
         name, cluster, nodes = leaver.name, self._read(), self._dcs.nodes()
-        require_spare(cluster, name)
+        require_spare(cluster, name, self._standby_names())
         is_alive = any(one.name == name and "error" not in one.status for one in cluster.members)
         require(
             leaver.host or not is_alive,
@@ -99,6 +129,10 @@ class Removing(Membership):
         if node:
             require_majority_without(node, nodes)
         slots = self._slots()
+        absent = absent_slots(cluster, slots)
+        if not leaver.host and name not in listed:
+            name = former_name(leaver, node, absent)
+            leaver = leaver._replace(name=name)
         require(
             leaver.host or name in listed or node or slot_name(name) in slots,
             f"the cluster knows nothing of {wanted}. Its members are {', '.join(listed)}"
@@ -106,17 +140,25 @@ class Removing(Membership):
             + question.naming("; the nodes of its DCS {}", list(map(str, nodes))),
         )
         gone = aliases(*map(host_of, [*node.peers, node.client])) if node else set()
+        has_slot = leaver.host or name in listed or slot_name(name) in slots
+        slot = slot_name(name) if has_slot else ""
+        unclaimed = absent - section(cluster.config.get("slots")).keys() - {slot}
         plan = {
             "name": name,
             "host": leaver.host,
             "node": node.key if node else "",
             "gone": sorted(gone),
-            "summary": self._describe(leaver, node, nodes, set(listed) - {name}),
+            "summary": self._describe(leaver, node, nodes, set(listed) - {name}, slot, unclaimed),
         }
         return json.dumps(plan, indent=0)
 
+    def _standby_names(self) -> str:
+        with contextlib.suppress(Refusal):
+            return self.member.execute("SHOW synchronous_standby_names")
+        return ""
+
     def _describe(
-        self, leaver: Leaver, node: Voter | None, nodes: list[Voter], rest: set[str]
+        self, leaver: Leaver, node: Voter | None, nodes: list[Voter], rest: set[str], slot: str, unclaimed: set[str]
     ) -> str:
         kind = self._dcs.kind
         others = [one for one in nodes if one != node]
@@ -125,13 +167,16 @@ class Removing(Membership):
         stops = f"Patroni{' and etcd' * bool(node and kind == 'etcd')} on {leaver.host}, for good"
         return question.sections(
             Stopped=[stops if leaver.host else "nothing, as the run does not reach its host"],
-            Removed=[f"the slot {slot_name(leaver.name)}", f"the {kind} node {node}" * bool(node)],
+            Removed=[f"the slot {slot}" * bool(slot), f"the {kind} node {node}" * bool(node)],
             DCS=[
                 tolerance(kind, len(voting)) if node else "it keeps its nodes",
                 question.naming("down, and NOT removed: {}", down),
             ],
             Left=[question.naming("the members {}", sorted(rest))],
-            Kept=["its data and its configuration"],
+            Kept=[
+                "its data and its configuration",
+                question.naming("the slots of the absent {}: if one is its own, give that as member", sorted(unclaimed)),
+            ],
             Yours=[self._unlisted(rest) * bool(node), "proxies, backups and monitoring"],
         )
 
@@ -152,7 +197,20 @@ class Removing(Membership):
         """On the member that leaves."""
         self._node(plan)
         if "error" not in self.member.get("/patroni"):
-            require_spare(self._read(), json.loads(plan)["name"])
+            require_spare(self._read(), json.loads(plan)["name"], self._standby_names())
+        elif server.has_server(data := self.member.postgresql["data_dir"]):
+            require(
+                not server.is_primary_data(self._bin_dir(), data),
+                "PostgreSQL runs here as a primary, without Patroni: run patroni/diagnose",
+            )
+
+    def _bin_dir(self) -> str:
+        return os.path.dirname(self.server_program())
+
+    def halt(self, seconds: str) -> None:
+        """A Patroni that has crashed leaves PostgreSQL running, and the slot in use."""
+        if server.has_server(data := self.member.postgresql["data_dir"]):
+            server.stop_server(self._bin_dir(), data, "fast", int(seconds))
 
     def has_left(self, plan: str) -> None:
         name = json.loads(plan)["name"]
@@ -179,13 +237,15 @@ class Removing(Membership):
         is dropped. So the leader shortens that time, unless another member is absent too."""
         self.has_left(plan)
         cluster, slot = self._read(), slot_name(json.loads(plan)["name"])
+        if cluster.leader.name not in self.surveyed:
+            return f"The slot {slot} is left to Patroni, since the run does not reach the leader."
         if cluster.leader.name != self._name():
             return ""
         permanent = section(cluster.config.get("slots"))
         if slot in permanent and lookup(permanent[slot], "database") is None:
             temporary.patch(self.member, {"slots": {slot: None}})
-        idle = {name for name, is_active in self._slots().items() if not is_active}
-        absent = idle - permanent.keys() - {slot_name(one.name) for one in cluster.members} - {slot}
+        idle = absent_slots(cluster, self._slots())
+        absent = idle - permanent.keys() - {slot}
         if not absent and slot in self._slots():
             try:
                 temporary.change(self.member, run, RETENTION, 1)

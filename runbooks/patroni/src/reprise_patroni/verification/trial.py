@@ -23,7 +23,9 @@ RESETS = ("link-map", "tablespace-map", "db-include", "db-exclude", "recovery-op
 # or beside the scratch directory, or take the member's memory.
 CONFINED = """archive_mode=off archive_cleanup_command= recovery_end_command= external_pid_file=
     shared_buffers=128MB huge_pages=off autovacuum=off wal_keep_size=0"""
-DATABASES = "SELECT json_agg(datname ORDER BY datname) FROM pg_database WHERE datallowconn"
+# An interrupted DROP DATABASE leaves the limit -2, and a database that accepts no login.
+DATABASES = """SELECT json_agg(datname ORDER BY datname) FROM pg_database
+    WHERE datallowconn AND datconnlimit <> -2"""
 TABLES = "SELECT count(*) FROM pg_stat_user_tables"
 
 
