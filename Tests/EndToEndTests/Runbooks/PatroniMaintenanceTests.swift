@@ -34,6 +34,18 @@ import Testing
     #expect(text.contains(Sample.isWhole ? "passed: raft" : "passed: sample"), "\(text)")
   }
 
+  @Test(.enabled(if: hasLab, "needs root, namespaces and cgroup2"))
+  func pooledClientsDoNotNoticeANewConfiguration() async throws {
+    let text = try await run("pooled_configure.py", [])
+    #expect(text.contains("passed: configure"), "\(text)")
+  }
+
+  @Test(.enabled(if: hasLab && Sample.isWhole, "make soak, with root, namespaces and cgroup2"))
+  func pooledClientsDoNotNoticeTwentySwitchovers() async throws {
+    let text = try await run("pooled_switchovers.py", ["20"])
+    #expect(text.contains("no client error in 20 switchovers"), "\(text)")
+  }
+
   @Test(.enabled(if: hasLab && hasMicromamba, "needs root, namespaces, cgroup2 and micromamba"))
   func theOldestAndTheNewestVersionsWork() async throws {
     let names = Sample.of(["oldest", "newest"], 1, for: "Patroni versions")

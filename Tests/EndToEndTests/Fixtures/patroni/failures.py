@@ -23,6 +23,7 @@ from primaries import PrimaryWatch
 from writer import Writer
 
 PROCEDURES = ("switchover", "restart", "update", "upgrade", "restore")
+PROCEDURES += ("configure", "switchover-pooled")
 PROCEDURES += ("add-member", "remove-member", "verify-backup")
 # It changes nothing, so it does not state the cluster's condition. The operator asks for that.
 OBSERVER = "verify-backup"
@@ -88,6 +89,7 @@ class Cell:
     def __init__(self, cluster, name, step, fault):
         self.cluster, self.name, self.step = cluster, name, step
         self.procedure = procedure_of(name, cluster)
+        self.runbook = self.procedure.runbook
         self.fault = FAULTS[fault](cluster)
         self.operator = Operator(cluster, self.fault, name == OBSERVER)
         self.attempts, self.struck = set(), None
@@ -100,7 +102,7 @@ class Cell:
 
     def start(self, inputs):
         """Returns whether the run has reached the step."""
-        arguments = self.cluster.arguments(self.name, {**inputs, "patience": "40s"})
+        arguments = self.cluster.arguments(self.runbook, {**inputs, "patience": "40s"})
         with tempfile.TemporaryFile("w+") as screen:
             command = self.cluster.command(*arguments, *OPTIONS, "--json")
             pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": screen}
@@ -111,12 +113,12 @@ class Cell:
                         self.struck = time.time()
             screen.seek(0)
             errors = screen.read()
-        self.operator.read(errors + self.cluster.reprise("show", self.name, status=None).stdout)
+        self.operator.read(errors + self.cluster.reprise("show", self.runbook, status=None).stdout)
         return self.struck is not None
 
     def began(self, step):
         """When the run first started that step."""
-        events = self.cluster.events(self.name)
+        events = self.cluster.events(self.runbook)
         starts = [e for e in events if e["event"] == "attemptStarted" and e["task"]["step"] == step]
         return datetime.fromisoformat(starts[0]["time"]).timestamp() if starts else float("inf")
 
@@ -164,6 +166,7 @@ class Cell:
                 config = json.loads(eventually(lambda: cluster.rest(leader, "/config"), 30))
                 assert not config.get("pause") or "PAUSED" in screen, screen
                 assert "synchronous_node_count" not in config or "CHANGED" in screen, screen
+                assert "paused_pools" not in config or "may still be PAUSED" in screen, screen
                 assert "member_slots_ttl" not in config or "CHANGED" in screen, screen
                 if not config.get("pause") and self.name in UNREPLICATED:
                     eventually(lambda: self.procedure.postgres(leader, *ARCHIVE_CHECK) == "", 60)
@@ -172,7 +175,8 @@ class Cell:
                 assert re.search("NOWHERE|UNKNOWN|DCS can't", screen), screen
                 ending = "not serving, as the screen says"
             assert not watch.overlaps(), watch.overlaps()
-        state = json.loads(cluster.reprise("report", self.name, "--format=json").stdout)["state"]
+        self.procedure.check_ending(self.fault.lost)
+        state = json.loads(cluster.reprise("report", self.runbook, "--format=json").stdout)["state"]
         if state == "succeeded":
             self.procedure.verify_despite(self.fault.lost)
         typed = "; ".join(operator.typed) or "nothing"
@@ -187,14 +191,19 @@ def cells_of(name, cluster):
     with cluster.running(procedure.lab):
         procedure.prepare()
         with Writer(cluster) as writer:
-            _, file, _, *options = cluster.arguments(name, procedure.inputs(writer))
+            _, file, _, *options = cluster.arguments(procedure.runbook, procedure.inputs(writer))
             rows = cluster.reprise("plan", file, *options, "--json").stdout.splitlines()
     steps = dict.fromkeys(json.loads(row)["step"] for row in rows)
     # Until it has looked at the cluster, a run has changed nothing and can state nothing.
     first = 0 if name == OBSERVER else list(steps).index("condition/state") + 1
     later = list(steps)[first:]
+    # These only stand ready for a rollback.
+    later = [step for step in later if "/undo/" not in step]
     # By then a replica has the new data, and does not stream yet.
     later += ["rejoined/clone+"] * (name == "upgrade")
+    # The first thing that it prints is that the pools are paused.
+    later += ["change/handover/switch+"] * (name == "switchover-pooled")
+    later += ["apply/change/restarts/leader+"] * (name == "configure")
     return [f"{name}:{step}:{fault}" for step in later for fault in FAULTS]
 
 

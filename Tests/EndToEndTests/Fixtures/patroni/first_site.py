@@ -20,6 +20,7 @@ from interruptions import HEAD_START
 from lab_cluster import ROOT, eventually, run
 
 MEMBERS = ("db-master-01", "db-slave-01", "db-slave-02")
+POOLS = {"pgbouncers": "10.0.0.11,10.0.0.12"}
 SITE_IMAGE = "patroni-pg16-raft:latest"
 DATA = "/opt/keybuzz/postgres/data"
 ARCHIVE = "/opt/keybuzz/postgres/archive"
@@ -131,6 +132,18 @@ class Procedures:
         self.interrupted("restart", "replica/restart")
         assert self.each("SHOW archive_mode") == {"on"}
 
+    def configure(self):
+        """The site's rules are only in the members' files. Its PgBouncers are on other hosts."""
+        former = leader()
+        inputs = {"set": "max_connections=210 work_mem=8MB", "add_hba": "host all guest all reject"}
+        self.interrupted("configure", "apply/change/restarts/leader", **inputs, **POOLS)
+        assert self.each("SHOW max_connections") == {"210"}
+        assert self.each("SHOW work_mem") == {"8MB"}
+        assert self.each("SELECT auth_method FROM pg_hba_file_rules LIMIT 1") == {"reject"}
+        assert leader() != former
+        for host in MEMBERS:
+            assert "reprise-pools" not in on(host, "cat", "/proc/net/unix")
+
     def restore(self):
         primary = leader()
         inside(primary, "pgbackrest", "--stanza=site", "stanza-create")
@@ -176,7 +189,7 @@ def main(reprise, *names):
             run(ROOT / "lab/up")
         if not names:
             begin_with_15()
-        for name in names or ("switchover", "restart", "restore", "upgrade", "update"):
+        for name in names or ("switchover", "restart", "configure", "restore", "upgrade", "update"):
             getattr(Procedures(reprise), name)()
             print("passed:", name, flush=True)
     finally:

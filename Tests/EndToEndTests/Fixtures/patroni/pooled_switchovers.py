@@ -4,6 +4,7 @@ Alternates patroni/switchover with a script of the same commands, ROUNDS times e
 pgbench in a lab in $PATRONI_LAB. Fails at a client's first error.
 """
 
+import os
 import shlex
 import signal
 import statistics
@@ -19,12 +20,13 @@ def by_hand(cluster):
     def on_each(command):
         return " & ".join(map(command, POOLERS)) + " & wait"
 
-    def send(word):
-        return on_each(lambda host: shlex.join(psql(host, "pgbouncer", word)))
+    def send(host, word):
+        return shlex.join(psql(host, "pgbouncer", word))
 
-    def await_route(host):
+    def resume(host):
         probe = shlex.join(psql(host, "postgres", "SELECT pg_is_in_recovery()", port=5000))
-        return "until " + " && ".join([f'[ "$({probe})" = f ]'] * 4) + "; do sleep 0.05; done"
+        leads = " && ".join([f'[ "$({probe})" = f ]'] * 4)
+        return f"{{ until {leads}; do sleep 0.05; done; {send(host, 'RESUME')}; }}"
 
     leader = cluster.leader()
     cluster.sql(leader, "CHECKPOINT")
@@ -32,7 +34,7 @@ def by_hand(cluster):
     candidate = next(host for host in cluster.hosts if host != leader)
     body = shlex.quote(f'{{"leader": "{leader}", "candidate": "{candidate}"}}')
     switch = f"curl -fsS -u patroni:lab-rest-password -d {body} https://{leader}:8008/switchover"
-    script = [send("PAUSE"), switch, on_each(await_route), send("RESUME")]
+    script = [on_each(lambda host: send(host, "PAUSE")), switch, on_each(resume)]
     cluster.on(leader, "sh", "-ec", "\n".join(script))
 
 
@@ -54,7 +56,8 @@ def main(reprise, rounds="20"):
                 ways[way]()
                 assert cluster.leader() != former
                 waits[way].append(bench.wait())
-                print(f"{number + 1}, {way}: {waits[way][-1]:.2f} s", flush=True)
+                load = os.getloadavg()[0]
+                print(f"{number + 1}, {way}: {waits[way][-1]:.2f} s, load {load:.1f}", flush=True)
     for name, figure in (("median", statistics.median), ("longest", max)):
         ours, theirs = (figure(waits[way]) for way in ways)
         print(f"{name} wait: {ours:.2f} s, by hand {theirs:.2f} s, ratio {ours / theirs:.2f}")

@@ -10,11 +10,13 @@ from lab_cluster import LAB, eventually, run
 
 VARIANT = {"LAB_VARIANTS": "pools"}
 POOLERS = ("pg2", "pg3")
+# Debian's wrapper in /usr/bin is slow to start, which would flatter the runbook in a comparison.
+PSQL = "/usr/lib/postgresql/15/bin/psql"
 LOGIN = ("env", "PGUSER=postgres", "PGPASSWORD=lab-superuser-password", "PGCONNECT_TIMEOUT=5")
 
 
 def psql(host, database, statement, port=6432):
-    return (*LOGIN, "psql", "-XAtq", "-h", host, "-p", str(port), "-d", database, "-c", statement)
+    return (*LOGIN, PSQL, "-XAtq", "-h", host, "-p", str(port), "-d", database, "-c", statement)
 
 
 def console(host, command, status=0):
@@ -25,6 +27,11 @@ def console(host, command, status=0):
 def is_paused(host):
     """PgBouncer 1.18 shows its state only in how it declines this."""
     return "already suspended/paused" in console(host, "PAUSE pgbouncer", status=1)
+
+
+def assert_running(hosts):
+    """Whatever has become of the run, its pause ends."""
+    eventually(lambda: not any(map(is_paused, hosts)), 60)
 
 
 def assert_released(cluster, hosts=POOLERS):

@@ -36,6 +36,9 @@ class Base:
         """For failures.py: what a run that says it has succeeded must have done. `lost` is the host
         that is gone for good, if any."""
 
+    def check_ending(self, lost):
+        """For failures.py: what must hold however the run has ended."""
+
     def discarded_since(self, leader):
         """The time from which the run discards writes on purpose, if it has."""
 

@@ -3,7 +3,7 @@
 import json
 
 from lab_cluster import eventually
-from pools import VARIANT, Bench, assert_released
+from pools import VARIANT, Bench, assert_released, assert_running
 from procedure import Base
 
 RULE = "host all guest all reject"
@@ -33,6 +33,13 @@ class Procedure(Base):
         assert self.each("SELECT current_setting('log_line_prefix') || '.'") == {PREFIX + "."}
         assert self.each("SELECT auth_method FROM pg_hba_file_rules LIMIT 1") == {"reject"}
         assert_released(self.cluster)
+
+    def verify_despite(self, lost):
+        for host in set(self.cluster.hosts) - {lost}:
+            eventually(lambda host=host: self.cluster.sql(host, "SHOW max_connections") == "120", 60)
+
+    def check_ending(self, lost):
+        assert_running(["pg2"])
 
     def afterwards(self):
         self.rollback_goes_unnoticed()
@@ -97,14 +104,15 @@ class Procedure(Base):
         cluster, leader = self.cluster, self.cluster.leader()
         started = cluster.status(leader)["postmaster_start_time"]
         text = " ".join(cluster.start("configure", status=None, **inputs).split())
-        assert reason in text and "is rolled back" in text, text
+        assert reason in text and "rollback of apply/change done" in text, text
+        assert "cannot be undone" not in text, text
         assert cluster.leader() == leader
         assert cluster.status(leader)["postmaster_start_time"] == started
         assert self.dynamic() == self.before
         assert not any(cluster.each("pending_restart"))
 
     def member_that_does_not_return_causes_a_rollback(self):
-        self.assert_rolled_back("restart failed", set="unix_socket_group=absent")
+        self.assert_rolled_back("did not restart with the changed unix_socket_group", set="unix_socket_group=absent")
 
     def locked_out_login_causes_a_rollback(self):
         self.assert_rolled_back("is locked out", add_hba="host replication all all ident")

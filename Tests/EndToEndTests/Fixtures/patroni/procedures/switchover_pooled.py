@@ -4,11 +4,10 @@ import contextlib
 import subprocess
 
 from lab_cluster import LAB, eventually, run
-from pools import POOLERS, VARIANT, Bench, assert_released, console, is_paused, psql
+from pools import POOLERS, VARIANT, Bench, assert_released, assert_running, console, is_paused, psql
 from procedures import switchover
 
 LISTED = ",".join(POOLERS)
-SWITCHOVERS = 20
 
 
 class Procedure(switchover.Procedure):
@@ -22,11 +21,13 @@ class Procedure(switchover.Procedure):
         super().verify()
         assert_released(self.cluster)
 
+    def check_ending(self, lost):
+        assert_running([host for host in POOLERS if host != lost])
+
     def afterwards(self):
         self.bad_input_is_refused()
         self.long_transaction_prevents_the_switchover()
         self.no_client_notices_a_rollback_or_restarts()
-        self.no_client_notices_many_switchovers()
         self.pause_ends_without_a_route()
         self.pause_ends_without_the_leaders_host()
 
@@ -84,14 +85,6 @@ class Procedure(switchover.Procedure):
             bench.wait()
         cluster.inventory = listed
         assert_released(cluster)
-
-    def no_client_notices_many_switchovers(self):
-        timeline = self.cluster.timeline()
-        with Bench(self.cluster) as bench:
-            for _ in range(SWITCHOVERS):
-                self.cluster.start("switchover", pgbouncers=LISTED)
-                bench.wait()
-        assert self.cluster.timeline() == timeline + SWITCHOVERS
 
     @contextlib.contextmanager
     def pausing(self, **inputs):

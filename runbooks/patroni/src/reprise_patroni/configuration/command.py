@@ -39,6 +39,11 @@ class Configuring(Reviewing, Switching):
         if foreign := self._write(change, float(patience)):
             print(f"Left as somebody has set it since: {', '.join(foreign)}", flush=True)
 
+    def reverted(self, planned: str) -> None:
+        change = Change.load(planned).inverse()
+        require(not self._patch(change)[0], "the DCS still has the change")
+        self._require_loaded(change)
+
     def disown(self, planned: str) -> None:
         """Once every member has its old rules back, Patroni need not manage them any longer."""
         change = Change.load(planned)
@@ -121,7 +126,13 @@ class Configuring(Reviewing, Switching):
         retry(self.settled, seconds)
         self.may_stop("blocking", "false")
         print(f"Restarting for {', '.join(waiting)}", flush=True)
-        self.restart("", patience)
+        try:
+            self.restart("", patience)
+        except Refusal as error:
+            raise Refusal(
+                f"{self._name()} did not restart with the changed {', '.join(waiting)}: {error}."
+                " Patroni's log has the reason"
+            ) from None
         retry(self.settled, seconds)
 
     def restart_leader(
@@ -141,7 +152,7 @@ class Configuring(Reviewing, Switching):
         )
         try:
             if is_alone or self._parameters().lowered(self._values(planned)):
-                with self._paused(run):
+                with self._paused(run, patience):
                     self._restart({"timeout": int(seconds)})
             else:
                 self.switch(self._name(), "", max_lag, patience, run)

@@ -24,7 +24,7 @@ from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.system import attempt, insist, wait_for
 
 NOTE = "paused_pools"
-NOTE_SECONDS = 10
+NOTE_SECONDS = 20
 # The share of max_pause that open transactions get.
 DRAIN_SHARE = 1 / 3
 # A balancer may alternate between the former leader and the new one for a while.
@@ -72,11 +72,23 @@ class Pausing(Rollout):
             watcher.start(run, self._pause_of_run(run), self._resume, limit, seconds)
 
     def release_pools(self, run: str) -> None:
-        """A member that is down leaves it to the others."""
-        if self._poolers:
+        """A member that is down leaves it to the others. A PgBouncer that is lost must not hold up
+        the run: the watchers keep trying, and the note puts it into the run's closing lines."""
+        if not self._poolers:
+            return
+        try:
             if "error" not in self.member.get("/patroni") and self._pause_of_run(run)():
                 self._resume()
+        except Refusal as error:
+            print(error, file=sys.stderr)
+        else:
             watcher.stop(run)
+
+    def watched(self, run: str) -> None:
+        require(not self._poolers or watcher.runs(run), "no watcher runs")
+
+    def released(self, run: str) -> None:
+        require(not watcher.runs(run) or self._pause_of_run(run)(), "the watcher still runs")
 
     def _pause_of_run(self, run: str) -> Callable[[], str]:
         def current() -> str:
@@ -86,15 +98,20 @@ class Pausing(Rollout):
         return current
 
     @contextlib.contextmanager
-    def _paused(self, run: str) -> Iterator[None]:
+    def _paused(self, run: str, patience: str) -> Iterator[None]:
         """The block must end only once the present primary has stopped, or will not stop."""
         if not self._poolers:
             yield
             return
-        if self._pause_of_run(run)():
-            self._resume()
-        self._each(self._require_fit)
-        known = {pooler: self._survey_routes(pooler) for pooler in self._poolers}
+        # The run may have stood still for longer than the watchers live.
+        self.watch_pools(run, patience)
+        try:
+            if self._pause_of_run(run)():
+                self._resume()
+            self._each(self._require_fit)
+            known = {pooler: self._survey_routes(pooler) for pooler in self._poolers}
+        except Refusal as error:
+            raise Refusal(f"{error}. Resume when that is fixed, or start a new run") from None
         self._checkpoint()
         timer = threading.Timer(self._max_pause, self._give_up)
         try:
@@ -105,17 +122,20 @@ class Pausing(Rollout):
             self._each(self._drain)
             print("The pools are paused.", flush=True)
 
-            def await_routes(pooler: Pooler) -> None:
+            def resume_when_routed(pooler: Pooler) -> None:
                 while timer.is_alive() and not self._leads_on(pooler, *known[pooler]):
                     time.sleep(0.05)
+                # Its clients need not wait for a slower one. `_resume` reports a failure.
+                with contextlib.suppress(Refusal):
+                    pooler.resume(self.member)
 
             try:
                 yield
             except Exception:
                 # A change that has failed may have stopped the primary all the same.
-                self._each(await_routes)
+                self._each(resume_when_routed)
                 raise
-            self._each(await_routes)
+            self._each(resume_when_routed)
             held = time.monotonic() - began
         finally:
             timer.cancel()

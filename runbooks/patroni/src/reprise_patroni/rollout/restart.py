@@ -84,7 +84,7 @@ class Restarting(Pausing):
 
     def restart_paused(self, patience: str, run: str) -> None:
         """Restarts the leader in place, while the pools hold their clients."""
-        with self._paused(run):
+        with self._paused(run, patience):
             self.restart("in-place", patience)
 
     def restarted(self) -> None:

@@ -71,7 +71,7 @@ class Switching(Pausing):
         seconds = float(patience)
         name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
         with self._synchronous(name, seconds, run):
-            with self._paused(run):
+            with self._paused(run, patience):
                 status, text = self._change(
                     "POST", "/switchover", {"leader": former, "candidate": name}
                 )

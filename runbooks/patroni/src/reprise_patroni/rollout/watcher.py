@@ -10,6 +10,8 @@ import struct
 import time
 from collections.abc import Callable
 
+from reprise_patroni.system import read
+
 INTERVAL = 1
 
 
@@ -37,6 +39,10 @@ def start(
                 watch(lambda: is_stopped(listener), pause, resume, limit, lifetime)
             finally:
                 os._exit(0)
+
+
+def runs(run: str) -> bool:
+    return f" @{address(run)[1:]}\n" in read("/proc/net/unix")
 
 
 def detach(kept: int) -> None:

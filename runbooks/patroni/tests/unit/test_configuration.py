@@ -1,0 +1,133 @@
+"""What patroni/configure makes of its inputs, and whom new pg_hba rules would lock out."""
+
+import json
+import random
+import unittest
+
+from reprise_patroni.configuration import hba
+from reprise_patroni.configuration.change import Change, edited, requested
+from reprise_patroni.configuration.parameters import with_values
+from reprise_patroni.refusal import Refusal
+
+RULES = ["local all all peer", "host all all all scram-sha-256"]
+
+
+def dynamic(parameters=None, rules=RULES):
+    return {"postgresql": {"parameters": parameters or {}, "pg_hba": rules}}
+
+
+class Inputs(unittest.TestCase):
+    def test_values_are_quoted_as_in_postgresql_conf(self):
+        found = requested("Work_Mem = 8MB; a.b='' search_path='\"$user\", it''s'", "jit, fsync")
+        wanted = {"work_mem": "8MB", "a.b": "", "search_path": '"$user", it\'s'}
+        self.assertEqual(found, {**wanted, "jit": None, "fsync": None})
+
+    def test_bad_parameters_are_refused_with_their_cause(self):
+        for assignments, resets, cause in (
+            ("work_mem", "", "expected NAME=VALUE"),
+            ("work_mem=8 MB", "", "not: MB"),
+            ("work_mem= jit=on", "", "expected NAME=VALUE"),
+            ("a='x\ninclude y'", "", "expected NAME=VALUE"),
+            ("a='\x1b'", "", "control character"),
+            ("jit=on", "JIT", "given twice"),
+            ("", "jit=on", "expected a name"),
+            (" ".join(f"a{n}=1" for n in range(101)), "", "at most 100"),
+        ):
+            with self.subTest(assignments), self.assertRaisesRegex(Refusal, cause):
+                requested(assignments, resets)
+
+    def test_new_rules_come_first_and_only_once(self):
+        new = edited(RULES, 'host "a;b"  x all reject # why; ' + RULES[0], "", "")
+        self.assertEqual(new, ['host "a;b" x all reject', *RULES])
+        self.assertEqual(edited(new, new[0], "", ""), new)
+        self.assertEqual(edited(RULES, "", "local  all all\tpeer", ""), RULES[1:])
+
+    def test_bad_rules_are_refused_with_their_cause(self):
+        for texts, cause in (
+            (("", "local all all trust", ""), "no such rule"),
+            (("", ";".join(RULES), ""), "would be left"),
+            (("# nothing", "", ""), "no pg_hba rule is given"),
+            ((RULES[0], "", RULES[1]), "either"),
+        ):
+            with self.subTest(texts), self.assertRaisesRegex(Refusal, cause):
+                edited(RULES, *texts)
+
+    def test_a_trial_file_has_each_value_once(self):
+        text = "include 'base.conf'\nwork_mem = '1MB'\njit = 'on'\n"
+        found = with_values(text, "/data", {"work_mem": "it's \\", "jit": None})
+        self.assertEqual(found, "include '/data/base.conf'\nwork_mem = 'it''s \\\\'\n")
+
+
+class Changes(unittest.TestCase):
+    def test_the_inverse_restores_the_spelling_and_the_type(self):
+        before = dynamic({"DateStyle": "iso", "max_connections": 100})
+        values = {"datestyle": None, "max_connections": "120", "jit": "off"}
+        change = Change.load(Change.of(before, values, [], []).dump())
+        body = {"DateStyle": None, "max_connections": "120", "jit": "off"}
+        self.assertEqual(change.patch(before, []), ({"parameters": body}, []))
+        after = dynamic({"max_connections": "120", "jit": "off"})
+        self.assertEqual(change.patch(after, []), ({}, []))
+        back = {"DateStyle": "iso", "max_connections": 100, "jit": None}
+        self.assertEqual(change.inverse().patch(after, []), ({"parameters": back}, []))
+
+    def test_what_a_person_has_set_since_stays(self):
+        change = Change.of(dynamic(), {"jit": "off", "work_mem": "8MB"}, RULES, RULES[1:])
+        now = dynamic({"jit": "off", "work_mem": "1GB"}, ["local all all trust"])
+        found = change.inverse().patch(now, [])
+        self.assertEqual(found, ({"parameters": {"jit": None}}, ["work_mem", "pg_hba"]))
+
+    def test_any_rules_are_reached_and_restored(self):
+        chance = random.Random(1)
+        for _ in range(200):
+            old, new = (chance.choices("abcde", k=chance.randint(1, 8)) for _ in range(2))
+            change = Change.load(Change.of(dynamic(rules=old), {}, old, new).dump())
+            self.assertEqual((change.rules(old), change.rules(new)), (new, new))
+            self.assertEqual(change.inverse().rules(new), old)
+
+    def test_a_rule_with_a_password_stays_out_of_the_journal(self):
+        old = ["host all all all ldap ldapbindpasswd=hidden", *RULES]
+        self.assertNotIn("hidden", Change.of(dynamic(rules=old), {}, old, old[:2]).dump())
+        with self.assertRaisesRegex(Refusal, "password"):
+            Change.of(dynamic(rules=old), {}, old, RULES)
+
+
+def rule(method, kind="host", database="all", role="all", address="all", netmask=None):
+    names = {"database": [database], "user_name": [role]}
+    return {"type": kind, **names, "address": address, "netmask": netmask, "auth_method": method}
+
+
+APP = {"role": "app", "database": "shop", "address": "192.0.2.7", "ssl": False, "groups": ["web"]}
+
+
+class Server:
+    def rows(self, query):
+        return [rule("md5")] if query == hba.RULES else [APP]
+
+
+class Logins(unittest.TestCase):
+    def test_the_first_rule_that_matches_decides(self):
+        for first, session, wanted in (
+            (rule("trust", address="192.0.2.0", netmask="255.255.255.0"), APP, {"trust"}),
+            (rule("trust", address="192.0.2.8", netmask="255.255.255.248"), APP, {"md5"}),
+            (rule("trust", address="::", netmask="::"), APP, {"md5"}),
+            (rule("trust", "hostssl"), APP, {"md5"}),
+            (rule("trust", "local"), APP, {"md5"}),
+            (rule("trust", role="+web"), APP, {"trust"}),
+            (rule("trust", database="replication"), APP, {"md5"}),
+            (rule("trust", address="app.invalid"), APP, {"trust", "md5"}),
+            (rule("trust"), {**APP, "database": None}, {"reject"}),
+            (rule("trust"), {**APP, "address": None}, {"reject"}),
+        ):
+            with self.subTest(json.dumps([first, session])):
+                self.assertEqual(hba.methods([first, rule("md5")], session), wanted)
+
+    def test_a_connected_role_is_locked_out_only_by_name(self):
+        rules = [rule("reject", role="app"), rule("md5")]
+        with self.assertRaisesRegex(Refusal, "lock_out=app"):
+            hba.consequences(Server(), rules, ["other"])
+        notes = hba.consequences(Server(), rules, ["app"])
+        self.assertEqual(notes, ["app from 192.0.2.7 to shop is locked out."])
+
+    def test_another_method_is_mentioned(self):
+        notes = hba.consequences(Server(), [rule("ldap")], [])
+        self.assertEqual(notes, ["app from 192.0.2.7 to shop changes from md5 to ldap."])

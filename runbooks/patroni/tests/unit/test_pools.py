@@ -1,0 +1,76 @@
+"""The list of PgBouncers, and the watcher that ends a pause which nobody else does."""
+
+import itertools
+import unittest
+import uuid
+
+from reprise_patroni.access.pgbouncer import Pooler, poolers
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout import watcher
+
+
+class Entries(unittest.TestCase):
+    def test_each_form(self):
+        found = poolers("a, admin@b:7000 :6000 [2001:db8::1]", "own")
+        wanted = [("", "a", 6432), ("admin", "b", 7000), ("", "own", 6000), ("", "2001:db8::1", 6432)]
+        self.assertEqual(found, [Pooler(*one) for one in wanted])
+
+    def test_a_bad_entry_is_refused_but_not_quoted(self):
+        for entry in ("a:0", "a:65536", "6432", "-h", "me:hidden@a", "me@", "host=a"):
+            with self.subTest(entry), self.assertRaisesRegex(Refusal, r"must be .*, or :PORT$"):
+                poolers(entry, "own")
+
+    def test_loopback_would_be_another_host_for_each_member(self):
+        for entry in ("localhost", "127.0.0.1:6432", "[::1]"):
+            with self.subTest(entry), self.assertRaisesRegex(Refusal, "can't reach"):
+                poolers(entry, "own")
+
+
+class Watching(unittest.TestCase):
+    def resumes(self, noted, failures=0):
+        """The seconds at which a watcher with a limit of 10 and a lifetime of 100 tries to resume."""
+        self.now, times, ticks = 0, [], itertools.count(1)
+
+        def is_over():
+            self.now = next(ticks)
+            self.assertLess(self.now, 1000)
+            return False
+
+        def resume():
+            times.append(self.now)
+            if len(times) <= failures:
+                raise Refusal("no answer")
+
+        watcher.watch(is_over, lambda: noted(self.now), resume, 10, 100, lambda: self.now)
+        return times
+
+    def test_pauses_that_end_in_time_are_left_alone(self):
+        self.assertEqual(self.resumes(lambda now: str(now // 8) if now < 50 else ""), [])
+        self.assertEqual(self.now, 101)
+
+    def test_an_overdue_pause_is_ended_once(self):
+        self.assertEqual(self.resumes(lambda now: "a" * (now >= 5)), [16])
+
+    def test_it_tries_until_pgbouncer_answers(self):
+        self.assertEqual(self.resumes(lambda now: "a", failures=2), [12, 13, 14])
+
+    def test_it_needs_no_dcs_once_it_has_seen_the_pause(self):
+        def noted(now):
+            if now > 5:
+                raise OSError("no quorum")
+            return "a"
+
+        self.assertEqual(self.resumes(noted), [12])
+
+    def test_it_outlives_its_time_for_a_pause(self):
+        self.assertEqual(self.resumes(lambda now: "a" * (now >= 99)), [110])
+
+    def test_one_stop_ends_it_however_often_it_was_started(self):
+        run = uuid.uuid4().hex
+        self.addCleanup(watcher.stop, run)
+        for _ in range(2):
+            watcher.start(run, lambda: "", lambda: None, 10, 100)
+        self.assertTrue(watcher.runs(run))
+        self.assertFalse(watcher.runs(run[:8]))
+        watcher.stop(run)
+        self.assertFalse(watcher.runs(run))
