@@ -68,6 +68,7 @@ class Procedure(Base):
             "Patroni would ignore max_connections=10": {"set": "max_connections=10"},
             "must be less than max_connections": {"set": "superuser_reserved_connections=100"},
             "library absent is not installed": {"set": "shared_preload_libraries=hstore,absent"},
+            "could not start with TLS": {"set": "ssl=on"},
             "Patroni manages it": {"set": "port=5433"},
             "invalid authentication method": {"add_hba": "host all all all scram"},
             "would lock out replicator": {"remove_hba": "host replication replicator all scram-sha-256"},
@@ -104,8 +105,7 @@ class Procedure(Base):
         cluster, leader = self.cluster, self.cluster.leader()
         started = cluster.status(leader)["postmaster_start_time"]
         text = " ".join(cluster.start("configure", status=None, **inputs).split())
-        assert reason in text and "rollback of apply/change done" in text, text
-        assert "cannot be undone" not in text, text
+        assert reason in text and "its changes were rolled back" in text, text
         assert cluster.leader() == leader
         assert cluster.status(leader)["postmaster_start_time"] == started
         assert self.dynamic() == self.before

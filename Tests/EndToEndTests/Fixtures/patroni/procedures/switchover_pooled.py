@@ -1,6 +1,7 @@
 """Switchovers, and restarts, that PgBouncer's clients do not notice; and pauses that nobody ends."""
 
 import contextlib
+import json
 import subprocess
 
 from lab_cluster import LAB, eventually, run
@@ -15,7 +16,11 @@ class Procedure(switchover.Procedure):
     by_hand = None
 
     def inputs(self, writer):
-        return {**super().inputs(writer), "pgbouncers": LISTED}
+        super().inputs(writer)
+        # In the failure matrix, nothing must be printed before the pause.
+        standbys = (h for h in self.cluster.hosts if self.cluster.status(h).get("sync_standby"))
+        self.successor = next(standbys, self.successor)
+        return {"candidate": self.successor, "pgbouncers": LISTED}
 
     def verify(self):
         super().verify()
@@ -88,12 +93,13 @@ class Procedure(switchover.Procedure):
 
     @contextlib.contextmanager
     def pausing(self, **inputs):
-        """Yields the engine, once its run has paused the pools."""
+        """Yields the engine once its run first prints, which is when it has paused the pools."""
         command = self.cluster.command(*self.cluster.arguments("switchover", inputs), "--json")
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE}
         with subprocess.Popen(command, text=True, **pipes) as engine:
             try:
-                assert any("The pools are paused" in line for line in engine.stdout)
+                events = map(json.loads, engine.stdout)
+                assert any(event["event"] == "outputReceived" for event in events)
                 yield engine
             finally:
                 engine.kill()

@@ -17,7 +17,7 @@ from reprise_patroni.documents import Json, section
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.rollout.pools import Overrun
 from reprise_patroni.rollout.switch import Switching, retry
-from reprise_patroni.system import read
+from reprise_patroni.system import insist, read
 
 WRITE_SECONDS = 30
 
@@ -83,11 +83,16 @@ class Configuring(Reviewing, Switching):
 
     def logins_work(self, findings: str) -> None:
         """Those that worked before. A member that the run has left behind does not count."""
-        now, name = try_logins(self.member, self._name()), self._name()
         peers = tuple(f" {peer}" for peer in self.surveyed)
-        for label in json.loads(findings)["logins"]:
-            if label.endswith(peers) or label.endswith(f" on {name}"):
+        labels = [label for label in json.loads(findings)["logins"] if label.endswith(peers)]
+
+        def attempt() -> None:
+            now = try_logins(self.member, self._name())
+            for label in labels:
                 require(not now.get(label), f"{label} is locked out: {now.get(label)}")
+
+        # A short `within` would cut off a slow attempt, and a long one would prolong a lockout.
+        insist(attempt, 0)
 
     def _values(self, planned: str) -> Values:
         dynamic = parameters_of(self._get("/config"))

@@ -6,6 +6,7 @@ import importlib
 import os
 import re
 import shutil
+import ssl
 import tempfile
 from functools import cached_property
 
@@ -104,6 +105,25 @@ class Parameters:
                 shutil.copyfile(f"{self.data}/{name}", f"{home}/{name}")
             self._compute("server_version", values)
             self._compute("data_checksums", values, f"--data-directory={home}")
+        if any(name.startswith("ssl") for name in values) and self._compute("ssl", values) == "on":
+            self._validate_tls(values)
+
+    def _validate_tls(self, values: Values) -> None:
+        """A reload with unusable files succeeds, and only the next start fails."""
+        names = (self._compute(f"ssl_{kind}_file", values) for kind in ("cert", "key", "ca"))
+        certificate, key, authority = (name and os.path.join(self.data, name) for name in names)
+        files = ", ".join(filter(None, (certificate, key, authority)))
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        try:
+            status = os.stat(key)
+            if status.st_mode & (0o037 if status.st_uid == 0 else 0o077):
+                raise PermissionError("others have access to the key")
+            if not self._compute("ssl_passphrase_command", values):
+                context.load_cert_chain(certificate, key, password="")
+            if authority:
+                context.load_verify_locations(authority)
+        except OSError as error:
+            raise Refusal(f"PostgreSQL could not start with TLS ({files}): {error}") from None
 
     def _validate_name(self, name: str) -> None:
         require(not MANAGED.fullmatch(name), f"{name} is not for this runbook: Patroni manages it")
