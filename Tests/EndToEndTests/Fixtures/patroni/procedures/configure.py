@@ -2,7 +2,7 @@
 
 import json
 
-from lab_cluster import eventually
+from lab_cluster import actions, eventually
 from pools import VARIANT, Bench, assert_released, assert_running
 from procedure import Base
 
@@ -90,12 +90,15 @@ class Procedure(Base):
         started = cluster.each("postmaster_start_time")
         cluster.sql(cluster.leader(), "ALTER ROLE postgres SET work_mem = '1MB'")
         changes = "work_mem=8192 DateStyle='iso, dmy' app.tenant=7 statement_timeout=1h"
-        text = " ".join(cluster.start("configure", set=changes).split())
+        cluster.start("configure", set=changes)
+        events = cluster.events("configure")
+        (text,) = (e["value"]["value"] for e in events if e.get("name") == "difference")
         assert "work_mem stays overridden for role postgres" in text, text
         cluster.sql(cluster.leader(), "ALTER ROLE postgres RESET work_mem")
         eventually(lambda: self.each("SHOW work_mem") == {"8MB"})
         assert self.each("SHOW app.tenant") == {"7"}
-        assert "Change the configuration?" not in cluster.start("configure", set=changes)
+        cluster.start("configure", set=changes)
+        assert not actions(cluster.events("configure"))
         cluster.start("configure", reset="work_mem,datestyle,app.tenant,statement_timeout")
         assert self.each("SHOW work_mem") == {"4MB"}
         assert cluster.each("postmaster_start_time") == started
@@ -109,7 +112,10 @@ class Procedure(Base):
         assert cluster.leader() == leader
         assert cluster.status(leader)["postmaster_start_time"] == started
         assert self.dynamic() == self.before
-        assert not any(cluster.each("pending_restart"))
+        # PostgreSQL keeps this flag for a line that has come and gone, although nothing would change.
+        pending = "SELECT name FROM pg_settings WHERE pending_restart"
+        assert self.each(pending) <= {"", "unix_socket_group"}
+        assert self.each("SHOW unix_socket_group") == {""}
 
     def member_that_does_not_return_causes_a_rollback(self):
         self.assert_rolled_back("did not restart with the changed unix_socket_group", set="unix_socket_group=absent")

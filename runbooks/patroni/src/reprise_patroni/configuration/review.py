@@ -101,8 +101,8 @@ class Reviewing(Restarting):
             wanted = "its default" if value is None else repr(value)
             effect = "restart" if name in restart else "reload"
             effect = effect if name in gathered(findings, "stale") else "in effect already"
-            lines.append(f"  {name}: {' or '.join(shown)} -> {wanted} ({effect})")
-        lines += ["  pg_hba (reload):"] * bool(change.edits) + change.rule_difference()
+            lines.append(f"{name}: {' or '.join(shown)} -> {wanted} ({effect})")
+        lines += ["pg_hba (reload):"] * bool(change.edits) + change.rule_difference()
         notes = gathered(findings, "notes")
         notes += ["From now on Patroni writes pg_hba.conf, without its comments."] * change.adopts
         notes.append(self._restarts(findings) if restart else "No restart is needed.")
