@@ -50,6 +50,7 @@ class Procedure(Base):
         self.locked_out_login_causes_a_rollback()
         self.limits_move_both_ways_at_once()
         self.rules_are_taken_from_the_files()
+        self.tls_files_may_be_in_the_data_directory()
 
     def rollback_goes_unnoticed(self):
         with Bench(self.cluster, ["pg2"]) as bench:
@@ -68,7 +69,7 @@ class Procedure(Base):
             "Patroni would ignore max_connections=10": {"set": "max_connections=10"},
             "must be less than max_connections": {"set": "superuser_reserved_connections=100"},
             "library absent is not installed": {"set": "shared_preload_libraries=hstore,absent"},
-            "could not start with TLS": {"set": "ssl=on"},
+            "could not load server certificate": {"set": "ssl=on"},
             "Patroni manages it": {"set": "port=5433"},
             "invalid authentication method": {"add_hba": "host all all all scram"},
             "would lock out replicator": {"remove_hba": "host replication replicator all scram-sha-256"},
@@ -143,3 +144,11 @@ class Procedure(Base):
         cluster.reprise("rollback", "configure", "--yes")
         assert self.each(rules) == {before}
         eventually(lambda: "pg_hba" not in self.dynamic()["postgresql"])
+
+    def tls_files_may_be_in_the_data_directory(self):
+        for host in self.cluster.hosts:
+            for kind in ("crt", "key"):
+                paths = (f"/etc/patroni/rest.{kind}", f"/var/lib/postgresql/15/main/server.{kind}")
+                self.cluster.on(host, "install", "-m600", "-opostgres", *paths)
+        self.cluster.start("configure", set="ssl=on")
+        assert self.each("SHOW ssl") == {"on"}

@@ -6,7 +6,6 @@ import importlib
 import os
 import re
 import shutil
-import ssl
 import tempfile
 from functools import cached_property
 
@@ -68,7 +67,8 @@ def with_values(text: str, directory: str, values: Values) -> str:
 
 def complaint(log: str) -> str:
     found = re.findall(r"(?:LOG|WARNING|FATAL|ERROR|DETAIL|HINT|postgres): +(.*)", log)
-    return "; ".join(line for line in found if "contains errors" not in line)[:500] or log[-300:]
+    causes = [line for line in found if not re.search("contains errors|skipping missing", line)]
+    return "; ".join(causes)[:500] or log[-300:]
 
 
 def patroni_options() -> Json:
@@ -104,26 +104,14 @@ class Parameters:
             for name in ("PG_VERSION", "global/pg_control"):
                 shutil.copyfile(f"{self.data}/{name}", f"{home}/{name}")
             self._compute("server_version", values)
-            self._compute("data_checksums", values, f"--data-directory={home}")
-        if any(name.startswith("ssl") for name in values) and self._compute("ssl", values) == "on":
-            self._validate_tls(values)
+            files = self._tls_files(values)
+            self._compute("data_checksums", values, f"--data-directory={home}", *files)
 
-    def _validate_tls(self, values: Values) -> None:
-        """A reload with unusable files succeeds, and only the next start fails."""
-        names = (self._compute(f"ssl_{kind}_file", values) for kind in ("cert", "key", "ca"))
-        certificate, key, authority = (name and os.path.join(self.data, name) for name in names)
-        files = ", ".join(filter(None, (certificate, key, authority)))
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        try:
-            status = os.stat(key)
-            if status.st_mode & (0o037 if status.st_uid == 0 else 0o077):
-                raise PermissionError("others have access to the key")
-            if not self._compute("ssl_passphrase_command", values):
-                context.load_cert_chain(certificate, key, password="")
-            if authority:
-                context.load_verify_locations(authority)
-        except OSError as error:
-            raise Refusal(f"PostgreSQL could not start with TLS ({files}): {error}") from None
+    def _tls_files(self, values: Values) -> list[str]:
+        """The trial also loads these, whose names may be relative to the real data directory."""
+        kinds = ("cert", "key", "ca", "crl", "dh_params")
+        names = {kind: self._compute(f"ssl_{kind}_file", values) for kind in kinds}
+        return [f"--ssl_{k}_file={os.path.join(self.data, n)}" for k, n in names.items() if n]
 
     def _validate_name(self, name: str) -> None:
         require(not MANAGED.fullmatch(name), f"{name} is not for this runbook: Patroni manages it")

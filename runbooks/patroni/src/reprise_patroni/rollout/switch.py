@@ -12,6 +12,7 @@ from reprise_patroni.access import temporary
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import UNREADABLE
 from reprise_patroni.rollout.pools import Pausing
+from reprise_patroni.rollout.topology import Leaderless
 from reprise_patroni.system import insist
 
 T = TypeVar("T")
@@ -69,7 +70,12 @@ class Switching(Pausing):
     def switch(self, former: str, wanted: str, max_lag: str, patience: str, run: str = "") -> None:
         """Patroni refuses unless `former` still leads, so this never switches twice."""
         seconds = float(patience)
-        name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
+        try:
+            name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
+        except Leaderless:
+            raise
+        except Refusal as error:
+            raise Refusal(f"{error}. Resume when that is fixed, or start a new run") from None
         with self._synchronous(name, seconds, run):
             with self._paused(run, patience):
                 status, text = self._change(
