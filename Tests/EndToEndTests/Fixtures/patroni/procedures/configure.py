@@ -2,8 +2,8 @@
 
 import json
 
-from lab_cluster import eventually
-from pools import VARIANT, Bench, assert_released
+from lab_cluster import actions, eventually
+from pools import VARIANT, Bench, assert_released, assert_running
 from procedure import Base
 
 RULE = "host all guest all reject"
@@ -34,6 +34,13 @@ class Procedure(Base):
         assert self.each("SELECT auth_method FROM pg_hba_file_rules LIMIT 1") == {"reject"}
         assert_released(self.cluster)
 
+    def verify_despite(self, lost):
+        for host in set(self.cluster.hosts) - {lost}:
+            eventually(lambda host=host: self.cluster.sql(host, "SHOW max_connections") == "120", 60)
+
+    def check_ending(self, lost):
+        assert_running(["pg2"])
+
     def afterwards(self):
         self.rollback_goes_unnoticed()
         self.bad_input_is_refused()
@@ -43,6 +50,7 @@ class Procedure(Base):
         self.locked_out_login_causes_a_rollback()
         self.limits_move_both_ways_at_once()
         self.rules_are_taken_from_the_files()
+        self.tls_files_may_be_in_the_data_directory()
 
     def rollback_goes_unnoticed(self):
         with Bench(self.cluster, ["pg2"]) as bench:
@@ -61,6 +69,7 @@ class Procedure(Base):
             "Patroni would ignore max_connections=10": {"set": "max_connections=10"},
             "must be less than max_connections": {"set": "superuser_reserved_connections=100"},
             "library absent is not installed": {"set": "shared_preload_libraries=hstore,absent"},
+            "could not load server certificate": {"set": "ssl=on"},
             "Patroni manages it": {"set": "port=5433"},
             "invalid authentication method": {"add_hba": "host all all all scram"},
             "would lock out replicator": {"remove_hba": "host replication replicator all scram-sha-256"},
@@ -82,12 +91,15 @@ class Procedure(Base):
         started = cluster.each("postmaster_start_time")
         cluster.sql(cluster.leader(), "ALTER ROLE postgres SET work_mem = '1MB'")
         changes = "work_mem=8192 DateStyle='iso, dmy' app.tenant=7 statement_timeout=1h"
-        text = " ".join(cluster.start("configure", set=changes).split())
+        cluster.start("configure", set=changes)
+        events = cluster.events("configure")
+        (text,) = (e["value"]["value"] for e in events if e.get("name") == "difference")
         assert "work_mem stays overridden for role postgres" in text, text
         cluster.sql(cluster.leader(), "ALTER ROLE postgres RESET work_mem")
         eventually(lambda: self.each("SHOW work_mem") == {"8MB"})
         assert self.each("SHOW app.tenant") == {"7"}
-        assert "Change the configuration?" not in cluster.start("configure", set=changes)
+        cluster.start("configure", set=changes)
+        assert not actions(cluster.events("configure"))
         cluster.start("configure", reset="work_mem,datestyle,app.tenant,statement_timeout")
         assert self.each("SHOW work_mem") == {"4MB"}
         assert cluster.each("postmaster_start_time") == started
@@ -97,14 +109,17 @@ class Procedure(Base):
         cluster, leader = self.cluster, self.cluster.leader()
         started = cluster.status(leader)["postmaster_start_time"]
         text = " ".join(cluster.start("configure", status=None, **inputs).split())
-        assert reason in text and "is rolled back" in text, text
+        assert reason in text and "its changes were rolled back" in text, text
         assert cluster.leader() == leader
         assert cluster.status(leader)["postmaster_start_time"] == started
         assert self.dynamic() == self.before
-        assert not any(cluster.each("pending_restart"))
+        # PostgreSQL keeps this flag for a line that has come and gone, although nothing would change.
+        pending = "SELECT name FROM pg_settings WHERE pending_restart"
+        assert self.each(pending) <= {"", "unix_socket_group"}
+        assert self.each("SHOW unix_socket_group") == {""}
 
     def member_that_does_not_return_causes_a_rollback(self):
-        self.assert_rolled_back("restart failed", set="unix_socket_group=absent")
+        self.assert_rolled_back("did not restart with the changed unix_socket_group", set="unix_socket_group=absent")
 
     def locked_out_login_causes_a_rollback(self):
         self.assert_rolled_back("is locked out", add_hba="host replication all all ident")
@@ -129,3 +144,11 @@ class Procedure(Base):
         cluster.reprise("rollback", "configure", "--yes")
         assert self.each(rules) == {before}
         eventually(lambda: "pg_hba" not in self.dynamic()["postgresql"])
+
+    def tls_files_may_be_in_the_data_directory(self):
+        for host in self.cluster.hosts:
+            for kind in ("crt", "key"):
+                paths = (f"/etc/patroni/rest.{kind}", f"/var/lib/postgresql/15/main/server.{kind}")
+                self.cluster.on(host, "install", "-m600", "-opostgres", *paths)
+        self.cluster.start("configure", set="ssl=on")
+        assert self.each("SHOW ssl") == {"on"}

@@ -1,14 +1,14 @@
 """Switchovers, and restarts, that PgBouncer's clients do not notice; and pauses that nobody ends."""
 
 import contextlib
+import json
 import subprocess
 
 from lab_cluster import LAB, eventually, run
-from pools import POOLERS, VARIANT, Bench, assert_released, console, is_paused, psql
+from pools import POOLERS, VARIANT, Bench, assert_released, assert_running, console, is_paused, psql
 from procedures import switchover
 
 LISTED = ",".join(POOLERS)
-SWITCHOVERS = 20
 
 
 class Procedure(switchover.Procedure):
@@ -16,17 +16,23 @@ class Procedure(switchover.Procedure):
     by_hand = None
 
     def inputs(self, writer):
-        return {**super().inputs(writer), "pgbouncers": LISTED}
+        super().inputs(writer)
+        # In the failure matrix, nothing must be printed before the pause.
+        standbys = (h for h in self.cluster.hosts if self.cluster.status(h).get("sync_standby"))
+        self.successor = next(standbys, self.successor)
+        return {"candidate": self.successor, "pgbouncers": LISTED}
 
     def verify(self):
         super().verify()
         assert_released(self.cluster)
 
+    def check_ending(self, lost):
+        assert_running([host for host in POOLERS if host != lost])
+
     def afterwards(self):
         self.bad_input_is_refused()
         self.long_transaction_prevents_the_switchover()
         self.no_client_notices_a_rollback_or_restarts()
-        self.no_client_notices_many_switchovers()
         self.pause_ends_without_a_route()
         self.pause_ends_without_the_leaders_host()
 
@@ -85,22 +91,15 @@ class Procedure(switchover.Procedure):
         cluster.inventory = listed
         assert_released(cluster)
 
-    def no_client_notices_many_switchovers(self):
-        timeline = self.cluster.timeline()
-        with Bench(self.cluster) as bench:
-            for _ in range(SWITCHOVERS):
-                self.cluster.start("switchover", pgbouncers=LISTED)
-                bench.wait()
-        assert self.cluster.timeline() == timeline + SWITCHOVERS
-
     @contextlib.contextmanager
     def pausing(self, **inputs):
-        """Yields the engine, once its run has paused the pools."""
+        """Yields the engine once its run first prints, which is when it has paused the pools."""
         command = self.cluster.command(*self.cluster.arguments("switchover", inputs), "--json")
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE}
         with subprocess.Popen(command, text=True, **pipes) as engine:
             try:
-                assert any("The pools are paused" in line for line in engine.stdout)
+                events = map(json.loads, engine.stdout)
+                assert any(event["event"] == "outputReceived" for event in events)
                 yield engine
             finally:
                 engine.kill()

@@ -17,7 +17,7 @@ from reprise_patroni.documents import Json, section
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.rollout.pools import Overrun
 from reprise_patroni.rollout.switch import Switching, retry
-from reprise_patroni.system import read
+from reprise_patroni.system import insist, read
 
 WRITE_SECONDS = 30
 
@@ -38,6 +38,11 @@ class Configuring(Reviewing, Switching):
         change = Change.load(planned).inverse()
         if foreign := self._write(change, float(patience)):
             print(f"Left as somebody has set it since: {', '.join(foreign)}", flush=True)
+
+    def reverted(self, planned: str) -> None:
+        change = Change.load(planned).inverse()
+        require(not self._patch(change)[0], "the DCS still has the change")
+        self._require_loaded(change)
 
     def disown(self, planned: str) -> None:
         """Once every member has its old rules back, Patroni need not manage them any longer."""
@@ -78,11 +83,16 @@ class Configuring(Reviewing, Switching):
 
     def logins_work(self, findings: str) -> None:
         """Those that worked before. A member that the run has left behind does not count."""
-        now, name = try_logins(self.member, self._name()), self._name()
         peers = tuple(f" {peer}" for peer in self.surveyed)
-        for label in json.loads(findings)["logins"]:
-            if label.endswith(peers) or label.endswith(f" on {name}"):
+        labels = [label for label in json.loads(findings)["logins"] if label.endswith(peers)]
+
+        def attempt() -> None:
+            now = try_logins(self.member, self._name())
+            for label in labels:
                 require(not now.get(label), f"{label} is locked out: {now.get(label)}")
+
+        # A short `within` would cut off a slow attempt, and a long one would prolong a lockout.
+        insist(attempt, 0)
 
     def _values(self, planned: str) -> Values:
         dynamic = parameters_of(self._get("/config"))
@@ -121,7 +131,13 @@ class Configuring(Reviewing, Switching):
         retry(self.settled, seconds)
         self.may_stop("blocking", "false")
         print(f"Restarting for {', '.join(waiting)}", flush=True)
-        self.restart("", patience)
+        try:
+            self.restart("", patience)
+        except Refusal as error:
+            raise Refusal(
+                f"{self._name()} did not restart with the changed {', '.join(waiting)}: {error}."
+                " Patroni's log has the reason"
+            ) from None
         retry(self.settled, seconds)
 
     def restart_leader(
@@ -141,7 +157,7 @@ class Configuring(Reviewing, Switching):
         )
         try:
             if is_alone or self._parameters().lowered(self._values(planned)):
-                with self._paused(run):
+                with self._paused(run, patience):
                     self._restart({"timeout": int(seconds)})
             else:
                 self.switch(self._name(), "", max_lag, patience, run)

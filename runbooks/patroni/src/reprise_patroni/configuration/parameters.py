@@ -67,7 +67,8 @@ def with_values(text: str, directory: str, values: Values) -> str:
 
 def complaint(log: str) -> str:
     found = re.findall(r"(?:LOG|WARNING|FATAL|ERROR|DETAIL|HINT|postgres): +(.*)", log)
-    return "; ".join(line for line in found if "contains errors" not in line)[:500] or log[-300:]
+    causes = [line for line in found if not re.search("contains errors|skipping missing", line)]
+    return "; ".join(causes)[:500] or log[-300:]
 
 
 def patroni_options() -> Json:
@@ -103,7 +104,14 @@ class Parameters:
             for name in ("PG_VERSION", "global/pg_control"):
                 shutil.copyfile(f"{self.data}/{name}", f"{home}/{name}")
             self._compute("server_version", values)
-            self._compute("data_checksums", values, f"--data-directory={home}")
+            files = self._tls_files(values)
+            self._compute("data_checksums", values, f"--data-directory={home}", *files)
+
+    def _tls_files(self, values: Values) -> list[str]:
+        """The trial also loads these, whose names may be relative to the real data directory."""
+        kinds = ("cert", "key", "ca", "crl", "dh_params")
+        names = {kind: self._compute(f"ssl_{kind}_file", values) for kind in kinds}
+        return [f"--ssl_{k}_file={os.path.join(self.data, n)}" for k, n in names.items() if n]
 
     def _validate_name(self, name: str) -> None:
         require(not MANAGED.fullmatch(name), f"{name} is not for this runbook: Patroni manages it")
