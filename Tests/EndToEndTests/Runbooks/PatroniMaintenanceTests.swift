@@ -59,6 +59,12 @@ import Testing
     #expect(text.contains("passed: update"), "\(text)")
   }
 
+  @Test(.enabled(if: hasLab && Sample.isWhole, "make soak, with the first site's lab"))
+  func aBackupIsVerifiedAndAMemberReplacedInDocker() async throws {
+    let text = try await run("members_docker.py", [])
+    #expect(text.contains("passed: docker"), "\(text)")
+  }
+
   private func run(_ program: String, _ arguments: [String]) async throws -> String {
     let state = NSTemporaryDirectory() + "patroni-" + UUID().uuidString
     let log = state + ".log"

@@ -166,7 +166,8 @@ def main(reprise, *names):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     for name in names or [name for name in SCENARIOS if name != "sample"]:
         cluster = Cluster(reprise)
-        with cluster.running({"LAB_SPARES": "1", "LAB_VARIANTS": "raft" * (name == "raft")}):
+        lab = {"LAB_SPARES": "1", "LAB_VARIANTS": "raft" * (name == "raft")}
+        with cluster.running({} if name == "sample" else lab):
             SCENARIOS[name](cluster)
         print("passed:", name, flush=True)
 

@@ -3,10 +3,11 @@
 import itertools
 import unittest
 import uuid
+from unittest import mock
 
 from reprise_patroni.access.pgbouncer import Pooler, poolers
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout import watcher
+from reprise_patroni.rollout import pools, watcher
 
 
 class Entries(unittest.TestCase):
@@ -36,7 +37,7 @@ class Watching(unittest.TestCase):
             self.assertLess(self.now, 1000)
             return False
 
-        def resume():
+        def resume(pause):
             times.append(self.now)
             if len(times) <= failures:
                 raise Refusal("no answer")
@@ -69,8 +70,24 @@ class Watching(unittest.TestCase):
         run = uuid.uuid4().hex
         self.addCleanup(watcher.stop, run)
         for _ in range(2):
-            watcher.start(run, lambda: "", lambda: None, 10, 100)
+            watcher.start(run, lambda: "", lambda pause: None, 10, 100)
         self.assertTrue(watcher.runs(run))
         self.assertFalse(watcher.runs(run[:8]))
         watcher.stop(run)
         self.assertFalse(watcher.runs(run))
+
+
+class LostPgBouncer(unittest.TestCase):
+    def test_the_others_are_resumed_once_for_each_pause(self):
+        """A new run, or a person, may pause them while the watchers still try the lost one."""
+        running, lost = mock.Mock(), mock.Mock(**{"resume.side_effect": Refusal("no answer")})
+        pausing = pools.Pausing(None, 'a leader {"name": "a"}')
+        pausing._poolers = [running, lost]
+        with mock.patch.object(watcher, "start") as start:
+            pausing.watch_pools("run", "60")
+        resume = start.call_args.args[2]
+        with mock.patch.object(pools, "WATCHER_GRACE", 0):
+            for pause in ("first", "first", "second"):
+                self.assertRaisesRegex(Refusal, "may still be PAUSED", resume, pause)
+        self.assertEqual(running.resume.call_count, 2)
+        self.assertGreaterEqual(lost.resume.call_count, 3)

@@ -69,7 +69,12 @@ class Pausing(Rollout):
         if self._poolers:
             seconds = 2 * float(patience) + WATCHER_SPARE
             limit = self._max_pause + WATCHER_GRACE
-            watcher.start(run, self._pause_of_run(run), self._resume, limit, seconds)
+            resumed: dict[str, set[Pooler]] = {}
+
+            def resume(pause: str) -> None:
+                self._resume(resumed.setdefault(pause, set()))
+
+            watcher.start(run, self._pause_of_run(run), resume, limit, seconds)
 
     def release_pools(self, run: str) -> None:
         """A member that is down leaves it to the others. A PgBouncer that is lost must not hold up
@@ -78,7 +83,7 @@ class Pausing(Rollout):
             return
         try:
             if "error" not in self.member.get("/patroni") and self._pause_of_run(run)():
-                self._resume()
+                self._resume(set())
         except Refusal as error:
             print(error, file=sys.stderr)
         else:
@@ -107,7 +112,7 @@ class Pausing(Rollout):
         self.watch_pools(run, patience)
         try:
             if self._pause_of_run(run)():
-                self._resume()
+                self._resume(set())
             self._each(self._require_fit)
             known = {pooler: self._survey_routes(pooler) for pooler in self._poolers}
         except Refusal as error:
@@ -139,7 +144,7 @@ class Pausing(Rollout):
             held = time.monotonic() - began
         finally:
             timer.cancel()
-            self._resume()
+            self._resume(set())
         if held >= self._max_pause:
             raise Overrun(
                 f"clients may have seen errors: the pools were resumed after max_pause, "
@@ -220,10 +225,17 @@ class Pausing(Rollout):
         with contextlib.suppress(Refusal):
             self._each(lambda pooler: pooler.resume(self.member))
 
-    def _resume(self) -> None:
-        """The note stays unless every pool runs."""
+    def _resume(self, resumed: set[Pooler]) -> None:
+        """The note stays unless every pool runs. Each is resumed only once: while a lost one is
+        tried again, somebody may pause the others anew."""
+
+        def resume(pooler: Pooler) -> None:
+            if pooler not in resumed:
+                pooler.resume(self.member)
+                resumed.add(pooler)
+
         try:
-            insist(lambda: self._each(lambda pooler: pooler.resume(self.member)), WATCHER_GRACE)
+            insist(lambda: self._each(resume), WATCHER_GRACE)
         except Refusal as error:
             raise Refusal(f"a pool may still be PAUSED, so send it RESUME: {error}") from None
 

@@ -21,7 +21,7 @@ def address(run: str) -> str:
 
 
 def start(
-    run: str, pause: Callable[[], str], resume: Callable[[], None], limit: float, lifetime: float
+    run: str, pause: Callable[[], str], resume: Callable[[str], None], limit: float, lifetime: float
 ) -> None:
     """`pause` identifies the pause that is noted now, if any. Does nothing if the watcher runs."""
     with socket.socket(socket.AF_UNIX) as listener:
@@ -68,7 +68,7 @@ def is_stopped(listener: socket.socket) -> bool:
 def watch(
     is_over: Callable[[], bool],
     pause: Callable[[], str],
-    resume: Callable[[], None],
+    resume: Callable[[str], None],
     limit: float,
     lifetime: float,
     clock: Callable[[], float] = time.monotonic,
@@ -83,7 +83,7 @@ def watch(
         is_pending = seen not in ("", ended)
         if is_pending and clock() - since > limit:
             with contextlib.suppress(Exception):
-                resume()
+                resume(seen)
                 ended = seen
         if clock() - began > lifetime and not (is_pending and clock() - since < lifetime):
             return
