@@ -63,10 +63,10 @@ is_blank() (
   each_planned "$1" needs must_exist
   each_planned "$1" empty must_be_empty
   each_planned "$1" etcd_data must_be_empty
-  place=$(planned "$1" data) wanted=$(planned "$1" kibibytes)
+  place=$(planned "$1" data) kibibytes=$(planned "$1" kibibytes)
   until [ -e "$place" ]; do place=$(dirname "$place"); done
   free=$(df -Pk -- "$place" | awk 'NR == 2 { print $4 }')
-  test "$free" -ge "$wanted" || refuse "$place has $((free / 1024)) MiB free and needs $((wanted / 1024)) MiB"
+  test "$free" -ge "$kibibytes" || refuse "$place has $((free / 1024)) MiB free and needs $((kibibytes / 1024)) MiB"
 )
 
 # in_future_container COMMAND…: with those of its mounts that the host has already.

@@ -68,7 +68,9 @@ class Bench:
         script.write_text(f"BEGIN;\n{insert}\n\\sleep 50 ms\nCOMMIT;\n")
         options = ("-n", "-c2", "-T86400", f"-f{script}", f"-h{host}", "-p6432", "postgres")
         with open(self.home / host, "w") as log:
-            return subprocess.Popen((LAB, "run", *LOGIN, "pgbench", *options), stdout=log, stderr=log)
+            return subprocess.Popen(
+                (LAB, "run", *LOGIN, "pgbench", *options), stdout=log, stderr=log
+            )
 
     def __exit__(self, *error):
         for process in self.processes:

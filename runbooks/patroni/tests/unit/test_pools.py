@@ -13,7 +13,12 @@ from reprise_patroni.rollout import pools, watcher
 class Entries(unittest.TestCase):
     def test_each_form(self):
         found = poolers("a, admin@b:7000 :6000 [2001:db8::1]", "own")
-        wanted = [("", "a", 6432), ("admin", "b", 7000), ("", "own", 6000), ("", "2001:db8::1", 6432)]
+        wanted = [
+            ("", "a", 6432),
+            ("admin", "b", 7000),
+            ("", "own", 6000),
+            ("", "2001:db8::1", 6432),
+        ]
         self.assertEqual(found, [Pooler(*one) for one in wanted])
 
     def test_a_bad_entry_is_refused_but_not_quoted(self):

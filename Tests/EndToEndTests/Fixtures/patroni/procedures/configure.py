@@ -36,7 +36,9 @@ class Procedure(Base):
 
     def verify_despite(self, lost):
         for host in set(self.cluster.hosts) - {lost}:
-            eventually(lambda host=host: self.cluster.sql(host, "SHOW max_connections") == "120", 60)
+            eventually(
+                lambda host=host: self.cluster.sql(host, "SHOW max_connections") == "120", 60
+            )
 
     def check_ending(self, lost):
         assert_running(["pg2"])
@@ -72,7 +74,9 @@ class Procedure(Base):
             "could not load server certificate": {"set": "ssl=on"},
             "Patroni manages it": {"set": "port=5433"},
             "invalid authentication method": {"add_hba": "host all all all scram"},
-            "would lock out replicator": {"remove_hba": "host replication replicator all scram-sha-256"},
+            "would lock out replicator": {
+                "remove_hba": "host replication replicator all scram-sha-256"
+            },
         }.items():
             self.cluster.refuses(reason, "configure", **inputs)
         self.cluster.refuses("would also reach", "configure", "--limit=pg1", set="work_mem=8MB")
@@ -119,7 +123,9 @@ class Procedure(Base):
         assert self.each("SHOW unix_socket_group") == {""}
 
     def member_that_does_not_return_causes_a_rollback(self):
-        self.assert_rolled_back("did not restart with the changed unix_socket_group", set="unix_socket_group=absent")
+        self.assert_rolled_back(
+            "did not restart with the changed unix_socket_group", set="unix_socket_group=absent"
+        )
 
     def locked_out_login_causes_a_rollback(self):
         self.assert_rolled_back("is locked out", add_hba="host replication all all ident")

@@ -22,7 +22,16 @@ from reprise_patroni.membership.etcd_config import EtcdConfig
 from reprise_patroni.membership.installation import Installation, encoded, line, values_in
 from reprise_patroni.membership.kit import Kit
 from reprise_patroni.membership.removing import slot_name
-from reprise_patroni.membership.voters import LOOPBACK, Dcs, Etcd, Raft, Voter, aliases, dcs_of, host_of
+from reprise_patroni.membership.voters import (
+    LOOPBACK,
+    Dcs,
+    Etcd,
+    Raft,
+    Voter,
+    aliases,
+    dcs_of,
+    host_of,
+)
 from reprise_patroni.postgres import backrest, places
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement import question

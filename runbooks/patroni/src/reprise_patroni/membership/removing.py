@@ -61,7 +61,11 @@ def find_node(leaver: Leaver, nodes: list[Voter], staying: set[str]) -> Voter | 
 def absent_slots(cluster: Topology, slots: dict[str, bool]) -> set[str]:
     """Those that Patroni keeps for members which the DCS no longer lists."""
     foreign = [section(one) for one in cluster.config.get("ignore_slots") or []]
-    names = [one.get("name") for one in foreign if one.get("type", "physical") == "physical" and not one.keys() & {"database", "plugin"}]
+    names = [
+        one.get("name")
+        for one in foreign
+        if one.get("type", "physical") == "physical" and not one.keys() & {"database", "plugin"}
+    ]
     idle = {name for name, is_active in slots.items() if not is_active and None not in names}
     return idle - set(names) - {slot_name(one.name) for one in cluster.members}
 
@@ -158,7 +162,13 @@ class Removing(Membership):
         return ""
 
     def _describe(
-        self, leaver: Leaver, node: Voter | None, nodes: list[Voter], rest: set[str], slot: str, unclaimed: set[str]
+        self,
+        leaver: Leaver,
+        node: Voter | None,
+        nodes: list[Voter],
+        rest: set[str],
+        slot: str,
+        unclaimed: set[str],
     ) -> str:
         kind = self._dcs.kind
         others = [one for one in nodes if one != node]
@@ -175,7 +185,10 @@ class Removing(Membership):
             Left=[question.naming("the members {}", sorted(rest))],
             Kept=[
                 "its data and its configuration",
-                question.naming("the slots of the absent {}: if one is its own, give that as member", sorted(unclaimed)),
+                question.naming(
+                    "the slots of the absent {}: if one is its own, give that as member",
+                    sorted(unclaimed),
+                ),
             ],
             Yours=[self._unlisted(rest) * bool(node), "proxies, backups and monitoring"],
         )
