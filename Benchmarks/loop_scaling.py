@@ -4,6 +4,7 @@
 import argparse
 import contextlib
 import os
+import socket
 import subprocess
 import sys
 import tempfile
@@ -19,9 +20,31 @@ RUNBOOK: str = """runbook loop {
   }
 }
 """
+FAILING: str = """runbook failing {
+  input count: int
+  step find { output names: list from `seq "$count"` }
+  for name in names {
+    on failure continue
+    step work { require name == "none" run `true` no rollback "it changes nothing" }
+  }
+}
+"""
+LOST: str = """runbook lost {
+  input count: int
+  inventory "hosts.tsv"
+  hosts far dispensable where name == "far"
+  step find { output names: list from `seq "$count"` }
+  for name in names {
+    on failure continue
+    step work on far { check `test -n "$name"` }
+  }
+}
+"""
 
 
-def engine_seconds(command: list[str], home: Path, *, terminal: bool = False) -> float:
+def engine_seconds(
+    command: list[str], home: Path, *, terminal: bool = False, status: int = 0
+) -> float:
     """Run the program and return its user and system time, without that of its children."""
     reader, writer = os.openpty() if terminal else os.pipe()
     if terminal:
@@ -39,20 +62,31 @@ def engine_seconds(command: list[str], home: Path, *, terminal: bool = False) ->
     # Unlike wait4, the stat file of an unreaped process separates its time from its children's.
     os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
     fields = Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
-    if process.wait() != 0:
+    if process.wait() != status:
         sys.exit(f"{' '.join(command)} failed:\n{tail.decode(errors='replace')}")
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def measure(program: str, items: int) -> dict[str, float]:
-    with tempfile.TemporaryDirectory() as directory:
+    with tempfile.TemporaryDirectory() as directory, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))  # Nothing listens there.
         home = Path(directory)
         (home / "loop.runbook").write_text(RUNBOOK)
-        run = [program, "run", "loop.runbook", "--input", f"count={items}"]
+        (home / "failing.runbook").write_text(FAILING)
+        (home / "lost.runbook").write_text(LOST)
+        port = closed.getsockname()[1]
+        (home / "hosts.tsv").write_text(f"name\taddress\tport\nfar\t127.0.0.1\t{port}\n")
+        run, failing, lost = (
+            [program, "run", f"{name}.runbook", "--input", f"count={items}"]
+            for name in ("loop", "failing", "lost")
+        )
         return {
             "run, log": engine_seconds(run, home),
             "rollback": engine_seconds([program, "rollback", "loop", "--yes"], home),
             "run, live view": engine_seconds(run, home, terminal=True),
+            "failed items": engine_seconds(failing, home, status=1),
+            "their resume": engine_seconds([program, "resume", "failing"], home, status=1),
+            "a lost host": engine_seconds(lost, home, status=1),
         }
 
 

@@ -74,6 +74,12 @@ import Testing
     #expect(failure?.path == "/inv/cloud.sh" && failure?.message == lead + "token expired")
   }
 
+  @Test func aPathThatOlderAnsibleHasWrappedStaysWhole() {
+    let failure = ScriptFailure(
+      ansibleErrors: "Inventory script (/srv/site-\nfiles/cloud.sh) had an execution\nerror: token expired")
+    #expect(failure?.path == "/srv/site-files/cloud.sh" && failure?.message == "token expired")
+  }
+
   @Test(arguments: ["[db]\na\n", "a ansible_host=::1\n", "web[01:03]\n", "all:\n  hosts:\n"])
   func recognizesWhatOnlyAnsibleReads(_ text: String) throws {
     #expect(try HostSelection(text.utf8).codes == [.ansibleSource])

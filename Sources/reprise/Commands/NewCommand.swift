@@ -9,7 +9,7 @@ import RunbookSystem
 /// `reprise new NAME`
 struct NewCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "new", abstract: "Create a runbook, optionally from shell history or a Markdown page.",
+    commandName: "new", abstract: "Create a runbook, also from commands or a wiki page.",
     discussion: """
       reprise new restart-app                            prompts for commands and hosts
       fc -ln -20 | reprise new restart-app --from -      from the last 20 commands

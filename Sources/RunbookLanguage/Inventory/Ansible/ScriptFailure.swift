@@ -11,10 +11,7 @@ package struct ScriptFailure {
 
   /// Nil if no script has failed.
   package init?(ansibleErrors: String) {
-    // Before version 2.19, Ansible wraps its messages.
-    let text: String = ansibleErrors.replacing(#/\x{1B}\[[0-9;]*m/#, with: "").split(
-      whereSeparator: \.isWhitespace
-    ).joined(separator: " ")
+    let text: String = Self.unwrapped(ansibleErrors.replacing(#/\x{1B}\[[0-9;]*m/#, with: ""))
     let found: (path: Substring, rest: Substring)? =
       Self.parts(of: text, between: "Inventory script (", and: ") had an execution error:")
       ?? Self.parts(of: text, after: "Inventory script returned non-zero exit code")
@@ -28,6 +25,25 @@ package struct ScriptFailure {
     let said: String = String(body[..<(end ?? body.endIndex)]).trimmed
     self.path = String(path)
     message = said.count > Self.longest ? "…" + said.suffix(Self.longest) : said
+  }
+
+  /// The text on one line. Before version 2.19, Ansible wraps its messages: at spaces, after hyphens, and inside words
+  /// that are longer than a line.
+  private static func unwrapped(_ text: String) -> String {
+    let width: Int = 79
+    var words: [String] = []
+    var wasFull: Bool = false
+    for line in text.split(whereSeparator: \.isNewline) {
+      var new: [String] = line.split(whereSeparator: \.isWhitespace).map(String.init)
+      if let last = words.last, let first = new.first,
+        last.count > 2 && last.hasSuffix("-") || wasFull && last.count + first.count > width
+      {
+        words[words.count - 1] += new.removeFirst()
+      }
+      words += new
+      wasFull = line.count == width
+    }
+    return words.joined(separator: " ")
   }
 
   private static func parts(of text: String, after mark: String) -> (
