@@ -62,9 +62,9 @@ usual_units() {
 native_units() (
   for candidates in "$(usual_units)" "$(listed_units '*patroni*.service')"; do
     native=
-    for candidate in $(filter "$candidates" sort -u); do
-      if is_native "$candidate" && is_configured "$candidate"; then
-        native="${native:+$native }$candidate"
+    for found_unit in $(filter "$candidates" sort -u); do
+      if is_native "$found_unit" && is_configured "$found_unit"; then
+        native="${native:+$native }$found_unit"
       fi
     done
     test -z "$native" || exec echo "$native"

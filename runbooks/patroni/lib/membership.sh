@@ -104,7 +104,7 @@ has_container() (
   filter "$listed" grep -qxF -- "$named"
 )
 
-# How Patroni and etcd are started here now, for `revive`.
+# How Patroni is started here now, for `revive`.
 autostarts() {
   discover || return 2
   if [ -n "$patroni_unit" ]; then printf 'patroni-%s ' "$(unit_property UnitFileState)"; fi
@@ -114,11 +114,9 @@ autostarts() {
     for wrapper in $(container_units); do printf 'wrapper=%s ' "$wrapper"; done
   fi
   if patroni_runs; then printf 'patroni-runs '; fi
-  if etcd_runs; then printf 'etcd-runs '; fi
-  echo "etcd-$(unit_property UnitFileState etcd.service)"
 }
 
-# retire SECONDS NODE: stops Patroni for good, and also etcd if NODE is its ID. Raft's has a colon.
+# retire SECONDS: stops Patroni for good.
 retire() {
   discover || return 2
   if [ -n "$patroni_unit" ]; then systemctl disable --now -- "$patroni_unit"; fi
@@ -129,8 +127,12 @@ retire() {
   else
     rollout "" halt "$1"
   fi
-  case $2 in
-    '' | *:*) ;;
+}
+
+# retire_etcd NODE: stops etcd for good, if NODE is its ID. Raft's has a colon.
+retire_etcd() {
+  case $1 in
+    *:*) ;;
     *) if [ "$(unit_property LoadState etcd.service)" = loaded ]; then systemctl disable --now etcd.service; fi ;;
   esac
 }
@@ -158,8 +160,6 @@ revive() {
   discover || return 2
   for word in $1; do
     case $word in
-      etcd-enabled) systemctl enable etcd.service ;;
-      etcd-runs) systemctl start --no-block etcd.service ;;
       patroni-enabled) systemctl enable -- "$patroni_unit" ;;
       policy=*) docker update --restart "${word#*=}" -- "$patroni_container" >/dev/null ;;
       patroni-runs) start_patroni ;;

@@ -1,4 +1,4 @@
-"""A replica that runs, with its node of etcd."""
+"""A fourth member that runs, with its node of etcd. Two nodes would survive none of the faults."""
 
 from membership import address, assert_members, voters
 from procedure import Base
@@ -6,20 +6,27 @@ from procedure import Base
 
 class Procedure(Base):
     runbook = "remove-member"
+    lab = {"LAB_SPARES": "1"}
     switchovers = 0
 
+    def prepare(self):
+        cluster = self.cluster
+        cluster.hosts = cluster.all_hosts
+        cluster.list_in_inventory(*cluster.hosts)
+        cluster.start("add-member", member="pg4", join_etcd="yes")
+
     def inputs(self, writer):
-        return {"member": "pg3"}
+        return {"member": "pg4"}
 
     def verify(self):
         cluster = self.cluster
-        assert_members(cluster, "pg1", "pg2")
+        assert_members(cluster, "pg1", "pg2", "pg3")
         for unit in ("patroni", "etcd"):
             states = cluster.on(
-                "pg3", "systemctl", "show", "-pActiveState", "-pUnitFileState", unit
+                "pg4", "systemctl", "show", "-pActiveState", "-pUnitFileState", unit
             )
             assert "=active" not in states and "=disabled" in states, states
-        cluster.on("pg3", "test", "-e", "/var/lib/postgresql/15/main/global/pg_control")
+        cluster.on("pg4", "test", "-e", "/var/lib/postgresql/15/main/global/pg_control")
 
     def verify_despite(self, lost):
-        assert address("pg3") not in voters(self.cluster, "pg2")
+        assert address("pg4") not in voters(self.cluster, "pg2")

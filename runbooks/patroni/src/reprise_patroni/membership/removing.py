@@ -19,6 +19,7 @@ from reprise_patroni.rollout.topology import Topology
 from reprise_patroni.system import insist, wait_for
 
 RETENTION = "member_slots_ttl"
+ELECTION_SECONDS = 15
 SLOTS = "SELECT slot_name, active FROM pg_replication_slots WHERE slot_type = 'physical'"
 
 
@@ -228,6 +229,10 @@ class Removing(Membership):
     def has_left(self, plan: str) -> None:
         name = json.loads(plan)["name"]
         require(name not in self._entries(), f"the DCS still lists {name}")
+
+    def may_expel(self, plan: str) -> None:
+        """Another member may just have removed the node, which can cause an election."""
+        insist(lambda: self._node(plan), ELECTION_SECONDS)
 
     def expel(self, plan: str) -> None:
         """Several members may do this at once."""

@@ -54,8 +54,8 @@ class Voter(NamedTuple):
 
 
 def require_majority_without(leaving: Voter, nodes: list[Voter]) -> None:
-    """The node stops first, and its removal is a write like any other: the present majority has to
-    accept it."""
+    """Its removal is a write like any other, which the present majority has to accept. The node
+    itself does not count: Raft's stops first, and etcd's may be dead."""
     voting = [node for node in nodes if not node.is_learner]
     left = [node for node in voting if node.is_up and node.key != leaving.key]
     down = [str(node) for node in voting if not node.is_up and node.key != leaving.key]
