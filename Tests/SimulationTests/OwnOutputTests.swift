@@ -64,6 +64,33 @@ struct OwnOutputTests {
     #expect((2...5).contains(world.probes.count { $0 == "lag@local" }))
   }
 
+  @Test(arguments: [(["NULL", "30", "NULL", "5"], RunOutcome.succeeded), (["NULL"], .failed)])
+  func withinOutlastsAnUnreadableOutput(_ answers: [String], _ outcome: RunOutcome) async throws {
+    let world = ChangingWorld()
+    world.answer("lag@local", inTurn: answers)
+    let run = try world.simulate(
+      "step wait { output lag: int from `lag` check lag < 10 within 1m every 10s }")
+    #expect(try await run.drive() == .ended(outcome))
+    #expect((4...8).contains(world.probes.count))
+  }
+
+  @Test func withinOutlastsAnOutputWhoseCodeFails() async throws {
+    let world = ChangingWorld()
+    world.answer("lag", "5")
+    world.fail("lag@local")
+    let run = try world.simulate(
+      "step wait { output lag: int from `lag` check lag < 10 within 1m every 20s }")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect((3...6).contains(world.probes.count))
+  }
+
+  @Test func aFunctionThatACheckCallsGetsTheValueToo() async throws {
+    let run = try ChangingWorld().simulate(
+      "shell `small() { test $lag -lt 10; }` step wait { output lag: int = 0 from `lag` check `small` }"
+    )
+    #expect(await run.state.index.step("wait")?.checks.map(\.ownOutputs) == [["lag"]])
+  }
+
   @Test func suchACheckSettlesNoDoubt() async throws {
     let (world, run) = try await ChangingWorld.losingAHost(
       "step install on db { run `slow` output id from `read` check `inspect $id` rollback `undo` }")
@@ -75,7 +102,7 @@ struct OwnOutputTests {
 
   @Test func aForecastRunsThem() async throws {
     let trial = try await ForecastTrial(
-      TestRunbook("step look on db { output n from `echo x` check `test $n on db1` }", hosts: 2))
+      TestRunbook("step look on db { output n from `echo x` check `on $n db1` }", hosts: 2))
     #expect(trial["look@db2"] == .stops(.check, 0, .doesNotHold))
     #expect(trial.contradictions == [])
   }

@@ -11,7 +11,12 @@ struct AbsentValues {
     lazy var reads = StepReads(
       step, state.plan.environments[step.environment], isRollback: isRollback)
     lazy var undecided = undecidedNames(in: isRollback ? [] : step.checks, step)
+    lazy var tested = Set(
+      (isRollback ? [] : step.requires + step.unless + step.checks).flatMap(\.names))
     return failure(in: step.environment) { reads.needs($0) || undecided.contains($0) }
+      ?? failure(ofGroupsIn: step.environment) {
+        reads.reads($0, evenWithFallback: true) || tested.contains($0)
+      }
       ?? step.userEnvironment.flatMap { environment in
         failure(in: environment) { step.user?.names.contains($0) ?? false }
       }
@@ -79,11 +84,41 @@ struct AbsentValues {
     }
   }
 
+  /// For a group that outputs select, and that no step has run on yet.
+  private func failure(ofGroupsIn environment: Int, isRead: (String) -> Bool) -> Failure? {
+    var groups: [GroupID] = []
+    for (name, meaning) in state.plan.environments[environment].meanings {
+      for case .group(let group) in meaning.pieces
+      where state.binding.groups[group]?.isEmpty ?? true {
+        guard state.members(of: group, at: id.instance).isEmpty,
+          state.selectors(of: group).allSatisfy(comesEarlier),
+          NameTable.forms(of: name).contains(where: isRead)
+        else { continue }
+        groups.append(group)
+      }
+    }
+    return groups.sorted().lazy.compactMap(failure(reading:)).first
+  }
+
+  /// A forecast can judge a group only if it knows the values of all hosts.
+  private func failure(reading group: GroupID) -> Failure? {
+    let failure = SelectionCheck(state: state, place: id.instance).failure(reading: group)
+    guard failure != nil, isForecast else { return failure }
+    let isKnown: Bool = state.selectors(of: group).allSatisfy { output in
+      output.writers.flatMap(tasks).allSatisfy { $0.outputsSet.contains(output.name) }
+    }
+    return isKnown ? failure : nil
+  }
+
   /// Whether the output might lack a value although it comes from an earlier step.
   private func isDue(_ output: OutputReference) -> Bool {
-    guard output.defaultValue == nil || !state.unknownOutputs.isEmpty,
-      !output.writers.contains(id.step), let own = state.index.node(of: id.step)
-    else { return false }
+    (output.defaultValue == nil || !state.unknownOutputs.isEmpty) && comesEarlier(output)
+  }
+
+  private func comesEarlier(_ output: OutputReference) -> Bool {
+    guard !output.writers.contains(id.step), let own = state.index.node(of: id.step) else {
+      return false
+    }
     return output.writers.contains { state.index.node(of: $0) ?? own < own }
   }
 

@@ -58,7 +58,7 @@ package struct ClosingText {
   }
 
   private var leftBehind: LeftBehindText { LeftBehindText(situation, state) }
-  private var questions: QuestionText { QuestionText(state: state, commands: commands) }
+  private var questions: QuestionText { QuestionText(state: state, clock: clock, commands: commands) }
   private var notUndone: [Line] { StillChangedText(changed: situation.stillChanged, state: state).notUndone }
   private var owed: [Line] { StillChangedText(changed: situation.stillChanged, state: state).owed }
 
@@ -77,6 +77,9 @@ package struct ClosingText {
     case .failed where state.isRollbackHalted:
       return (hasFailedNow ? failures : []) + owed + noReturn + alternatives
         + last("stopped its rollback", ". To run forward again:  ")
+    case .failed where state.hasFinalMisselection:
+      return failures + notUndone + owed + noReturn + alternatives
+        + last("stopped", "; a resume reads only `lasting` outputs again. After fixing it, start again:  ")
     case .failed:
       let lead =
         situation.next.main != .resumeAdopting
