@@ -76,7 +76,8 @@ import Testing
 
   @Test func aPathThatOlderAnsibleHasWrappedStaysWhole() {
     let failure = ScriptFailure(
-      ansibleErrors: "Inventory script (/srv/site-\nfiles/cloud.sh) had an execution\nerror: token expired")
+      ansibleErrors:
+        "Inventory script (/srv/site-\nfiles/cloud.sh) had an execution\nerror: token expired")
     #expect(failure?.path == "/srv/site-files/cloud.sh" && failure?.message == "token expired")
   }
 

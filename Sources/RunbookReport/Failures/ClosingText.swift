@@ -329,6 +329,8 @@ package struct ClosingText {
       if answers.last?.stage == .output {
         line.append(": its lasting output could not be read again")
         lines.append(line)
+        let said: String = Printable.firstLine(answers.last?.errorText ?? []).0
+        if !said.isEmpty { lines.append(CheckText.line("said", Printable.head(of: said, width: 300))) }
         continue
       }
       line.append(
