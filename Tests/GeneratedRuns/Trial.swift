@@ -59,6 +59,11 @@ package struct Trial: Sendable {
     guard whole.violations.isEmpty else { return whole.violations }
     let broken = try await run(interruptions)
     guard broken.violations.isEmpty else { return broken.violations }
+    // A reboot that its host has forgotten fails once its time is up, and the failure policy applies.
+    let hasLostReboot = broken.state.attempts.values.contains {
+      $0.end == .stopped(timedOut: true) && $0.directoryID != broken.state.hosts[$0.task.target]?.directoryID
+    }
+    if hasLostReboot { return [] }
     guard broken.outcome == whole.outcome, broken.marks == whole.marks else {
       return [
         Violation(
