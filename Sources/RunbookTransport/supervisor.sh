@@ -266,13 +266,14 @@ _note_survivors() {
 
 # _note_strays WRAPPER TABLE…: su and sudo may clear the tag, but not the stamp (_stamp). An orphan with only the
 # stamp, in the wrapper's control group, comes from this script or from one that ran beside it. So it is named,
-# but not signalled, and its note holds no action back.
+# but not signalled, and its note holds no action back. Within the leader's clock tick, the pid tells which is older.
 _note_strays() {
   _group=$(cat "/proc/$1/cgroup")
   shift
   while [ $# -gt 4 ]; do
     _member=$1 _file=/proc/${1%.*}
     _has_stamp "$_file" && ! _has_stamp "/proc/$2" && grep -q 'locks  *u' "$_file/limits" &&
+      [ $((${1#*.} > _born || ${1%.*} > _leader)) = 1 ] &&
       [ "$(cat "$_file/cgroup")" = "$_group" ] && _note "$_key.s"
     shift 5
   done

@@ -182,7 +182,7 @@ extension Stand {
     text("pid." + name).flatMap { pid_t($0.dropLast()) }
   }
 
-  fileprivate func writeClaim(_ key: String, _ identity: String) throws {
+  func writeClaim(_ key: String, _ identity: String) throws {
     try (String(repeating: " ", count: 80) + "\n\(identity) .\n")
       .write(toFile: "\(directory())/\(key).c", atomically: true, encoding: .utf8)
   }

@@ -93,10 +93,45 @@ struct SurvivorTests {
       station.send("k", [.run(start("stray") + "; sh stay leader")])
       let pid = try await stand.pids(["stray", "leader"])[0]
       station.link.send(.cancel(key: "k", graceSeconds: 5))
-      #expect(try await station.ended("k").end.survivors == ["\(pid) (sleep)"])
+      let end = try await station.ended("k").end
+      #expect(end.survivors == ["\(pid) (sleep)"])
       #expect(stand.living == ["earlier", "stray"])
       // It might be another action's daemon, so it does not close the host to the run.
       #expect(try await station.run("true", key: "l").status == 0)
+    }
+  }
+
+  /// Start times are counted in hundredths of a second, and an action can follow another sooner than that.
+  @Test(arguments: Flavour.allCases)
+  func aDaemonFromJustBeforeTheActionIsNoStray(_ flavour: Flavour) async throws {
+    try await Stand.withProcesses(flavour) { stand in
+      let station = try await stand.connect()
+      try stand.write(
+        "three",
+        """
+        born() { cut -d ' ' -f 22 "/proc/$1/stat"; }
+        for n in $(seq 200); do
+          setsid sh stay "earlier$n" & earlier=$!
+          setsid sh stay "leader$n" & leader=$!
+          setsid sh stay "later$n" & later=$!
+          if [ "$(born $earlier)" = "$(born $later)" ] && [ $earlier -lt $later ]; then
+            echo $n $leader "$(born $leader)" $later >found
+            exit
+          fi
+          kill $earlier $leader $later
+        done
+        """)
+      _ = try await station.run("prlimit --locks=unlimited sh three >/dev/null 2>&1", key: "j")
+      let found = try #require(stand.text("found")).split(whereSeparator: \.isWhitespace)
+      let (round, leader, born, later) = (found[0], found[1], found[2], found[3])
+      _ = try await stand.pids(["earlier", "leader", "later"].map { $0 + round })
+      // The wrapper's pid only leads to its control group.
+      try stand.writeClaim("k", "\(leader) \(born) \(station.facts.bootID) - \(later).1")
+      station.link.send(.cancel(key: "k", graceSeconds: 5))
+      _ = try await station.look("k") { $0.actionIsAlive == false }
+      let notes = try FileManager.default.contentsOfDirectory(atPath: stand.directory())
+      let strays = notes.filter { $0.hasPrefix("k.s+") }.map { $0.split(separator: "+").last }
+      #expect(strays == ["\(later).\(born)"])
     }
   }
 
