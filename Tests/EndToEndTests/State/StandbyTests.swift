@@ -117,7 +117,8 @@ struct StandbyTests {
         try standbys[number].suffer(.power)
       }
       let ended = try await Self.ends(of: runs, state, site)
-      #expect(ended.allSatisfy { $0["state"] as? String == "succeeded" })
+      let others = ended.filter { $0["state"] as? String != "succeeded" }
+      #expect(others.isEmpty, "\(standbys.map(\.output).joined(separator: "\n"))")
       #expect(site.marks.count == 3 * runs)
       for mark in site.marks { #expect(site.mark(mark) == "x\n", "\(mark)") }
       print(
@@ -161,7 +162,8 @@ struct StandbyTests {
     }
   }
 
-  /// Waits until that many runs have ended.
+  /// Waits until that many runs have ended. `isResumable` does not tell: it is also false for a queued run
+  /// whose lease a dead machine still holds.
   private static func ends(
     of count: Int, _ state: String, _ site: Site
   ) async throws -> [[String: Any]] {
@@ -171,8 +173,7 @@ struct StandbyTests {
       let isOver =
         runs.count == count
         && runs.allSatisfy {
-          $0["isResumable"] as? Bool == false
-            && $0["state"] as? String != "running"
+          !["running", "interrupted", "stopped"].contains($0["state"] as? String)
         }
       if isOver || ContinuousClock.now > end { return runs }
       try await Task.sleep(for: .milliseconds(500))
