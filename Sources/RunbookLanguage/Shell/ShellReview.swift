@@ -161,6 +161,8 @@ package struct ShellReview {
   ]
   /// In bytes. Shellcheck would take many seconds for more.
   private static let mostChecked = 200_000
+  /// Pieces with findings that are checked again alone, at the cost of one process each.
+  private static let mostRechecked = 200
 
   private mutating func check(_ pieces: ArraySlice<Piece>, _ shell: String) {
     if pieces.isEmpty { return }
@@ -189,6 +191,7 @@ package struct ShellReview {
       starts.append(line)
       line += piece.text.utf8.count { $0 == 10 } + 4
     }
+    var rechecked: Set<Int> = []
     for finding in found.split(separator: "\n") {
       guard let finding = Finding(finding),
         let index = starts.lastIndex(where: { $0 <= finding.line })
@@ -197,6 +200,11 @@ package struct ShellReview {
       if finding.code == "SC1072", found.contains("[SC1073]") { continue }
       let (piece, own) = (pieces[pieces.startIndex + index], finding.line - starts[index] + 1)
       if finding.code == "SC2086", splitsList(piece.text, line: own, column: finding.column) {
+        continue
+      }
+      // Shellcheck follows a variable from one piece into the next, though each runs in its own process.
+      if pieces.count > 1, rechecked.contains(index) || rechecked.count < Self.mostRechecked {
+        if rechecked.insert(index).inserted { check([piece], shell) }
         continue
       }
       for place in piece.places {

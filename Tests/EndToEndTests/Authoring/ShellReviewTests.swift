@@ -54,6 +54,33 @@ struct ShellReviewTests {
     #expect(places == ["4", "5"], "\(checked.text)")
   }
 
+  @Test(.enabled(if: FileManager.default.fileExists(atPath: "/usr/bin/shellcheck")))
+  func oneScriptsVariablesAreNotBlamedOnAnother() async throws {
+    let checked = try await check(
+      """
+      input state = "up"
+      input names = "a"
+      step sets { check `echo 1 | { read -r state; test -n "$state"; }` }
+      step reads { check `echo "$state"` }
+      step array {
+        check ```
+          #!/bin/bash
+          names=(a b); echo "${names[0]}"
+        ```
+      }
+      step text {
+        check ```
+          #!/bin/bash
+          echo "$names"
+        ```
+      }
+      step loses { check `echo 1 | read -r lost; echo "$lost"` }
+      """)
+    #expect(checked.status == 0, "\(checked.text)")
+    let places = checked.text.matches(of: #/work.runbook:([0-9]+):/#).map { String($0.1) }
+    #expect(places == ["18", "18"], "\(checked.text)")
+  }
+
   @Test func moreCodeThanShellcheckIsGivenIsTold() async throws {
     let lines = String(repeating: "# a long comment that says nothing\n", count: 6000)
     let checked = try await check("step one { check ```\n\(lines)true\n```\n}")
