@@ -17,6 +17,11 @@ struct InputFields {
     plan.inputs.reduce(into: [:]) { values, input in values[input.name] = read(form, input) }
   }
 
+  /// The required lists that were submitted with no box ticked. `read` leaves them out.
+  static func unticked(_ form: [String: String], _ plan: Plan) -> [String] {
+    plan.inputs.filter { form[field($0) + ".boxes"] != nil && read(form, $0) == nil }.map(\.name)
+  }
+
   private static func read(_ form: [String: String], _ input: InputDeclaration) -> String? {
     // A browser sends the lines of a textarea with CRLF, and nothing for a box that is not ticked.
     guard form[field(input) + ".boxes"] != nil, input.type == .list else {

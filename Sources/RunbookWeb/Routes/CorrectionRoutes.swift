@@ -37,6 +37,12 @@ import RunbookReport
     // A field that was left alone keeps its value, also if it is blank because that is a credential.
     let shown = InputFields.read(InputFields.values(of: state, onlyGiven: false), state.plan)
     let changed = InputFields.read(visit.form, state.plan).filter { shown[$0.key] != $0.value }
+    let unticked = InputFields.unticked(visit.form, state.plan)
+    if let name = unticked.first(where: { shown[$0]?.isEmpty == false }) {
+      let text = visit.words(
+        "Tick at least one box of \(name).", "Cochez au moins une case de \(name).")
+      return try await form(visit, refusal: text)
+    }
     do {
       let correction = try await control.correction(
         of: id, inputs: changed, choices: CorrectionPage.choices(in: visit.form), by: visit.guest)

@@ -96,6 +96,16 @@ class Correcting(ServedTest):
         fields["input-zones.1"] = "b"
         self.assertEqual(self.ada.submit("/start/job", **fields).status, 303)
 
+    def test_a_correction_cannot_untick_all_of_a_required_list(self):
+        job = 'input zones: list in ["a", "b"]' + JOB.replace("$note", "$note $zones")
+        self.place.write("job", job)
+        fields = {"input-word": "good", "input-zones.boxes": ""}
+        for zones, status in (("a", 409), ("", 200)):
+            run = self.ada.wait(self.ada.start("job", word="god", zones=zones), "failed")
+            review = self.ada.submit(f"/run/{run['run']}/inputs", **fields)
+            self.assertEqual(review.status, status)
+            self.assertEqual("Tick at least one box of zones" in review.text, bool(zones))
+
     def test_a_filter_cannot_confirm_a_password(self):
         self.ada.api("/runs?input=note=postgres://app:guess@db/app", status=400)
 
