@@ -1,3 +1,4 @@
+import Glibc
 import RunbookCore
 import RunbookLanguage
 import RunbookSystem
@@ -19,7 +20,7 @@ struct InventoryFile {
   func read(runsAnsible: Bool) throws(CommandError) -> Reading {
     var reading = try parse()
     let needsAnsible = reading.diagnostics.contains { $0.code == .ansibleSource }
-    if needsAnsible, runsAnsible { reading = export() }
+    if needsAnsible, runsAnsible { reading = export(path) }
     // Ansible resolves a key's path against the current directory, which a resume may not share.
     for (index, row) in (reading.inventory?.rows ?? []).enumerated() {
       guard let key = row.host.identityFile else { continue }
@@ -42,13 +43,18 @@ struct InventoryFile {
     return Inventory.parse(file, declaration: declaration, sources: sources)
   }
 
-  private func export() -> Reading {
-    let command = [
-      "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness, "ANSIBLE_NOCOLOR=true",
-      "ANSIBLE_FORCE_COLOR=false",
-      "ANSIBLE_INVENTORY_EXPORT=false", "ANSIBLE_VERBOSITY=0", "LC_ALL=C.UTF-8",
-      "ansible-inventory", "-i", Path.whole(path), "--list",
-    ]
+  /// After a script has failed, Ansible tries it as an INI file, and may take its commands for hosts. So a script
+  /// gets no other plugin, and for a directory Ansible has to say which plugin read each file.
+  private func export(_ source: String) -> Reading {
+    let plugins: [String] = Self.isScript(source) ? ["ANSIBLE_INVENTORY_ENABLED=script"] : []
+    let verbosity: Int = TextFile.entries(in: source) == nil ? 0 : 3
+    let command: [String] =
+      plugins + [
+        "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness, "ANSIBLE_NOCOLOR=true",
+        "ANSIBLE_FORCE_COLOR=false", "ANSIBLE_INVENTORY_EXPORT=false",
+        "ANSIBLE_VERBOSITY=\(verbosity)", "ANSIBLE_VERBOSE_TO_STDERR=true", "LC_ALL=C.UTF-8",
+        "ansible-inventory", "-i", Path.whole(source), "--list",
+      ]
     let program: Program
     do throws(Program.Failure) {
       program = try Program.run("env", command, seconds: Self.timeoutSeconds)
@@ -61,12 +67,27 @@ struct InventoryFile {
     }
     if program.exitStatus == 127 { return withoutAnsible("is not installed") }
     guard program.exitStatus == 0 else { return failure("failed", errors: program.errors) }
+    if verbosity > 0,
+      let script = AnsibleSource.readAsText(in: program.errors).first(where: Self.isScript)
+    {
+      // Ansible has dropped the script's error, so the script runs again to show it.
+      let again: Reading = export(script)
+      return again.diagnostics.contains { $0.code == .ansibleSource }
+        ? again : failure("took the script \(script) for a list of hosts after it failed")
+    }
     var reading = Inventory.parse(
       SourceFile(name: path, bytes: program.output), declaration: declaration, sources: sources)
     // Ansible has decrypted any vault files, and does not say which variables came from them.
     let variables = Set(reading.inventory?.columns ?? [])
     reading.inventory?.privateColumns = variables.subtracting(["name", "groups"])
     return reading
+  }
+
+  private static func isScript(_ path: String) -> Bool {
+    guard !AnsibleSource.hasDataExtension(path), TextFile.isFile(path), access(path, X_OK) == 0,
+      let file = try? TextFile.read(path, isTyped: false, help: "")
+    else { return false }
+    return file.bytes.starts(with: "#!".utf8)
   }
 
   private func withoutAnsible(_ reason: String) -> Reading {

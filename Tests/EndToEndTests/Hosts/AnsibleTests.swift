@@ -104,6 +104,26 @@ import Testing
     #expect(try await place.shell("test -e ran").status == 0)
   }
 
+  /// After a script has failed, Ansible tries it as an INI file, in which a command of one word is a host.
+  @Test(arguments: ["inv", "inv/cloud.sh"], [false, true])
+  func aFailingScriptIsNeverReadAsAListOfHosts(_ source: String, isValidINI: Bool) async throws {
+    let place = try Workplace()
+    try place.write("runbooks/inv/hosts", "[web]\nh1 ansible_host=127.0.0.1\n")
+    try place.write(
+      "bin/export-hosts",
+      "#!/bin/sh\necho '[WARNING]: slow' >&2; echo '[ERROR]: expired' >&2; exit 1\n")
+    try place.write(
+      "runbooks/inv/cloud.sh", "#!/bin/sh\nexport-hosts\(isValidINI ? "" : " hidden99")\n")
+    try place.writeRunbook(
+      "r", #"inventory "\#(source)" hosts g where name != "" step a on g { check `true` }"#)
+    let failed = try await place.shell(
+      #"chmod +x bin/* runbooks/inv/cloud.sh; PATH=$PWD/bin:$PATH "$reprise" hosts r"#)
+    #expect(failed.status == 65 && !failed.text.contains("hidden99"), "\(failed.text)")
+    #expect(
+      failed.text.contains("its script failed: [WARNING]: slow [ERROR]: expired\n"),
+      "\(failed.text)")
+  }
+
   @Test func aFailingScriptShowsItsErrorAndFailsTheAdvisedExport() async throws {
     let place = try Workplace()
     try place.write("runbooks/inv/hosts", "[web]\nh1 ansible_host=127.0.0.1\n")

@@ -3,16 +3,26 @@ import RunbookCore
 /// Recognizes the inventories that only Ansible can read: INI, YAML, TOML and scripts.
 package enum AnsibleSource {
   static func matches(_ file: SourceFile) -> Bool {
-    if [".ini", ".yml", ".yaml", ".toml"].contains(where: file.name.lowercased().hasSuffix) {
-      return true
-    }
-    if file.bytes.starts(with: "#!/".utf8) { return true }
+    if hasDataExtension(file.name) || file.bytes.starts(with: "#!/".utf8) { return true }
     let lines = file.bytes.split(separator: 0x0A).lazy.map { line in
       SavedText.trimmed(String(decoding: line.prefix { $0 != UInt8(ascii: "#") }, as: UTF8.self))
     }.filter { !$0.isEmpty }
     guard let first = lines.first else { return false }
     let isKey = first.hasSuffix(":") && !first.contains(" ")
     return first == "---" || isKey || lines.contains(where: isINI)
+  }
+
+  package static func hasDataExtension(_ path: String) -> Bool {
+    [".ini", ".yml", ".yaml", ".toml"].contains(where: path.lowercased().hasSuffix)
+  }
+
+  /// The files that Ansible read as INI or YAML, according to its log at verbosity 3.
+  package static func readAsText(in log: String) -> [String] {
+    log.split(whereSeparator: \.isNewline).compactMap { line in
+      line.wholeMatch(of: #/Parsed (.+) inventory source with (?:\S+\.)?(?:ini|yaml) plugin/#).map {
+        String($0.1)
+      }
+    }
   }
 
   /// Whether the line has a section, a range such as `web[01:20]`, or a connection variable.

@@ -17,11 +17,13 @@ package struct ScriptFailure {
       ?? Self.parts(of: text, after: "Inventory script returned non-zero exit code")
     guard let (path, rest) = found else { return nil }
     let body: Substring = rest.trimmingPrefix(" Standard error from inventory script:")
-    // The script's own message may begin like one of Ansible's.
-    let searched: Substring = body.dropFirst(body.hasPrefix(" [WARNING]:") ? 0 : 2)
-    let end: String.Index? = ["[WARNING]:", "[ERROR]:", "ERROR! "].compactMap {
-      searched.firstRange(of: $0)?.lowerBound
-    }.min()
+    // The script may use Ansible's prefixes too, so a prefix alone counts only if no known message follows.
+    let known: Range<String.Index>? = body.firstRange(
+      of:
+        #/\[WARNING\]: (\* )?Failed to parse|(\[ERROR\]:|ERROR!) Completely failed|File "[^"]*/ansible/inventory/manager\.py"/#
+    )
+    let end: String.Index? = (known ?? body.firstRange(of: #/\[WARNING\]:|\[ERROR\]:|ERROR! /#))?
+      .lowerBound
     let said: String = String(body[..<(end ?? body.endIndex)]).trimmed
     self.path = String(path)
     message = said.count > Self.longest ? "…" + said.suffix(Self.longest) : said
