@@ -50,6 +50,7 @@ import Testing
 
   @Test(arguments: [
     ("web[08-10,3].lan\ndb\n", "web08.lan web09.lan web10.lan web3.lan db"),
+    ("web{8..010}", "web008 web009 web010"), ("web[1-2] db[1-2]", "web1 web2 db1 db2"),
     ("[web-1]:22", "web-1"), ("r{1..2}n[9-10]", "r1n9 r1n10 r2n9 r2n10"),
     ("ada@127.0.0.[1-2]:22\n", "127.0.0.1 127.0.0.2"),
     ("# lab\nweb[1-2]  db.lan\n", "web1 web2 db.lan"),
@@ -65,6 +66,8 @@ import Testing
     ("a[1-200]b[1-200]", "host range"),
     ("web[1-99999999999]", "host range"), ("web[01:03]", "web[01-03]"),
     ("name\nweb[1-3]", "range of hosts"), ("web1 rack1", "space-separated list"),
+    ("web[1-2] rack1", "space-separated list"), ("web01.lan 22.04", "space-separated list"),
+    ("127.0.0.[01-03]", "leading zero"), ("web[01-03],db1", "one range per line"),
     ("web[a-c]", "host range"), ("127.0.0.[08-10]", "host range"),
     ("ada@127.0.0.[255-256]:22", "host range"),
   ])
@@ -81,11 +84,23 @@ import Testing
     ("name,email address\na,ada@example.com", false), ("name,ip\na,", false),
     ("name,ilo_ip\na,127.0.0.1", false), ("name,dns\na,127.0.0.53\nb,127.0.0.53", false),
     ("name,PrivateIpAddress\na,127.0.0.1", true),
+    ("name,host os\na,Ubuntu-22.04\nb,Debian-12.1", false), ("name,host name\na,a.lan", true),
+    ("name,IP Address,port\na,127.0.0.1,2201\nb,127.0.0.1,2202", true),
   ])
   func warnsOfAnUnusedAddress(_ table: String, _ warns: Bool) throws {
     let found = try HostSelection(table.utf8)
     #expect(
       found.binding != nil && found.codes == (warns ? [.unusedAddress] : []), "\(found.messages)")
+  }
+
+  @Test(arguments: [("host_type", "t3.micro", "m5.large"), ("kernel", "5.15.0.91", "5.15.0.92")])
+  func theColumnThatIsNamedLikeAnAddressGetsTheWarning(_ other: String, _ a: String, _ b: String)
+    throws
+  {
+    let found = try HostSelection(
+      "name,\(other),ip\na,\(a),127.0.0.2\nb,\(b),127.0.0.3".utf8,
+      body: "step s on g { check `echo \"$host_\(other)\"` }")
+    #expect(found.messages.contains("the column `ip` is not used"), "\(found.messages)")
   }
 
   @Test func anAddressThatTheRunbookReadsIsUsed() throws {
@@ -111,6 +126,7 @@ import Testing
     (#"tags != "prod""#, "PROD", "letter case"), (#"not tags in "a prod""#, "Prod", "letter case"),
     (#"not "prod" in tags"#, "prod,eu", "commas"), (#"tags != "prod""#, "production", "you mean"),
     (#"tags != "web""#, "web.", "punctuation"), (#"not "web" in tags"#, "eu “web”", "punctuation"),
+    (#"not tags in ["web", "db"]"#, "web.", "punctuation"),
     (#"tags != "db-main""#, "db main", "spacing"), (#"tags != "web""#, "w\u{200B}eb", "invisible"),
   ])
   func warnsOfNearMisses(_ filter: String, _ cell: String, _ cause: String) throws {

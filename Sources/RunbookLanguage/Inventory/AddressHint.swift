@@ -16,12 +16,15 @@ struct AddressHint: Sendable {
     "bmc", "drac", "gateway", "gw", "idrac", "ilo", "ipmi", "mac", "netmask", "version", "vip",
   ]
 
-  /// The likely columns, from left to right.
+  /// The likely columns, from left to right. Values alone count only if no heading names an address.
   static func all(in inventory: Inventory, headings: [TableScanner.Field]) -> [AddressHint] {
     let hosts: [Host] = inventory.rows.filter { $0.problem == nil }.map(\.host)
     if hosts.allSatisfy({ HostAddress.isNumeric($0.address[...]) }) { return [] }
-    return zip(inventory.columns, headings).filter { holdsAddresses($0.0, hosts) }.map {
-      column, heading in
+    let likely: [(String, TableScanner.Field)] = zip(inventory.columns, headings).filter {
+      holdsAddresses($0.0, hosts)
+    }
+    let named: [(String, TableScanner.Field)] = likely.filter { namesAddress(words(of: $0.0)) }
+    return (named.isEmpty ? likely : named).map { column, heading in
       AddressHint(
         column: column,
         warning: Diagnostic(
@@ -33,9 +36,19 @@ struct AddressHint: Sendable {
     }
   }
 
+  private static func words(of column: String) -> [Substring] {
+    column.replacing("ipaddress", with: "_ip").split(separator: "_")
+  }
+
+  /// `host` names an address in `host_name` and `ssh_host`, but not in `host_type`.
+  private static func namesAddress(_ words: [Substring]) -> Bool {
+    let own: [Substring] = words.filter { $0 != "name" }
+    return own.last == "host" || own.contains { $0 != "host" && headingWords.contains($0) }
+  }
+
   /// Values that hosts share, such as a name server, are not their addresses unless the heading says only that.
   private static func holdsAddresses(_ column: String, _ hosts: [Host]) -> Bool {
-    let words: [Substring] = column.replacing("ipaddress", with: "_ip").split(separator: "_")
+    let words: [Substring] = words(of: column)
     guard !words.isEmpty, foreignWords.isDisjoint(with: words),
       !Inventory.mayHoldCredentials(column)
     else {
@@ -47,8 +60,9 @@ struct AddressHint: Sendable {
       }
     }
     let numeric: Int = values.count { HostAddress.isNumeric($0[...]) }
-    if values.count > 1, Set(values).count == 1, column == "dns" || words.count > 1 { return false }
-    guard headingWords.isDisjoint(with: words) else {
+    let saysOnlyAddress: Bool = !words.contains("dns") && headingWords.isSuperset(of: words)
+    if values.count > 1, Set(values).count == 1, !saysOnlyAddress { return false }
+    if namesAddress(words) {
       return numeric > 0 || values.contains { $0.contains(".") && HostList.isWord($0[...]) }
     }
     return numeric > 1 && numeric == values.count && Set(values).count == numeric

@@ -119,12 +119,18 @@ struct FilterReview {
       if let column = column(right), let text = text(left) {
         return [Comparison(column: column, text: text, isMembership: kind == .isWordOf)]
       }
-      guard let column = column(left), let text = text(right) else { return [] }
-      let words = kind == .isWordOf ? text.split(whereSeparator: \.isWhitespace) : [text[...]]
-      // Each word costs a pass over the inventory.
-      return words.prefix(20).map { Comparison(column: column, text: String($0)) }
+      guard let column = column(left) else { return [] }
+      let texts: [String] = kind == .isWordOf ? items(right) : [text(right)].compactMap(\.self)
+      // Each item costs a pass over the inventory.
+      return texts.prefix(20).map { Comparison(column: column, text: $0) }
     default: return []
     }
+  }
+
+  private func items(_ operand: Expression) -> [String] {
+    if case .literal(.list(let items)) = operand { return items }
+    if case .name(let name) = operand, case .list(let items)? = value(name) { return items }
+    return text(operand)?.split(whereSeparator: \.isWhitespace).map(String.init) ?? []
   }
 
   private func column(_ operand: Expression) -> String? {

@@ -28,7 +28,9 @@ enum HostList {
         }
       }
     }
-    guard let first = written.first, first.words.count == 1 || areHosts(lines.map(\.entry)) else {
+    guard let first = written.first,
+      first.words.count == 1 || areHosts(first.words, lines.map(\.entry))
+    else {
       return nil
     }
     var inventory = Inventory(file: file, columns: ["name", "address", "user", "port"])
@@ -78,7 +80,8 @@ enum HostList {
           .inventoryHeader, "this host range can't be read",
           at: Place(file, range, isQuoted: false),
           help:
-            "write ascending numbers, as in `web[01-03,07]`, for at most \(HostRange.limit) hosts in all"
+            "write one range per line, with ascending numbers as in `web[01-03,07]`, for at most \(HostRange.limit) "
+            + "hosts in all; the numbers of an IP address go up to 255 and have no leading zero"
         )
       }
       room -= texts.count
@@ -97,14 +100,21 @@ enum HostList {
   }
 
   /// Whether words in a row are clearly hosts, and not a host with its role or address, or a script's message.
-  private static func areHosts(_ entries: [Entry]) -> Bool {
+  private static func areHosts(_ words: [String], _ entries: [Entry]) -> Bool {
     let addresses: [String] = entries.map(\.address)
-    // Hosts resemble each other: `web1 web2 db1`, but not `web1 rack1`.
-    let stems: Set<String> = Set(addresses.map { $0.filter { !$0.isNumber } })
+    // Hosts resemble each other: `web1 web2 db1`, but not `web1 rack1`. A range counts as one word.
+    let firsts: [String] = words.compactMap {
+      HostRange.expand($0, most: HostRange.limit)?.first.flatMap { entry($0[...])?.address }
+    }
+    let stems: Set<String> = Set(firsts.map { $0.filter { !$0.isNumber } })
+    let areMarked: Bool = zip(words, firsts).allSatisfy {
+      HostRange.occurs(in: $0) || $1.contains(".")
+    }
     return Set(addresses.map { HostAddress.isNumeric($0[...]) }).count == 1
-      && (stems.count < addresses.count || addresses.allSatisfy { $0.contains(".") })
+      && (stems.count < firsts.count || areMarked)
       && addresses.allSatisfy {
-        Int($0) == nil && ($0.contains(where: \.isNumber) || $0.dropLast().contains("."))
+        (HostAddress.isNumeric($0[...]) || $0.contains(where: \.isLetter))
+          && ($0.contains(where: \.isNumber) || $0.dropLast().contains("."))
       }
   }
 

@@ -50,7 +50,7 @@ enum HostRange {
     return (word[..<open], word[open..<close].dropFirst(), word[close...].dropFirst())
   }
 
-  /// Each number has at least as many digits as the first of its span.
+  /// Each number has at least as many digits as the first of its span; in a padded span of bash, as the longer end.
   private static func numbers(in spans: Substring, most: Int) -> [String]? {
     var numbers: [String] = []
     for span in spans.pieces(between: ",") {
@@ -60,8 +60,10 @@ enum HostRange {
         let last = UInt32(ends[ends.count - 1]), first <= last,
         Int(last - first) < most - numbers.count
       else { return nil }
+      let isPadded: Bool = span.contains("..") && ends.contains { $0.count > 1 && $0.first == "0" }
+      let width: Int = isPadded ? max(ends[0].count, ends[ends.count - 1].count) : ends[0].count
       numbers += (first...last).map {
-        String(repeating: "0", count: max(0, ends[0].count - String($0).count)) + String($0)
+        String(repeating: "0", count: max(0, width - String($0).count)) + String($0)
       }
     }
     return numbers
