@@ -406,7 +406,11 @@ package struct RunbookNames {
     if place.previous?.kind == .word, !place.mayBegin {
       switch place.lastWord {
       case "on" where place.form != .on:
-        return values(names) { $0 == .group }
+        return values(names) { $0 == .group } + words(place.form == .step ? ["any"] : [])
+      case "any" where place.form == .step: return values(names) { $0 == .group }
+      case "not" where place.form == .output: return words(["secret"])
+      case "to" where [.rolling, .retry, .on].contains(place.form):
+        return values(names) { [.input, .parameter].contains($0) }
       case "in" where place.form == .for:
         return values(names) { [.input, .output, .parameter].contains($0) }
       case "rolling": return values(names) { $0 == .group }

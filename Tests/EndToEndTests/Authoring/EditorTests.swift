@@ -180,8 +180,15 @@ struct EditorTests {
     #expect(forms.contains("check") && forms.contains("rollback") && !forms.contains("phase"))
     let values = try await names(6, 18)
     #expect(values.contains("port") && values.contains("host_role") && values.contains("db"))
-    #expect(try await names(4, 13) == ["db"])
+    #expect(try await names(4, 13) == ["db", "any"])
     #expect(try await names(3, 17).first == "name")
+    for (typed, first) in [
+      ("step t on any ", "db"), ("step t { output o from `x` not ", "secret"),
+      ("rolling db by 1 in parallel up to ", "port"),
+    ] {
+      try await editor.change("a.runbook", (lines[..<4] + [typed, "}"]).joined(separator: "\n"))
+      #expect(try await names(4, typed.count).first == first, "\(typed)")
+    }
 
     let formatting = ["textDocument": ["uri": editor.address("a.runbook")]]
     try await editor.change("a.runbook", "runbook a {\n  step s {\n  check `true` }\n}\n")
