@@ -22,6 +22,8 @@ import RunbookSystem
     case notAvailable
     case noSuchHost(String)
     case notAsked
+    /// The question's `timeout` has passed.
+    case expired
     case notApprover
     case lacks(Role)
     case invalidValue(String)
@@ -98,6 +100,7 @@ import RunbookSystem
     let (run, state) = try await load(id, seen: seen, for: guest, roles: roles)
     guard !run.isOver, let task = state.questions.first(where: { $0.description == answer.task })
     else { throw Refusal.notAsked }
+    if state.isTooLate(toAnswer: task, at: SystemClock().now()) { throw Refusal.expired }
     guard state.mayAnswer(task.step, person, isKnown: true) else { throw Refusal.notApprover }
     let mark = state.mark(of: task.instance)
     if seen?.includes(question: mark) == false { throw Refusal.changed }

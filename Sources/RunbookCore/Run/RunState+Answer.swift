@@ -34,6 +34,11 @@ extension RunState {
     answerDeadline(of: id).map { now >= $0 } ?? false
   }
 
+  /// The open questions that no longer accept an answer. A stopped run keeps them until it is resumed.
+  package func expiredQuestions(at now: Timestamp) -> [TaskID] {
+    questions.filter { isTooLate(toAnswer: $0, at: now) }
+  }
+
   /// Whether the last attempt of the task was started by the present owner.
   func isOfThisOwner(_ task: TaskState) -> Bool {
     task.attempts.last?.hasSuffix(".\(owner.epoch)") ?? true

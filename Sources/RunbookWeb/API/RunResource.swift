@@ -2,6 +2,7 @@ import RunbookApp
 import RunbookCore
 import RunbookEngine
 import RunbookReport
+import RunbookSystem
 
 /// A run as the API describes it: its line of `runs --json`, and all that a decision about it needs.
 struct RunResource: Encodable {
@@ -58,16 +59,18 @@ struct RunResource: Encodable {
     let mark: String
     let type: String
     let mayAnswer: Bool
+    let deadline: String?
 
     static func all(in state: RunState, for reader: RunPage.Reader) -> [Question] {
-      let ids = state.questions
+      let (ids, now) = (state.questions, SystemClock().now())
       let marks = Dictionary(
         uniqueKeysWithValues: Set(ids.map(\.instance)).map { ($0, state.mark(of: $0)) })
       return ids.map { id in
         Question(
           task: id.description, text: state.questionText(id) ?? "", mark: marks[id.instance] ?? "",
           type: state.index.step(id.step)?.askedValue?.type.rawValue ?? "confirm",
-          mayAnswer: reader.answerable.contains(id.step))
+          mayAnswer: reader.answerable.contains(id.step) && !state.isTooLate(toAnswer: id, at: now),
+          deadline: state.answerDeadline(of: id)?.rfc3339)
       }
     }
   }

@@ -562,6 +562,7 @@ components:
                   mark: {type: string, description: "One answer covers all with this mark; also for `reprise approve --seen`"}
                   type: {type: string, description: "`confirm`, or the type of the value that is asked for"}
                   mayAnswer: {type: boolean}
+                  deadline: {type: string, format: date-time, description: "With a `timeout`: when it stops accepting answers"}
             doubts:
               type: array
               items:

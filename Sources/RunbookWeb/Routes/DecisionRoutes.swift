@@ -66,6 +66,7 @@ import RunbookReport
       case .forbiddenPath: note = "path"
       case .beingTakenOver: note = "takeover"
       case .notAsked: note = "answered"
+      case .expired: note = "expired"
       case .notApprover: note = "others"
       case .invalidValue: note = "invalid"
       }

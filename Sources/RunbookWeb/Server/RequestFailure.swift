@@ -85,6 +85,7 @@ struct RequestFailure {
     case .noSuchHost(let name):
       (.conflict, "invalidValue", "The run has no host `\(name.prefix(64))`.")
     case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")
+    case .expired: (.conflict, "notAsked", "The time to answer that question has ended.")
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
     case .lacks(let role): (.forbidden, "forbidden", role.lack)
     case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)

@@ -60,7 +60,8 @@ import RunbookSystem
     let now = clock.now()
     if hasClocks, let known = drawn[reader], known.version == version,
       // Countdowns change without an event, so the cache of a driven run expires.
-      summary.owner == nil || now.milliseconds - known.at.milliseconds < 5000
+      summary.owner == nil || now.milliseconds - known.at.milliseconds < 5000,
+      state.expiredQuestions(at: now) == state.expiredQuestions(at: known.at)
     {
       return known.parts
     }

@@ -27,7 +27,7 @@ struct DecisionText {
             "Tue ses actions en cours. Ses changements restent ; reprise et retour arrière restent possibles."
           )
         )
-      case .resume(ignoresDrift: false): Self.resume(view.state, words)
+      case .resume(ignoresDrift: false): Self.resume(view)
       case .resumeOnAllHosts:
         (
           words("Resume on all hosts", "Reprendre sur tous les hôtes"),
@@ -95,7 +95,8 @@ struct DecisionText {
       }
   }
 
-  private static func resume(_ state: RunState, _ words: ReportWords) -> (String, String) {
+  private static func resume(_ view: RunView) -> (String, String) {
+    let (state, words) = (view.state, view.words)
     let resume = words("Resume", "Reprendre")
     if !state.doubts.isEmpty {
       return (
@@ -129,6 +130,15 @@ struct DecisionText {
           "Refait les étapes défaites, puis continue.")
       )
     case .succeeded?, nil: break
+    }
+    if let step = view.expiredQuestions.first?.step {
+      return (
+        resume,
+        words(
+          "Fails \(step), which nobody answered in time, and applies its failure policy. That may be a rollback.",
+          "Fait échouer \(step), resté sans réponse, et applique sa conduite en cas d'échec. Ce peut être un retour arrière."
+        )
+      )
     }
     if state.question != nil || state.owner.denied != nil {
       return (

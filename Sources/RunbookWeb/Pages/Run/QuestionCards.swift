@@ -29,7 +29,12 @@ struct QuestionCards {
       "<li><b>\(wording.text)</b><span class=\"quiet\">\(view.place(of: wording.tasks))</span></li>"
     }
     let list: Markup = wordings.count == 1 ? "" : "<ul class=\"spaced wordings\">\(items)</ul>"
-    let answerers: Markup? = state.answerTerms(ids[0], view.context.clock, words).map { " · \($0)" }
+    let isExpired: Bool = ids.contains { state.isTooLate(toAnswer: $0, at: view.context.now) }
+    let terms: String? =
+      isExpired
+      ? words("nobody answered in time", "personne n'a répondu à temps")
+      : state.answerTerms(ids[0], view.context.clock, words)
+    let answerers: Markup? = terms.map { " · \($0)" }
     let warning = state.pointOfNoReturn(after: ids[0]).flatMap { next -> Markup? in
       next.pointOfNoReturn.map {
         """
@@ -39,7 +44,7 @@ struct QuestionCards {
       }
     }
     let context = [
-      (words("If approved", "Après un oui"), whatFollows(step)),
+      (words("If approved", "Après un oui"), isExpired ? "" : whatFollows(step)),
       (words("Latest checks", "Derniers contrôles"), latestChecks(before: step)),
       (words("Inputs", "Paramètres"), InputList(view: view).markup),
     ].filter { !$1.isEmpty }.map { title, content -> Markup in
@@ -49,7 +54,7 @@ struct QuestionCards {
       <article class="card question attention" data-key="\(ids[0].description)">\
       <h2 role="alert"\(text.count > 300 ? " class=\"long\"" : "" as Markup)>\(text)</h2>
       <p class="quiet">\(words("Step", "Étape")) \(step.path)\(view.place(of: ids))\(answerers)</p>\(list)\(warning)
-      <div class="context">\(context)</div>\(form(step, ids[0]))</article>
+      <div class="context">\(context)</div>\(isExpired ? "" : form(step, ids[0]))</article>
       """
   }
 

@@ -89,6 +89,10 @@ enum RunPage {
       words(
         "That question has already been answered or is no longer pending.",
         "Cette question a déjà une réponse, ou n'attend plus.")
+    case "expired":
+      words(
+        "Your answer was not applied, because it came too late.",
+        "Votre réponse n'a pas été appliquée, car elle est arrivée trop tard.")
     case "others":
       words("You are not an approver for that question.", "D'autres personnes doivent répondre.")
     case "invalid":

@@ -52,6 +52,7 @@ struct RunView {
 
   var summary: RunSummary { context.summary }
   var run: String { summary.id }
+  var expiredQuestions: [TaskID] { state.expiredQuestions(at: context.now) }
 
   /// A person's name as they signed in. The journal has `NAME@MACHINE` for what a process did for them.
   func person(_ recorded: String) -> String {

@@ -89,6 +89,12 @@ struct StatusBanner {
 
   private var status: Status {
     let summary = view.summary
+    if let deadline = view.expiredQuestions.compactMap(view.state.answerDeadline).min() {
+      return Status(
+        shown: .waiting, tone: .bad,
+        sentence: words("The time to answer has ended", "Le délai de réponse est écoulé"),
+        since: deadline)
+    }
     if view.state.question != nil {
       return Status(
         shown: .waiting, tone: .attention,

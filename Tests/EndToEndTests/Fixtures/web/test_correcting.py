@@ -2,7 +2,7 @@
 
 import re
 
-from served import ServedTest
+from served import REPRISE, ServedTest, eventually
 
 JOB = """
 input word = "good"
@@ -124,6 +124,28 @@ class Correcting(ServedTest):
     def test_list_shows_what_an_input_allows(self):
         self.place.write("job", JOB.replace('"staging"', '"qa" in ["qa", "live"]'))
         self.assertRegex(self.place.reprise("list", "job"), "env.*one of `qa`, `live`")
+
+
+class Expiring(ServedTest):
+    def test_a_stopped_run_does_not_offer_an_expired_question(self):
+        self.place.write("job", 'step go { confirm "Continue?" timeout 10s }')
+        self.place.serve()
+        ada = self.place.invite("ada")
+        engine = self.place.spawn(REPRISE, "run", "job")
+        run = eventually(lambda: ada.api("/runs")["items"])[0]
+        ada.wait(run, lambda now: now["questions"])
+        engine.terminate()
+        engine.wait()
+        ada.send("GET", f"/run/{run['run']}")
+        run = ada.wait(run, lambda now: not any(q["mayAnswer"] for q in now["questions"]))
+        self.assertGreater(run["questions"][0]["deadline"], run["started"])
+        page = ada.send("GET", f"/run/{run['run']}").text
+        self.assertIn("The time to answer has ended", page)
+        self.assertIn("applies its failure policy", page)
+        self.assertNotIn('name="answer"', page)
+        refusal = ada.decide(run, "answer", 409, task="go", answer="yes")
+        self.assertEqual(refusal["error"], "notAsked")
+        self.assertIn("time to answer", refusal["message"])
 
 
 class Offering(ServedTest):
