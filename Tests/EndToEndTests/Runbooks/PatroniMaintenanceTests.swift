@@ -46,6 +46,12 @@ import Testing
     #expect(text.contains("no client error in 20 switchovers"), "\(text)")
   }
 
+  @Test(.enabled(if: hasLab && Sample.isWhole, "make soak, with root, namespaces and cgroup2"))
+  func pooledClientsDoNotNoticeAnUpdate() async throws {
+    let text = try await run("pooled_update.py", [])
+    #expect(text.contains("passed: update"), "\(text)")
+  }
+
   @Test(.enabled(if: hasLab && hasMicromamba, "needs root, namespaces, cgroup2 and micromamba"))
   func theOldestAndTheNewestVersionsWork() async throws {
     let names = Sample.of(["oldest", "newest"], 1, for: "Patroni versions")
