@@ -61,9 +61,9 @@ package struct Trial: Sendable {
     guard broken.violations.isEmpty else { return broken.violations }
     // A reboot that its host has forgotten fails once its time is up, and the failure policy applies.
     let hasLostReboot = broken.state.attempts.values.contains {
-      $0.end == .stopped(timedOut: true) && $0.directoryID != broken.state.hosts[$0.task.target]?.directoryID
+      Self.isLostReboot($0, broken.state) && broken.state.tasks[$0.task]?.hasFailed == true
     }
-    if hasLostReboot { return [] }
+    if hasLostReboot, broken.outcome != nil { return [] }
     guard broken.outcome == whole.outcome, broken.marks == whole.marks else {
       return [
         Violation(
@@ -72,6 +72,13 @@ package struct Trial: Sendable {
       ]
     }
     return []
+  }
+
+  /// A reboot that timed out after its host had lost the run's directory.
+  private static func isLostReboot(_ attempt: AttemptState, _ state: RunState) -> Bool {
+    guard case .reboot? = state.index.step(attempt.task.step)?.action else { return false }
+    return attempt.end == .stopped(timedOut: true)
+      && attempt.directoryID != state.hosts[attempt.task.target]?.directoryID
   }
 
   private static func text(_ report: Report) -> String {
@@ -309,8 +316,7 @@ package struct Trial: Sendable {
       let printed = SimulatedWorld.output(name, attempt.task.host ?? "local")
       let kept = String(
         decoding: try await journal.output(of: key, .output, limit: 1 << 20), as: UTF8.self)
-      // The engine itself ends a reboot that never came, also one that the host has no record of.
-      if end == .stopped(timedOut: true), kept.isEmpty { continue }
+      if Self.isLostReboot(attempt, state), kept.isEmpty { continue }
       if kept != printed {
         violations.append(
           Violation(.output, "\(attempt.task) printed «\(printed)», kept «\(kept)»"))
