@@ -43,10 +43,9 @@ struct InventoryFile {
     return Inventory.parse(file, declaration: declaration, sources: sources)
   }
 
-  /// After a script has failed, Ansible tries it as an INI file, and may take its commands for hosts. So a script
-  /// gets no other plugin, and for a directory Ansible has to say which plugin read each file.
+  /// A directory needs all of Ansible's plugins, so its log has to show that no failed script was read as a list of hosts.
   private func export(_ source: String) -> Reading {
-    let plugins: [String] = Self.isScript(source) ? ["ANSIBLE_INVENTORY_ENABLED=script"] : []
+    let plugins: [String] = Self.isScript(source) ? [AnsibleSource.scriptsOnly] : []
     let verbosity: Int = TextFile.entries(in: source) == nil ? 0 : 3
     let command: [String] =
       plugins + [
@@ -84,10 +83,10 @@ struct InventoryFile {
   }
 
   private static func isScript(_ path: String) -> Bool {
-    guard !AnsibleSource.hasDataExtension(path), TextFile.isFile(path), access(path, X_OK) == 0,
+    guard TextFile.isFile(path), access(path, X_OK) == 0,
       let file = try? TextFile.read(path, isTyped: false, help: "")
     else { return false }
-    return file.bytes.starts(with: "#!".utf8)
+    return AnsibleSource.isScript(file)
   }
 
   private func withoutAnsible(_ reason: String) -> Reading {

@@ -124,6 +124,16 @@ import Testing
       "\(failed.text)")
   }
 
+  @Test func theAdvisedExportOfAFailingScriptFailsToo() async throws {
+    let place = try Workplace()
+    try place.write("runbooks/cloud.sh", "#!/bin/sh\nfalse\n")
+    try place.writeRunbook(
+      "r", #"inventory "cloud.sh" hosts g where name != "" step a on g { check `true` }"#)
+    let checked = try await place.shell(#"chmod +x runbooks/cloud.sh; "$reprise" check r"#)
+    let advice = try #require(checked.text.firstMatch(of: /export it with `(.*?)`/))
+    #expect(try await place.shell(String(advice.1)).status == 1)
+  }
+
   @Test func aFailingScriptShowsItsErrorAndFailsTheAdvisedExport() async throws {
     let place = try Workplace()
     try place.write("runbooks/inv/hosts", "[web]\nh1 ansible_host=127.0.0.1\n")

@@ -12,7 +12,11 @@ package enum AnsibleSource {
     return first == "---" || isKey || lines.contains(where: isINI)
   }
 
-  package static func hasDataExtension(_ path: String) -> Bool {
+  package static func isScript(_ file: SourceFile) -> Bool {
+    !hasDataExtension(file.name) && file.bytes.starts(with: "#!".utf8)
+  }
+
+  private static func hasDataExtension(_ path: String) -> Bool {
     [".ini", ".yml", ".yaml", ".toml"].contains(where: path.lowercased().hasSuffix)
   }
 
@@ -38,6 +42,9 @@ package enum AnsibleSource {
 
   /// Without this setting, Ansible skips a source that it can't parse, and succeeds with the other hosts.
   package static let strictness: String = "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true"
+
+  /// Without this setting, Ansible tries a failed script as an INI file, and may take its commands for hosts.
+  package static let scriptsOnly: String = "ANSIBLE_INVENTORY_ENABLED=script"
 
   /// Says that the inventory needs Ansible, and how to do without.
   package static func notRun(
@@ -71,7 +78,8 @@ package enum AnsibleSource {
   }
 
   private static func command(_ file: SourceFile) -> String {
-    "\(strictness) ansible-inventory -i \(ShellQuoting.word(file.name)) --list"
+    let settings: String = isScript(file) ? "\(strictness) \(scriptsOnly)" : strictness
+    return "\(settings) ansible-inventory -i \(ShellQuoting.word(file.name)) --list"
   }
 
   private static func unread(_ file: SourceFile, _ reason: String, help: String) -> Diagnostic {
