@@ -6,7 +6,7 @@ import RunbookCore
 /// an earlier attempt is fetched, to mask them in it.
 final class SecretKeeper {
   static let masked: String =
-    "it contains a secret, so it can't be stored; keep the secret out of it, or use an `input` if it is none"
+    "it contains a secret, so it can't be stored; keep the secret out of it, or use an `input` if the value is not secret"
 
   private(set) var vault: SecretVault
   private let context: DriverContext
