@@ -17,8 +17,27 @@ struct SummaryTests {
       try summary("Illegal instruction", "touch a.failed") == "1: 1 passed, 1 failed, 0 skipped")
   }
 
-  /// The exit status and the last line, for a log with one passing test and `line`.
+  @Test func aLongFailureShowsItsBeginningAndItsEnd() throws {
+    let lines = try output(
+      "✘ Test b() recorded an issue at B.swift:1:1",
+      """
+      { seq 500; echo 'AssertionError: the cause'; echo '✘ Test b() failed after 1 seconds.'
+        echo '◇ Test c() started.'; seq 1000 1500; } >>a.log; touch a.failed
+      """
+    ).lines
+    #expect(lines.contains("✘ Test b() recorded an issue at B.swift:1:1"))
+    #expect(lines.contains("AssertionError: the cause"))
+    #expect(!lines.contains("250") && !lines.contains("1500"))
+    #expect(lines.last == "1 passed, 1 failed, 0 skipped")
+  }
+
   private func summary(_ line: String, _ setUp: String = "") throws -> String {
+    let (status, lines) = try output(line, setUp)
+    return "\(status): \(lines.last ?? "")"
+  }
+
+  /// What is printed for a log with one passing test and `line`.
+  private func output(_ line: String, _ setUp: String) throws -> (status: Int, lines: [Substring]) {
     let script =
       URL(fileURLWithPath: #filePath).deletingLastPathComponent().path + "/../../.ci/summary"
     let result = try SpawnedProcess.shell(
@@ -31,6 +50,6 @@ struct SummaryTests {
       \(setUp)
       '\(script)' .
       """)
-    return "\(result.status): \(result.text.split(separator: "\n").last ?? "")"
+    return (Int(result.status), result.text.split(separator: "\n"))
   }
 }
