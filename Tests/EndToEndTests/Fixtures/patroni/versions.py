@@ -63,12 +63,17 @@ def restart_switches_over(cluster, stack):
     assert cluster.leader() != former
 
 
-def upgrade(cluster, stack):
+def upgrade(cluster, stack, **inputs):
     leader = cluster.leader()
-    text = cluster.start("upgrade", version=stack.upgrade_to)
+    text = cluster.start("upgrade", version=stack.upgrade_to, **inputs)
     assert "is cloned" not in text and cluster.leader() == leader, text
     assert {number // 10000 for number in cluster.each("server_version")} == {stack.upgrade_to}
     assert {cluster.sql(host, "SHOW data_directory") for host in cluster.hosts} == {stack.data}
+
+
+def upgrade_brings_a_replica_back_after_the_pause(cluster, stack):
+    """Without copies, the last replica waits for the other one, which ends the pause."""
+    upgrade(cluster, stack, keep_copies="false")
 
 
 def upgrade_keeps_only_a_slot_that_is_read(cluster, stack):
@@ -106,7 +111,7 @@ STEPS = {
         repair_starts_a_stopped_member,
         restart_lowers_a_limit,
         restart_switches_over,
-        upgrade,
+        upgrade_brings_a_replica_back_after_the_pause,
         diagnosis_is_healthy,
     ),
     "newest": (

@@ -11,6 +11,8 @@ from reprise_patroni.documents import Json, section
 FIRST_WITH_TAG = {"failover_priority": (3, 2), "nostream": (3, 3), "sync_priority": (4, 1)}
 # For an earlier release, `synchronous_mode: quorum` means off.
 FIRST_WITH_QUORUM = (4, 0)
+# An earlier release that starts without data treats later data as older than PostgreSQL 12.
+FIRST_TO_AWAIT_DATA = (3, 0, 2)
 FIRST_FOR_POSTGRES = {16: (3, 0, 3), 17: (3, 3, 3), 18: (4, 0, 7)}
 
 

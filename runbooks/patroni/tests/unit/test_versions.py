@@ -1,7 +1,10 @@
 """Where the versions of Patroni and PostgreSQL differ."""
 
 import json
+import os
+import tempfile
 import unittest
+from pathlib import Path
 from unittest import mock
 
 import test_topology
@@ -123,3 +126,25 @@ class Upgrades(unittest.TestCase):
         template.update(datlocprovider="i", daticurules="&a < g")
         control = {"Bytes per WAL segment": "16777216", "Data page checksum version": "1"}
         self.assertIn("--icu-rules=&a < g", upgrade_plan.initdb_options(template, control, 18))
+
+
+class Starts(unittest.TestCase):
+    def files_after_start(self, version, *files):
+        """Patroni has just begun a server, which has not read the files yet."""
+        procedure = object.__new__(base.Replacement)
+        procedure.plan = {"patience": 0}
+        with tempfile.TemporaryDirectory() as directory, installed(version):
+            for name in files:
+                Path(directory, name).touch()
+            with mock.patch.object(base, "has_server", return_value=True):
+                procedure._start(directory)
+            return os.listdir(directory)
+
+    def test_a_standby_of_early_patroni_3_is_a_standby_of_this_postgres(self):
+        self.assertEqual(self.files_after_start("3.0.1", "recovery.conf"), ["standby.signal"])
+
+    def test_a_primary_stays_one(self):
+        self.assertEqual(self.files_after_start("3.0.1"), [])
+
+    def test_a_file_that_patroni_has_not_written_stays(self):
+        self.assertEqual(self.files_after_start("3.0.2", "recovery.conf"), ["recovery.conf"])

@@ -15,7 +15,7 @@ from reprise_patroni import releases
 from reprise_patroni.access.dcs import dynamic_configuration, leader_name
 from reprise_patroni.access.member import SHARED_PARAMETERS, Member
 from reprise_patroni.documents import Json, is_true, lookup, section
-from reprise_patroni.postgres import backrest, places
+from reprise_patroni.postgres import backrest, places, swap
 from reprise_patroni.postgres.places import Place
 from reprise_patroni.postgres.server import control_data, has_server, major_version, parameter_names
 from reprise_patroni.refusal import Refusal, require
@@ -223,6 +223,17 @@ class Replacement:
         timeline = int(control["Latest checkpoint's TimeLineID"])
         return timeline, read(f"{directory}/pg_wal/{timeline:08X}.history") if timeline > 1 else ""
 
+    def correct_standby(self, directory: str = "") -> None:
+        """An early Patroni that was started on the fence makes a standby with recovery.conf, which
+        keeps PostgreSQL from starting. By its next attempt it knows the version."""
+        directory = directory or self.data.present
+        file = f"{directory}/recovery.conf"
+        if os.path.exists(file) and not releases.is_at_least(
+            releases.installed(), releases.FIRST_TO_AWAIT_DATA
+        ):
+            swap.touch(f"{directory}/standby.signal")
+            places.remove(file)
+
     def _start(self, directory: str) -> None:
         """A paused Patroni starts PostgreSQL only on request, and promotes nobody. Another one
         decides by itself, and a request could give the cluster a second primary."""
@@ -230,7 +241,10 @@ class Replacement:
 
         def has_started() -> bool:
             nonlocal response
-            if has_server(directory):
+            # In this order: the server may be one that is about to fail on that file.
+            is_up = has_server(directory)
+            self.correct_standby(directory)
+            if is_up:
                 return True
             status = self.member.get("/patroni")
             if not status.get("pause") or status.get("state") in ("starting", "restarting"):
