@@ -25,12 +25,17 @@ struct AddressHint: Sendable {
     }
     let named: [(String, TableScanner.Field)] = likely.filter { namesAddress(words(of: $0.0)) }
     return (named.isEmpty ? likely : named).map { column, heading in
-      AddressHint(
+      let hasPorts: Bool = hosts.contains {
+        $0.columns[column].flatMap(HostAddress.beforePort) != nil
+      }
+      let preparation: String = hasPorts ? "move their ports to a column `port` and " : ""
+      return AddressHint(
         column: column,
         warning: Diagnostic(
           .unusedAddress, "the column `\(column)` is not used: hosts are reached by their names",
           at: Place(inventory.file, heading.range),
-          help: "to connect to these addresses, declare `inventory \"…\" { address \(column) }`; "
+          help:
+            "to connect to these addresses, \(preparation)declare `inventory \"…\" { address \(column) }`; "
             + "to keep the names, declare their column as `address`",
           severity: .warning))
     }
@@ -54,13 +59,14 @@ struct AddressHint: Sendable {
     else {
       return false
     }
+    let saysOnlyAddress: Bool = !words.contains("dns") && headingWords.isSuperset(of: words)
     let values: [String] = hosts.compactMap { host in
-      host.columns[column].flatMap {
-        $0.isEmpty || $0 == host.name ? nil : HostAddress.withoutPrefixLength($0)
-      }
+      guard let cell = host.columns[column] else { return nil }
+      // Under a heading such as `listen_address`, a port belongs to another service.
+      let value: String = (saysOnlyAddress ? HostAddress.beforePort(cell) : nil) ?? cell
+      return value.isEmpty || value == host.name ? nil : HostAddress.withoutPrefixLength(value)
     }
     let numeric: Int = values.count { HostAddress.isNumeric($0[...]) }
-    let saysOnlyAddress: Bool = !words.contains("dns") && headingWords.isSuperset(of: words)
     if values.count > 1, Set(values).count == 1, !saysOnlyAddress { return false }
     if namesAddress(words) {
       return numeric > 0 || values.contains { $0.contains(".") && HostList.isWord($0[...]) }

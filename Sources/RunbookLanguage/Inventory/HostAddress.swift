@@ -10,6 +10,16 @@ enum HostAddress {
     return String(text[..<slash])
   }
 
+  /// `192.0.2.7` for `192.0.2.7:22`, and `::1` for `[::1]:22`. Nil if the text has no port.
+  static func beforePort(_ text: String) -> String? {
+    guard let colon = text.lastIndex(of: ":"), UInt16(text[colon...].dropFirst()) != nil else {
+      return nil
+    }
+    let host: Substring = text[..<colon]
+    if host.first == "[", host.last == "]" { return String(host.dropFirst().dropLast()) }
+    return host.contains(":") ? nil : String(host)
+  }
+
   /// Whether the text has the shape of an IPv4 or IPv6 address.
   static func isNumeric(_ text: Substring) -> Bool {
     if text.count(where: { $0 == ":" }) > 1 {
