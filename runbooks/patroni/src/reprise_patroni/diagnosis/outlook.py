@@ -6,6 +6,13 @@ from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 
+WAL_SEGMENT = 16 << 20
+
+
+def has_full_disk(m: MemberFacts) -> bool:
+    """Writes that fit into existing files still succeed, for a while."""
+    return m.disk_percent == 100 or (m.disk_percent > 0 and m.disk_free < WAL_SEGMENT)
+
 
 def write_obstacle(m: MemberFacts) -> str:
     """Why a new client of this primary can't commit a write, as a key of the overview's words."""
@@ -16,6 +23,7 @@ def write_obstacle(m: MemberFacts) -> str:
         "read-only": m.read_only,
         "wraparound": words and int(words[-1]) <= m.last_transactions,
         "waiting": m.awaits_standby or m.commits_hang,
+        "no-space": has_full_disk(m),
     }
     return next((key for key, applies in obstacles.items() if applies), "")
 
@@ -44,8 +52,8 @@ def reached(m: MemberFacts) -> int:
 
 
 def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
-    """The tests of `is_healthiest_node` in Patroni's ha.py that concern one member, and one of ours:
-    Patroni may promote a member that has diverged, but that is no failover that works."""
+    """The tests of `is_healthiest_node` in Patroni's ha.py that concern one member, and two of ours:
+    Patroni may promote a member that has diverged or has no space, but that is no failover that works."""
     obstacles = {
         "unexamined": not m.is_examined,
         "nofailover": m.nofailover,
@@ -57,6 +65,7 @@ def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
         and m.member_name.lower() not in map(str.lower, m.synchronous),
         "behind": m.dcs_position - reached(m) > m.maximum_lag,
         "timeline": c.stray_wal(m) or (m.checks_timeline and m.timeline < m.dcs_timeline),
+        "disk-full": has_full_disk(m),
     }
     return next((key for key, applies in obstacles.items() if applies), "")
 

@@ -28,6 +28,7 @@ ENGLISH: Words = {
     "read-only": "is read-only",
     "wraparound": "has run out of transaction IDs",
     "waiting": "its commits wait for a synchronous standby",
+    "no-space": "its disk is full",
     "possible": "A failover would work now, to {}.",
     "impossible": "A failover would NOT work now: {}.",
     "forced": "A forced one would go to {}.",
@@ -51,6 +52,7 @@ ENGLISH: Words = {
     "asynchronous": "not a synchronous standby",
     "behind": "more than maximum_lag_on_failover behind",
     "timeline": "on an old timeline",
+    "disk-full": "out of disk space",
     "columns": "member,role,timeline,lag,state",
     "primary": "primary",
     "standby-leader": "standby leader",
@@ -58,6 +60,7 @@ ENGLISH: Words = {
     "replica": "replica",
     "accepts": "accepts writes",
     "refuses": "accepts no writes",
+    "may-refuse": "may refuse writes",
     "streaming": "streaming",
     "archive": "fed from the archive",
     "delayed": "delayed",
@@ -96,7 +99,11 @@ def about_writes(c: Cluster, words: Words) -> str:
         key = "one" if len(accepting) == 1 else "several"
     elif c.is_standby and not c.unexamined:
         key = "standby"
-    elif holder or "silent" in obstacles.values() or c.all(lambda m: not m.is_examined):
+    elif (
+        holder
+        or {"silent", "no-space"} & {*obstacles.values()}
+        or c.all(lambda m: not m.is_examined)
+    ):
         key = "unconfirmed"
     else:
         key = "nowhere-seen" if c.unexamined else "nowhere"
@@ -137,7 +144,7 @@ def states_of(m: MemberFacts, c: Cluster) -> list[str]:
     if not m.sql:
         return ["no-sql" if m.postgres else "down"]
     if m.is_primary:
-        return ["refuses" if write_obstacle(m) else "accepts"]
+        return [{"": "accepts", "no-space": "may-refuse"}.get(write_obstacle(m), "refuses")]
     streams = m.replication == "streaming"
     source = "streaming" if streams else "archive" if m.follows_archive else "idle"
     is_stalled = m.replay_stalled or c.where(lambda other: m.member_name in other.stalled_standbys)
