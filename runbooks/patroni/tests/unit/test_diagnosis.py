@@ -85,7 +85,10 @@ class Diagnosis(unittest.TestCase):
             disk = {"disk_percent": percent, "disk_free": free}
             cluster = recorded("healthy", pg1=disk, pg2=disk)
             self.assertEqual(about_writes(cluster, ENGLISH), doubt)
-            self.assertEqual(rows_of(cluster)[0].states, ["may-refuse"])
+            self.assertEqual(
+                [row.states for row in rows_of(cluster)],
+                [["may-refuse", "no-space"], ["streaming", "no-space"], ["streaming"]],
+            )
             self.assertEqual([m.name for m in failover_of(cluster).candidates], ["pg3"])
         crowded = recorded("healthy", pg1={"disk_percent": 99, "disk_free": 1 << 30})
         self.assertEqual(about_writes(crowded, ENGLISH), "Writes are accepted on pg1.")

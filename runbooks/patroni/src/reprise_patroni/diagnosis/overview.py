@@ -9,7 +9,7 @@ import textwrap
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
-from reprise_patroni.diagnosis.outlook import failover_of, write_obstacle, writers
+from reprise_patroni.diagnosis.outlook import failover_of, has_full_disk, write_obstacle, writers
 
 Words = dict[str, str]
 WIDTH = 79
@@ -171,9 +171,10 @@ def rows_of(c: Cluster) -> list[Row]:
             return "standby-leader"
         return "synchronous" if m.member_name in m.synchronous[1:] else "replica"
 
-    return [
-        Row(m.name, role(m), states_of(m, c), m.timeline or None, lag_of(m, c)) for m in c.members
-    ]
+    def states(m: MemberFacts) -> list[str]:
+        return states_of(m, c) + ["no-space"] * has_full_disk(m)
+
+    return [Row(m.name, role(m), states(m), m.timeline or None, lag_of(m, c)) for m in c.members]
 
 
 def table(c: Cluster, words: Words) -> list[str]:
