@@ -87,10 +87,8 @@ $files
 TEXT
   if has_twin before; then is_changed=yes; fi
   unswap_container 60
-  if [ -n "$is_changed" ]; then
-    restart_paused_patroni
-    replacement "$1" correct-standby
-  fi
+  if [ -n "$is_changed" ]; then restart_paused_patroni; fi
+  replacement "$1" correct-standby
 }
 
 # bring_back PLAN ORIGIN KEEP_COPIES TURN PRIMARY: all that a replica does to get the new data.
