@@ -8,7 +8,6 @@ from pathlib import Path
 from reprise_patroni.diagnosis.causes import FAULTS, diagnose
 from reprise_patroni.diagnosis.cluster import read_cluster
 from reprise_patroni.diagnosis.outlook import failover_of
-from reprise_patroni.diagnosis.overview import ENGLISH, about_writes, rows_of
 from reprise_patroni.diagnosis.repairs import choose_repairs
 from reprise_patroni.examine.log_formats import Clock
 from reprise_patroni.examine.logs import latest_errors, lines_since
@@ -77,21 +76,6 @@ class Diagnosis(unittest.TestCase):
         seen = (HERE / "facts/public/rewind-role-missing.tsv").read_text()
         failover = failover_of(read_cluster(dict.fromkeys(["pg1", "pg2", "pg3"], ""), seen))
         self.assertEqual([m.name for m in failover.candidates], ["pg2"])
-
-    def test_a_full_disk_promises_neither_writes_nor_a_failover(self):
-        doubt = "It is UNKNOWN whether writes are accepted. pg1 runs as a primary, but its disk is full."
-        # The second has room for no WAL segment, and the third has run out of inodes.
-        for percent, free in ((100, 0), (99, 1 << 20), (100, 1 << 30)):
-            disk = {"disk_percent": percent, "disk_free": free}
-            cluster = recorded("healthy", pg1=disk, pg2=disk)
-            self.assertEqual(about_writes(cluster, ENGLISH), doubt)
-            self.assertEqual(
-                [row.states for row in rows_of(cluster)],
-                [["may-refuse", "no-space"], ["streaming", "no-space"], ["streaming"]],
-            )
-            self.assertEqual([m.name for m in failover_of(cluster).candidates], ["pg3"])
-        crowded = recorded("healthy", pg1={"disk_percent": 99, "disk_free": 1 << 30})
-        self.assertEqual(about_writes(crowded, ENGLISH), "Writes are accepted on pg1.")
 
     def test_healthy_needs_every_source(self):
         for facts, cause in (

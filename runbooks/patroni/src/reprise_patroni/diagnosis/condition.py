@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 
 from reprise_patroni.diagnosis.cluster import Cluster, cluster_of_run
-from reprise_patroni.diagnosis.outlook import failover_of
+from reprise_patroni.diagnosis.outlook import failover_of, has_full_disk
 from reprise_patroni.diagnosis.overview import (
     ENGLISH,
     about_failover,
@@ -64,6 +64,8 @@ def way_without(primary: str, c: Cluster, run: str) -> list[str]:
 def way_to_a_leader(c: Cluster) -> list[str]:
     failover = failover_of(c)
     if c.primaries or c.is_standby or failover.blocker or failover.candidates or not failover.best:
+        return []
+    if has_full_disk(failover.best):
         return []
     command = f"patronictl failover --candidate {failover.best.member_name}"
     return [

@@ -5,13 +5,12 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
-
-WAL_SEGMENT = 16 << 20
+from reprise_patroni.postgres.wal import SEGMENT_BYTES
 
 
 def has_full_disk(m: MemberFacts) -> bool:
     """Writes that fit into existing files still succeed, for a while."""
-    return m.disk_percent == 100 or (m.disk_percent > 0 and m.disk_free < WAL_SEGMENT)
+    return m.disk_percent == 100 or (m.disk_percent > 0 and m.disk_free < SEGMENT_BYTES)
 
 
 def write_obstacle(m: MemberFacts) -> str:
@@ -52,8 +51,8 @@ def reached(m: MemberFacts) -> int:
 
 
 def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
-    """The tests of `is_healthiest_node` in Patroni's ha.py that concern one member, and two of ours:
-    Patroni may promote a member that has diverged or has no space, but that is no failover that works."""
+    """The tests of `is_healthiest_node` in Patroni's ha.py that concern one member, and one of ours:
+    Patroni may promote a member that has diverged, but that is no failover that works."""
     obstacles = {
         "unexamined": not m.is_examined,
         "nofailover": m.nofailover,
@@ -65,7 +64,6 @@ def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
         and m.member_name.lower() not in map(str.lower, m.synchronous),
         "behind": m.dcs_position - reached(m) > m.maximum_lag,
         "timeline": c.stray_wal(m) or (m.checks_timeline and m.timeline < m.dcs_timeline),
-        "disk-full": has_full_disk(m),
     }
     return next((key for key, applies in obstacles.items() if applies), "")
 
@@ -86,7 +84,7 @@ def failover_of(c: Cluster) -> Failover:
         "dcs-full": c.where(lambda m: "NOSPACE" in m.dcs_alarms),
     }
     blocker = next((key for key, applies in blockers.items() if applies), "")
-    others = sorted(c.where(lambda m: not m.leads), key=reached, reverse=True)
+    others = sorted(c.where(lambda m: not m.leads), key=lambda m: (-reached(m), has_full_disk(m)))
     obstacles = {
         m.name: key for m in c.members if m in others and (key := promotion_obstacle(m, c))
     }

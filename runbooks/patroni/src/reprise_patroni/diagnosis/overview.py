@@ -30,6 +30,7 @@ ENGLISH: Words = {
     "waiting": "its commits wait for a synchronous standby",
     "no-space": "its disk is full",
     "possible": "A failover would work now, to {}.",
+    "risky": "A failover may FAIL now: Patroni could promote {}, on a full disk.",
     "impossible": "A failover would NOT work now: {}.",
     "forced": "A forced one would go to {}.",
     "lossless": "It would lose no acknowledged write.",
@@ -52,7 +53,6 @@ ENGLISH: Words = {
     "asynchronous": "not a synchronous standby",
     "behind": "more than maximum_lag_on_failover behind",
     "timeline": "on an old timeline",
-    "disk-full": "out of disk space",
     "columns": "member,role,timeline,lag,state",
     "primary": "primary",
     "standby-leader": "standby leader",
@@ -95,6 +95,9 @@ def about_writes(c: Cluster, words: Words) -> str:
     accepting = writers(c)
     obstacles = {m.name: key for m in c.primaries if (key := write_obstacle(m))}
     holder = next((m.dcs_leader for m in c.dcs_readers if m.dcs_leader and not c.lock_holder), "")
+    rivals = [m for m in c.primaries if m in accepting or obstacles[m.name] == "no-space"]
+    if len(rivals) > 1:
+        accepting = rivals
     if accepting:
         key = "one" if len(accepting) == 1 else "several"
     elif c.is_standby and not c.unexamined:
@@ -116,7 +119,9 @@ def about_writes(c: Cluster, words: Words) -> str:
 def about_failover(c: Cluster, words: Words) -> str:
     failover = failover_of(c)
     if failover.candidates and not failover.blocker:
-        sentences = [words["possible"].format(failover.candidates[0].name)]
+        full = listed([m for m in failover.candidates if has_full_disk(m)])
+        key, named = ("risky", full) if full else ("possible", failover.candidates[0].name)
+        sentences = [words[key].format(named)]
     else:
         hosts: dict[str, list[str]] = {}
         for host, key in failover.obstacles.items():

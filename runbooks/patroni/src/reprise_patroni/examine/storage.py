@@ -15,7 +15,7 @@ from pathlib import Path
 from reprise_patroni.documents import section
 from reprise_patroni.facts import Contents, Facts
 from reprise_patroni.postgres.swap import NEW_DATA
-from reprise_patroni.postgres.wal import lsn
+from reprise_patroni.postgres.wal import SEGMENT_BYTES, lsn
 
 SCAN_SECONDS = 15
 
@@ -60,7 +60,9 @@ def add_directory(facts: Facts, data: Path) -> None:
     with contextlib.suppress(OSError, ValueError):
         dynamic = json.loads((data / "patroni.dynamic.json").read_bytes())
         facts.disk_paused = bool(section(dynamic).get("pause"))
-    facts.disk_percent, facts.disk_free = max(map(disk_usage, [data, data / "pg_wal"]))
+    facts.disk_percent, facts.disk_free = max(
+        map(disk_usage, [data, data / "pg_wal"]), key=lambda use: (use[1] < SEGMENT_BYTES, use)
+    )
     ages = []
     for marker in glob.glob(glob.escape(str(data)) + "/pg_wal/archive_status/*.ready"):
         with contextlib.suppress(OSError):

@@ -1,5 +1,7 @@
 """Positions in the WAL."""
 
+SEGMENT_BYTES = 16 << 20
+
 
 def lsn(text: str) -> int:
     high, low = text.split("/")

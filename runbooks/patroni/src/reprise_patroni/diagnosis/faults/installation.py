@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
+from reprise_patroni.diagnosis.outlook import has_full_disk
 from reprise_patroni.diagnosis.rules import Rules
 from reprise_patroni.diagnosis.states import CHOWN, ownership
 
@@ -69,6 +70,6 @@ def invalid_settings(m: MemberFacts, c: Cluster) -> object:
 @rule("Enlarge the volume, or remove files that are not PostgreSQL's. Never delete from pg_wal.")
 def disk_full(m: MemberFacts, c: Cluster) -> object:
     text = f"the data or WAL volume is {m.disk_percent}% full, with {m.disk_free:,} bytes free"
-    if m.disk_percent >= FULL_PERCENT:
+    if m.disk_percent >= FULL_PERCENT or has_full_disk(m):
         return text
     return not m.serves and m.logged("No space left on device$|Disk quota exceeded")
