@@ -103,9 +103,11 @@ import Testing
     #expect(found.messages.contains("the column `ip` is not used"), "\(found.messages)")
   }
 
-  @Test(arguments: ["127.0.0.2:22", "[::1]:2222", "a.lan:22"])
-  func anAddressWithAPortMustBeSplit(_ cell: String) throws {
-    let found = try HostSelection("name,ip\na,\(cell)".utf8)
+  @Test(
+    arguments: ["ip", "private_ip", "ssh_host", "IP:Port"],
+    ["127.0.0.2:22", "[::1]:2222", "a.lan:22"])
+  func anAddressWithAPortMustBeSplit(_ heading: String, _ cell: String) throws {
+    let found = try HostSelection("name,\(heading)\na,\(cell)".utf8)
     #expect(found.codes == [.unusedAddress], "\(found.messages)")
     #expect(found.messages.contains("move their ports to a column `port`"), "\(found.messages)")
     #expect(try HostSelection("name,listen_address\na,\(cell)".utf8).codes == [])

@@ -16,6 +16,11 @@ struct AddressHint: Sendable {
     "bmc", "drac", "gateway", "gw", "idrac", "ilo", "ipmi", "mac", "netmask", "version", "vip",
   ]
 
+  /// With other words in the heading, as in `listen_address`, a port belongs to another service.
+  private static let loginWords: Set<Substring> = headingWords.subtracting(["dns"]).union([
+    "ansible", "external", "internal", "port", "private", "public", "ssh",
+  ])
+
   /// The likely columns, from left to right. Values alone count only if no heading names an address.
   static func all(in inventory: Inventory, headings: [TableScanner.Field]) -> [AddressHint] {
     let hosts: [Host] = inventory.rows.filter { $0.problem == nil }.map(\.host)
@@ -59,14 +64,14 @@ struct AddressHint: Sendable {
     else {
       return false
     }
-    let saysOnlyAddress: Bool = !words.contains("dns") && headingWords.isSuperset(of: words)
     let values: [String] = hosts.compactMap { host in
       guard let cell = host.columns[column] else { return nil }
-      // Under a heading such as `listen_address`, a port belongs to another service.
-      let value: String = (saysOnlyAddress ? HostAddress.beforePort(cell) : nil) ?? cell
+      let value: String =
+        (loginWords.isSuperset(of: words) ? HostAddress.beforePort(cell) : nil) ?? cell
       return value.isEmpty || value == host.name ? nil : HostAddress.withoutPrefixLength(value)
     }
     let numeric: Int = values.count { HostAddress.isNumeric($0[...]) }
+    let saysOnlyAddress: Bool = !words.contains("dns") && headingWords.isSuperset(of: words)
     if values.count > 1, Set(values).count == 1, !saysOnlyAddress { return false }
     if namesAddress(words) {
       return numeric > 0 || values.contains { $0.contains(".") && HostList.isWord($0[...]) }
