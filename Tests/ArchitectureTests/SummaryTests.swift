@@ -21,7 +21,8 @@ struct SummaryTests {
     let lines = try output(
       "✘ Test b() recorded an issue at B.swift:1:1",
       """
-      { seq 500; echo 'AssertionError: the cause'; echo '✘ Test b() failed after 1 seconds.'
+      { seq 500; echo 'Run 7f3c failed after 6.0s'; echo 'AssertionError: the cause'
+        echo '✘ Test b() failed after 1 seconds.'
         echo '◇ Test c() started.'; seq 1000 1500; } >>a.log; touch a.failed
       """
     ).lines
