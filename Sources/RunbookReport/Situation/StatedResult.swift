@@ -13,6 +13,8 @@ package struct StatedResult: Sendable, Encodable {
     let text: String
     /// It is `fresh`, and so worse than none once the run has changed something.
     let isAboutThePresent: Bool
+    /// Its default, if the run has tried in vain to read it again.
+    let fallback: String?
   }
 
   /// A statement is replaced by a later one of the same name or, if the run has changed something since, by any.
@@ -22,7 +24,13 @@ package struct StatedResult: Sendable, Encodable {
     let lastChange: Int =
       state.tasks(where: state.hasChangedHost).map { $0.endOrder ?? .max }.max() ?? -1
     let all: [Statement] = steps.flatMap { Self.statements(of: $0, in: state) }
-      .filter { !$0.isAboutThePresent || $0.order >= lastChange }
+      .compactMap { one in
+        guard one.isAboutThePresent, one.order < lastChange else { return one }
+        return one.fallback.map {
+          Statement(
+            name: one.name, order: Self.now, text: $0, isAboutThePresent: true, fallback: nil)
+        }
+      }
     guard let latest = all.map(\.order).max() else { return nil }
     var names: Set<String> = []
     let current = all.enumerated().sorted {
@@ -70,10 +78,12 @@ package struct StatedResult: Sendable, Encodable {
       }
       if texts.isEmpty { return nil }
       let rest: [String] = texts.count > mostTexts ? ["and \(texts.count - mostTexts) more"] : []
+      let wasAskedAgain: Bool = tasks.contains { state.owner.refreshed[$0.id] != nil }
+      let fallback: String = wasAskedAgain ? output.defaultValue?.environmentText ?? "" : ""
       return Statement(
         name: output.name, order: isFresh ? now : tasks.compactMap(\.endOrder).max() ?? 0,
         text: (Array(texts.prefix(mostTexts)) + rest).joined(separator: "\n"),
-        isAboutThePresent: output.isFresh == true)
+        isAboutThePresent: output.isFresh == true, fallback: fallback.isEmpty ? nil : fallback)
     }
   }
 

@@ -35,6 +35,17 @@ struct FreshResultTests {
       """, "ends 0 run work; if grep fine said; then exit 1; fi")
   }
 
+  @Test(arguments: [
+    (#"run `touch HERE/broken` no rollback "a test""#, "unknown"), ("check `true`", "fine"),
+  ])
+  func itsDefaultStandsForOneThatCanNotBeReadAgain(_ act: String, shown: String) async throws {
+    try await Workplace().expect(
+      """
+      step look { output state = "unknown" from `test ! -e HERE/broken && echo fine` fresh result }
+      step act { \(act) }
+      """, "ends 0 run work; ends 0 show; [ \"$(head -n 1 said)\" = \(shown) ]")
+  }
+
   @Test func needsAReadOnlyStep() async throws {
     try await Workplace().expect(
       #"step act { run `true` output state from `true` fresh no rollback "a test" }"#,
