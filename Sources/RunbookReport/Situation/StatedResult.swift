@@ -28,7 +28,9 @@ package struct StatedResult: Sendable, Encodable {
         guard one.isAboutThePresent, one.order < lastChange else { return one }
         return one.fallback.map {
           Statement(
-            name: one.name, order: Self.now, text: $0, isAboutThePresent: true, fallback: nil)
+            name: one.name, order: Self.now,
+            text: "\($0) (the default: \(one.name) could not be read again)",
+            isAboutThePresent: true, fallback: nil)
         }
       }
     guard let latest = all.map(\.order).max() else { return nil }

@@ -36,14 +36,17 @@ struct FreshResultTests {
   }
 
   @Test(arguments: [
-    (#"run `touch HERE/broken` no rollback "a test""#, "unknown"), ("check `true`", "fine"),
+    (
+      #"run `touch HERE/broken` no rollback "a test""#,
+      "unknown (the default: state could not be read again)"
+    ), ("check `true`", "fine"),
   ])
   func itsDefaultStandsForOneThatCanNotBeReadAgain(_ act: String, shown: String) async throws {
     try await Workplace().expect(
       """
       step look { output state = "unknown" from `test ! -e HERE/broken && echo fine` fresh result }
       step act { \(act) }
-      """, "ends 0 run work; ends 0 show; [ \"$(head -n 1 said)\" = \(shown) ]")
+      """, "ends 0 run work; ends 0 show; [ \"$(head -n 1 said)\" = '\(shown)' ]")
   }
 
   @Test func needsAReadOnlyStep() async throws {
