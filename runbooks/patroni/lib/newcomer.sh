@@ -28,6 +28,18 @@ address_towards() (
 
 refuse() { echo "$*" >&2; exit 1; }
 
+# start_again: starts Patroni, unless it has been turned off for good since the run first started it.
+start_again() {
+  state=$(autostarts) || return 2
+  case " $state" in
+    *" patroni-runs "*) ;;
+    *" patroni-disabled "* | *" policy=no "*)
+      refuse "Patroni is stopped and disabled here, as after patroni/remove-member. If the host is still to join, start Patroni and resume"
+      ;;
+    *) start_patroni ;;
+  esac
+}
+
 # each_planned LINES KEY FUNCTION: calls it with the fields of each such line.
 each_planned() {
   while IFS='	' read -r first second third fourth; do

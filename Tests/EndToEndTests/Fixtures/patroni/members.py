@@ -158,7 +158,28 @@ def sample(cluster):
     verification.essentials()
 
 
-SCENARIOS = {one.__name__: one for one in (etcd, raft, refusals, local_etcd, by_address, sample)}
+def exited(cluster):
+    """A resume starts the new Patroni again, unless it has been disabled, as by remove-member."""
+    limit = "/etc/systemd/system/patroni.service.d/limit.conf"
+    cluster.on("pg4", "install", "-D", "/dev/stdin", limit, input="[Service]\nRuntimeMaxSec=0.2\n")
+    cluster.on("pg4", "systemctl", "daemon-reload")
+    cluster.list_in_inventory(*cluster.all_hosts)
+    text = cluster.start("add-member", status=1, member="pg4", join_etcd="no", start_time="20s")
+    assert "read Patroni's log on pg4" in text, text
+    cluster.on("pg4", "rm", limit)
+    cluster.on("pg4", "systemctl", "disable", "patroni")
+    done = cluster.reprise("resume", "add-member", status=1)
+    assert "stopped and disabled" in done.stdout + done.stderr, done
+    cluster.on("pg4", "systemctl", "is-active", "patroni", status=3)
+    cluster.on("pg4", "systemctl", "enable", "patroni")
+    cluster.reprise("resume", "add-member")
+    cluster.hosts = cluster.all_hosts
+    cluster.leader()
+
+
+SCENARIOS = {
+    one.__name__: one for one in (etcd, raft, refusals, local_etcd, by_address, exited, sample)
+}
 
 
 def main(reprise, *names):
