@@ -224,8 +224,9 @@ class Replacement:
         return timeline, read(f"{directory}/pg_wal/{timeline:08X}.history") if timeline > 1 else ""
 
     def correct_standby(self, directory: str = "") -> None:
-        """An early Patroni that was started on the fence makes a standby with recovery.conf, which
-        keeps PostgreSQL from starting. By its next attempt it knows the version."""
+        """Patroni before 3.0.2, if started while the data is set aside, makes a standby with
+        recovery.conf, which keeps PostgreSQL from starting. By its next attempt it knows the version.
+        The file is not kept: it is Patroni's own, and has the replication password in it."""
         directory = directory or self.data.present
         file = f"{directory}/recovery.conf"
         if os.path.exists(file) and not releases.is_at_least(
@@ -241,7 +242,7 @@ class Replacement:
 
         def has_started() -> bool:
             nonlocal response
-            # In this order: the server may be one that is about to fail on that file.
+            # In this order: the server may be one that is about to fail on recovery.conf.
             is_up = has_server(directory)
             self.correct_standby(directory)
             if is_up:
