@@ -1,0 +1,29 @@
+"""What all black-box tests in Python share: the program, and cleaning up after a signal."""
+
+import os
+import signal
+import unittest
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parent.parent
+os.environ["REPRISE"] = os.path.abspath(os.environ.get("REPRISE") or ROOT / ".build/debug/reprise")
+
+
+def interrupt(*_):
+    # A second signal must not cut the teardown short. Children would inherit SIG_IGN.
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    raise KeyboardInterrupt
+
+
+signal.signal(signal.SIGTERM, interrupt)
+
+
+@pytest.fixture(autouse=True)
+def cleanups(request):
+    """unittest leaves out a test's cleanups after a KeyboardInterrupt."""
+    test = request.instance
+    yield
+    if isinstance(test, unittest.TestCase):
+        test.doCleanups()
