@@ -80,7 +80,7 @@ struct TaskScheduler {
       switch pass.state.decide(
         expression, environment: step.environment, at: id.instance, on: id.host)
       {
-      case .success(let holds): if holds != check.isNegated { return pass.end(id, .satisfied) }
+      case .success(let holds): if holds != check.isNegated { return skipAction(id, &pass) }
       case .failure(let reason):
         if case .group = reason.failure { return pass.end(id, .failed(reason.failure)) }
         return pass.end(id, .failed(.unlessCannotTell(position)))
@@ -156,8 +156,23 @@ struct TaskScheduler {
       let unread = step.outputs.first(where: {
         $0.source == nil && pass.state.isUnread($0.name, of: id)
       })
-    else { return pass.end(id, .satisfied) }
+    else { return skipAction(id, &pass) }
     if !outputs.recover(unread.name, of: id, &pass) { pass.record(.doubtRaised(id, .outputLost)) }
+    return .active
+  }
+
+  /// Once a task may have acted, `unless` skips only the action, which may itself have made it true. Here the
+  /// second attempt installs nothing, but the task is done only if the service is healthy:
+  ///
+  ///     unless `installed`  run `install`  check `healthy`  retry 2
+  private func skipAction(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    guard pass.waits, !step.checks.isEmpty, pass.state.tasks[id]?.isTouched == true else {
+      return pass.end(id, .satisfied)
+    }
+    if let failure = pass.absentValues(of: id).failure(of: step) {
+      return pass.end(id, .failed(failure))
+    }
+    pass.record(.roundBegun(id, .outputs))
     return .active
   }
 
@@ -270,7 +285,10 @@ struct TaskScheduler {
     if let failure = outputs.take(id, &pass)?.failure ?? pass.state.tasks[id]?.outputFailure {
       return failOutput(id, failure, &pass)
     }
-    if let key = outputs.attemptToRead(id, pass.state) {
+    // What a failed action has printed is no value, even if `unless` and the checks hold by now.
+    if let key = outputs.attemptToRead(id, pass.state),
+      pass.state.attempts[key]?.end?.verdict != .actionFailed
+    {
       pass.request(.readOutput(key))
       return .active
     }
@@ -314,7 +332,9 @@ struct TaskScheduler {
   private func fail(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass) -> Advancement {
     let policy = pass.state.retryPolicy(step)
     if pass.waits, pass.state.cancelledBy == nil, !isUndoing, pass.state.survivors(of: id).isEmpty,
-      let pause = policy.pause(after: pass.state.tasks[id]?.attemptsInSeries ?? 1)
+      // There has been no attempt if an `unless` expression rules the action out.
+      let attempts = pass.state.tasks[id]?.attemptsInSeries, attempts > 0,
+      let pause = policy.pause(after: attempts)
     {
       pass.record(.retryScheduled(id, at: pass.now + pause, after: failure))
       return .active
