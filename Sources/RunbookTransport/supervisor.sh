@@ -776,6 +776,8 @@ _run() {
   _code=$?
   # ksh adds 256 to a signal's number.
   [ "$_code" -lt 256 ] || _code=$((_code - 128))
+  # After a cancel, 0 proves nothing: a TERM handler that ends with `exit` returns it too.
+  [ "$_code" != 0 ] || [ ! -e "$_key.x" ] || _code=143
   _turn_streams
 }
 

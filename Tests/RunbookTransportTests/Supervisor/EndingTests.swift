@@ -90,6 +90,27 @@ struct EndingTests {
     }
   }
 
+  @Test("a cancelled script has not succeeded by exiting with 0", arguments: Flavour.allCases)
+  func caught(_ flavour: Flavour) async throws {
+    try await Stand.run(flavour) { stand in
+      let station = try await stand.connect()
+      let code = "trap 'exit 0' TERM; echo >\"$HOME/$name\"; while :; do sleep 0.05 || :; done"
+      let cases: [(String, [Exchange.Item], ExchangeEnd.Verdict)] = [
+        ("action", [.run(code), .ask(.check, "true")], .actionFailed),
+        ("unless", [.ask(.unless, code), .run("true")], .unlessCannotTell(0)),
+        ("check", [.run("true"), .ask(.check, code)], .checkFailed(0)),
+        ("output", [.run("true"), .ask(.output, code)], .outputFailed(0)),
+      ]
+      for (name, items, verdict) in cases {
+        station.send(name, items, ["name": name])
+        #expect(await waitUntil(.seconds(10)) { stand.text(name) != nil })
+        station.link.send(.cancel(key: name, graceSeconds: 20))
+        let end = try await station.ended(name).end
+        #expect(end.cancelled && end.verdict == verdict, "\(name)")
+      }
+    }
+  }
+
   @Test(
     "a cancel reaches an exchange on an older link, or before its action",
     arguments: Flavour.allCases)
