@@ -16,6 +16,8 @@ import RunbookSystem
     let record: String
     /// What it means if the command refuses `words`. With good inputs, the limit is to blame.
     package let misuse: Refusal.Kind
+    /// Whether the limit may leave out a question with named approvers.
+    let maySkipApprovals: Bool
   }
 
   /// What `reprise plan` has printed.
@@ -121,7 +123,9 @@ import RunbookSystem
     let record = ([guest.name, "previewed"] + words { mask($0) }).map(Commands.quoted).joined(
       separator: " ")
     let isLimitToBlame = limit?.isEmpty == false && inputs.areValid(passed)
-    return Request(words: words { $0 }, record: record, misuse: isLimitToBlame ? .failed : .invalid)
+    return Request(
+      words: words { $0 }, record: record, misuse: isLimitToBlame ? .failed : .invalid,
+      maySkipApprovals: guest.rights.has(.force, for: name))
   }
 
   /// Runs `reprise plan`, with colours or as JSON.
@@ -196,6 +200,7 @@ import RunbookSystem
   private func arguments(_ request: Request) -> [String] {
     request.words + ["--runbooks", runbooks.path] + hostFlags
       + (inventory.map { ["--inventory", $0] } ?? [])
+      + (request.maySkipApprovals ? [] : ["--keep-approvals"])
   }
 
   /// Starts a process, or joins the same one of this person, and waits until it has taken up its run.

@@ -13,6 +13,8 @@ struct ChosenRunbook: ParsableArguments {
   @OptionGroup var limit: LimitOption
   @OptionGroup var hosts: HostOptions
   @OptionGroup var place: RunbookOptions
+  /// For `reprise serve`: the guest may not override safeguards.
+  @Flag(help: .private) var keepApprovals: Bool = false
 
   /// Compiles the runbook, binds it to its hosts and inputs, and prints any warnings.
   ///
@@ -28,6 +30,12 @@ struct ChosenRunbook: ParsableArguments {
     if !warnings.isEmpty {
       Output.error.write(DiagnosticRenderer.render(warnings, color: style.isColored) + "\n")
     }
-    return (loaded, try binding.limited(to: limit.words, loaded.plan))
+    let limited = try binding.limited(to: limit.words, loaded.plan)
+    if keepApprovals, let skipped = LimitedApprovals(loaded.plan, limited).firstSkipped {
+      throw .usage(
+        "with this limit, `\(skipped.change)` could run without the approval of `\(skipped.question)`",
+        help: "include the hosts that this question depends on, or start without a limit")
+    }
+    return (loaded, limited)
   }
 }
