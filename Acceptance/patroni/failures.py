@@ -1,30 +1,22 @@
-"""failures.py REPRISE [PROCEDURE[:STEP:FAULT]]...: the failure matrix of the maintenance runbooks.
+"""One cell of the failure matrix of the maintenance runbooks. cells.py lists them.
 
-Each cell gets a new lab in $PATRONI_LAB, in synchronous mode and with a writing client. The fault
-strikes as the step begins or, for `STEP+`, when it first prints. From then on the test does only what the screen says. A PROCEDURE alone
-stands for all its cells, and no argument for all procedures. SCREENS=1 prints what the operator saw.
+The cluster is in synchronous mode, and has a writing client. The fault strikes as the step begins or,
+for `STEP+`, when it first prints. From then on the test does only what the screen says.
 """
 
-import importlib
 import json
-import os
 import re
 import shlex
-import signal
 import subprocess
-import sys
 import tempfile
 import time
 from datetime import datetime
 
-from faults import FAULTS
-from lab_cluster import Cluster, eventually
+from lab_cluster import eventually
 from primaries import PrimaryWatch
+from procedure import load
 from writer import Writer
 
-PROCEDURES = ("switchover", "restart", "update", "upgrade", "restore")
-PROCEDURES += ("configure", "switchover-pooled")
-PROCEDURES += ("add-member", "remove-member", "verify-backup")
 # It changes nothing, so it does not state the cluster's condition. The operator asks for that.
 OBSERVER = "verify-backup"
 # Without a standby from this step on, the loss of the leader loses writes.
@@ -36,7 +28,7 @@ ARCHIVE_CHECK = ("pgbackrest", "--stanza=main", "check")
 
 def procedure_of(name, cluster):
     module = "switchover_synchronous" if name == "switchover" else name.replace("-", "_")
-    procedure = importlib.import_module("procedures." + module).Procedure(cluster)
+    procedure = load(module, cluster)
     procedure.databases = []
     return procedure
 
@@ -54,8 +46,7 @@ class Operator:
             found = self.cluster.start("diagnose", *OPTIONS, status=None)
             screen = re.sub(r"(?m)^.*(reprise |new run).*$", "", found) + screen
         self.screens.append(screen)
-        if os.environ.get("SCREENS"):
-            print(screen)
+        print(screen)
         words = " ".join(screen.split())
         assert "Writes are accepted" in words or "whether writes are" in words, screen
         if not self.is_removed and any(sign in words for sign in self.fault.signs):
@@ -90,7 +81,7 @@ class Cell:
         self.cluster, self.name, self.step = cluster, name, step
         self.procedure = procedure_of(name, cluster)
         self.runbook = self.procedure.runbook
-        self.fault = FAULTS[fault](cluster)
+        self.fault = fault(cluster)
         self.operator = Operator(cluster, self.fault, name == OBSERVER)
         self.attempts, self.struck = set(), None
 
@@ -101,20 +92,23 @@ class Cell:
         return event["event"] == "outputReceived" and event["key"] in self.attempts
 
     def start(self, inputs):
-        """Returns whether the run has reached the step."""
         arguments = self.cluster.arguments(self.runbook, {**inputs, "patience": "40s"})
         with tempfile.TemporaryFile("w+") as screen:
             command = self.cluster.command(*arguments, *OPTIONS, "--json")
             pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": screen}
             with subprocess.Popen(command, text=True, **pipes) as engine:
-                for event in map(json.loads, engine.stdout):
-                    if self.is_due(event) and not self.struck:
-                        self.fault.strike()
-                        self.struck = time.time()
+                try:
+                    for event in map(json.loads, engine.stdout):
+                        if self.is_due(event) and not self.struck:
+                            self.fault.strike()
+                            self.struck = time.time()
+                    engine.wait()
+                finally:
+                    engine.kill()
             screen.seek(0)
             errors = screen.read()
         self.operator.read(errors + self.cluster.reprise("show", self.runbook, status=None).stdout)
-        return self.struck is not None
+        assert self.struck, f"the fault never fired: the run did not reach {self.step}"
 
     def began(self, step):
         """When the run first started that step."""
@@ -150,14 +144,13 @@ class Cell:
         assert not lost, f"acknowledged writes were lost: {sorted(lost)}"
 
     def run(self):
-        """Returns how the cell has ended."""
+        """Returns the condition of the cluster and the state of the run."""
         cluster, operator = self.cluster, self.operator
         self.procedure.prepare()
         cluster.configure(synchronous_mode=True, synchronous_mode_strict=False)
         eventually(lambda: any(cluster.each("sync_standby")))
         with Writer(cluster) as writer, PrimaryWatch(cluster) as watch:
-            if not self.start(self.procedure.inputs(writer)):
-                return "the step is skipped"
+            self.start(self.procedure.inputs(writer))
             operator.carry_on()
             assert len(operator.typed) < MOST_COMMANDS, "the screen's commands lead nowhere"
             screen = " ".join(operator.screens[-1].split())
@@ -180,52 +173,7 @@ class Cell:
         if state == "succeeded":
             self.procedure.verify_despite(self.fault.lost)
         typed = "; ".join(operator.typed) or "nothing"
-        return (
+        print(
             f"{ending}; the run is {state}; longest outage {writer.outage():.0f} s; typed {typed}"
         )
-
-
-def cells_of(name, cluster):
-    """The steps that do something on a host, from the runbook's own plan."""
-    procedure = procedure_of(name, cluster)
-    with cluster.running(procedure.lab):
-        procedure.prepare()
-        with Writer(cluster) as writer:
-            _, file, _, *options = cluster.arguments(procedure.runbook, procedure.inputs(writer))
-            rows = cluster.reprise("plan", file, *options, "--json").stdout.splitlines()
-    steps = dict.fromkeys(json.loads(row)["step"] for row in rows)
-    # Until it has looked at the cluster, a run has changed nothing and can state nothing.
-    first = 0 if name == OBSERVER else list(steps).index("condition/state") + 1
-    later = list(steps)[first:]
-    # These only stand ready for a rollback.
-    later = [step for step in later if "/undo/" not in step]
-    # By then a replica has the new data, and does not stream yet.
-    later += ["rejoined/clone+"] * (name == "upgrade")
-    # The first thing that it prints is that the pools are paused.
-    later += ["change/handover/switch+"] * (name == "switchover-pooled")
-    later += ["apply/change/restarts/leader+"] * (name == "configure")
-    return [f"{name}:{step}:{fault}" for step in later for fault in FAULTS]
-
-
-def main(reprise, *names):
-    # An exit takes the lab down.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    sys.stdout.reconfigure(line_buffering=True)
-    cluster, failures = Cluster(reprise), 0
-    for given in names or PROCEDURES:
-        if reason := procedure_of(given.partition(":")[0], cluster).unavailable():
-            print(f"skipped: {given}: {reason}")
-            continue
-        for name in [given] if ":" in given else cells_of(given, cluster):
-            cell = Cell(cluster, *name.split(":"))
-            try:
-                with cluster.running(cell.procedure.lab):
-                    print(f"passed: {name}: {cell.run()}")
-            except AssertionError as error:
-                failures += 1
-                print(*cell.operator.screens, f"FAILED: {name}: {error}", sep="\n")
-    sys.exit(failures > 0)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+        return ending, state

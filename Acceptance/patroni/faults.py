@@ -1,5 +1,7 @@
 """What can happen to a cluster during a procedure. pg1 leads at first."""
 
+import json
+
 from lab_cluster import LAB, run
 
 BALLAST = "/var/lib/postgresql/ballast"
@@ -15,6 +17,7 @@ class Fault:
         self.cluster = cluster
 
     def strike(self):
+        """Fails unless the fault has taken effect."""
         raise NotImplementedError
 
     def remove(self):
@@ -59,7 +62,8 @@ class LeaderFull(Fault):
         fill = (
             'for size in 64M 1M 4k; do while fallocate -l $size "$0$((n += 1))"; do :; done; done'
         )
-        self.cluster.on(self.host, "sh", "-c", fill, BALLAST, status=None)
+        done = run(LAB, "exec", self.host, "sh", "-c", fill, BALLAST, status=None)
+        assert done.stderr.count("No space left") == 3, f"the disk was not filled: {done.stderr}"
 
     def remove(self):
         self.cluster.on(self.host, "sh", "-c", 'rm -f "$0"*', BALLAST)
@@ -71,6 +75,8 @@ class ReplicaFull(LeaderFull):
 
 class Resumed(Fault):
     def strike(self):
+        config = json.loads(self.cluster.rest("pg2", "/config"))
+        assert config.get("pause"), "the fault never fired: Patroni was not paused"
         self.cluster.rest("pg2", "/config", "PATCH", {"pause": None})
 
 

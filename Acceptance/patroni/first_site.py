@@ -1,16 +1,13 @@
-"""first_site.py REPRISE [PROCEDURE...]: kills and resumes each procedure once in the first site's lab.
+"""Kills and resumes each procedure once in the first site's lab.
 
-There Patroni runs in Docker, with Raft, and its data directory is a mount point. A lab that is up is
-used, and its cluster replaced. That cluster begins with PostgreSQL 15, the last version that Debian's
-pgBackRest supports. With names, the cluster is used as it is.
+There Patroni runs in Docker, with Raft, and its data directory is a mount point. The cluster begins
+with PostgreSQL 15, the last version that Debian's pgBackRest supports.
 """
 
 import json
-import os
 import re
 import signal
 import subprocess
-import sys
 import threading
 import time
 from datetime import datetime, timezone
@@ -21,6 +18,7 @@ from lab_cluster import ROOT, eventually, run
 
 MEMBERS = ("db-master-01", "db-slave-01", "db-slave-02")
 POOLS = {"pgbouncers": "10.0.0.11,10.0.0.12"}
+PROGRAM = "/root/reprise-under-test"
 SITE_IMAGE = "patroni-pg16-raft:latest"
 DATA = "/opt/keybuzz/postgres/data"
 ARCHIVE = "/opt/keybuzz/postgres/archive"
@@ -93,7 +91,11 @@ def configure(**parameters):
 
 class Procedures:
     def __init__(self, reprise):
-        self.command = (ROOT / "lab/exec", "install-01", os.path.abspath(reprise))
+        host = (ROOT / "lab/exec", "install-01")
+        # The host does not see all of this machine's filesystems.
+        with open(reprise, "rb") as program:
+            run(*host, "install", "/dev/stdin", PROGRAM, input=None, stdin=program)
+        self.command = (*host, PROGRAM)
         on("install-01", "tee", "/root/members.txt", input="".join(f"root@{h}\n" for h in MEMBERS))
 
     def interrupted(self, runbook, step, **inputs):
@@ -112,6 +114,9 @@ class Procedures:
         done = eventually(lambda: (done := run(*resume, status=None)).returncode != 76 and done)
         text = done.stdout + done.stderr
         assert done.returncode == 0 and "Patroni is not paused" in text, text
+        history = run(*self.command, "history", runbook, "--events", "--json", options[1]).stdout
+        events = [json.loads(line)["event"] for line in history.splitlines()]
+        assert events[: events.index("runEnded")].count("ownerTook") > 1, "the kill came too late"
         for host in MEMBERS:
             assert sql(host, "SELECT count(*) FROM kept") == "1000"
             assert on(host, "stat", "-c", "%u:%g %a", DATA) == "999:999 700"
@@ -179,23 +184,3 @@ class Procedures:
                 host, "docker", "inspect", "-f", "{{.HostConfig.RestartPolicy.Name}}", "patroni"
             )
             assert policy == "unless-stopped"
-
-
-def main(reprise, *names):
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    is_new = run(ROOT / "lab/exec", "install-01", "true", status=None).returncode != 0
-    try:
-        if is_new:
-            run(ROOT / "lab/up")
-        if not names:
-            begin_with_15()
-        for name in names or ("switchover", "restart", "configure", "restore", "upgrade", "update"):
-            getattr(Procedures(reprise), name)()
-            print("passed:", name, flush=True)
-    finally:
-        if is_new:
-            run(ROOT / "lab/down")
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

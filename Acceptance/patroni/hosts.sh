@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034 # they use the variables
 set -eu
 : "${PATRONI_LAB:=/var/lib/reprise-patroni-lab}"
-lab=$(dirname "$0")/../../../../lab/patroni/lab
+lab=$(dirname "$0")/../../lab/patroni/lab
 data=/var/lib/postgresql/15/main bin=/usr/lib/postgresql/15/bin yml=/etc/patroni/patroni.yml
 unit=patroni scheme=https began=$(date +%s)
 # shellcheck source=/dev/null

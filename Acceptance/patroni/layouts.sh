@@ -2,7 +2,7 @@
 # layouts.sh NAME: turns a new lab/patroni into another usual installation. $PATRONI_LAB/layout tells
 # outages.sh what differs.
 # shellcheck disable=SC2317 # the functions are called by name
-# shellcheck source=Tests/EndToEndTests/Fixtures/patroni/hosts.sh
+# shellcheck source=Acceptance/patroni/hosts.sh
 . "$(dirname "$0")/hosts.sh"
 
 layout() { echo "$*" >"$PATRONI_LAB/layout" && eval "$*"; }

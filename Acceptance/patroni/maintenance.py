@@ -1,23 +1,21 @@
-"""maintenance.py REPRISE test|measure [NAME...]: runs maintenance runbooks under a writing client.
+"""maintenance.py REPRISE measure [NAME...]: runs maintenance runbooks under a writing client.
 
-`test` kills and resumes each run, and checks that no acknowledged write is lost. `measure` compares
-the write outage and the time without failover of uninterrupted runs with the same commands by hand,
-ROUNDS times (default 3), with a table of each of the SIZES in MB (default: none).
+Compares the write outage and the time without failover of uninterrupted runs with the same commands by
+hand, ROUNDS times (default 3), with a table of each of the SIZES in MB (default: none).
 Each NAME is a module of procedures/ (default: all), and gets a new lab in $PATRONI_LAB.
 """
 
 import contextlib
-import importlib
 import os
 import signal
 import statistics
 import sys
 import threading
 import time
-from pathlib import Path
 
 from interruptions import InterruptedRun
 from lab_cluster import Cluster, eventually
+from procedure import NAMES, load
 from writer import Writer
 
 LEAST_KILLS = 10
@@ -44,15 +42,14 @@ def perform(procedure, act):
     return writer
 
 
-def test(name, procedure):
+def kill_and_resume(procedure):
     cluster = procedure.cluster
     run = InterruptedRun(cluster, procedure.stride, procedure.kills_every_task)
-    with cluster.running(procedure.lab):
-        writer = perform(procedure, lambda i: run.complete(cluster.arguments(procedure.runbook, i)))
-        assert run.kills >= LEAST_KILLS and run.kills_in_flight(), run.kills
-        procedure.afterwards()
+    writer = perform(procedure, lambda i: run.complete(cluster.arguments(procedure.runbook, i)))
+    assert run.kills >= LEAST_KILLS and run.kills_in_flight(), run.kills
+    procedure.afterwards()
     print(
-        f"passed: {name}: {run.kills} kills ({run.kills_in_flight()} in steps with an action)",
+        f"{run.kills} kills ({run.kills_in_flight()} in steps with an action)",
         f"in {len(run.events)} events, {len(writer.acknowledged)} writes",
     )
 
@@ -130,16 +127,17 @@ def measure(name, procedure):
 
 
 def main(reprise, mode, *names):
+    if mode != "measure":
+        sys.exit(__doc__)
     # An exit takes the lab down.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     sys.stdout.reconfigure(line_buffering=True)
-    modules = sorted(file.stem for file in Path(__file__).parent.glob("procedures/*.py"))
-    for name in names or modules:
-        procedure = importlib.import_module("procedures." + name).Procedure(Cluster(reprise))
+    for name in names or NAMES:
+        procedure = load(name, Cluster(reprise))
         if reason := procedure.unavailable():
             print(f"skipped: {name}: {reason}")
         else:
-            {"test": test, "measure": measure}[mode](name, procedure)
+            measure(name, procedure)
 
 
 if __name__ == "__main__":

@@ -1,18 +1,17 @@
-"""outages.py REPRISE [NAME...]: produces outages in a running lab, and runs patroni/repair on each.
+"""Produces an outage in a running lab, and runs patroni/repair on it.
 
-RECORD=1 saves their facts for test_diagnosis.py.
+RECORD=1 saves its facts for test_diagnosis.py.
 """
 
 import json
 import os
 import subprocess
-import sys
 import uuid
 from pathlib import Path
 from typing import NamedTuple
 
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parents[3]
+ROOT = HERE.parents[1]
 UNIT_TESTS = ROOT / "runbooks/patroni/tests/unit"
 
 
@@ -76,20 +75,12 @@ def repair(reprise, name):
     assert any(step.startswith("fix/") for step in finished) == bool(values["repairs"])
 
 
-def main(reprise, *names):
-    for name in names or OUTAGES:
-        table = "t" + uuid.uuid4().hex
-        lab("sql", "pg1", f"CREATE TABLE {table} AS SELECT 42")
-        lab(name)
-        try:
-            repair(reprise, name)
-        finally:
-            lab("end", name)
-            lab("settle")
-        for host in ("pg1", "pg2", "pg3"):
-            lab("eventually", "holds", host, f"(TABLE {table}) = 42")
-        print("passed:", name, flush=True)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+def check(reprise, name):
+    table = "t" + uuid.uuid4().hex
+    lab("sql", "pg1", f"CREATE TABLE {table} AS SELECT 42")
+    lab(name)
+    repair(reprise, name)
+    lab("end", name)
+    lab("settle")
+    for host in ("pg1", "pg2", "pg3"):
+        lab("eventually", "holds", host, f"(TABLE {table}) = 42")

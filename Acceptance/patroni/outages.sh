@@ -3,7 +3,7 @@
 # NAME produces an outage and waits for its symptom. fix-NAME applies the remedy that the diagnosis
 # recommends; an outage without one is for patroni/repair, or was made by `edit`. outages/ has more of them.
 # shellcheck disable=SC2317 # the functions are called by name
-# shellcheck source=Tests/EndToEndTests/Fixtures/patroni/hosts.sh
+# shellcheck source=Acceptance/patroni/hosts.sh
 . "$(dirname "$0")/hosts.sh"
 for file in "$(dirname "$0")"/outages/*.sh; do
   # shellcheck source=/dev/null

@@ -38,17 +38,14 @@ def by_hand(cluster):
     cluster.on(leader, "sh", "-ec", "\n".join(script))
 
 
-def main(reprise, rounds="20"):
-    # An exit takes the lab down.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    cluster = Cluster(reprise)
+def measure(cluster, rounds):
     ways = {
         "runbook": lambda: cluster.start("switchover", pgbouncers=",".join(POOLERS)),
         "by hand": lambda: by_hand(cluster),
     }
     waits = {way: [] for way in ways}
     with cluster.running(VARIANT), Bench(cluster) as bench:
-        for number in range(int(rounds)):
+        for number in range(rounds):
             # Each way goes first in half of the rounds.
             for way in sorted(ways, reverse=number % 2 == 1):
                 former = cluster.leader()
@@ -62,6 +59,12 @@ def main(reprise, rounds="20"):
         ours, theirs = (figure(waits[way]) for way in ways)
         print(f"{name} wait: {ours:.2f} s, by hand {theirs:.2f} s, ratio {ours / theirs:.2f}")
     print(f"no client error in {rounds} switchovers each way")
+
+
+def main(reprise, rounds="20"):
+    # An exit takes the lab down.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    measure(Cluster(reprise), int(rounds))
 
 
 if __name__ == "__main__":

@@ -1,3 +1,13 @@
+import importlib
+from pathlib import Path
+
+NAMES = sorted(file.stem for file in Path(__file__).parent.glob("procedures/*.py"))
+
+
+def load(name, cluster):
+    return importlib.import_module("procedures." + name).Procedure(cluster)
+
+
 class Base:
     """What maintenance.py needs to know about a runbook. Each module of procedures/ has a
     subclass named Procedure. The methods are called in the order in which they are written."""

@@ -1,5 +1,6 @@
 """Between two of Debian's own builds, from a repository on each host."""
 
+import functools
 import hashlib
 import subprocess
 import tempfile
@@ -16,15 +17,26 @@ def minor(build):
     return int(build.split("-")[0].split(".")[1])
 
 
+@functools.cache
+def offered_builds():
+    offered = run("apt-cache", "madison", SOURCE).stdout.splitlines()
+    return sorted((line.split()[2] for line in offered if "Packages" in line), key=minor)
+
+
 class Procedure(restart.Procedure):
     runbook = "update"
 
+    @property
+    def old(self):
+        return offered_builds()[0]
+
+    @property
+    def new(self):
+        return offered_builds()[-1]
+
     def unavailable(self):
-        offered = run("apt-cache", "madison", SOURCE).stdout.splitlines()
-        builds = sorted((line.split()[2] for line in offered if "Packages" in line), key=minor)
-        if len(set(map(minor, builds))) < 2:
+        if len(set(map(minor, offered_builds()))) < 2:
             return f"Debian offers no two minor versions of {SOURCE}"
-        self.old, self.new = builds[0], builds[-1]
 
     def packages(self, build):
         fields = "${source:Package} ${db:Status-Status} ${Package}\n"

@@ -1,15 +1,12 @@
-"""layouts.py REPRISE [NAME...]: runs some of outages.py on each installation of layouts.sh.
-
-Each gets a new lab in $PATRONI_LAB. The name `interrupted` kills and resumes patroni/repair instead.
-"""
-
-import signal
-import sys
+"""Some of the outages on each installation of layouts.sh, and a patroni/repair that is killed."""
 
 import outages
+import pytest
 from interruptions import InterruptedRun
-from lab_cluster import Cluster, eventually, run
+from lab_cluster import eventually, run
 from writer import Writer
+
+pytestmark = pytest.mark.soak
 
 # The variables for `lab up`, and the outages.
 LAYOUTS = {
@@ -22,7 +19,7 @@ LAYOUTS = {
 }
 
 
-def interrupted(cluster):
+def test_interrupted(cluster):
     """A replica is cloned under a writing client; then a stopped cluster is started."""
     with cluster.running({}):
         with Writer(cluster) as writer:
@@ -40,24 +37,13 @@ def repair_with_kills(cluster, name):
     repair = InterruptedRun(cluster, 5, every_task=False)
     repair.complete(cluster.arguments("repair", {"patience": "3m"}))
     assert repair.kills >= 10, repair.kills
-    print(f"passed: {name}: {repair.kills} kills ({repair.kills_in_flight()} during actions)")
+    print(f"{name}: {repair.kills} kills ({repair.kills_in_flight()} during actions)")
 
 
-def main(reprise, *names):
-    # An exit takes the lab down.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    sys.stdout.reconfigure(line_buffering=True)
-    for name in names or [*LAYOUTS, "interrupted"]:
-        cluster = Cluster(reprise)
-        if name == "interrupted":
-            interrupted(cluster)
-        else:
-            variables, cases = LAYOUTS[name]
-            with cluster.running(variables):
-                run(outages.HERE / "layouts.sh", name)
-                outages.main(reprise, *cases.split())
-        print("passed:", name)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+@pytest.mark.parametrize("name", LAYOUTS)
+def test_layout(cluster, name):
+    variables, cases = LAYOUTS[name]
+    with cluster.running(variables):
+        run(outages.HERE / "layouts.sh", name)
+        for case in cases.split():
+            outages.check(cluster.program, case)

@@ -1,16 +1,14 @@
-"""former_data.py REPRISE [repair|restore]...: no runbook takes data that may be the only copy.
+"""No runbook takes data that may be the only copy."""
 
-Each scenario gets a new lab in $PATRONI_LAB.
-"""
-
-import signal
-import sys
 import time
 
 import outages
-from lab_cluster import Cluster, eventually
+import pytest
+from lab_cluster import eventually
 from procedures.restore import written
 from replacing import TABLESPACE, Replacing
+
+pytestmark = pytest.mark.soak
 
 DATA, WAL = "/var/lib/postgresql/15/main", "/srv/wal/15/main"
 REPLICAS = ("pg2", "pg3")
@@ -110,15 +108,11 @@ class Scenarios(Replacing):
             assert cluster.sql(host, "SELECT to_regclass('mistake') IS NULL") == "t"
 
 
-def main(reprise: str, *names: str) -> None:
-    # An exit takes the lab down.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    for name in names or ("repair", "restore"):
-        cluster = Cluster(reprise)
-        with cluster.running({"LAB_VARIANTS": "split"} if name == "repair" else {}):
-            getattr(Scenarios(cluster), name)()
-        print("passed:", name, flush=True)
+def test_repair(cluster):
+    with cluster.running({"LAB_VARIANTS": "split"}):
+        Scenarios(cluster).repair()
 
 
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+def test_restore(cluster):
+    with cluster.running({}):
+        Scenarios(cluster).restore()

@@ -1,12 +1,12 @@
-"""members_docker.py REPRISE: in the first site's lab, a backup is verified, and a member is removed and
-added again. The engine is killed during the addition. A lab that is up is used, and its cluster replaced.
+"""In the first site's lab, a backup is verified, and a member is removed and added again. The engine
+is killed during the addition.
 """
 
-import signal
-import sys
-
-from first_site import DATA, MEMBERS, Procedures, begin_with_15, configure, inside, leader, on, sql
+import pytest
+from first_site import DATA, MEMBERS, Procedures, configure, inside, leader, on, sql
 from lab_cluster import ROOT, eventually, run
+
+pytestmark = pytest.mark.soak
 
 RAFT = "/opt/keybuzz/postgres/raft"
 CONFIG = "/opt/keybuzz/patroni/config/patroni.yml"
@@ -49,21 +49,7 @@ class Site(Procedures):
         eventually(lambda: sql(primary, "SELECT count(*) FROM pg_stat_replication") == "2")
 
 
-def main(reprise):
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    is_new = run(ROOT / "lab/exec", "install-01", "true", status=None).returncode != 0
-    try:
-        if is_new:
-            run(ROOT / "lab/up")
-        begin_with_15()
-        site = Site(reprise)
-        site.verify_backup()
-        site.replace()
-        print("passed: docker", flush=True)
-    finally:
-        if is_new:
-            run(ROOT / "lab/down")
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+def test_backup_is_verified_and_member_replaced(site_lab, program):
+    site = Site(program)
+    site.verify_backup()
+    site.replace()

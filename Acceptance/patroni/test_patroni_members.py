@@ -1,14 +1,11 @@
-"""members.py REPRISE [SCENARIO...]: replaces members of a cluster. Each scenario gets a new lab in
-$PATRONI_LAB. Without an argument, all but `sample` run.
-"""
+"""Members of a cluster are added, removed and replaced."""
 
-import signal
-import sys
-
-from lab_cluster import LAB, Cluster, eventually, run
+import pytest
+from lab_cluster import LAB, eventually, run
 from membership import CONFIG, SLOTS, address, assert_members, assert_no_password, voters
-from procedures import verify_backup
 from writer import Writer
+
+pytestmark = pytest.mark.soak
 
 DATA = "/var/lib/postgresql/15/main"
 # Debian's way: variables in /etc/default/etcd.
@@ -151,13 +148,6 @@ def by_address(cluster):
     assert voters(cluster, "pg1") == {address("pg1"), address("pg2")}
 
 
-def sample(cluster):
-    """For `make test`: a sound backup, a damaged one, and a gap in the archive."""
-    verification = verify_backup.Procedure(cluster)
-    verification.prepare()
-    verification.essentials()
-
-
 def exited(cluster):
     """A resume starts the new Patroni again, unless it has been disabled, as by remove-member."""
     limit = "/etc/systemd/system/patroni.service.d/limit.conf"
@@ -177,21 +167,7 @@ def exited(cluster):
     cluster.leader()
 
 
-SCENARIOS = {
-    one.__name__: one for one in (etcd, raft, refusals, local_etcd, by_address, exited, sample)
-}
-
-
-def main(reprise, *names):
-    # An exit takes the lab down.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    for name in names or [name for name in SCENARIOS if name != "sample"]:
-        cluster = Cluster(reprise)
-        lab = {"LAB_SPARES": "1", "LAB_VARIANTS": "raft" * (name == "raft")}
-        with cluster.running({} if name == "sample" else lab):
-            SCENARIOS[name](cluster)
-        print("passed:", name, flush=True)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+@pytest.mark.parametrize("scenario", (etcd, raft, refusals, local_etcd, by_address, exited))
+def test_members(cluster, scenario):
+    with cluster.running({"LAB_SPARES": "1", "LAB_VARIANTS": "raft" * (scenario is raft)}):
+        scenario(cluster)

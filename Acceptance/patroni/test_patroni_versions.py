@@ -1,17 +1,15 @@
-"""versions.py REPRISE [--sample] [NAME...]: repair, restart and upgrade on the oldest and newest versions.
+"""Repair, restart and upgrade on the oldest and the newest versions."""
 
-Each NAME is a key of STACKS (default: all), and gets a new lab in $PATRONI_LAB. With --sample,
-the repair and the restart that switches over are left out.
-"""
-
-import signal
+import shutil
 import subprocess
-import sys
 import time
 from typing import NamedTuple
 
-from lab_cluster import LAB, Cluster, eventually, run
+import pytest
+from lab_cluster import LAB, eventually, run
 from writer import Writer
+
+pytestmark = pytest.mark.soak
 
 
 class Stack(NamedTuple):
@@ -132,31 +130,19 @@ def versions(cluster):
     return f"Patroni {status['patroni']['version']}, PostgreSQL {major}.{minor}, etcd {etcd}, {backrest}"
 
 
-def test(cluster, name, is_sample):
+@pytest.mark.skipif(not shutil.which("micromamba"), reason="needs micromamba")
+@pytest.mark.parametrize("name", STACKS)
+def test_versions(cluster, name):
     stack = STACKS[name]
     with cluster.running(stack.lab):
         run(LAB, "install", str(stack.upgrade_to))
         print(versions(cluster))
         with Writer(cluster) as writer:
             for step in STEPS[name]:
-                if is_sample and step in (repair_starts_a_stopped_member, restart_switches_over):
-                    continue
                 began = time.monotonic()
                 step(cluster, stack)
                 writer.wait()
                 print(f"{step.__name__}: {time.monotonic() - began:.0f} s")
         for host in cluster.hosts:
             eventually(lambda host=host: writer.acknowledged.keys() <= writer.stored(host))
-        print(f"passed: {name}: {versions(cluster)}, {len(writer.acknowledged)} writes")
-
-
-def main(reprise, *words):
-    # An exit takes the lab down.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    sys.stdout.reconfigure(line_buffering=True)
-    for name in [word for word in words if word != "--sample"] or STACKS:
-        test(Cluster(reprise), name, "--sample" in words)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+        print(f"{versions(cluster)}, {len(writer.acknowledged)} writes")

@@ -1,20 +1,17 @@
-"""pooled_update.py REPRISE: patroni/update under pgbench through PgBouncer, in a lab in $PATRONI_LAB."""
+"""pgbench, through PgBouncer, gets no error during maintenance."""
 
-import signal
-import sys
-
-from lab_cluster import Cluster
+import pooled_switchovers
+import pytest
 from pools import POOLERS, VARIANT, Bench, assert_released
 from procedures.update import Procedure
 
+pytestmark = pytest.mark.soak
 
-def main(reprise):
-    # An exit takes the lab down.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    cluster = Cluster(reprise)
+
+def test_update(cluster):
     procedure = Procedure(cluster)
     if reason := procedure.unavailable():
-        sys.exit(reason)
+        pytest.skip(reason)
     with cluster.running({**procedure.lab, **VARIANT}):
         procedure.prepare()
         with Bench(cluster) as bench:
@@ -22,8 +19,7 @@ def main(reprise):
             bench.wait()
         procedure.verify()
         assert_released(cluster)
-    print("passed: update, without a client error")
 
 
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+def test_twenty_switchovers(cluster):
+    pooled_switchovers.measure(cluster, 20)

@@ -1,0 +1,49 @@
+"""The failure matrix. A cell's id is PROCEDURE:STEP:FAULT."""
+
+import pytest
+from cells import CELLS, STEPS
+from failures import Cell
+from faults import FAULTS, Fault
+
+pytestmark = pytest.mark.soak
+
+# In other cells the cluster may stay paused or down, if the screen says so.
+MUST_SERVE = {"restore:rejoined/clone:reboot"}
+assert MUST_SERVE <= set(CELLS)
+
+
+class NoFault(Fault):
+    def strike(self):
+        pass
+
+
+def running(cell):
+    if reason := cell.procedure.unavailable():
+        pytest.skip(reason)
+    return cell.cluster.running(cell.procedure.lab)
+
+
+@pytest.mark.parametrize("name", STEPS)
+def test_without_a_fault(cluster, name):
+    """Finds in one run what would fail many cells: a broken scenario, or a step that it skips."""
+    cell = Cell(cluster, name, STEPS[name][0], NoFault)
+    with running(cell):
+        assert cell.run() == ("serving", "succeeded")
+        events = cluster.events(cell.runbook)
+    starts = [e for e in events if e["event"] == "attemptStarted"]
+    steps = {e["attempt"]["key"]: e["task"]["step"] for e in starts}
+    printing = {steps[e["key"]] + "+" for e in events if e["event"] == "outputReceived"}
+    assert not set(STEPS[name]) - set(steps.values()) - printing
+    later = list(steps.values())[list(steps.values()).index(STEPS[name][0]) :]
+    # The condition is read again when the run ends.
+    assert not {step for step in later if not step.startswith("condition/")} - set(STEPS[name])
+
+
+@pytest.mark.matrix
+@pytest.mark.parametrize("cell_id", CELLS)
+def test_cell(cluster, cell_id):
+    name, step, fault = cell_id.split(":")
+    cell = Cell(cluster, name, step, FAULTS[fault])
+    with running(cell):
+        ending, _ = cell.run()
+    assert ending == "serving" or cell_id not in MUST_SERVE
