@@ -154,7 +154,9 @@ class Pausing(Rollout):
 
     def _require_fit(self, pooler: Pooler) -> None:
         pooler.require_pausable(self.member)
+        pooler.require_one_process(self.member)
         config = {row["key"]: row["value"] for row in pooler.command(self.member, "SHOW CONFIG")}
+        pooler.require_login_while_paused(self.member, config)
         for name in ("query_wait_timeout", "query_timeout"):
             require(
                 not 0 < float(config.get(name, 0)) <= self._max_pause,
