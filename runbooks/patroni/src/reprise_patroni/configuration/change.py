@@ -12,6 +12,7 @@ import re
 from dataclasses import asdict, dataclass
 from typing import Any, Optional
 
+from reprise_patroni.configuration.secrecy import secret_lines
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal, require
 
@@ -22,7 +23,9 @@ ASSIGNMENT = re.compile(
 )
 RULE = re.compile(r'(?:"[^"\n]*"|[^;\n])+')
 WORD = re.compile(r'(?:"[^"]*"|[^\s#])+|#.*')
-PASSWORD = re.compile(r"ldapbindpasswd|radiussecrets?")
+NOT_FOR_JOURNAL = (
+    "a rule that may hold a password would be stored in the journal: use patronictl edit-config"
+)
 
 # None stands for a parameter that the dynamic configuration does not set.
 Values = dict[str, Optional[str]]
@@ -61,6 +64,7 @@ def edited(lines: list[str], add: str, remove: str, replace: str) -> list[str]:
     added, removed, whole = (rules_in(RULE.findall(text)) for text in (add, remove, replace))
     require(not (replace and (add or remove)), "give either pg_hba, or add_hba and remove_hba")
     require(whole or added or removed, "no pg_hba rule is given")
+    require(not secret_lines(added + removed + whole), NOT_FOR_JOURNAL)
     present = rules_in(lines)
     if whole:
         return lines if whole == present else whole
@@ -109,11 +113,20 @@ class Change:
         edits: list[list[Any]] = [
             [i, old[i:j], k, new[k:m]] for kind, i, j, k, m in codes if kind != "equal"
         ]
-        require(
-            not PASSWORD.search(json.dumps(edits)),
-            "a rule with a password would be stored in the journal: use patronictl edit-config",
-        )
-        adopts = bool(edits) and not hba_of(dynamic)
+        if not edits:
+            # With a digest, one could test guesses at a password in the rules.
+            return cls(parameters, [], [digest([])] * 2, False)
+        adopts = not hba_of(dynamic)
+        old_secrets, new_secrets = secret_lines(old), secret_lines(new)
+        if adopts and old_secrets:
+            raise Refusal(
+                f"rule {min(old_secrets) + 1} of pg_hba.conf may hold a secret, and the rules would"
+                " move to the DCS, which GET /config shows to anybody: on each member, put that"
+                " rule's options into a file, and write @FILE in their place"
+            )
+        for i, removed, k, added in edits:
+            require(old_secrets.isdisjoint(range(i, i + len(removed))), NOT_FOR_JOURNAL)
+            require(new_secrets.isdisjoint(range(k, k + len(added))), NOT_FOR_JOURNAL)
         return cls(parameters, edits, [digest(old), digest(new)], adopts)
 
     @classmethod

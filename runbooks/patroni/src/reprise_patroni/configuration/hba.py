@@ -11,8 +11,9 @@ import tempfile
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.configuration.parameters import complaint
+from reprise_patroni.configuration.secrecy import hba_error
 from reprise_patroni.documents import Json
-from reprise_patroni.refusal import require
+from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.system import run, write
 
 RULES = """SELECT line_number, type, database, user_name, address, netmask, auth_method, error
@@ -55,14 +56,13 @@ def parsed(bin_dir: str, file: str, lines: list[str]) -> list[Json]:
             timeout=60,
         )
     answer = re.findall(r'encode = "(\w+)"', done.stdout)
-    require(answer, f"the pg_hba rules can't be parsed: {complaint(done.stderr)}")
+    require(answer, f"the pg_hba rules can't be parsed: {hba_error(complaint(done.stderr), lines)}")
     rules: list[Json] = json.loads(bytes.fromhex(answer[0]))
     for rule in rules:
         # With a type, it is only a remark, such as that this cluster has no TLS.
-        require(
-            rule["type"],
-            f"line {rule['line_number']} of the new pg_hba is invalid: {rule['error']}",
-        )
+        if not rule["type"]:
+            error = hba_error(str(rule["error"]), lines)
+            raise Refusal(f"line {rule['line_number']} of the new pg_hba is invalid: {error}")
     return rules
 
 

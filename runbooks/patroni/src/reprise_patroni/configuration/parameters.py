@@ -11,6 +11,7 @@ from functools import cached_property
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.configuration.change import Values
+from reprise_patroni.configuration.secrecy import without_file_contents
 from reprise_patroni.documents import Json, section
 from reprise_patroni.postgres.server import control_data
 from reprise_patroni.refusal import Refusal, require
@@ -66,6 +67,7 @@ def with_values(text: str, directory: str, values: Values) -> str:
 
 
 def complaint(log: str) -> str:
+    log = without_file_contents(log)
     found = re.findall(r"(?:LOG|WARNING|FATAL|ERROR|DETAIL|HINT|postgres): +(.*)", log)
     causes = [line for line in found if not re.search("contains errors|skipping missing", line)]
     return "; ".join(causes)[:500] or log[-300:]

@@ -7,9 +7,18 @@ import os
 import textwrap
 
 from reprise_patroni.configuration import hba
-from reprise_patroni.configuration.change import Change, digest, edited, hba_of, requested, rules_in
+from reprise_patroni.configuration.change import (
+    Change,
+    digest,
+    edited,
+    hba_of,
+    parameters_of,
+    requested,
+    rules_in,
+)
 from reprise_patroni.configuration.logins import try_logins
 from reprise_patroni.configuration.parameters import Parameters
+from reprise_patroni.configuration.secrecy import joined, may_be_secret
 from reprise_patroni.documents import Json
 from reprise_patroni.refusal import require
 from reprise_patroni.rollout.restart import Restarting
@@ -36,6 +45,8 @@ class Reviewing(Restarting):
         )
         old = (hba_of(cluster.config) or self._hba_lines()) if has_rules else []
         new = edited(old, add, remove, replace) if has_rules else []
+        if new != old:
+            self._refuse_local_rules()
         return Change.of(cluster.config, values, old, new).dump()
 
     def inspect(self, planned: str, lock_out: str) -> str:
@@ -58,9 +69,7 @@ class Reviewing(Restarting):
             notes.append(f"The restart also applies, for good: {', '.join(earlier)}.")
         logins = try_logins(self.member, self._name())
         findings = {
-            "shown": {
-                name: server.settings[name]["shown"] for name in values if name not in unknown
-            },
+            "shown": self._shown(server, [name for name in values if name not in unknown]),
             "stale": server.stale(values),
             "restart": restart,
             "lowered": server.lowered(values),
@@ -69,11 +78,26 @@ class Reviewing(Restarting):
         }
         return json.dumps(findings)
 
-    def _inspect_rules(self, change: Change, server: Parameters, lock_out: str) -> list[str]:
+    def _shown(self, server: Parameters, names: list[str]) -> dict[str, str | None]:
+        """The present values. None stands for one that may be a secret, and is not in the DCS."""
+        dynamic = parameters_of(self._get("/config"))
+
+        def shown(name: str) -> str | None:
+            row = server.settings[name]
+            is_public = row["source"] == "default" or row["shown"] in ("", dynamic.get(name))
+            is_hidden = row["vartype"] == "string" and may_be_secret(name) and not is_public
+            return None if is_hidden else row["shown"]
+
+        return {name: shown(name) for name in names}
+
+    def _refuse_local_rules(self) -> None:
         require(
             not self.member.postgresql.get("pg_hba"),
             "this member's own Patroni configuration overrides pg_hba: remove it there, and reload",
         )
+
+    def _inspect_rules(self, change: Change, server: Parameters, lock_out: str) -> list[str]:
+        self._refuse_local_rules()
         file, lines = self._hba_file(), self._hba_lines()
         used = server.settings["hba_file"]["setting"]
         require(used == file, f"hba_file is {used}, which Patroni does not write")
@@ -97,7 +121,8 @@ class Reviewing(Restarting):
         change, findings = Change.load(planned), findings_in(found)
         restart, lines = gathered(findings, "restart"), []
         for name, value in change.values.items():
-            shown = dict.fromkeys(repr(one["shown"].get(name, "")) for one in findings)
+            present = dict.fromkeys(one["shown"].get(name, "") for one in findings)
+            shown = ["a value that is not shown" if one is None else repr(one) for one in present]
             wanted = "its default" if value is None else repr(value)
             effect = "restart" if name in restart else "reload"
             effect = effect if name in gathered(findings, "stale") else "in effect already"
@@ -137,7 +162,7 @@ class Reviewing(Restarting):
         return os.path.abspath(f"{directory}/pg_hba.conf")
 
     def _hba_lines(self) -> list[str]:
-        return rules_in(read(self._hba_file()).replace("\\\n", "").splitlines())
+        return rules_in(joined(read(self._hba_file())))
 
 
 def findings_in(by_host: str) -> list[Json]:
