@@ -1,30 +1,34 @@
 # make demo corrects the reported cluster in the lab, with a kill and a resume in the middle (where the
-# machine can't carry the lab it says why and does the same with hello); make test runs the tests, make soak
-# all that they sample; make release builds the one file that is copied to a site, make install puts it in
+# machine can't carry the lab it says why and does the same with hello); make try TEST=… builds and runs one
+# suite, make test all, make soak all that they sample;
+# make release builds the one file that is copied to a site, make install puts it in
 # place here, make package makes packages of it; make bench measures reprise against other tools (Python 3.11,
 # the network once); make lab brings up the reported environment (root, Debian 12).
 
-.PHONY: demo test soak soak-runs fuzz-host release install package bench fuzz lint \
+.PHONY: demo try test soak soak-runs fuzz-host release install package bench fuzz lint \
   format commands lab lab-down lab-lint matrix
-
-# Other flags would make the next target compile everything again.
-BUILD := swift build -Xswiftc -warnings-as-errors
 
 demo:
 	.ci/packages build
-	$(BUILD) --product reprise
+	.ci/build program
 	@if lab/check; then lab/demo .build/debug/reprise $(KEEP); \
 	else docs/demo .build/debug/reprise; fi
+
+# The edit loop: builds only what the suites that match TEST need, and runs them.
+try:
+	.ci/try $(if $(TEST),'$(TEST)')
 
 test:
 	.ci/packages build test
 	.ci/lint
-	$(BUILD) --build-tests
+	.ci/build
 	.ci/test
 
-# The same with everything of which make test takes a sample, as often as somebody has time for it.
-soak: export REPRISE_SOAK := 1
-soak: test fuzz-host soak-runs package
+# Everything of which make test takes a sample, as a queue: make soak [MINUTES=60] [ONLY=pattern] [JOBS=n].
+soak:
+	.ci/packages build test
+	.ci/build
+	.ci/soak $(if $(MINUTES),--minutes='$(MINUTES)') $(if $(ONLY),--only='$(ONLY)') $(if $(JOBS),--jobs='$(JOBS)')
 
 # One file to copy to a machine that has nothing but glibc, with the runbooks of RUNBOOKS in it.
 RUNBOOKS := runbooks
@@ -52,13 +56,17 @@ fuzz:
 	swift run -c release fuzz-language
 	swift run -c release bench-language
 
+# With other flags, each of the next two would compile everything again.
+RUN_OPTIMIZED := swift run -c release -debug-info-format none -Xswiftc -enable-testing
+
 # Ten million broken conversations with hosts, through the reader of all that hosts say.
 fuzz-host:
-	swift run -c release -Xswiftc -enable-testing fuzz-host
+	$(RUN_OPTIMIZED) fuzz-host
 
 # Generated runbooks in a simulated fleet: 100,000 that are interrupted, and 100,000 under which the world changes.
+# RUNS='changes 5000 1' takes a part: the kind, how many, and the first seed.
 soak-runs:
-	swift run -c release -debug-info-format none -Xswiftc -enable-testing soak-runs
+	$(RUN_OPTIMIZED) soak-runs $(RUNS)
 
 lint:
 	.ci/lint
@@ -68,7 +76,7 @@ format:
 
 # Writes docs/commands.md; a test fails if it is out of date.
 commands:
-	$(BUILD) --product reprise
+	.ci/build program
 	.ci/commands .build/debug/reprise >docs/commands.md
 
 lab:
@@ -76,7 +84,7 @@ lab:
 
 # Every cause of lab/break against every option, in a lab that is up (make lab): some hours.
 matrix:
-	$(BUILD) --product reprise
+	.ci/build program
 	lab/matrix
 	lab/matrix --table docs/matrix.md
 

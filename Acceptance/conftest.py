@@ -20,6 +20,19 @@ def interrupt(*_):
 signal.signal(signal.SIGTERM, interrupt)
 
 
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_teardown(item):
+    """A teardown that has begun is finished first."""
+
+    def stop_afterwards(*_):
+        item.session.shouldstop = "SIGTERM"
+
+    signal.signal(signal.SIGTERM, stop_afterwards)
+    yield
+    if not item.session.shouldstop:
+        signal.signal(signal.SIGTERM, interrupt)
+
+
 @pytest.fixture(autouse=True)
 def cleanups(request):
     """unittest leaves out a test's cleanups after a KeyboardInterrupt."""

@@ -1,0 +1,1 @@
+"""Runs tests as units: commands that pass or fail independently. See docs/testing.md."""
