@@ -1,15 +1,120 @@
 // swift-tools-version: 6.1
 import PackageDescription
 
-// The library modules, from the pure core outwards (docs/architecture.md).
-let pure: [Target.Dependency] = [
-  "RunbookCore", "RunbookLanguage", "RunbookEngine", "RunbookReport", "RunbookRehearsal",
+// Our modules and what each imports, from the pure core outwards (docs/architecture.md).
+let imports: [String: [String]] = [
+  "RunbookCore": [],
+  "RunbookLanguage": ["RunbookCore"],
+  "RunbookEngine": ["RunbookCore"],
+  "RunbookReport": ["RunbookCore"],
+  "RunbookRehearsal": ["RunbookEngine", "RunbookReport"],
+  "RunbookSystem": ["RunbookEngine"],
+  "RunbookStore": ["RunbookSystem"],
+  "RunbookTransport": ["RunbookSystem", "RunbookReport"],
+  "RunbookApp": ["RunbookLanguage", "RunbookStore", "RunbookTransport"],
+  "RunbookWeb": ["RunbookApp"],
+  "RunbookTestSupport": ["RunbookLanguage", "RunbookRehearsal", "Harness"],
+  "GeneratedRuns": ["RunbookTestSupport"],
+  "LanguageFuzzing": ["RunbookLanguage"],
+  "HostFuzzing": ["RunbookTestSupport", "RunbookTransport"],
 ]
-let libraries: [Target.Dependency] =
-  pure + ["RunbookSystem", "RunbookStore", "RunbookTransport", "RunbookApp"]
-// SwiftPM recompiles a target only when a direct dependency changes. Without the libraries, a test would keep the
-// old layout of a struct, and crash.
-let support: [Target.Dependency] = libraries + ["RunbookTestSupport"]
+
+/// These modules and all below them. SwiftPM recompiles a target only when a direct dependency changes, so with fewer a
+/// target could keep the old layout of a struct, and crash.
+func modules(_ names: String...) -> [Target.Dependency] {
+  func below(_ name: String) -> [String] { [name] + (imports[name] ?? []).flatMap(below) }
+  return Set(names.flatMap(below)).sorted().map { .target(name: $0) }
+}
+
+func library(
+  _ name: String, _ others: [Target.Dependency] = [], path: String? = nil,
+  resources: [Resource]? = nil
+) -> Target {
+  let own = modules(name).filter {
+    if case .targetItem(name, _) = $0 { false } else { true }
+  }
+  return .target(name: name, dependencies: own + others, path: path, resources: resources)
+}
+
+func tool(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
+  .executableTarget(
+    name: String(path.split(separator: "/")[1]), dependencies: dependencies, path: path)
+}
+
+let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+
+let program: [Target] = [
+  .systemLibrary(name: "CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
+  .systemLibrary(name: "CCrypto", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
+  .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+  .systemLibrary(name: "CCommonMark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
+  .systemLibrary(name: "CSpawn"),
+  library("RunbookCore", resources: [.embedInCode("Actions/Scripts")]),
+  library("RunbookLanguage"),
+  library("RunbookEngine"),
+  library("RunbookReport"),
+  library("RunbookRehearsal"),
+  library("RunbookSystem", ["CCrypto", "CSpawn"]),
+  library("RunbookStore", ["CSQLite"]),
+  library(
+    "RunbookTransport", ["CLibSSH2", "CSpawn", "CCrypto", logging],
+    resources: [
+      .embedInCode("supervisor.sh"), .embedInCode("places.sh"), .embedInCode("sudo.sh"),
+      .embedInCode("bring.sh"), .embedInCode("directory.sh"),
+    ]),
+  library("RunbookApp", [logging]),
+  library(
+    "RunbookWeb", [.product(name: "Hummingbird", package: "hummingbird"), logging],
+    resources: [
+      .embedInCode("Pages/page.css"), .embedInCode("Pages/page.js"),
+      .embedInCode("API/openapi.yaml"),
+    ]),
+  .executableTarget(
+    name: "reprise",
+    dependencies: modules("RunbookWeb", "RunbookRehearsal") + [
+      .product(name: "ArgumentParser", package: "swift-argument-parser"), "CCommonMark",
+    ]),
+]
+
+let tools: [Target] = [
+  .systemLibrary(name: "CSpawnActions", path: "Acceptance/CSpawnActions"),
+  library("Harness", ["CSpawnActions"], path: "Acceptance/Harness"),
+  library("RunbookTestSupport", path: "Tests/RunbookTestSupport"),
+  library("GeneratedRuns", path: "Tests/GeneratedRuns"),
+  library("Fuzzing", path: "Benchmarks/Fuzzing"),
+  library("LanguageFuzzing", path: "Benchmarks/LanguageFuzzing"),
+  library("HostFuzzing", path: "Benchmarks/HostFuzzing"),
+  tool("Tests/soak-runs", modules("GeneratedRuns")),
+  tool("Tests/JournalTestWriter", modules("RunbookTestSupport", "RunbookStore")),
+  tool("Benchmarks/fuzz-language", modules("Fuzzing", "LanguageFuzzing")),
+  tool("Benchmarks/fuzz-host", modules("Fuzzing", "HostFuzzing")),
+  tool("Benchmarks/bench-language", modules("LanguageFuzzing")),
+  tool("Benchmarks/bench-journal", modules("RunbookStore")),
+]
+
+// The black-box tests are a package of their own, in Acceptance.
+let tests: [Target] = [
+  .testTarget(name: "ArchitectureTests"),
+  .testTarget(name: "RunbookCoreTests", dependencies: modules("RunbookRehearsal")),
+  .testTarget(
+    name: "RunbookLanguageTests", dependencies: modules("RunbookTestSupport", "LanguageFuzzing"),
+    exclude: ["Fixtures"]),
+  .testTarget(name: "RunbookEngineTests", dependencies: modules("RunbookTestSupport")),
+  .testTarget(name: "SimulationTests", dependencies: modules("GeneratedRuns")),
+  .testTarget(
+    name: "RunbookReportTests", dependencies: modules("RunbookTestSupport", "RunbookSystem")),
+  .testTarget(
+    name: "RunbookJournalTests",
+    dependencies: modules("RunbookTestSupport", "RunbookApp", "JournalTestWriter"),
+    exclude: ["Fixtures"]),
+  .testTarget(name: "RunbookTransportTests", dependencies: modules("HostFuzzing", "RunbookStore")),
+  .testTarget(name: "RunbookAppTests", dependencies: modules("RunbookTestSupport", "RunbookApp")),
+  .testTarget(name: "RunbookWebTests", dependencies: modules("RunbookTestSupport", "RunbookWeb")),
+  .testTarget(name: "WholeProgramTests", dependencies: modules("GeneratedRuns", "RunbookApp")),
+]
+
+// All test targets are linked into one bundle. `.ci/build TARGET` keeps one, so that only what it imports is built.
+let onlyTests: String? = Context.environment["REPRISE_TEST_TARGET"]
 
 let package = Package(
   name: "reprise",
@@ -21,127 +126,5 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
   ],
-  targets: [
-    .systemLibrary(
-      name: "CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
-    .systemLibrary(
-      name: "CCrypto", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(
-      name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-    .systemLibrary(
-      name: "CCommonMark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
-    .systemLibrary(name: "CSpawn"),
-    .target(name: "RunbookCore", resources: [.embedInCode("Actions/Scripts")]),
-    .target(name: "RunbookLanguage", dependencies: ["RunbookCore"]),
-    .target(name: "RunbookEngine", dependencies: ["RunbookCore"]),
-    .target(name: "RunbookReport", dependencies: ["RunbookCore"]),
-    .target(
-      name: "RunbookRehearsal", dependencies: ["RunbookCore", "RunbookEngine", "RunbookReport"]),
-    .target(
-      name: "RunbookSystem",
-      dependencies: ["RunbookCore", "RunbookEngine", "CCrypto", "CSpawn"]),
-    .target(
-      name: "RunbookStore",
-      dependencies: ["RunbookCore", "RunbookEngine", "RunbookSystem", "CSQLite"]),
-    .target(
-      name: "RunbookTransport",
-      dependencies: [
-        "RunbookCore", "RunbookEngine", "RunbookReport", "RunbookSystem", "CLibSSH2", "CSpawn",
-        "CCrypto",
-        .product(name: "Logging", package: "swift-log"),
-      ],
-      resources: [
-        .embedInCode("supervisor.sh"), .embedInCode("places.sh"), .embedInCode("sudo.sh"),
-        .embedInCode("bring.sh"), .embedInCode("directory.sh"),
-      ]),
-    .target(
-      name: "RunbookApp",
-      dependencies: [
-        "RunbookCore", "RunbookLanguage", "RunbookEngine", "RunbookReport", "RunbookSystem",
-        "RunbookStore", "RunbookTransport",
-        .product(name: "Logging", package: "swift-log"),
-      ]),
-    .target(
-      name: "RunbookWeb",
-      dependencies: [
-        "RunbookCore", "RunbookLanguage", "RunbookEngine", "RunbookReport", "RunbookSystem",
-        "RunbookStore", "RunbookApp",
-        .product(name: "Hummingbird", package: "hummingbird"),
-        .product(name: "Logging", package: "swift-log"),
-      ],
-      resources: [
-        .embedInCode("Pages/page.css"), .embedInCode("Pages/page.js"),
-        .embedInCode("API/openapi.yaml"),
-      ]),
-    .executableTarget(
-      name: "reprise",
-      dependencies: libraries + [
-        .product(name: "ArgumentParser", package: "swift-argument-parser"),
-        "RunbookWeb", "CCommonMark",
-      ]),
-    .target(
-      name: "RunbookTestSupport",
-      dependencies: libraries + ["CSpawn"],
-      path: "Tests/RunbookTestSupport"),
-    .target(
-      name: "GeneratedRuns",
-      dependencies: support,
-      path: "Tests/GeneratedRuns"),
-    .executableTarget(
-      name: "soak-runs", dependencies: support + ["GeneratedRuns"], path: "Tests/soak-runs"),
-    .target(
-      name: "LanguageFuzzing", dependencies: ["RunbookCore", "RunbookLanguage"],
-      path: "Benchmarks/LanguageFuzzing"),
-    .target(name: "Fuzzing", path: "Benchmarks/Fuzzing"),
-    .executableTarget(
-      name: "fuzz-language", dependencies: ["Fuzzing", "LanguageFuzzing"],
-      path: "Benchmarks/fuzz-language"),
-    .target(
-      name: "HostFuzzing", dependencies: support,
-      path: "Benchmarks/HostFuzzing"),
-    .executableTarget(
-      name: "fuzz-host", dependencies: ["Fuzzing", "HostFuzzing"],
-      path: "Benchmarks/fuzz-host"),
-    .executableTarget(
-      name: "bench-language", dependencies: ["RunbookCore", "RunbookLanguage", "LanguageFuzzing"],
-      path: "Benchmarks/bench-language"),
-    .executableTarget(
-      name: "bench-journal", dependencies: ["RunbookCore", "RunbookEngine", "RunbookStore"],
-      path: "Benchmarks/bench-journal"),
-    .testTarget(
-      name: "RunbookCoreTests", dependencies: support),
-    .testTarget(
-      name: "RunbookLanguageTests",
-      dependencies: support + ["LanguageFuzzing"],
-      exclude: ["Fixtures"]),
-    .testTarget(
-      name: "RunbookEngineTests",
-      dependencies: support),
-    .testTarget(
-      name: "RunbookJournalTests",
-      dependencies: support + ["JournalTestWriter"],
-      exclude: ["Fixtures"]),
-    .executableTarget(
-      name: "JournalTestWriter", dependencies: support,
-      path: "Tests/JournalTestWriter"),
-    .testTarget(
-      name: "RunbookTransportTests",
-      dependencies: support + ["HostFuzzing"]),
-    .testTarget(
-      name: "RunbookReportTests",
-      dependencies: support),
-    .testTarget(
-      name: "SimulationTests",
-      dependencies: support + ["GeneratedRuns"]),
-    .testTarget(name: "RunbookAppTests", dependencies: support),
-    .testTarget(name: "RunbookWebTests", dependencies: support + ["RunbookWeb"]),
-    .testTarget(
-      name: "EndToEndTests",
-      dependencies: support + ["GeneratedRuns", "reprise"],
-      exclude: ["Fixtures"]),
-    .testTarget(
-      name: "LabTests", dependencies: support),
-    .testTarget(
-      name: "ArchitectureTests", dependencies: ["RunbookTestSupport"]),
-  ]
+  targets: program + tools + tests.filter { onlyTests == nil || $0.name == onlyTests }
 )

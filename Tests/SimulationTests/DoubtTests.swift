@@ -5,7 +5,6 @@ import Testing
 @testable import RunbookCore
 @testable import RunbookEngine
 @testable import RunbookRehearsal
-@testable import RunbookStore
 
 @Suite("Outcomes that can't be known, and people who decide")
 struct DoubtTests {

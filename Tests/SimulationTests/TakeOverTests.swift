@@ -4,7 +4,6 @@ import Testing
 @testable import RunbookCore
 @testable import RunbookEngine
 @testable import RunbookRehearsal
-@testable import RunbookStore
 
 /// A run comes to the same end whoever drives it, and however often that changes.
 @Suite("Runs that another process takes over")

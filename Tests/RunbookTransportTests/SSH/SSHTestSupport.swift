@@ -7,6 +7,11 @@ import RunbookTestSupport
 @testable import RunbookTransport
 
 extension LoopbackSSHD {
+  /// This server as a row of an inventory.
+  func host(_ name: String) -> RunbookCore.Host {
+    RunbookCore.Host(name: name, address: "127.0.0.1", user: NSUserName(), port: port)
+  }
+
   /// What reaches this server, independent of the user's own files.
   var options: SSHOptions {
     SSHOptions(

@@ -1,0 +1,105 @@
+import Testing
+
+@testable import Harness
+
+@Suite("Editing lines of real files")
+struct LineEditTests {
+  /// The block of a `write`, and the file before and after it as formats of `printf`.
+  private static let edits: [(String, String, String)] = [
+    (#"line "a=1" line "c=3""#, #"a=1\r\nb=2\r\n"#, #"a=1\r\nb=2\r\nc=3\r\n"#),
+    (#"line "b=3" matching "^b=2$$""#, #"a\nb=2\r\nc"#, #"a\nb=3\r\nc"#),
+    (#"line "a=2" matching "^a=""#, #"\357\273\277a=1\n"#, #"\357\273\277a=2\n"#),
+    (#"line "b" no line "a""#, #"\357\273\277a"#, #"\357\273\277b\n"#),
+    (#"line "b""#, #"caf\351\n"#, #"caf\351\nb\n"#),
+    (#"line "é""#, #"caf\303\251\n"#, #"caf\303\251\n\303\251\n"#),
+    (#"line "x" matching "^a" line "x" matching "^b""#, #"a\nb\n"#, #"x\nx\n"#),
+    (#"line "k=2" in section "m""#, #"[m]\nv = [\n [1]\n]\nk=1\n"#, #"[m]\nv = [\n [1]\n]\nk=2\n"#),
+    (#"line "1""#, #"1.0\n"#, #"1.0\n1\n"#),
+    (
+      #"no line matching "^ns " line "ns b" line "ns c""#, #"ns a\nns b\nx\nns a\n"#,
+      #"ns b\nx\nns c\n"#
+    ),
+    (
+      #"line "p = 2" in section "b""#, #"[a]\np=1\n[b] ; x\n p=1\n[c]\np=1\n"#,
+      #"[a]\np=1\n[b] ; x\np = 2\n[c]\np=1\n"#
+    ),
+    (
+      #"line "q=1" in section "a""#, #"[a]\np=1\n\n# b\n[b]\nq=0\n"#,
+      #"[a]\np=1\nq=1\n\n# b\n[b]\nq=0\n"#
+    ),
+    (
+      #"line "p=1" in section "n" line "q=2" in section "n""#, #"[a]\r\nx"#,
+      #"[a]\r\nx\r\n\r\n[n]\r\np=1\r\nq=2\r\n"#
+    ),
+    (
+      #"no line "p" in section "a" no line "q=9" in section "a""#, #"p=0\n[a]\np = 1\nq=1\n"#,
+      #"p=0\n[a]\nq=1\n"#
+    ),
+  ]
+
+  @Test(arguments: ["awk", "busybox"])
+  func eachEditIsMadeOnceAndUndone(_ tool: String) async throws {
+    let steps = Self.edits.enumerated().map {
+      #"step s\#($0) { write "HERE/f\#($0)" { \#($1.0) } }"#
+    }
+    func each(_ line: (Int, String, String) -> String) -> String {
+      Self.edits.enumerated().map { line($0, $1.1, $1.2) }.joined(separator: "\n")
+    }
+    try await Workplace().expect(
+      steps.joined(separator: "\n"),
+      """
+      mkdir bin; ln -s "$(command -v \(tool))" bin/awk; PATH=$PWD/bin:$PATH
+      \(each { number, before, _ in "printf '\(before)' > f\(number)" })
+      ends 0 run work; first=$(grep -o 'run [0-9a-z]* done' said | cut -d ' ' -f 2)
+      ends 0 run work; grep 'no file changed' said
+      \(each { number, _, after in "has f\(number) '\(after)'" })
+      ends 0 rollback "$first" --yes
+      \(each { number, before, _ in "has f\(number) '\(before)'" })
+      """)
+  }
+
+  @Test(arguments: [
+    (#"\377\376a\000\n\000"#, "UTF-16"), (#"a\000b\n"#, "binary"), (#"a\rb\r"#, "CR alone"),
+    (#"caf\351\n"#, "not UTF-8"),
+  ])
+  func aFileThatWouldBeDamagedIsRefused(_ content: String, _ reason: String) async throws {
+    try await Workplace().expect(
+      #"step set { write "HERE/f" { line "é" } }"#,
+      "printf '\(content)' > f; ends 1 run work; grep '\(reason)' said; has f '\(content)'")
+  }
+
+  @Test(arguments: [
+    ("a\\nset", #"line "$text""#, "line break"),
+    ("", #"no line matching "k" in section "$text""#, "is empty"),
+    ("s", #"line "k = z" in section "$text""#, "several lines"),
+  ])
+  func anEditThatWouldGoWrongIsRefused(_ text: String, _ edit: String, _ reason: String)
+    async throws
+  {
+    try await Workplace().expect(
+      #"input text = "\#(text)" step set { write "HERE/f" { \#(edit) } }"#,
+      #"printf '[s]\nk =\n  x\n' > f; ends 1 run work; grep '\#(reason)' said; has f '[s]\nk =\n  x\n'"#
+    )
+  }
+
+  @Test func validationNeitherChangesNorSeesTheOldFiles() async throws {
+    try await Workplace().expect(
+      #"step set { write "HERE/f" { content "new" validate `cp "$1" "$1.bak"; grep new "${1%/*}/alias"` } }"#,
+      #"echo old | tee f > f.bak; ln -s f alias; ends 0 run work; has f.bak 'old\n'"#)
+  }
+
+  @Test func validationFindsTheFilesNeighbours() async throws {
+    try await Workplace().expect(
+      #"""
+      input line = "pid nginx.pid;"
+      step set {
+        write "HERE/etc/nginx.conf" { line "$line" validate `/usr/sbin/nginx -t -e stderr -p HERE -c "$1"` }
+      }
+      """#,
+      #"""
+      mkdir -p etc/conf.d; echo 'events {}' > etc/conf.d/events; echo 'include conf.d/events;' > etc/nginx.conf
+      ends 0 run work; ends 1 run work --input 'line=bad;'
+      has etc/nginx.conf 'include conf.d/events;\npid nginx.pid;\n'; [ "$(ls -A etc | xargs)" = 'conf.d nginx.conf' ]
+      """#)
+  }
+}
