@@ -1,7 +1,7 @@
 /// What happened. A run is the fold over its events; they are only ever appended.
 ///
 /// An enum is as large as its largest case, so large and rare cases are `indirect`, here and in the run's state.
-package enum Event: Codable, Hashable, Sendable {
+package enum Event: Hashable, Sendable {
   // The run and the processes that drive it.
   indirect case runStarted(RunDescription)
   /// A process took the run over. Only that process appends events until the next `ownerTook`.
@@ -374,7 +374,7 @@ package enum DoubtDecision: String, Codable, Hashable, Sendable {
 }
 
 /// An event with its time.
-package struct Fact: Codable, Hashable, Sendable {
+package struct Fact: Hashable, Sendable {
   package var time: Timestamp
   package var event: Event
 
