@@ -26,14 +26,11 @@ func modules(_ names: String...) -> [Target.Dependency] {
   return Set(names.flatMap(below)).sorted().map { .target(name: $0) }
 }
 
-func library(
-  _ name: String, _ others: [Target.Dependency] = [], path: String? = nil,
-  resources: [Resource]? = nil
-) -> Target {
+func library(_ name: String, _ others: [Target.Dependency] = [], path: String? = nil) -> Target {
   let own = modules(name).filter {
     if case .targetItem(name, _) = $0 { false } else { true }
   }
-  return .target(name: name, dependencies: own + others, path: path, resources: resources)
+  return .target(name: name, dependencies: own + others, path: path)
 }
 
 func tool(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -49,26 +46,17 @@ let program: [Target] = [
   .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
   .systemLibrary(name: "CCommonMark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
   .systemLibrary(name: "CSpawn"),
-  library("RunbookCore", resources: [.embedInCode("Actions/Scripts")]),
+  .target(name: "Resources", exclude: ["Actions", "Supervisor", "Web"]),
+  library("RunbookCore", ["Resources"]),
   library("RunbookLanguage"),
   library("RunbookEngine"),
   library("RunbookReport"),
   library("RunbookRehearsal"),
   library("RunbookSystem", ["CCrypto", "CSpawn"]),
   library("RunbookStore", ["CSQLite"]),
-  library(
-    "RunbookTransport", ["CLibSSH2", "CSpawn", "CCrypto", logging],
-    resources: [
-      .embedInCode("supervisor.sh"), .embedInCode("places.sh"), .embedInCode("sudo.sh"),
-      .embedInCode("bring.sh"), .embedInCode("directory.sh"),
-    ]),
+  library("RunbookTransport", ["CLibSSH2", "CSpawn", "CCrypto", logging]),
   library("RunbookApp", [logging]),
-  library(
-    "RunbookWeb", [.product(name: "Hummingbird", package: "hummingbird"), logging],
-    resources: [
-      .embedInCode("Pages/page.css"), .embedInCode("Pages/page.js"),
-      .embedInCode("API/openapi.yaml"),
-    ]),
+  library("RunbookWeb", [.product(name: "Hummingbird", package: "hummingbird"), logging]),
   .executableTarget(
     name: "reprise",
     dependencies: modules("RunbookWeb", "RunbookRehearsal") + [
@@ -126,5 +114,6 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
   ],
-  targets: program + tools + tests.filter { onlyTests == nil || $0.name == onlyTests }
+  targets: program + tools + tests.filter { onlyTests == nil || $0.name == onlyTests },
+  cLanguageStandard: .c2x
 )

@@ -144,7 +144,7 @@ class Access(ServedTest):
     def test_the_table_has_every_route(self):
         paths = {(method, path.split("?")[0]) for method, path in ROUTES}
         sources = ROOT / "Sources/RunbookWeb"
-        for path, item in yaml.safe_load((sources / "API/openapi.yaml").read_text())[
+        for path, item in yaml.safe_load((ROOT / "Sources/Resources/Web/openapi.yaml").read_text())[
             "paths"
         ].items():
             for method in item.keys() - {"parameters"}:

@@ -40,14 +40,14 @@ import Testing
   /// Fails if a file breaks the layout that the linker relies on.
   @Test func theShellSeesTheSameFunctionsInTheEnginesFiles() async throws {
     let files = [
-      PackageResources.files_sh, PackageResources.acl_sh, PackageResources.inode_sh,
-      PackageResources.write_sh,
-      PackageResources.upload_sh, PackageResources.tree_sh, PackageResources.line_sh,
-      PackageResources.difference_sh, PackageResources.stash_sh, PackageResources.lock_sh,
-      PackageResources.history_sh, PackageResources.compare_sh, PackageResources.undo_sh,
-      PackageResources.edit_sh,
-      PackageResources.lot_sh, PackageResources.left_sh, PackageResources.report_sh,
-      PackageResources.handover_sh,
+      Resource.files, Resource.acl, Resource.inode,
+      Resource.write,
+      Resource.upload, Resource.tree, Resource.line,
+      Resource.difference, Resource.stash, Resource.lock,
+      Resource.history, Resource.compare, Resource.undo,
+      Resource.edit,
+      Resource.lot, Resource.left, Resource.report,
+      Resource.handover,
     ]
     for file in files {
       let whole = String(decoding: file, as: UTF8.self)

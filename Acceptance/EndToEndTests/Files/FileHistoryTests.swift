@@ -72,7 +72,7 @@ struct FileHistoryTests {
 
   @Test(.enabled(if: Site.canIsolateSudo, "needs root and a mount namespace"))
   func hostsThatShareAHomeHaveTheirOwnHistories() async throws {
-    let scripts = Repository.root + "/Sources/RunbookCore/Actions/Scripts"
+    let scripts = Repository.root + "/Sources/Resources/Actions"
     try await Workplace().expect(
       "step unused { check `true` }",
       #"""

@@ -17,7 +17,7 @@ struct HostFileTests {
     _ scripts: String, _ shell: String, as user: String = "root", _ code: String
   ) async throws -> String {
     let place = try Workplace()
-    let actions = Repository.root + "/Sources/RunbookCore/Actions/Scripts"
+    let actions = Repository.root + "/Sources/Resources/Actions"
     try place.write(
       "code",
       """

@@ -139,7 +139,7 @@ struct PowerCutTests {
   @Test(.timeLimit(.minutes(2)))
   func aLockThatWasTakenIsWhole() async throws {
     let place = try Workplace()
-    let actions = Repository.root + "/Sources/RunbookCore/Actions/Scripts"
+    let actions = Repository.root + "/Sources/Resources/Actions"
     let result = try await place.shell(
       Images.script(
         """

@@ -285,7 +285,7 @@ struct SharedMachineTests {
   @Test(.timeLimit(.minutes(1)))
   func locksHoldBetweenUsersAndVersions() async throws {
     let place = try Workplace()
-    let actions = Repository.root + "/Sources/RunbookCore/Actions/Scripts"
+    let actions = Repository.root + "/Sources/Resources/Actions"
     let result = try await place.shell(
       """
       set -eu

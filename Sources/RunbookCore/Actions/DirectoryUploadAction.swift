@@ -36,8 +36,8 @@ struct DirectoryUploadAction: ActionKind {
     .builtIn(
       function,
       library: FileDestination.library + [
-        PackageResources.upload_sh, PackageResources.difference_sh, PackageResources.lot_sh,
-        PackageResources.tree_sh,
+        Resource.upload, Resource.difference, Resource.lot,
+        Resource.tree,
       ])
   }
 }

@@ -1,7 +1,7 @@
 /// `download "PATH" to "LOCAL"`
 struct DownloadAction: ActionKind {
   private static let library: [[UInt8]] = [
-    PackageResources.upload_sh, PackageResources.handover_sh,
+    Resource.upload, Resource.handover,
   ]
 
   let path: Template

@@ -1,10 +1,10 @@
 /// What all actions share that replace one file through `write.sh`.
 struct FileDestination: Sendable {
   static let library: [[UInt8]] = [
-    PackageResources.files_sh, PackageResources.acl_sh, PackageResources.inode_sh,
-    PackageResources.history_sh,
-    PackageResources.write_sh,
-    PackageResources.edit_sh, PackageResources.compare_sh, PackageResources.undo_sh,
+    Resource.files, Resource.acl, Resource.inode,
+    Resource.history,
+    Resource.write,
+    Resource.edit, Resource.compare, Resource.undo,
   ]
   static let rollback: BuiltInRollback = BuiltInRollback(
     undo: .builtIn("reprise_undo_write", library: library),
@@ -15,7 +15,7 @@ struct FileDestination: Sendable {
 
   static func preview(of content: Action.Content) -> ActionProgram {
     .builtIn(
-      "reprise_foresee", library: library + [PackageResources.difference_sh], content: content)
+      "reprise_foresee", library: library + [Resource.difference], content: content)
   }
 
   let path: Template

@@ -1,6 +1,6 @@
 /// `write "PATH" { line … no line … }`
 struct LineAction: ActionKind {
-  private static let library: [[UInt8]] = FileDestination.library + [PackageResources.line_sh]
+  private static let library: [[UInt8]] = FileDestination.library + [Resource.line]
 
   let edits: [LineEdit]
   let destination: FileDestination
@@ -35,7 +35,7 @@ struct LineAction: ActionKind {
   func forecast(_ text: (Template) -> String) -> String? { verb + text(destination.path) }
 
   func preview(hasLocalText: Bool) -> ActionProgram? {
-    .builtIn("reprise_foresee", library: Self.library + [PackageResources.difference_sh])
+    .builtIn("reprise_foresee", library: Self.library + [Resource.difference])
   }
   var rollback: BuiltInRollback? { FileDestination.rollback }
   var recovery: RecoveryRule { .undoableAtAnyPoint }

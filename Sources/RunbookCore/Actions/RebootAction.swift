@@ -17,7 +17,7 @@ struct RebootAction: ActionKind {
   var script: ActionProgram? {
     .builtIn(
       code == nil ? "reprise_reboot" : "reprise_reboot_by_command",
-      library: [PackageResources.handover_sh], content: code.map(Action.Content.code))
+      library: [Resource.handover], content: code.map(Action.Content.code))
   }
   func values(_ context: ActionContext) -> [String: String] {
     code?.interpreter == nil ? [:] : ["reprise_content": code?.text ?? ""]

@@ -7,7 +7,7 @@ struct ReconnectAction: ActionKind {
   var templates: [Template] { [] }
 
   var script: ActionProgram? {
-    .builtIn("reprise_hand_over", library: [PackageResources.handover_sh])
+    .builtIn("reprise_hand_over", library: [Resource.handover])
   }
   var handover: (any Handover)? { self }
   func forecast(_ text: (Template) -> String) -> String? { line }

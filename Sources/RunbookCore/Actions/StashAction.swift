@@ -37,6 +37,6 @@ struct StashAction: ActionKind {
   private func call(_ function: String) -> ActionProgram {
     .builtIn(
       function,
-      library: [PackageResources.files_sh, PackageResources.acl_sh, PackageResources.stash_sh])
+      library: [Resource.files, Resource.acl, Resource.stash])
   }
 }

@@ -1,6 +1,6 @@
 /// `upload "LOCAL" to "PATH"`
 struct UploadAction: ActionKind {
-  private static let library: [[UInt8]] = FileDestination.library + [PackageResources.upload_sh]
+  private static let library: [[UInt8]] = FileDestination.library + [Resource.upload]
 
   let local: Template
   let destination: FileDestination
@@ -36,7 +36,7 @@ struct UploadAction: ActionKind {
   func preview(hasLocalText: Bool) -> ActionProgram? {
     hasLocalText
       ? FileDestination.preview(of: .text(Template(text: "")))
-      : .builtIn("reprise_foresee_bytes", library: Self.library + [PackageResources.difference_sh])
+      : .builtIn("reprise_foresee_bytes", library: Self.library + [Resource.difference])
   }
 
   var retryGuard: ActionProgram? { FileDestination.retryGuard }

@@ -30,7 +30,7 @@ struct DirectoryCopies {
     return words.isEmpty ? [] : Array("export \(words.joined(separator: " "))".utf8)
   }
 
-  private static let program: [UInt8] = ShellWord.quote(PackageResources.directory_sh)
+  private static let program: [UInt8] = ShellWord.quote(Resource.directory)
 
   private static func line(installing directory: CodeDirectory) -> [UInt8] {
     var line = Array("(eval ".utf8) + program + ";_write_files(){ mkdir -p .".utf8

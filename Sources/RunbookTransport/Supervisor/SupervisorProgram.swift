@@ -34,8 +34,8 @@ package enum SupervisorProgram {
   }
 
   static let text = stripped(
-    PackageResources.places_sh + PackageResources.sudo_sh + PackageResources.supervisor_sh)
-  private static let bringText = stripped(PackageResources.places_sh + PackageResources.bring_sh)
+    Resource.places + Resource.sudo + Resource.supervisor)
+  private static let bringText = stripped(Resource.places + Resource.bring)
 
   /// Removes whole-line comments and indentation and shortens long names, since every host has to receive and
   /// parse the program.

@@ -81,8 +81,8 @@ struct PageFrame {
 
 /// The two files that pages load.
 enum PageAssets {
-  static let style = PackageResources.page_css
-  static let script = PackageResources.page_js
+  static let style = Resource.pageStyle
+  static let script = Resource.pageScript
 
   /// A hash of both files, so that browsers don't use cached copies after a change.
   static let version: String = {

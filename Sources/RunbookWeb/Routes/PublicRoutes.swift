@@ -13,7 +13,7 @@ struct PublicRoutes {
     router.get("page.js") { _, _ in asset(PageAssets.script, type: "text/javascript") }
     router.get("api/v1/openapi.yaml") { _, _ in
       Response.content(
-        String(decoding: PackageResources.openapi_yaml, as: UTF8.self), type: "application/yaml")
+        String(decoding: Resource.openAPI, as: UTF8.self), type: "application/yaml")
     }
     router.get("health") { _, _ in await health() }
     router.get("favicon.ico") { _, _ in Response(status: .noContent) }

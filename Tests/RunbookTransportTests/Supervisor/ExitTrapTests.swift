@@ -43,7 +43,7 @@ struct ExitTrapTests {
     let directory = try LoopbackSSHD.makeDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let program =
-      String(decoding: PackageResources.supervisor_sh, as: UTF8.self) + """
+      String(decoding: Resource.supervisor, as: UTF8.self) + """
         _nonce=nonce _key=k _proc=1
         _loop() {
         \(loop)

@@ -37,7 +37,7 @@ struct WireTests {
   func statusWrittenWhileRead() throws {
     let directory = try LoopbackSSHD.makeDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
-    let program = String(decoding: PackageResources.supervisor_sh, as: UTF8.self)
+    let program = String(decoding: Resource.supervisor, as: UTF8.self)
     let load = try #require(program.firstMatch(of: #/(?s)\n_load\(\) \{.*?\n\}\n/#)).0
     let ended = try SpawnedProcess.shell(
       load + """
@@ -283,8 +283,8 @@ struct WireTests {
     let directory = try LoopbackSSHD.makeDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     for program in [
-      PackageResources.supervisor_sh, PackageResources.places_sh, PackageResources.sudo_sh,
-      PackageResources.bring_sh,
+      Resource.supervisor, Resource.places, Resource.sudo,
+      Resource.bring,
     ] {
       let path = directory + "/program.sh"
       try Data(program).write(to: URL(fileURLWithPath: path))

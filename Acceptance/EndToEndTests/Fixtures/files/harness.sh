@@ -4,10 +4,10 @@
 
 top=$PWD
 for part in files acl inode history write edit compare undo stash report lock difference; do
-  cat "${0%/*}/../../../../Sources/RunbookCore/Actions/Scripts/$part.sh"
+  cat "${0%/*}/../../../../Sources/Resources/Actions/$part.sh"
 done > library
 echo 'content() { echo new; }' >> library
-cp "${0%/*}/../../../../Sources/RunbookCore/Actions/Scripts/upload.sh" upload
+cp "${0%/*}/../../../../Sources/Resources/Actions/upload.sh" upload
 chmod 755 . library
 mkdir -m 777 state
 mkdir -p service/data victim
