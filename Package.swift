@@ -3,8 +3,9 @@ import PackageDescription
 
 // Our modules and what each imports, from the pure core outwards (docs/architecture.md).
 let imports: [String: [String]] = [
-  "RunbookCore": [],
-  "RunbookLanguage": ["RunbookCore"],
+  "RunbookPlan": [],
+  "RunbookCore": ["RunbookPlan"],
+  "RunbookLanguage": ["RunbookPlan"],
   "RunbookEngine": ["RunbookCore"],
   "RunbookReport": ["RunbookCore"],
   "RunbookRehearsal": ["RunbookEngine", "RunbookReport"],
@@ -47,7 +48,8 @@ let program: [Target] = [
   .systemLibrary(name: "CCommonMark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
   .systemLibrary(name: "CSpawn"),
   .target(name: "Resources", exclude: ["Actions", "Supervisor", "Web"]),
-  library("RunbookCore", ["Resources"]),
+  library("RunbookPlan", ["Resources"]),
+  library("RunbookCore"),
   library("RunbookLanguage"),
   library("RunbookEngine"),
   library("RunbookReport"),

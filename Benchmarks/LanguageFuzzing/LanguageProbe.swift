@@ -1,5 +1,5 @@
 import Foundation
-import RunbookCore
+import RunbookPlan
 import RunbookLanguage
 
 /// Sends one input through everything that reads runbooks and holds it to its promises.

@@ -8,7 +8,7 @@
 // two runbooks the plain one has steps of three forms, the other one has every form of the language.
 import Foundation
 import LanguageFuzzing
-import RunbookCore
+import RunbookPlan
 import RunbookLanguage
 
 let words = CommandLine.arguments.dropFirst()

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Compiles text to a plan: the entry point of `Language`.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Compiles the tests of one runbook, resolving the names of steps, hosts and outputs against its plan.
 package struct TestCompiler {

@@ -7,7 +7,8 @@ import Testing
 struct ImportTests {
   /// Of Foundation only the small part: the whole would make the program three times as large.
   @Test(arguments: [
-    ("Core", ["FoundationEssentials"]), ("Language", ["RunbookCore"]),
+    ("Plan", ["Resources"]), ("Core", ["RunbookPlan", "FoundationEssentials"]),
+    ("Language", ["RunbookPlan"]),
     ("Engine", ["RunbookCore", "Synchronization"]), ("Report", ["RunbookCore"]),
     ("Rehearsal", ["RunbookCore", "RunbookEngine", "RunbookReport", "Dispatch", "Synchronization"]),
   ])
@@ -23,7 +24,7 @@ struct ImportTests {
 
   @Test func oneFileAboveTheStoreKnowsWhichStoreThereIs() throws {
     let above =
-      try Self.files(of: "reprise") + Self.files(of: "RunbookApp") + Self.files(of: "RunbookWeb")
+      try ["reprise", "RunbookApp", "RunbookDrafting", "RunbookWeb"].flatMap(Self.files)
     let store = Self.types(in: try Self.files(of: "RunbookStore"))
       .subtracting(Self.types(in: try Self.files(of: "RunbookStore/Coding")))
       .subtracting(Self.types(in: above, nested: true))

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import RunbookCore
+@testable import RunbookPlan
 
 @Suite struct ResourceTests {
   @Test(arguments: ["Actions", "Supervisor", "Web"])

@@ -226,20 +226,3 @@ extension SecretDeclaration.Source {
     }
   }
 }
-
-extension Amount {
-  package var text: String {
-    switch self {
-    case .literal(let number): String(number)
-    case .name(let name): name
-    }
-  }
-
-  /// As a duration, in seconds.
-  package var duration: String {
-    switch self {
-    case .literal(let number): Value.duration(number).environmentText + "s"
-    case .name(let name): name
-    }
-  }
-}

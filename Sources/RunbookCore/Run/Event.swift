@@ -178,26 +178,6 @@ package struct RunDescription: Codable, Hashable, Sendable {
   }
 }
 
-/// The content of a file, by its size and checksum.
-package struct FileDigest: Codable, Hashable, Sendable {
-  /// Bytes.
-  package var size: Int
-  /// Lower-case hexadecimal.
-  package var sha256: String
-  /// Its permission bits. Older runs have none.
-  package var mode: Int?
-
-  package init(size: Int, sha256: String, mode: Int? = nil) {
-    self.size = size
-    self.sha256 = sha256
-    self.mode = mode
-  }
-
-  package func hasContent(of other: FileDigest) -> Bool {
-    size == other.size && sha256 == other.sha256
-  }
-}
-
 /// How a run ended. A failed or cancelled run can be resumed; a rolled back one cannot.
 package enum RunOutcome: String, Codable, Hashable, Sendable {
   case succeeded, failed, cancelled, rolledBack

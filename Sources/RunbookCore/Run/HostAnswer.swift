@@ -3,16 +3,6 @@ package enum OutputStream: String, Codable, Hashable, Sendable, CaseIterable {
   case output, error
 }
 
-/// Which question of a step a probe asks.
-package enum ProbeStage: String, Codable, Hashable, Sendable {
-  case require, unless, check, output
-}
-
-/// The three answers of a check.
-package enum Answer: String, Codable, Hashable, Sendable {
-  case holds, doesNotHold, cannotTell
-}
-
 /// What a probe found, as the supervisor logged it.
 package struct ProbeAnswer: Codable, Hashable, Sendable {
   package var stage: ProbeStage
@@ -128,5 +118,24 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
       .alreadyClaimed:
       false
     }
+  }
+}
+
+extension Value {
+  /// Parses what the code of an `output … from` printed.
+  package init(answer: ProbeAnswer, as type: ValueType) throws(OutputProblem) {
+    if answer.isTruncated { throw .tooLong }
+    try self.init(output: answer.text, as: type)
+  }
+}
+
+extension Step {
+  /// The answer without the text that `keep nothing` forbids to store or show.
+  package func kept(of answer: ProbeAnswer) -> ProbeAnswer {
+    guard keepsNothing ?? false else { return answer }
+    var answer = answer
+    answer.errorText = []
+    if answer.stage != .output { answer.text = [] }
+    return answer
   }
 }

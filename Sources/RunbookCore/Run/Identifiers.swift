@@ -60,8 +60,3 @@ package struct TaskID: Codable, Hashable, Sendable, CustomStringConvertible {
 
 /// The name of an attempt's claim on its host; unique in the run.
 package typealias AttemptKey = String
-
-extension Sequence<UInt8> {
-  /// Two lower-case digits for each byte, as checksums are written.
-  package var hexadecimal: String { map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
-}

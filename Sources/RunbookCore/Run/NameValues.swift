@@ -260,16 +260,3 @@ extension RunState {
     name.flatMap(host(named:))?.variables ?? [:]
   }
 }
-
-extension Host {
-  /// `$host`, `$host_address` and so on.
-  var variables: [String: String] {
-    var values: [String: String] = [:]
-    for (column, value) in columns { values["host_" + column] = value }
-    values["host"] = name
-    values["host_address"] = address
-    if let user { values["host_user"] = user }
-    if let port { values["host_port"] = String(port) }
-    return values
-  }
-}

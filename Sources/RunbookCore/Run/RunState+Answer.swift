@@ -60,6 +60,18 @@ extension RunState {
       && !isUndone(task.id)
   }
 
+  /// The event for a positive reply to a question; nil if an `ask` gets no valid value.
+  ///
+  /// - Parameter text: the value for an `ask`, or a comment on a `confirm`.
+  package func reply(to id: TaskID, with text: String?, by person: String) -> Event? {
+    guard let asked = index.step(id.step)?.askedValue else {
+      return .confirmed(id, by: person, comment: text)
+    }
+    guard tasks[id].map(isUnanswered) == true, let value = try? asked.parse(answer: text ?? "")
+    else { return nil }
+    return .answered(id, name: asked.name, value: value, by: person)
+  }
+
   /// Whether a person may answer what a step asks.
   ///
   /// - Parameter isKnown: an invitation's secret proved the person's identity. Otherwise the

@@ -67,7 +67,3 @@ enum Agreement {
     return parts.joined(separator: "; ") + (sorted.count > 4 ? "; …" : "")
   }
 }
-
-extension Step {
-  package var hasAgreedOutputs: Bool { outputs.contains { $0.isAgreed == true } }
-}

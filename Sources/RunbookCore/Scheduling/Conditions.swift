@@ -90,11 +90,3 @@ extension RunState {
       longestPause: amount(retry.upTo, environment: step.environment))
   }
 }
-
-extension Step {
-  /// False for a step that the engine can decide by itself.
-  package var needsHost: Bool {
-    changesHost || (requires + unless + checks).contains(where: \.isAskedOnHost)
-      || outputs.contains { $0.source != nil }
-  }
-}

@@ -39,10 +39,6 @@ enum FreshOutputs {
   }
 }
 
-extension Step {
-  var hasFreshOutputs: Bool { outputs.contains { $0.isFresh == true } }
-}
-
 extension Event {
   var outdatesFreshOutputs: Bool {
     switch self {

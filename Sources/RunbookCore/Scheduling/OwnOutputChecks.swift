@@ -49,22 +49,3 @@ struct OwnOutputChecks {
     return true
   }
 }
-
-extension Check {
-  package var readsOwnOutputs: Bool { ownOutputs != nil }
-}
-
-extension Step {
-  /// Whether the check reads an output of this step whose code may give another value next time.
-  package func rereads(for check: Check) -> Bool {
-    outputs.contains { $0.source != nil && check.ownOutputs?.contains($0.name) == true }
-  }
-
-  /// The code that may read the step's own outputs.
-  package var codesAfterOutputs: [Code] {
-    rollbackCodes
-      + checks.filter(\.readsOwnOutputs).compactMap { check in
-        if case .code(let code, _) = check.subject { code } else { nil }
-      }
-  }
-}

@@ -1,8 +1,3 @@
-extension Step {
-  /// Whether the step has an `output … lasting`, which is read again after the run has waited.
-  package var isLastingDiscovery: Bool { outputs.contains { $0.isLasting == true } }
-}
-
 extension RunState {
   /// The discoveries to repeat: for each step and host, the task that succeeded last.
   package func lastingDiscoveries(includingGone: Bool = false) -> Set<TaskID> {

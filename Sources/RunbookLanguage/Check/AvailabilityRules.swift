@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks that loop variables, interpolated arguments, and exported or filtered groups have a value where they are read.
 struct AvailabilityRules: FilePass {

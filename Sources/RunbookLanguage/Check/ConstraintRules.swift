@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks the `in`, `matching`, `from` and `to` of an input against its type, each other and its default.
 struct ConstraintRules: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Warns about `content` and `validate` code that would let a bad file through.
 struct ContentRules: FilePass {

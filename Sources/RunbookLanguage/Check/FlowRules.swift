@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Rules for `ask`, for `lasting`, `fresh` and `agreed` outputs, for checks that read their step's outputs, and for `point of no return`.
 struct FlowRules: FilePass {

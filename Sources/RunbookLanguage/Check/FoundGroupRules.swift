@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Warns about uses of `from output` groups that depend on which hosts the run happens to find.
 struct FoundGroupRules {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Finds checks that would fail open, and function calls that are invalid in their context.
 struct GuardRules: FilePass {

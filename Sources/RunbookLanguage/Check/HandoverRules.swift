@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Rules for steps with `reboot`, `reconnect` or `download`.
 struct HandoverRules: FilePass {

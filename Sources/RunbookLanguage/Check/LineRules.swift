@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Rejects `line` forms that can't work, as far as their text is known.
 struct LineRules: FilePass {

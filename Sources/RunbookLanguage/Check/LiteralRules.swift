@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Validates literal modes, users, addresses and other text before the run.
 struct LiteralRules: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Rejects paths on hosts that are malformed or dangerous.
 struct PathRules: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Collects the reads and writes of outputs that may derive from a secret. Which ones do is known only after
 /// all files are lowered, since parts pass values on.

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Which forms of a step go together.
 struct StepRules: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks the names after the `summary` of a report. They can be resolved only once all parts are expanded.
 enum SummaryRules {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks the types of an expression while lowering it.
 struct TypeChecker: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks the variables that shell code reads.
 struct VariableRules: FilePass {

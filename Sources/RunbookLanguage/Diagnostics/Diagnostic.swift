@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// One error or warning, with its location and remedy.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// What kind of mistake it is. A code never changes its meaning and is never used again.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Diagnostics as a person reads them: the mistake, its line, a caret and the remedy.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Turns ranges of one file into diagnostics and origins.
 final class FileReporter {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The help that an editor shows for each keyword. Completion takes the words that may follow from `form`.
 extension Keyword {

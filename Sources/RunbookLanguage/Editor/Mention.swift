@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// One occurrence of a name in a file, and what it refers to.
 struct Mention: Sendable {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Resolves the names in a directory of runbooks for an editor: definitions, references, completions.
 ///

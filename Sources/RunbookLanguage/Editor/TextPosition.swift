@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// A place as editors count it: lines and columns from 0, columns in bytes or in UTF-16.
 package struct TextPosition: Hashable, Sendable {

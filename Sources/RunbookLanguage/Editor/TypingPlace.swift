@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The context of the cursor. It is derived from tokens, because text being typed seldom parses.
 struct TypingPlace {

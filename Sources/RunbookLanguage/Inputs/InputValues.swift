@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 extension InputDeclaration {
   /// The value that `--input` gives with this text; nil if it is not of the input's type.

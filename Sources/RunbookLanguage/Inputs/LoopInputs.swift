@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks the inputs that loops get their sizes and items from, before a run.
 struct LoopInputs {

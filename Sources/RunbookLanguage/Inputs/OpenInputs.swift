@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 extension Binder {
   /// Warns about each input that takes any text from anyone, and selects a path, an address or hosts. Only for `check`:

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// A column that seems to hold the addresses, in a table whose hosts are reached by their names.
 struct AddressHint: Sendable {

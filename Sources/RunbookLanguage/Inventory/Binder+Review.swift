@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks on the selected hosts: unusable values, near misses, credentials and limits.
 extension Binder {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Binds a plan to its hosts and inputs: the data that is known before a run but is not in the runbook.
 package struct Binder {

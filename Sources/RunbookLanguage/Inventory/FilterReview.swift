@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Finds comparisons in a host filter that nearly match, and so probably select the wrong hosts.
 struct FilterReview {

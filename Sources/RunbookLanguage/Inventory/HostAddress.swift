@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// IP addresses as inventories write them.
 enum HostAddress {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// An inventory without a header: one `[user@]host[:port]` per line, in which the host may be a `HostRange`.
 enum HostList {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Several hosts in one word: `web[01-03,07]` as for pdsh and Slurm, or `web{01..03}` as for bash.
 enum HostRange {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The hosts of a site as its inventory file lists them, mistakes included.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// An inventory as rows of fields under a header: TSV or CSV.
 struct InventoryTable {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The header row of a table, which also determines the separator.
 ///

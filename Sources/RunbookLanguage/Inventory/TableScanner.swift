@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Splits delimited text into records. As in RFC 4180, a field in double quotes may contain
 /// separators, line breaks and doubled quotes.

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Finds, before a run starts, the values that are too long for the steps that read them.
 struct ValueLimits {

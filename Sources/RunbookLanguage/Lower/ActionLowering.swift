@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers the action of a step.
 struct ActionLowering: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers `require`, `unless` and `check`.
 struct CheckLowering: FilePass {

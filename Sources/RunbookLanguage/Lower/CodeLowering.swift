@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers a piece of code, and marks the names that it uses.
 struct CodeLowering: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Resolves names and turns syntax trees into the plan, inlining the parts that are used.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers the inventory, secrets, groups, locks, reports and receivers of a file.
 struct DeclarationLowering: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers `rolling` and `for`.
 struct LoopLowering: FilePass {

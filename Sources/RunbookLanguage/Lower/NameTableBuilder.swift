@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Turns the symbols of a fully lowered file into its name table in the plan.
 struct NameTableBuilder: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Collects the declarations of all files into one plan.
 final class PlanBuilder {

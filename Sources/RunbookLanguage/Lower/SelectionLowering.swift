@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers the `hosts` statements that select hosts during the run.
 struct SelectionLowering: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Adds `shell` declarations to the library of a file.
 struct ShellLowering: FilePass {

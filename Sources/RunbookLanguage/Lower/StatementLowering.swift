@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers phases and blocks.
 struct StatementLowering: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers a step with its rollback and outputs.
 struct StepLowering: FilePass {

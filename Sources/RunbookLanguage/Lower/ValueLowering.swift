@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Lowers strings, counts and durations.
 struct ValueLowering: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// What a step does: `run`, `write`, `stash`, `upload`, `confirm`.
 struct ActionParser: Grammar {

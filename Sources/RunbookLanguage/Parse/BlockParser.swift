@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The contents of runbooks, parts, phases and other blocks of statements.
 struct BlockParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The blocks that are open at the cursor.
 final class BlockStack {

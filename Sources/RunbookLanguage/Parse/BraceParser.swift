@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Braces, and recovery from missing ones.
 struct BraceParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks: the argument of `require`, `unless` and `check`.
 struct CheckParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Code, wherever a form takes it.
 struct CodeParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The words of a text that could be names of values: letters, digits and underscores.
 struct CodeWords: Sequence, IteratorProtocol {

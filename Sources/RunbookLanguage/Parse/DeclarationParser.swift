@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// `inventory`, `input`, `secret`, `hosts`, `shell`, `lock`, `report`, `on failure`.
 struct DeclarationParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Expressions, from lowest to highest precedence: `or`, `and`, `not`, comparisons, operands.
 struct ExpressionParser: Grammar {

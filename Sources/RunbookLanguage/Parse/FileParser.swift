@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The top level of a runbook, a part or the site file.
 struct FileParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Finds the next form of a block, and reports misspelt or misplaced ones.
 struct FormParser: Grammar {

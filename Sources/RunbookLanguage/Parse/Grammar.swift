@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// One area of the grammar. It has no state of its own: it reads through the cursor, reports to
 /// `errors`, and calls other areas for nested syntax.

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Splits a file into tokens and comments. After a mistake it continues with the most likely meaning.
 struct Lexer {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Literals, types, defaults, counts and durations.
 struct LiteralParser: Grammar {

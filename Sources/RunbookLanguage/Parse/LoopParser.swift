@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// `rolling`, `for` and list literals.
 struct LoopParser: Grammar {

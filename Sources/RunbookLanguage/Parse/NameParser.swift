@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Names, where they are declared and where they are referred to.
 struct NameParser: Grammar {

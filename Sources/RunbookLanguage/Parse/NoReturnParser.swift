@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// `point of no return "why" [overridden by "PATH"]`
 struct NoReturnParser: Grammar {

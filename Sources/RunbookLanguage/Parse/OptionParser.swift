@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The words that follow a form: `within 30s every 2s lasting`.
 struct OptionParser: Grammar {

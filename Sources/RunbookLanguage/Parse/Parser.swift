@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Turns the tokens of a file into a syntax tree. It reports mistakes and keeps parsing.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The groups that a site file declares, whether or not a runbook uses them.
 package enum SiteGroups {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The header and the forms of a step.
 struct StepParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Strings, with their escapes and `$name` references.
 struct StringParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Reports each syntax error once, and skips the text that can't be parsed.
 ///

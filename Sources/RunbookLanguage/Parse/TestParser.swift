@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// A `.test` file.
 struct TestParser: Grammar {

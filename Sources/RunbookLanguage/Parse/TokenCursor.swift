@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The position in a file's tokens, with lookahead. It reports nothing.
 final class TokenCursor {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// `use` and its arguments.
 struct UseParser: Grammar {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Loads the files of `shell NAME from directory`.
 struct CodeDirectories: FilePass {

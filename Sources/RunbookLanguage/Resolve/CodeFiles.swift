@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Loads the code that a runbook keeps in separate files.
 struct CodeFiles: FilePass {

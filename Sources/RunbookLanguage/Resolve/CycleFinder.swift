@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Finds cycles in a directed graph, given as the outgoing edges of each node.
 struct CycleFinder {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The inputs, secrets and groups that any file reads, directly or through parameters.
 final class DeclarationUsage {

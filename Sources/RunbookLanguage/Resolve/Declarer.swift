@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Enters the declarations of a file into its symbol table.
 struct Declarer: FilePass {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Declares the groups that a file receives from the parts it uses.
 struct ExportedGroups: FilePass {

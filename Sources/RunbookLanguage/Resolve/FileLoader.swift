@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Parses each file once, however often it is used, and collects its diagnostics.
 final class FileLoader {

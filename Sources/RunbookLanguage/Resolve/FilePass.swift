@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// One job in resolving, checking or lowering a file. It has no state of its own: it changes the
 /// symbols, the position and the plan only through their methods.

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// One use of a file: the runbook, the site file, or a part with its arguments.
 final class FileScope {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Resolves a name where it is read, and checks that it has a value there.
 struct NameResolver: FilePass {

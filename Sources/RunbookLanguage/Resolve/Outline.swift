@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The structure of one file: where its steps are, which outputs they write, which parts it uses.
 ///

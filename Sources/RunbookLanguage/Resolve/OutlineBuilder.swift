@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Builds the outline of a file and reports structural mistakes: duplicate statement names, an `after` that
 /// is unknown or forms a cycle, empty blocks.

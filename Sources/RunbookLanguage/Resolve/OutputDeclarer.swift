@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Enters outputs into the symbol table, with the steps that write them.
 struct OutputDeclarer: FilePass {

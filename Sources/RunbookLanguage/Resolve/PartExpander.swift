@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Uses of parts: inlining their steps and binding their parameters.
 struct PartExpander: FilePass {

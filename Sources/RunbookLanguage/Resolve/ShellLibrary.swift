@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The `shell` declarations in scope, and what is known about their functions and variables.
 final class ShellLibrary {

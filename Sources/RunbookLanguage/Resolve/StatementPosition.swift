@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The statement of a file that is being lowered, and what it inherits from the blocks around it.
 final class StatementPosition {

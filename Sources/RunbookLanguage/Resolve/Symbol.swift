@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The meaning of one name in a file. A class, since a symbol never changes and is passed around on every
 /// read of its name.

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The names declared in one use of a file, and which of them have been read.
 final class SymbolTable {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// A command that sets the variables its arguments name.
 struct ShellBuiltin {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The variables that shell code reads and sets, and the constructs that can hide a failing exit status.
 ///

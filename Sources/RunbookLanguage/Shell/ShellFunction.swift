@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The facts about a `shell` function that are needed to check calls of it.
 struct ShellFunction: Sendable {

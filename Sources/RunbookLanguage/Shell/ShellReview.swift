@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Checks the shell code in runbooks with this machine's shells and with shellcheck.
 ///

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Scans shell code once, from left to right. Commands are handled here, words in an extension below.
 struct ShellScanner {

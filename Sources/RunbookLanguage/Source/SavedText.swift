@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Decodes text as editors, spreadsheets and Windows tools save it.
 package enum SavedText {

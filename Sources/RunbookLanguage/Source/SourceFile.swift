@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The text of one file, with the name that is shown to the user.
 ///

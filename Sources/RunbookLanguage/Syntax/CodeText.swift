@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Extracts the code between backticks as it is sent to a host, and maps its offsets back to the file.
 enum CodeText {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Formats a file in the one standard style.
 ///

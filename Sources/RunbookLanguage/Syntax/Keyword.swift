@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The first word of each form, that is, of each construct that a block can contain. An integer for speed:
 /// the lexer looks up every word, and the parser tests the result often.

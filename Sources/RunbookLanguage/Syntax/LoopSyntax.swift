@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 struct RollingSyntax {
   enum Size {

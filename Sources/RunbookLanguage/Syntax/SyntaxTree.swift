@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The syntax tree of a file, before names are resolved.
 struct FileSyntax {

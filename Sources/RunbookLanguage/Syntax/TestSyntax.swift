@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// `test NAME "title" { … }`, as written in `tests/RUNBOOK.test`.
 struct TestSyntax: Sendable {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// A word, literal or punctuation mark, stored as its range in the file.
 struct Token: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// `$name`, `${name…` or `${#name…`, as written in shell code, strings and template files.
 struct VariableReference {

@@ -65,10 +65,11 @@ package struct TaskFailure: Sendable {
     remedy = failed?.remedy.map {
       ColouredText.plain(state.text($0, for: task.id, environment: step.environment))
     }
+    let isTimedOut = if case .action(_, timedOut: true) = cause { true } else { false }
     explanation =
       isVerdict
       ? Phrase(english: "see the result", french: "voir le résultat")
-      : isRollback ? nil : step.action?.kind.explanation(of: cause)
+      : isRollback || !isTimedOut ? nil : step.action?.kind.timeoutExplanation
     tail = (isRollback ? evidence.undoTails : evidence.tails)[task.id] ?? []
     isWritten = !isRollback && evidence.files[task.id] == .written
   }

@@ -249,11 +249,3 @@ extension TaskState {
     checks?.contains { $0.isAskedOnHost && !$0.readsOwnOutputs } ?? false
   }
 }
-
-extension Check {
-  /// False for an expression, which the engine decides by itself.
-  package var isAskedOnHost: Bool {
-    if case .expression = subject { return false }
-    return true
-  }
-}

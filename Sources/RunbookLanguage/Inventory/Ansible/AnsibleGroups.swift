@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The group hierarchy of an Ansible inventory, with Ansible's order of hosts and variables.
 struct AnsibleGroups: Sendable {

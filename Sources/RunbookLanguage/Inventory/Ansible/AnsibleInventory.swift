@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// An inventory in the JSON that `ansible-inventory --list` prints.
 ///

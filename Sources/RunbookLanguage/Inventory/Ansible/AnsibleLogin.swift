@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// A host's user, port and SSH options, with the precedence of Ansible's ssh plugin.
 struct AnsibleLogin {

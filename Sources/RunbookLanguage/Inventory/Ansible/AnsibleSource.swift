@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Recognizes the inventories that only Ansible can read: INI, YAML, TOML and scripts.
 package enum AnsibleSource {

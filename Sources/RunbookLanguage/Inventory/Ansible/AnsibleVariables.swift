@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// Turns the variables of one Ansible host into columns.
 struct AnsibleVariables {

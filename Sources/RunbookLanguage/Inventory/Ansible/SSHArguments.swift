@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// The `ssh` arguments of an inventory, as configuration options.
 ///

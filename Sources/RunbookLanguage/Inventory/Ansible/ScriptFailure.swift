@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 
 /// What a failed inventory script wrote to its standard error, taken from Ansible's messages. The other messages are never
 /// repeated: they quote lines of inventories and scripts, passwords included.

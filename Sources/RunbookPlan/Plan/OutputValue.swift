@@ -6,18 +6,12 @@ package struct OutputProblem: Error, Hashable, Sendable {
     self.text = text
   }
 
-  static let tooLong: OutputProblem = .init(text: "more than 64 KiB were printed")
+  package static let tooLong: OutputProblem = .init(text: "more than 64 KiB were printed")
 }
 
 extension Value {
   /// The most bytes that may be printed for an output.
   package static let longestOutput: Int = 64 << 10
-
-  /// Parses what the code of an `output … from` printed.
-  package init(answer: ProbeAnswer, as type: ValueType) throws(OutputProblem) {
-    if answer.isTruncated { throw .tooLong }
-    try self.init(output: answer.text, as: type)
-  }
 
   /// Parses printed bytes as a value, ignoring surrounding whitespace. They must be UTF-8 without NUL.
   package init(output bytes: [UInt8], as type: ValueType) throws(OutputProblem) {

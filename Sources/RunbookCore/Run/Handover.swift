@@ -1,28 +1,47 @@
-/// The part of an action that only the engine can do, such as waiting for a reboot.
-///
 /// The action's script exits with `HandoverStep.status`, which ends the exchange before its checks. The attempt stays
 /// in flight until the engine is done, so a new owner recovers it like any other. The checks run afterwards.
-package protocol Handover: Sendable {
-  /// Whether the script changes the host. If it does not, it may start again although its claim is lost.
-  var scriptChangesHost: Bool { get }
-  /// Whether a connection that was made before the action is of no use after it.
-  var needsNewLogin: Bool { get }
-
-  /// The end of an attempt that must not be sent; nil to send it.
-  func endWithoutStart(of attempt: AttemptState, in state: RunState) -> ExchangeEnd?
-  /// Whether the action has already taken effect, so that a cancel comes too late.
-  func isComplete(_ attempt: AttemptState, in state: RunState) -> Bool
-  /// What the engine does once the script is over.
-  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep
-  /// For how many milliseconds the host may be away or refuse logins; nil if it has no reason to.
-  func outage(during attempt: AttemptState, in state: RunState) -> Int?
-}
-
 extension Handover {
-  var needsNewLogin: Bool { false }
-  func endWithoutStart(of attempt: AttemptState, in state: RunState) -> ExchangeEnd? { nil }
-  func isComplete(_ attempt: AttemptState, in state: RunState) -> Bool { false }
-  func outage(during attempt: AttemptState, in state: RunState) -> Int? { nil }
+  /// The end of an attempt that must not be sent; nil to send it.
+  package func endWithoutStart(of attempt: AttemptState, in state: RunState) -> ExchangeEnd? {
+    guard case .reboot = self else { return nil }
+    if attempt.bootID == "unknown" {
+      return ExchangeEnd(verdict: .notStarted("the host has no boot id to prove a reboot"))
+    }
+    return hasRebootedEarlier(attempt.task, in: state) ? .handedOver : nil
+  }
+
+  /// Whether the action has already taken effect, so that a cancel comes too late.
+  func isComplete(_ attempt: AttemptState, in state: RunState) -> Bool {
+    if case .reboot = self { state.hasRebooted(since: attempt) } else { false }
+  }
+
+  /// What the engine does once the script is over.
+  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep {
+    switch self {
+    case .reconnect: return .logInAgain
+    case .download(let local, let library): return .fetch(to: local, library: library)
+    case .reboot:
+      let since = max(attempt.startedAt, state.owner.since ?? attempt.startedAt)
+      let guards = attempt.answers.compactMap(\.duration).reduce(0, +)
+      let deadline = since + guards + (outage(during: attempt, in: state) ?? 0)
+      return now < deadline ? .wait : .end(.stopped(timedOut: true))
+    }
+  }
+
+  /// For how many milliseconds the host may be away or refuse logins; nil if it has no reason to.
+  func outage(during attempt: AttemptState, in state: RunState) -> Int? {
+    guard case .reboot(let limit) = self else { return nil }
+    return state.index.step(attempt.task.step).flatMap {
+      state.amount(limit, environment: $0.environment)
+    }
+  }
+
+  /// Whether an earlier attempt got its reboot, and then failed a check or gave up waiting too early.
+  private func hasRebootedEarlier(_ id: TaskID, in state: RunState) -> Bool {
+    guard let task = state.tasks[id] else { return false }
+    return task.attempts.dropFirst(task.attemptsBeforeRerun).compactMap { state.attempts[$0] }
+      .contains { ($0.end?.status != nil || $0.wasInDoubt) && state.hasRebooted(since: $0) }
+  }
 }
 
 /// What a `Handover` can ask of the driver.
@@ -50,7 +69,7 @@ extension ExchangeEnd {
 }
 
 extension RunState {
-  package func handover(of attempt: AttemptState) -> (any Handover)? {
+  package func handover(of attempt: AttemptState) -> Handover? {
     attempt.attempt.purpose == .forward ? index.step(attempt.task.step)?.action?.handover : nil
   }
 

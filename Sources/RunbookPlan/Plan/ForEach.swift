@@ -34,5 +34,5 @@ package struct ItemSource: Codable, Hashable, Sendable {
   /// The loop variable as written.
   package var name: String { variable.split(separator: "/").last.map(String.init) ?? variable }
 
-  var text: String { "\(name) in \(list.text)" }
+  package var text: String { "\(name) in \(list.text)" }
 }

@@ -63,3 +63,16 @@ package struct Binding: Codable, Hashable, Sendable {
 
   package func host(_ name: String) -> Host? { hosts.first { $0.name == name } }
 }
+
+extension Host {
+  /// `$host`, `$host_address` and so on.
+  package var variables: [String: String] {
+    var values: [String: String] = [:]
+    for (column, value) in columns { values["host_" + column] = value }
+    values["host"] = name
+    values["host_address"] = address
+    if let user { values["host_user"] = user }
+    if let port { values["host_port"] = String(port) }
+    return values
+  }
+}

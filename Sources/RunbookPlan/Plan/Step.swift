@@ -247,15 +247,6 @@ extension Step {
     return list.indices.contains(position) ? list[position] : nil
   }
 
-  /// The answer without the text that `keep nothing` forbids to store or show.
-  package func kept(of answer: ProbeAnswer) -> ProbeAnswer {
-    guard keepsNothing ?? false else { return answer }
-    var answer = answer
-    answer.errorText = []
-    if answer.stage != .output { answer.text = [] }
-    return answer
-  }
-
   /// The checks that verify the rollback.
   package var rollbackChecks: [Check] {
     if case .code(_, let checks) = rollback { checks } else { builtInRollbackChecks ?? [] }

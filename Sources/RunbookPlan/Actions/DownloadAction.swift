@@ -16,7 +16,7 @@ struct DownloadAction: ActionKind {
   var localPath: Template? { local }
 
   var script: ActionProgram? { .builtIn("reprise_download", library: Self.library) }
-  var handover: (any Handover)? { self }
+  var handover: Handover? { .download(to: local, library: Self.library) }
 
   func values(_ context: ActionContext) -> [String: String] {
     ["reprise_path": context.text(path), "reprise_local": context.text(local)]
@@ -27,14 +27,6 @@ struct DownloadAction: ActionKind {
   }
   var rollback: BuiltInRollback? { nil }
   var recovery: RecoveryRule { .needsDecision }
-}
-
-extension DownloadAction: Handover {
-  var scriptChangesHost: Bool { false }
-
-  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep {
-    .fetch(to: local, library: Self.library)
-  }
 }
 
 extension Phrase {

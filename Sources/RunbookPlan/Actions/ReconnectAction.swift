@@ -9,17 +9,8 @@ struct ReconnectAction: ActionKind {
   var script: ActionProgram? {
     .builtIn("reprise_hand_over", library: [Resource.handover])
   }
-  var handover: (any Handover)? { self }
+  var handover: Handover? { .reconnect }
   func forecast(_ text: (Template) -> String) -> String? { line }
   var rollback: BuiltInRollback? { nil }
   var recovery: RecoveryRule { .needsDecision }
-}
-
-extension ReconnectAction: Handover {
-  var scriptChangesHost: Bool { false }
-  var needsNewLogin: Bool { true }
-
-  func nextStep(of attempt: AttemptState, in state: RunState, now: Timestamp) -> HandoverStep {
-    .logInAgain
-  }
 }

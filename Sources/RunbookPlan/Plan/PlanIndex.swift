@@ -33,13 +33,13 @@ package struct PlanIndex: Sendable {
   private var stepNodes: [StepPath: Int] = [:]
   private var nodesByName: [String: Int] = [:]
   package private(set) var secretFlow = SecretFlow()
-  private(set) var pointsOfNoReturn: [StepPath] = []
-  private(set) var hasLastingDiscovery: Bool = false
-  private(set) var hasFreshOutputs: Bool = false
+  package private(set) var pointsOfNoReturn: [StepPath] = []
+  package private(set) var hasLastingDiscovery: Bool = false
+  package private(set) var hasFreshOutputs: Bool = false
   /// The steps with a `confirm` or an `ask`.
-  private(set) var questions: [Int] = []
+  package private(set) var questions: [Int] = []
   /// The steps whose question has a value in its text.
-  private(set) var questionsWithNames: [Int] = []
+  package private(set) var questionsWithNames: [Int] = []
   /// For each step that changes files, the `apply` steps that it triggers.
   package private(set) var applies: [StepPath: [StepPath]] = [:]
   /// Used parts whose `rollback at end` belongs to the block around them.
@@ -98,7 +98,7 @@ package struct PlanIndex: Sendable {
   }
 
   package var root: Int { 0 }
-  package subscript(id: Int) -> Node { nodes[id] }
+  package subscript(id: Int) -> Node { _read { yield nodes[id] } }
   package func node(of step: StepPath) -> Int? { stepNodes[step] }
   package func node(named name: String) -> Int? { nodesByName[name] }
 
@@ -110,12 +110,6 @@ package struct PlanIndex: Sendable {
   package func step(_ path: StepPath) -> Step? {
     guard let id = stepNodes[path], case .step(let step) = nodes[id].kind else { return nil }
     return step
-  }
-
-  /// Reads from a step without copying all of it, for code that runs for every task.
-  func part<Part>(of path: StepPath, _ read: (Step) -> Part?) -> Part? {
-    guard let id = stepNodes[path], case .step(let step) = nodes[id].kind else { return nil }
-    return read(step)
   }
 
   /// Whether the node is a direct child of a `first of`.

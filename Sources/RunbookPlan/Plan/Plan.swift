@@ -57,7 +57,7 @@ package struct Plan: Codable, Hashable, Sendable {
   }
 
   /// The secrets of steps and those of `notify`.
-  var allSecrets: [SecretDeclaration] { secrets + (receivers ?? []).flatMap(\.secrets) }
+  package var allSecrets: [SecretDeclaration] { secrets + (receivers ?? []).flatMap(\.secrets) }
 
   /// Variables of the engine's environment that hold secrets.
   package var secretVariables: Set<String> {

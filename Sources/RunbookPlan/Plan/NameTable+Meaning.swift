@@ -25,7 +25,7 @@ extension NameTable.Meaning {
 
 extension Value {
   /// Concatenates values; nil if one is missing.
-  init?(joining pieces: [Value?]) {
+  package init?(joining pieces: [Value?]) {
     if pieces.contains(nil) { return nil }
     self = .string(pieces.compactMap { $0?.environmentText }.joined())
   }

@@ -24,14 +24,14 @@ package protocol ActionKind: Sendable {
   /// What the host runs; nil if the action involves no host.
   var script: ActionProgram? { get }
   /// What the engine does after the script.
-  var handover: (any Handover)? { get }
+  var handover: Handover? { get }
   /// The parameters of all its scripts, as environment variables.
   func values(_ context: ActionContext) -> [String: String]
 
   /// One line for `reprise plan`, with values filled in by `text`.
   func forecast(_ text: (Template) -> String) -> String?
-  /// Its own words for a failure, where the general ones would mislead.
-  func explanation(of failure: Failure) -> Phrase?
+  /// Its own words for a timeout, where the general ones would mislead.
+  var timeoutExplanation: Phrase? { get }
   /// A read-only script that prints what would change, and exits with 0 if nothing would.
   ///
   /// - Parameter hasLocalText: `$reprise_content` holds the text of the file to transfer.
@@ -53,9 +53,9 @@ extension ActionKind {
   var transfer: FileTransfer? { nil }
   var localPath: Template? { transfer?.localPath }
   var retryGuard: ActionProgram? { nil }
-  var handover: (any Handover)? { nil }
+  var handover: Handover? { nil }
   func values(_ context: ActionContext) -> [String: String] { [:] }
-  func explanation(of failure: Failure) -> Phrase? { nil }
+  var timeoutExplanation: Phrase? { nil }
   func preview(hasLocalText: Bool) -> ActionProgram? { nil }
 }
 

@@ -1,11 +1,11 @@
 /// The names that a step reads in its strings and its code.
-struct StepReads {
+package struct StepReads {
   private let table: NameTable
   private let inStrings: Set<String>
   private let codes: [(code: Code, mentions: Mentions)]
 
   /// - Parameter isRollback: only what its rollback reads.
-  init(_ step: Step, _ table: NameTable, isRollback: Bool = false) {
+  package init(_ step: Step, _ table: NameTable, isRollback: Bool = false) {
     self.table = table
     let checks = (isRollback ? [] : step.requires + step.unless + step.checks) + step.rollbackChecks
     let strings =
@@ -16,14 +16,14 @@ struct StepReads {
   }
 
   /// Whether the step may read the name.
-  func mentions(_ name: String) -> Bool {
+  package func mentions(_ name: String) -> Bool {
     inStrings.contains(name) || codes.contains { $0.mentions.contains(name) }
   }
 
   /// Whether the step reads the name, and has no fallback of its own such as `${name:-none}`.
-  func needs(_ name: String) -> Bool { reads(name, evenWithFallback: false) }
+  package func needs(_ name: String) -> Bool { reads(name, evenWithFallback: false) }
 
-  func reads(_ name: String, evenWithFallback: Bool) -> Bool {
+  package func reads(_ name: String, evenWithFallback: Bool) -> Bool {
     inStrings.contains(name)
       || codes.contains { code, mentions in
         guard mentions.contains(name) else { return false }
@@ -60,12 +60,12 @@ struct StepReads {
 
 extension NameTable {
   /// The names under which a declaration may be read.
-  static func forms(of name: String) -> [String] { [name, name + "_addresses", name + "_by_host"] }
+  package static func forms(of name: String) -> [String] { [name, name + "_addresses", name + "_by_host"] }
 }
 
 extension Check {
   /// The names in its expression.
-  var names: [String] {
+  package var names: [String] {
     if case .expression(let expression) = subject { expression.names } else { [] }
   }
 

@@ -38,7 +38,7 @@ package struct NameTable: Codable, Hashable, Sendable {
   }
 
   /// The `shell` functions that mention `name`, directly or through calls.
-  func callers(of name: String, wordsOfShell: Set<String>) -> [String] {
+  package func callers(of name: String, wordsOfShell: Set<String>) -> [String] {
     guard let shellCallers else { return wordsOfShell.contains(name) ? [""] : [] }
     return shellCallers[name] ?? []
   }
