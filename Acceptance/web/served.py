@@ -16,7 +16,7 @@ from pathlib import Path
 from urllib.parse import urlencode, urlsplit
 
 HERE = Path(__file__).resolve().parent
-ROOT = (HERE / "../../../..").resolve()
+ROOT = (HERE / "../..").resolve()
 REPRISE = os.environ["REPRISE"]
 
 

@@ -1,14 +1,15 @@
 """Two machines with one PostgreSQL state."""
 
-import os
 import unittest
 
+import pytest
 from served import Place
 
 
+@pytest.mark.usefixtures("postgres")
 class SharedState(unittest.TestCase):
     def test_invitations_and_keys_work_on_both(self):
-        state = os.environ["SHARED_STATE"]
+        state = self.database
         one, two = Place(self, REPRISE_STATE=state), Place(self, REPRISE_STATE=state)
         # As the first release kept them.
         old = "a" * 32

@@ -1,6 +1,6 @@
 """Runs that an earlier version started with a key and stopped on request, and its invitations.
 
-RECORD=VERSION saves those of the current program; for PostgreSQL, SHARED_STATE names an empty database.
+RECORD=VERSION saves those of the current program, for both databases.
 """
 
 import os
@@ -10,10 +10,10 @@ import subprocess
 import unittest
 from contextlib import closing
 
+import pytest
 from served import HERE, Place
 
-STORED = HERE.parent / "stored/served"
-STATE = os.environ.get("SHARED_STATE")
+STORED = HERE.parent / "EndToEndTests/Fixtures/stored/served"
 REQUEST, KEY = {"runbook": "team/asks"}, {"Idempotency-Key": "stored"}
 TOKEN = "0" * 32
 ASKS = """
@@ -25,8 +25,10 @@ step go { confirm "Continue with $env, $tag and $wait?" }
 
 
 class Stored(unittest.TestCase):
+    database = None
+
     def place(self):
-        place = Place(self, **({"REPRISE_STATE": STATE} if STATE else {}))
+        place = Place(self, **({"REPRISE_STATE": self.database} if self.database else {}))
         place.write("team/asks", ASKS)
         (place.directory / "state").mkdir(mode=0o700)
         return place
@@ -38,15 +40,17 @@ class Stored(unittest.TestCase):
         place.serve()
         ada = place.client(TOKEN)
         run = ada.api("/runs", REQUEST, 201, KEY)
-        if STATE:
+        if self.database:
             ada.decide(ada.wait(run, "stopped"), "resume")
         ada.decide(ada.wait(run, lambda now: now.get("isWaiting")), "stop")
         ada.wait(run, "stopped")
         place.reprise("invite", "bob", "--role=approve:team/*", "--input=env=live")
         place.reprise("invite", "--group", "dba", "--role=start,force")
         place.reprise("invite", os.environ.get("USER", "root"), "--remove")
-        if STATE:
-            dump = subprocess.check_output(["pg_dump", "--no-owner", "-x", STATE], text=True)
+        if self.database:
+            dump = subprocess.check_output(
+                ["pg_dump", "--no-owner", "-x", self.database], text=True
+            )
             # Older versions of psql don't know these lines.
             lines = [line for line in dump.splitlines(True) if "restrict " not in line[:12]]
             (STORED / f"{version}.pgsql").write_text("".join(lines))
@@ -56,9 +60,9 @@ class Stored(unittest.TestCase):
             db.execute("VACUUM INTO ?", (str(STORED / f"{version}.sqlite"),))
 
     def load(self, file, place):
-        if STATE:
+        if self.database:
             drop = "DROP SCHEMA IF EXISTS reprise CASCADE"
-            psql = ["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-c", drop, "-f", file, STATE]
+            psql = ["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-c", drop, "-f", file, self.database]
             subprocess.run(psql, check=True, capture_output=True)
         else:
             shutil.copy(file, place.directory / "state/reprise.sqlite")
@@ -67,7 +71,7 @@ class Stored(unittest.TestCase):
     def test_they_open_whole(self):
         if version := os.environ.get("RECORD"):
             self.record(version)
-        files = list(STORED.glob("*.pgsql" if STATE else "*.sqlite"))
+        files = list(STORED.glob("*.pgsql" if self.database else "*.sqlite"))
         self.assertTrue(files)
         for file in files:
             place = self.place()
@@ -85,3 +89,8 @@ class Stored(unittest.TestCase):
             self.assertEqual('<option value="live"' in form, file.stem != "1.1.0")
             ada.decide(run, "answer", task="go", answer="yes", resume=True)
             ada.wait(run, "succeeded")
+
+
+@pytest.mark.usefixtures("postgres")
+class StoredInPostgres(Stored):
+    pass
