@@ -1,4 +1,4 @@
-"""ports.py REPRISE [NAME…]: runs vendors' procedures on their software, with a kill and a resume.
+"""Runs vendors' procedures on their software, with a kill and a resume.
 
 The hosts are sshd on loopback addresses. The software is unpacked from Debian by lab/debian, which
 needs root. Each result is verified in the software itself.
@@ -13,8 +13,6 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
 import time
 import urllib.request
 
@@ -26,7 +24,7 @@ PASSWORD = "port-of-call"
 
 
 def debian(suite, packages):
-    command = [HERE.parents[3] / "lab/debian", suite, *packages.split()]
+    command = [HERE.parents[1] / "lab/debian", suite, *packages.split()]
     return pathlib.Path(subprocess.check_output(command, text=True).strip())
 
 
@@ -37,12 +35,12 @@ def wait_for(what, condition):
             if condition():
                 return
         time.sleep(0.2)
-    raise SystemExit(f"timed out: {what}")
+    raise AssertionError(f"timed out: {what}")
 
 
 def expect(what, actual, wanted):
     if actual != wanted:
-        raise SystemExit(f"{what}: {actual!r} instead of {wanted!r}")
+        raise AssertionError(f"{what}: {actual!r} instead of {wanted!r}")
 
 
 class Host:
@@ -129,7 +127,7 @@ class Lab:
                     break
         if engine.returncode != -signal.SIGKILL:
             subprocess.run([self.reprise, "show"], check=False, **options)
-            raise SystemExit(f"{runbook} ended with {engine.returncode} before {step}")
+            raise AssertionError(f"{runbook} ended with {engine.returncode} before {step}")
         subprocess.run([self.reprise, "resume", "--yes"], check=True, **options)
         shown = subprocess.check_output([self.reprise, "show", "--json"], **options)
         killed = [
@@ -287,17 +285,3 @@ PORTS = {
     "knot-record": knot_record,
     "nats-upgrade": nats_upgrade,
 }
-
-
-def main(reprise, *names):
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
-    os.makedirs("/run/sshd", exist_ok=True)
-    for name in names or PORTS:
-        with tempfile.TemporaryDirectory(prefix="reprise-ports-", dir="/var/tmp") as directory:
-            with contextlib.closing(Lab(os.path.abspath(reprise), pathlib.Path(directory))) as lab:
-                PORTS[name](lab)
-        print(f"passed: {name}", flush=True)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:] or sys.exit(__doc__))
