@@ -5,6 +5,7 @@ import json
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -38,21 +39,24 @@ class Module:
 
 
 def swift_suites(may_be_missing: bool) -> list[Suite]:
-    suites = []
-    for bundle in BUNDLES:
-        if not (ROOT / bundle).exists():
-            if may_be_missing:
-                continue
-            raise SetupError(f"{bundle} is missing: .ci/build makes it")
-        tests: dict[str, list[str]] = {}
-        for test in output_of(str(ROOT / bundle), *SWIFT_TESTING, "--list-tests").splitlines():
-            # Whatever else a bundle prints while it lists is no identifier.
-            if test.endswith(")") and "." in test.split()[0]:
-                tests.setdefault(test.partition("/")[0], []).append(test)
-        if not tests and not may_be_missing:
-            raise SetupError(f"{bundle} has no tests")
-        suites += [Suite(str(ROOT / bundle), name, tests[name]) for name in sorted(tests)]
-    return suites
+    # A bundle takes half a second to list its tests.
+    with ThreadPoolExecutor() as threads:
+        listings = dict(zip(BUNDLES, threads.map(suites_of, BUNDLES)))
+    for bundle, suites in listings.items():
+        if not suites and not may_be_missing:
+            raise SetupError(f"{bundle} is missing or has no tests: .ci/build makes it")
+    return [suite for suites in listings.values() for suite in suites]
+
+
+def suites_of(bundle: str) -> list[Suite]:
+    if not (ROOT / bundle).exists():
+        return []
+    tests: dict[str, list[str]] = {}
+    for test in output_of(str(ROOT / bundle), *SWIFT_TESTING, "--list-tests").splitlines():
+        # Whatever else a bundle prints while it lists is no identifier.
+        if test.endswith(")") and "." in test.split()[0]:
+            tests.setdefault(test.partition("/")[0], []).append(test)
+    return [Suite(str(ROOT / bundle), name, tests[name]) for name in sorted(tests)]
 
 
 def python_modules() -> list[str]:
