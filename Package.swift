@@ -13,6 +13,7 @@ let imports: [String: [String]] = [
   "RunbookStore": ["RunbookSystem"],
   "RunbookTransport": ["RunbookSystem", "RunbookReport"],
   "RunbookApp": ["RunbookLanguage", "RunbookStore", "RunbookTransport"],
+  "RunbookDrafting": ["RunbookApp"],
   "RunbookWeb": ["RunbookApp"],
   "RunbookTestSupport": ["RunbookLanguage", "RunbookRehearsal", "Harness"],
   "GeneratedRuns": ["RunbookTestSupport"],
@@ -39,6 +40,17 @@ func tool(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
     name: String(path.split(separator: "/")[1]), dependencies: dependencies, path: path)
 }
 
+// All test targets are linked into one bundle. `make try` keeps one of them, and of that only the files that its suite
+// needs.
+let onlyTests: String? = Context.environment["REPRISE_TEST_TARGET"]
+let leftOut: [String] =
+  Context.environment["REPRISE_TESTS_LEFT_OUT"]?.split(separator: ":").map(String.init) ?? []
+
+func test(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
+  .testTarget(
+    name: name, dependencies: dependencies, exclude: exclude + (name == onlyTests ? leftOut : []))
+}
+
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 
 let program: [Target] = [
@@ -58,11 +70,12 @@ let program: [Target] = [
   library("RunbookStore", ["CSQLite"]),
   library("RunbookTransport", ["CLibSSH2", "CSpawn", "CCrypto", logging]),
   library("RunbookApp", [logging]),
+  library("RunbookDrafting", ["CCommonMark"]),
   library("RunbookWeb", [.product(name: "Hummingbird", package: "hummingbird"), logging]),
   .executableTarget(
     name: "reprise",
-    dependencies: modules("RunbookWeb", "RunbookRehearsal") + [
-      .product(name: "ArgumentParser", package: "swift-argument-parser"), "CCommonMark",
+    dependencies: modules("RunbookDrafting", "RunbookWeb", "RunbookRehearsal") + [
+      .product(name: "ArgumentParser", package: "swift-argument-parser")
     ]),
 ]
 
@@ -84,27 +97,23 @@ let tools: [Target] = [
 
 // The black-box tests are a package of their own, in Acceptance.
 let tests: [Target] = [
-  .testTarget(name: "ArchitectureTests"),
-  .testTarget(name: "RunbookCoreTests", dependencies: modules("RunbookRehearsal")),
-  .testTarget(
-    name: "RunbookLanguageTests", dependencies: modules("RunbookTestSupport", "LanguageFuzzing"),
+  test("ArchitectureTests", []),
+  test("RunbookCoreTests", modules("RunbookRehearsal")),
+  test(
+    "RunbookLanguageTests", modules("RunbookTestSupport", "LanguageFuzzing"),
     exclude: ["Fixtures"]),
-  .testTarget(name: "RunbookEngineTests", dependencies: modules("RunbookTestSupport")),
-  .testTarget(name: "SimulationTests", dependencies: modules("GeneratedRuns")),
-  .testTarget(
-    name: "RunbookReportTests", dependencies: modules("RunbookTestSupport", "RunbookSystem")),
-  .testTarget(
-    name: "RunbookJournalTests",
-    dependencies: modules("RunbookTestSupport", "RunbookApp", "JournalTestWriter"),
+  test("RunbookEngineTests", modules("RunbookTestSupport")),
+  test("SimulationTests", modules("GeneratedRuns")),
+  test("RunbookReportTests", modules("RunbookTestSupport", "RunbookSystem")),
+  test(
+    "RunbookJournalTests", modules("RunbookTestSupport", "RunbookApp", "JournalTestWriter"),
     exclude: ["Fixtures"]),
-  .testTarget(name: "RunbookTransportTests", dependencies: modules("HostFuzzing", "RunbookStore")),
-  .testTarget(name: "RunbookAppTests", dependencies: modules("RunbookTestSupport", "RunbookApp")),
-  .testTarget(name: "RunbookWebTests", dependencies: modules("RunbookTestSupport", "RunbookWeb")),
-  .testTarget(name: "WholeProgramTests", dependencies: modules("GeneratedRuns", "RunbookApp")),
+  test("RunbookTransportTests", modules("HostFuzzing", "RunbookStore")),
+  test("RunbookAppTests", modules("RunbookTestSupport", "RunbookApp")),
+  test("RunbookDraftingTests", modules("RunbookDrafting", "Harness")),
+  test("RunbookWebTests", modules("RunbookTestSupport", "RunbookWeb")),
+  test("WholeProgramTests", modules("GeneratedRuns", "RunbookApp")),
 ]
-
-// All test targets are linked into one bundle. `.ci/build TARGET` keeps one, so that only what it imports is built.
-let onlyTests: String? = Context.environment["REPRISE_TEST_TARGET"]
 
 let package = Package(
   name: "reprise",

@@ -1,6 +1,7 @@
 import ArgumentParser
 import RunbookApp
 import RunbookCore
+import RunbookDrafting
 import RunbookReport
 import RunbookSystem
 

@@ -105,7 +105,7 @@ import Synchronization
     else { return }
     reviews.withLock { $0[path] = Review(text: text) }
     Task.detached { [self] in
-      let found = CheckCommand.review(sources).filter { $0.place?.file.name == path }
+      let found = ShellReview.localDiagnostics(of: sources).filter { $0.place?.file.name == path }
       reviews.withLock { reviews in
         // Discard the result if a review of newer text has started since.
         if reviews[path]?.text === text { reviews[path]?.found = found }

@@ -182,7 +182,7 @@ struct DraftedRunbook {
       let draft = SourceFile(name: file, text: text)
       let text = Formatter.format(draft).text ?? text
       let source = SourceFile(name: file, text: text)
-      let found = try directory.compile(source).diagnostics + CheckCommand.review([source])
+      let found = try directory.compile(source).diagnostics + ShellReview.localDiagnostics(of: [source])
       let lines: [String] = text.lines
       let starts: [Int] = Self.stepStarts(in: lines)
       var hasChanged = false
@@ -237,7 +237,7 @@ struct DraftedRunbook {
     var draft = self
     draft.steps = steps[..<index].filter { $0.output != nil || $0.decision != nil } + [steps[index]]
     let source = SourceFile(name: file, text: draft.text)
-    let found = try directory.compile(source).diagnostics + CheckCommand.review([source])
+    let found = try directory.compile(source).diagnostics + ShellReview.localDiagnostics(of: [source])
     return found.first(where: \.isError).map { $0.summary + ($0.help.map { "; " + $0 } ?? "") }
   }
 }

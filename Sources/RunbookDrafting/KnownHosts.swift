@@ -5,21 +5,21 @@ import RunbookReport
 import RunbookSystem
 
 /// The hosts that a new runbook can name, from the site's inventory or an inventory file beside the runbooks.
-struct KnownHosts {
+package struct KnownHosts {
   /// A group, and what has to be declared for it.
   typealias Selection = (declarations: [String], group: String)
 
   /// The `inventory` line to add if the site declares none.
   private(set) var declaration: String?
   /// The groups of `site.runbook`.
-  let groups: [String]
-  private(set) var hosts: [String] = []
+  package let groups: [String]
+  package private(set) var hosts: [String] = []
   /// The names that `site.runbook` declares. A runbook can't declare them again.
   let siteNames: Set<String>
   private(set) var users: [String: String] = [:]
   private var addresses: [String: [String]] = [:]
 
-  init(_ directory: RunbookDirectory) {
+  package init(_ directory: RunbookDirectory) {
     let site = try? directory.read(Path.join(directory.path, "site.runbook"))
     groups = site.map(SiteGroups.names) ?? []
     let text: String = String(decoding: site?.bytes ?? [], as: UTF8.self)
