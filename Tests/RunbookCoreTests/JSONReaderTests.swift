@@ -1,6 +1,6 @@
 import Testing
 
-@testable import RunbookCore
+@testable import RunbookPlan
 
 @Suite struct JSONReaderTests {
   @Test(

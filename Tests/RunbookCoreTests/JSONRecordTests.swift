@@ -1,4 +1,4 @@
-import RunbookCore
+import RunbookPlan
 import Testing
 
 @Suite("Items of --json and of the API")

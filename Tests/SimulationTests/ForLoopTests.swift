@@ -5,6 +5,7 @@ import Testing
 @testable import RunbookCore
 @testable import RunbookEngine
 @testable import RunbookLanguage
+@testable import RunbookPlan
 @testable import RunbookRehearsal
 @testable import RunbookReport
 

@@ -1,4 +1,5 @@
 import Foundation
+import RunbookPlan
 import RunbookTestSupport
 import Testing
 
