@@ -99,7 +99,8 @@ package struct NewRunbook {
     }
     if let (name, rows) = drafted.hosts.file, !rows.isEmpty {
       try Self.refuseExisting(beside(name))
-      files.append((beside(name), (["name\taddress\tuser\tport"] + rows).map { $0 + "\n" }.joined()))
+      files.append(
+        (beside(name), (["name\taddress\tuser\tport"] + rows).map { $0 + "\n" }.joined()))
     }
     try write(files, in: directory)
     for summary in summaries { summary.write(gaps: summary.gapsOfPage) }
@@ -189,7 +190,9 @@ package struct NewRunbook {
       person?.say("\(index + 1)  ".leftPadded(to: 5) + Printable.text(secrets.hide(in: command)))
     }
     if commands.count == 1 { return all }
-    while let answer = person?.ask("Which commands should it include? For example 3-7 9; Enter for all.") {
+    while let answer = person?.ask(
+      "Which commands should it include? For example 3-7 9; Enter for all.")
+    {
       let numbers = answer.split { " ,".contains($0) }.map { part -> ClosedRange<Int>? in
         let ends = part.split(separator: "-", omittingEmptySubsequences: false).map { Int($0) }
         guard let first = ends.first ?? nil, let last = ends.last ?? nil, ends.count < 3,

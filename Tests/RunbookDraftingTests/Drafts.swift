@@ -31,5 +31,6 @@ import Testing
   }
   let written = try TextFile.read(runbooks + "/r.runbook").bytes
   let lines = written.split(separator: 0x0A, omittingEmptySubsequences: false)
-  return lines.map { String(decoding: $0.drop { $0 == 0x20 }, as: UTF8.self) }.joined(separator: "\n")
+  return lines.map { String(decoding: $0.drop { $0 == 0x20 }, as: UTF8.self) }.joined(
+    separator: "\n")
 }

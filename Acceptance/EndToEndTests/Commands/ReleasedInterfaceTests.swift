@@ -28,7 +28,8 @@ struct ReleasedInterfaceTests {
     .enabled(
       if: system("git -C '\(Repository.root)' cat-file -e f01997ac 2>/dev/null") == 0,
       "needs the git history"), arguments: ["f01997ac", "f26babda"])
-  func copiesOfTheReleasedRunbooksStillCompileAndPassTheirRehearsals(_ release: String) async throws {
+  func copiesOfTheReleasedRunbooksStillCompileAndPassTheirRehearsals(_ release: String) async throws
+  {
     let result = try await Workplace().shell(
       """
       set -e

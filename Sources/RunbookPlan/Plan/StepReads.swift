@@ -60,7 +60,9 @@ package struct StepReads {
 
 extension NameTable {
   /// The names under which a declaration may be read.
-  package static func forms(of name: String) -> [String] { [name, name + "_addresses", name + "_by_host"] }
+  package static func forms(of name: String) -> [String] {
+    [name, name + "_addresses", name + "_by_host"]
+  }
 }
 
 extension Check {
