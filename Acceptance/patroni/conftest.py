@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import subprocess
 import tempfile
 import uuid
 from pathlib import Path
@@ -59,9 +60,13 @@ def site_lab(monkeypatch):
     """The first site's lab, which is up. Its disks are too large for a /tmp in memory."""
     monkeypatch.setenv("LAB_STATE", f"/var/lib/reprise-lab-{uuid.uuid4().hex[:8]}")
     require_machine(ROOT / "lab/check")
+    up = subprocess.Popen([ROOT / "lab/up"], stdin=subprocess.DEVNULL)
     try:
-        run(ROOT / "lab/up")
+        assert up.wait() == 0
         begin_with_15()
         yield
     finally:
+        # lab/down refuses while an interrupted lab/up exists, even as a zombie.
+        up.kill()
+        up.wait()
         run(ROOT / "lab/down")
