@@ -10,7 +10,7 @@ struct LimitedApprovalTests {
 
   /// The limit leaves only db1.
   private func skipped(_ body: String) throws -> StepPath? {
-    let runbook = try TestRunbook("hosts last is \"db3\"\n" + body)
+    let runbook = try TestRunbook("hosts last is \"db3\" \(body) step end on last { check `c` }")
     let binding = runbook.binding.limited(to: ["db1"])
     return LimitedApprovals(runbook.plan, binding).firstSkipped?.question
   }
@@ -23,9 +23,11 @@ struct LimitedApprovalTests {
     "step a { output who from `who` } hosts found in db from output who step go on found { \(ask) }",
     "step a on db { output leads: bool from `leads` } step go on db where leads { \(ask) }",
     "step a on last { output busy: bool = false from `busy` } step go when busy { \(ask) }",
+    "step a on db { check `note` } step b { output n: int from `sum` } step go when n > 5 { \(ask) }",
+    "first of { phase safe { step a on db { check `idle` } } phase asked { step go { \(ask) } } }",
   ])
   func aQuestionThatTheLimitMayRemoveIsFound(_ question: String) throws {
-    #expect(try skipped(question + "\n" + Self.purge) == "go")
+    #expect(try skipped(question + "\n" + Self.purge)?.hasSuffix("go") == true)
   }
 
   @Test(arguments: [
@@ -36,6 +38,7 @@ struct LimitedApprovalTests {
     "step go on last { confirm \"Go?\" } \(purge)",
     "\(purge) step go on last { \(ask) }",
     "step go on last { \(ask) } step purge on last { run `purge` rollback `undo` }",
+    "step a { output busy: bool from `busy` } step go when busy { \(ask) } \(purge)",
     "input careful = false step go on last when careful { \(ask) } \(purge)",
   ])
   func otherLimitsAreHarmless(_ body: String) throws {

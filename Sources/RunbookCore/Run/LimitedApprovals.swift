@@ -14,7 +14,9 @@ package struct LimitedApprovals {
   /// The first such question, and the first change after it.
   package var firstSkipped: (question: StepPath, change: StepPath)? {
     guard state.binding.lost != nil else { return nil }
-    let steps = state.index.steps.filter { state.selects(nil, for: Instance($0.path)) != false }
+    let steps = state.index.steps.filter {
+      isDecidedDuringRun($0) || state.selects(nil, for: Instance($0.path)) != false
+    }
     let changes = steps.filter { $0.changesHost && !groups(of: $0.path).contains(where: isEmptied) }
     for question in steps where question.answerers != nil && mayBeSkipped(question) {
       let place = Instance(question.path)
@@ -37,8 +39,12 @@ package struct LimitedApprovals {
       let hosts = state.members(of: group, at: nil)
       if !hosts.contains(where: { state.selects($0, for: place) == true }) { return true }
     }
-    let outputs = groups.flatMap(state.selectors) + outputs(deciding: question.path)
-    return outputs.flatMap(\.writers).flatMap(self.groups).contains(where: isNarrowed)
+    // What a step finds on fewer hosts can reach a condition in any way, also through a local step or a file.
+    return isDecidedDuringRun(question)
+      && state.index.steps.contains { step in
+        step.path != question.path && self.groups(of: step.path).contains(where: isNarrowed)
+          && !state.index.follows(Instance(step.path), Instance(question.path))
+      }
   }
 
   private func isNarrowed(_ group: GroupID) -> Bool {
@@ -56,25 +62,26 @@ package struct LimitedApprovals {
     }
   }
 
-  /// The outputs in the conditions and lists that decide whether the step is reached. Without its hosts, an output
-  /// takes its default.
-  private func outputs(deciding step: StepPath) -> [OutputReference] {
-    nodes(around: step).flatMap { node -> [OutputReference] in
+  /// Whether earlier steps decide if this one is reached: by a condition, a list, a group or a failed alternative.
+  private func isDecidedDuringRun(_ step: Step) -> Bool {
+    if groups(of: step.path).contains(where: { state.plan.group($0)?.within != nil }) {
+      return true
+    }
+    return nodes(around: step.path).contains { node in
       switch node.kind {
       case .step(let step):
-        outputs(in: step.when, step.environment) + outputs(in: step.condition, step.environment)
-      case .sequence(_, let when, let environment?): outputs(in: when, environment)
-      case .loop(let loop): outputs(in: loop.items?.list, loop.environment)
-      case .sequence, .parallel, .firstOf: []
+        [step.when, step.condition].contains { isDecidedDuringRun($0, step.environment) }
+      case .sequence(_, let when, let environment?): isDecidedDuringRun(when, environment)
+      case .loop(let loop): isDecidedDuringRun(loop.items?.list, loop.environment)
+      case .firstOf: true
+      case .sequence, .parallel: false
       }
     }
   }
 
-  private func outputs(in expression: Expression?, _ environment: Int) -> [OutputReference] {
+  private func isDecidedDuringRun(_ expression: Expression?, _ environment: Int) -> Bool {
     let meanings = state.plan.environments[environment].meanings
-    return (expression?.names ?? []).flatMap { meanings[$0]?.pieces ?? [] }.compactMap {
-      if case .output(let output) = $0 { output } else { nil }
-    }
+    return expression?.names.contains { meanings[$0]?.isKnownBeforeRun == false } ?? false
   }
 
   private func nodes(around step: StepPath) -> [PlanIndex.Node] {
