@@ -22,8 +22,12 @@ package struct ExchangeBuilder {
     switch attempt.purpose {
     case .forward:
       items += probes(.require, step.requires, id, step)
-      items += probes(.unless, step.unless, id, step) + fileGuard
-      if let action = action(id, step, .forward) { items.append(action) }
+      if let apply = pendingApply(id, step) {
+        items.append(apply)
+      } else {
+        items += probes(.unless, step.unless, id, step) + fileGuard
+        if let action = action(id, step, .forward) { items.append(action) }
+      }
       items += checksAndOutputs(id, step)
     case .rollback:
       guard let action = action(id, step, .rollback) else { return nil }
@@ -180,6 +184,15 @@ package struct ExchangeBuilder {
       directory: id.target == .local ? state.description?.localDirectory : nil)
     exchange.dropUnreadValues()
     return exchange
+  }
+
+  private func pendingApply(_ id: TaskID, _ step: Step) -> Exchange.Item? {
+    guard let code = step.apply, let task = state.tasks[id],
+      PendingApply(step, task, in: state).isAllThatIsLeft
+    else { return nil }
+    return .action(
+      ActionScript.apply(script(code, id, step)),
+      timeout: state.amount(step.timeout, environment: step.environment))
   }
 
   private func action(

@@ -166,9 +166,16 @@ struct TaskScheduler {
   ///
   ///     unless `installed`  run `install`  check `healthy`  retry 2
   private func skipAction(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
-    guard pass.waits, !step.checks.isEmpty, pass.state.tasks[id]?.isTouched == true else {
+    guard pass.waits, let task = pass.state.tasks[id], task.isTouched else {
       return pass.end(id, .satisfied)
     }
+    if PendingApply(step, task, in: pass.state).isAllThatIsLeft {
+      guard pass.state.cancelledBy == nil, !isUndoing else {
+        return pass.end(id, .failed(.cancelled))
+      }
+      return pass.gate.isBarred ? .active : AttemptStarter.start(id, .forward, &pass)
+    }
+    if step.checks.isEmpty { return pass.end(id, .satisfied) }
     if let failure = pass.absentValues(of: id).failure(of: step) {
       return pass.end(id, .failed(failure))
     }

@@ -1,0 +1,44 @@
+import Testing
+
+@testable import Harness
+
+@Suite struct PendingApplyTests {
+  private func place(_ action: String) throws -> Workplace {
+    let place = try Workplace()
+    try place.write("conf", "old\n")
+    try place.write("new", "new\n")
+    try place.writeRunbook(
+      "work",
+      """
+      step s {
+        unless `grep -q new ../conf || test -e ../hands-off`
+        \(action.replacing("HERE", with: place.directory))
+        apply `test -e ../ready; cat ../conf >> ../loaded`
+        retry 2 every 50ms
+      }
+      """)
+    return place
+  }
+
+  @Test(arguments: [#"write "HERE/conf" { content "new\n" }"#, #"upload "../new" to "HERE/conf""#])
+  func unlessDoesNotHideAFailedApply(_ action: String) async throws {
+    let place = try place(action)
+    #expect(try await place.reprise("run", "work").status == 1)
+    #expect(try await place.reprise("resume", "work").status == 1)
+    try place.write("ready", "")
+    #expect(try await place.reprise("resume", "work").status == 0)
+    #expect(try await place.shell("cat loaded").text == "new\n")
+    #expect(try await place.reprise("rollback", "work", "--yes").status == 0)
+    #expect(try await place.shell("cat conf loaded").text == "old\nnew\nold\n")
+  }
+
+  @Test func unlessStillKeepsTheFileFromBeingWritten() async throws {
+    let place = try place(#"write "HERE/conf" { content `false` }"#)
+    #expect(try await place.reprise("run", "work").status == 1)
+    for file in ["hands-off", "ready"] { try place.write(file, "") }
+    #expect(try await place.reprise("resume", "work").status == 0)
+    let undone = try await place.reprise("rollback", "work", "--yes")
+    #expect(undone.status == 0, "\(undone.text)")
+    #expect(try await place.shell("cat conf; ls loaded").text.hasPrefix("old\nls: "))
+  }
+}

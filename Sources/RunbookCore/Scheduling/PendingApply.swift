@@ -1,0 +1,28 @@
+/// `unless` skips a step's file action, but not the `apply` that an earlier attempt has left pending. Here the first
+/// attempt makes `unless` true and fails to reload, the second finds that `unless` holds, and a third only reloads:
+///
+///     unless `grep -q new /etc/app`  write "/etc/app" { content "new" }  apply `reload`  retry 2
+package struct PendingApply {
+  private let step: Step
+  private let task: TaskState
+  private let state: RunState
+
+  package init(_ step: Step, _ task: TaskState, in state: RunState) {
+    self.step = step
+    self.task = task
+    self.state = state
+  }
+
+  /// Whether the task's next attempt, or the one in flight, runs `apply` without the action. The host knows whether
+  /// a file has really changed.
+  package var isAllThatIsLeft: Bool {
+    guard step.apply != nil, task.isTouched else { return false }
+    let earlier = task.attempts.filter { !state.inFlight.contains($0) }
+      .compactMap { state.attempts[$0] }.filter { $0.attempt.purpose == .forward }
+    guard let action = earlier.last(where: { $0.end == nil || $0.end?.status != nil }),
+      action.end?.status != 0
+    else { return false }
+    return earlier.last?.end?.verdict == .satisfied
+      || step.unless.contains { !$0.isAskedOnHost && !state.isFalse($0, task.id, step) }
+  }
+}
