@@ -284,7 +284,7 @@ package struct Trial: Sendable {
           case .rebootedBeforeClaim: started.contains(key) || fleet.powerCuts == 0
           case .directoryReplaced: !fleet.lostDirectories.contains(id.host ?? "local")
           case .wrapperDied, .claimTorn, .unreachable, .changed, .edited, .outputLost, .valueLost,
-            .overdue:
+            .overdue, .cancelled:
             true
           }
         if canBeKnown {

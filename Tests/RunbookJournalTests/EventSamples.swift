@@ -215,7 +215,7 @@ enum EventSamples {
     events += [
       Doubt.rebooted, .valueLost, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied,
       .claimTorn,
-      .unreachable, .changed,
+      .unreachable, .changed, .cancelled,
     ].map { .doubtRaised(task, $0) }
     return events
   }()

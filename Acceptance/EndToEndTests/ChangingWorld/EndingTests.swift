@@ -38,33 +38,6 @@ struct EndingTests {
   }
 
   @Test(.timeLimit(.minutes(2)))
-  func aCancelledActionIsNotDoneByExitingWith0() async throws {
-    try await Site.run(hosts: 1) { site in
-      try site.writeRunbook(
-        "work",
-        """
-        step backup on all {
-          run ```
-            trap 'exit 0' TERM
-            echo x >"$marks/begun"
-            while test -d "$marks" && ! test -e "$marks/go"; do sleep 0.1 || :; done
-            echo x >"$marks/backup"
-          ```
-          no rollback "a test"
-        }
-        step wipe on all { run `ls "$marks" >"$marks/.seen"` no rollback "a test" }
-        """)
-      let run = try site.start(["run", "work"])
-      #expect(await waitUntil(.seconds(20)) { site.mark("begun") != nil })
-      #expect(try await site.reprise("cancel", "work").status == 0)
-      #expect(try await run.wait().status == 1)
-      try site.write("marks/go", "")
-      #expect(try await site.reprise("resume", "work").status == 0)
-      #expect(site.mark(".seen") == "backup\nbegun\ngo\n")
-    }
-  }
-
-  @Test(.timeLimit(.minutes(2)))
   func cancelTakesOverARunThatNobodyDrives() async throws {
     try await Site.run(hosts: 2) { site in
       try site.writeRunbook("work", "  lock \"a test of $marks\" on all\n" + Self.long)

@@ -777,7 +777,8 @@ _run() {
   # ksh adds 256 to a signal's number.
   [ "$_code" -lt 256 ] || _code=$((_code - 128))
   # After a cancel, 0 proves nothing: a TERM handler that ends with `exit` returns it too.
-  [ "$_code" != 0 ] || [ ! -e "$_key.x" ] || _code=143
+  _caught=''
+  [ "$_code" != 0 ] || [ ! -e "$_key.x" ] || _code=143 _caught=caught
   _turn_streams
 }
 
@@ -885,7 +886,7 @@ _a() {
           _explain_sudo
           _u "$_reason"
           ;;
-        *) _end a ;;
+        *) _end a 0 $_caught ;;
       esac
       return
       ;;

@@ -342,6 +342,8 @@ package enum Doubt: String, Codable, Hashable, Sendable {
   case edited
   /// Found before a rollback: it reads an output whose original value is not known.
   case valueLost
+  /// The action exited with 0 after a cancel. No check settles this: one that looks for a backup also finds half of one.
+  case cancelled
 
   /// The action may still be running. It is not restarted, and the next owner asks the host again before
   /// anyone decides.

@@ -75,6 +75,8 @@ package struct ExchangeEnd: Codable, Hashable, Sendable {
   package var outputEnd = OutputEnd.whole
   /// A signal ended the action or a check, and the host's init system reported a shutdown.
   package var isShuttingDown: Bool = false
+  /// The action exited with 0 after a cancel, which the host records as 143. The journal does not store this flag.
+  package var hasCaughtCancel: Bool = false
   /// The engine could not fetch the file. The verdict is `notStarted`, since the host is unchanged.
   package var isFailedDownload: Bool = false
   /// A file action or an `apply` found nothing to do.

@@ -176,12 +176,27 @@ final class AttemptTracker {
     switch step {
     case .wait, .recover: break
     case .requestStatus: run.afterCommit { self.requestStatus(key) }
+    case .take(.end(let end, _)) where leavesDoubt(end, of: key):
+      follow(key, follower, .take(.doubt(.cancelled)))
     case .take(.end(let end, let mayLackOutput)):
       if !handOver(key, after: end) { close(key, end, mayLackOutput: mayLackOutput) }
     case .take(.doubt(let doubt)):
       if handOver(key, after: nil) { return }
       forget(key)
       if let task = run.state.attempts[key]?.task { run.record(.doubtRaised(task, doubt)) }
+    }
+  }
+
+  /// An action that exits with 0 after a cancel may have ignored the signal and finished, or caught it and given up.
+  /// That does not matter for built-in actions and `apply`, which are safe to repeat.
+  private func leavesDoubt(_ end: ExchangeEnd, of key: AttemptKey) -> Bool {
+    guard end.hasCaughtCancel, !end.timedOut, end.survivors.isEmpty, !overdue.contains(key),
+      let attempt = run.state.attempts[key], let step = run.state.index.step(attempt.task.step),
+      step.isApply != true
+    else { return false }
+    switch (attempt.attempt.purpose, step.action, step.rollback) {
+    case (.forward, .run?, _), (.rollback, _, .code): return true
+    default: return false
     }
   }
 
@@ -227,6 +242,7 @@ final class AttemptTracker {
     }
     // A power cut can lose the host's log and keep the end. The probes only read, so they are run again.
     if end.verdict == .complete, lacksOutputAnswer(key) { end.verdict = .interrupted }
+    end.hasCaughtCancel = false
     forget(key)
     output.recordLostOutput(key, end)
     run.record(.exchangeEnded(key: key, end, mayLackOutput: mayLackOutput))

@@ -122,6 +122,10 @@ package struct ReportWords: Sendable {
       self(
         "the state directory was replaced, or it started on another machine",
         "le répertoire d'état a changé, ou l'action a commencé sur une autre machine")
+    case .cancelled:
+      self(
+        "it was cancelled, but exited with 0",
+        "l'action a été annulée, mais s'est terminée avec le code 0")
     case .wrapperDied:
       self("its supervisor was killed", "son superviseur a été tué de l'extérieur")
     case .claimTorn: self("its claim is incomplete", "sa revendication est incomplète")

@@ -46,6 +46,7 @@ package enum FailureWords {
       return host == nil
         ? "it started on another machine, or the state directory of this one was replaced"
         : "the state directory of \(place) is not the one it started with"
+    case .cancelled: return "it was cancelled, but exited with 0: it may have finished or given up"
     case .wrapperDied: return "its supervisor was killed before it recorded the result"
     case .claimTorn: return "its supervisor's record on \(place) is incomplete"
     case .overdue: return "it is long overdue, and \(place) has not reported a result"

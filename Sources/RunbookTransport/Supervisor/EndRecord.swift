@@ -59,6 +59,7 @@ struct EndRecord {
       outputSize: output ?? 0, errorSize: error ?? 0, logSize: log ?? 0)
     end.outputEnd = mark ?? .whole
     end.isShuttingDown = ["a", "k"].contains(words[0]) && reason == "shutdown"
+    end.hasCaughtCancel = words[0] == "a" && reason == "caught"
     // A process may be noted both as a survivor and as a stray.
     for survivor in survivors where !end.survivors.contains(survivor) {
       end.survivors.append(survivor)

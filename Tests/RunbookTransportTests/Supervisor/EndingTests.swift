@@ -107,6 +107,7 @@ struct EndingTests {
         station.link.send(.cancel(key: name, graceSeconds: 20))
         let end = try await station.ended(name).end
         #expect(end.cancelled && end.verdict == verdict, "\(name)")
+        #expect(end.hasCaughtCancel == (name == "action"), "\(name)")
       }
     }
   }

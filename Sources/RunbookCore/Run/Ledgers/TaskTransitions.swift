@@ -124,7 +124,7 @@ extension TaskState {
       isTouched = true
       if case .polling(_, .settling) = phase {
         phase = .inDoubt(doubt)
-      } else if doubt == .unreachable || doubt == .edited {
+      } else if doubt == .unreachable || doubt == .edited || doubt == .cancelled {
         // No check can run on an unreachable host, or say whether someone's edit may be replaced.
         phase = .inDoubt(doubt)
       } else {
@@ -133,6 +133,8 @@ extension TaskState {
       }
     case .rollback:
       if case .settling = undo {
+        undo = .inDoubt(doubt)
+      } else if doubt == .cancelled {
         undo = .inDoubt(doubt)
       } else {
         undo =
@@ -211,7 +213,9 @@ extension TaskState {
       lastPoll = nil
       return
     }
-    if case .inDoubt(let doubt) = phase, doubt != .edited, Self.canSettleAction(of: step()) {
+    if case .inDoubt(let doubt) = phase, doubt != .edited, doubt != .cancelled,
+      Self.canSettleAction(of: step())
+    {
       phase = .polling(since: now, .settling(doubt))
       lastPoll = nil
     } else if case .polling(_, let polling) = phase {
@@ -225,6 +229,7 @@ extension TaskState {
       return
     // No check can settle this: it would read the same wrong value.
     case .inDoubt(.valueLost): return
+    case .inDoubt(.cancelled): return
     case .polling(_, let check): undo = .polling(since: now, check: check)
     case .settling(_, let doubt): undo = .settling(since: now, doubt)
     case .inDoubt(let doubt) where Self.canSettleRollback(of: step()):
