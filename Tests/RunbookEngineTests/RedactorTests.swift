@@ -93,7 +93,7 @@ struct RedactorTests {
     }
   }
 
-  @Test(arguments: 0..<40)
+  @Test(arguments: Sample.of(0..<40, 5, for: "splits"))
   func hidesThemWhateverTheSplit(seed: Int) {
     var choices = Choices(seed: UInt64(seed))
     let redactor = redactor(Self.secrets)

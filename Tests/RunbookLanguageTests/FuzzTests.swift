@@ -8,9 +8,10 @@ import Testing
   func brokenRunbooksBreakNothing(_ seed: Int) throws {
     let root = URL(filePath: #filePath)
       .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+    let count = Sample.isWhole ? 3000 : 500
     let ended = try SpawnedProcess.shell(
-      ".build/debug/fuzz-language --count 3000 --seed \(seed)", in: root.path)
+      ".build/debug/fuzz-language --count \(count) --seed \(seed)", in: root.path)
     #expect(ended.status == 0, "\(ended.text)")
-    #expect(ended.text.contains("3000 inputs of"), "\(ended.text)")
+    #expect(ended.text.contains("\(count) inputs of"), "\(ended.text)")
   }
 }

@@ -1,4 +1,5 @@
 import LanguageFuzzing
+import RunbookTestSupport
 import Testing
 
 @testable import RunbookCore
@@ -13,7 +14,9 @@ import Testing
     }.diagnostics.map(\.code)
   }
 
-  @Test(arguments: ["phase p { ", "parallel { ", "first of { ", "step a { ", "( ", "{ "])
+  @Test(
+    arguments: Sample.of(
+      ["phase p { ", "parallel { ", "first of { ", "step a { ", "( ", "{ "], 2, for: "nesting"))
   func deepNestingIsNoStackOverflow(_ opening: String) {
     let text = "runbook r { " + String(repeating: opening, count: 50_000)
     #expect(!codes(text).isEmpty)

@@ -224,7 +224,7 @@ struct CrashPairTests {
       let runbook = try TestRunbook(body, hosts: 2, parts: Self.parts)
       let whole = try await run(runbook, killedAfter: [])
       #expect(whole.result.outcome == outcome, "\(body)")
-      for first in Sample.of(1..<whole.events, 3, for: body) {
+      for first in Sample.of(1..<whole.events, 1, for: body) {
         for second in first + 1...3 * whole.events {
           let broken = try await run(runbook, killedAfter: [first, second])
           try #require(

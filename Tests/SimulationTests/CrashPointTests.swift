@@ -65,7 +65,7 @@ struct CrashPointTests {
     }
   }
 
-  @Test(arguments: 0..<300)
+  @Test(arguments: Sample.of(0..<300, 75, for: "crashes"))
   func noActionStartsTwiceUnderRandomCrashesAndBrokenConnections(seed: Int) async throws {
     var choices = Choices(seed: UInt64(seed))
     let fleet = SimulatedFleet(

@@ -1,4 +1,5 @@
 import GeneratedRuns
+import RunbookTestSupport
 import Testing
 
 @Suite("Generated runs under which the world changes")
@@ -6,9 +7,9 @@ struct GeneratedChangeTests {
   /// `make soak` goes on from here.
   @Test(arguments: 0..<4)
   func keepEveryPromise(part: UInt64) async throws {
-    for seed in (part * 50)..<(part * 50 + 50) {
+    for seed in Sample.of((part * 50)..<(part * 50 + 50), 15, for: "changes \(part)") {
       let story = try await ChangeTrial(seed: seed).simulate()
-      #expect(story.findings.isEmpty, "swift run soak-runs changes 1 \(seed)\n\(story)")
+      #expect(story.findings.isEmpty, "make soak-runs RUNS='changes 1 \(seed)'\n\(story)")
     }
   }
 

@@ -9,10 +9,10 @@ struct GeneratedRunTests {
   /// `make soak` goes on from here.
   @Test(arguments: 0..<8)
   func endAsWithoutInterruptions(part: UInt64) async throws {
-    for seed in (part * 50)..<(part * 50 + 50) {
+    for seed in Sample.of((part * 50)..<(part * 50 + 50), 8, for: "runs \(part)") {
       let trial = Trial(GeneratedRunbook(seed: seed))
       let violations = try await trial.violations(.drawn(seed))
-      #expect(violations.isEmpty, "swift run soak-runs interruptions 1 \(seed)")
+      #expect(violations.isEmpty, "make soak-runs RUNS='interruptions 1 \(seed)'")
     }
   }
 
@@ -54,7 +54,8 @@ struct GeneratedRunTests {
     let trial = Trial(Self.forms)
     let whole = try await trial.run()
     #expect(whole.violations.isEmpty && whole.length > 80)
-    for first in stride(from: 1 + 3 * part, to: whole.length, by: 12) {
+    let firsts = stride(from: 1 + 3 * part, to: whole.length, by: 12)
+    for first in Sample.of(firsts, 1, for: "two kills \(part)") {
       for second in stride(from: first + 2, to: whole.length + 6, by: 10) {
         let report = try await trial.run(.kills([first, second]))
         #expect(report.violations.isEmpty, "killed at events \(first) and \(second)")

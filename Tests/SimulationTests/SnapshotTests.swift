@@ -28,7 +28,7 @@ import Testing
 
   @Test(arguments: 0..<4 as Range<UInt64>)
   func withTheLaterEventsItGivesTheStateThatAllEventsGive(part: UInt64) async throws {
-    for seed in (part * 20)..<(part * 20 + 20) {
+    for seed in Sample.of((part * 20)..<(part * 20 + 20), 5, for: "snapshots \(part)") {
       let report = try await Trial(GeneratedRunbook(seed: seed)).run(.drawn(seed))
       var source = Choices(seed: seed)
       var whole = RunState(plan: report.state.plan, binding: report.state.binding)

@@ -52,7 +52,7 @@ enum Generator: String, CaseIterable {
       do { text = try await failure(of: seed, isAlone: runs == 1) } catch { text = "\(error)" }
       if let text {
         failures += 1
-        say("seed \(seed): \(text)\nagain: swift run soak-runs \(self) 1 \(seed)\n")
+        say("seed \(seed): \(text)\nagain: make soak-runs RUNS='\(self) 1 \(seed)'\n")
       }
       done += 1
       if done % 5000 == 0 { say("\(self): \(done) runs in \(seconds) s, \(failures) failures") }

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Generated stories of file actions, on real files")
 struct FileModelTests {
-  @Test(arguments: Sample.of(UInt64(1)...300, 5, for: "files"))
+  @Test(arguments: Sample.of(UInt64(1)...300, 3, for: "files"))
   func noVersionIsLostAndARollbackRestoresTheOriginal(seed: UInt64) async throws {
     var story = try FileStory(seed: seed)
     try await story.tell()

@@ -65,7 +65,7 @@ struct StashTests {
     #expect(try await place.shell("cat in/.reprise-stash/*/displaced.*/file").text == "third\n")
   }
 
-  @Test(.timeLimit(.minutes(5)))
+  @Test(.timeLimit(.minutes(5)), .enabled(if: Sample.isWhole, "make soak"))
   func takesAHundredThousandFiles() async throws {
     let place = try Workplace()
     let data = place.directory + "/in/data"

@@ -3,13 +3,14 @@ import Testing
 
 @testable import Harness
 
-/// Each form of the language, killed with `kill -9` after one of its events, in `make soak` after each
+/// Some forms of the language, killed with `kill -9` after one of their events, in `make soak` each form after each
 /// of them, and resumed. `REPRISE_FORM=retry` chooses the forms whose name begins so.
 @Suite("Each form, killed at its events")
 struct FormTests {
-  static let selected = Form.all.filter {
-    $0.name.hasPrefix(ProcessInfo.processInfo.environment["REPRISE_FORM"] ?? "")
-  }
+  static let selected =
+    ProcessInfo.processInfo.environment["REPRISE_FORM"].map { prefix in
+      Form.all.filter { $0.name.hasPrefix(prefix) }
+    } ?? Sample.of(Form.all, 16, for: "forms")
 
   // Four at a time: a form has a quarter of the machine.
   @Test(.timeLimit(.minutes(10)), arguments: selected)

@@ -10,7 +10,7 @@ import Testing
   "The examples", .serialized,
   .enabled(if: Machines.areKnown, "machines on this one need root and namespaces"), WithMachines())
 struct ExampleTests {
-  @Test(.timeLimit(.minutes(5)), arguments: GuidePage.examples)
+  @Test(.timeLimit(.minutes(5)), arguments: Sample.of(GuidePage.examples, 3, for: "pages"))
   func itsPageShowsWhatHappens(_ name: String) async throws {
     let machines = try #require(Machines.current)
     try await GuideReader.read(

@@ -62,7 +62,7 @@ struct ServerLimitTests {
   }
 
   /// Longer than any limit that the engine itself has for an answer, and than sshd's patience here.
-  @Test(.timeLimit(.minutes(5)))
+  @Test(.timeLimit(.minutes(5)), .enabled(if: Sample.isWhole, "make soak"))
   func anActionThatSaysNothingForMinutesIsWaitedForOnOneChannel() async throws {
     let patience = [
       "ClientAliveInterval 10", "ClientAliveCountMax 2", "ChannelTimeout session:*=45",

@@ -110,7 +110,7 @@ import Testing
   }
 
   @Test(arguments: both) func keysAreExchangedAnewOnTheWay(_ kind: SSHImplementation) async throws {
-    let count = 50 << 20
+    let count = (Sample.isWhole ? 50 : 10) << 20
     let options = LoopbackSSHD.Options(configuration: ["RekeyLimit 1M"])
     try await LoopbackSSHD.run(options: options) { servers in
       let recorder = ChannelRecorder(keepsOutput: false)

@@ -240,7 +240,7 @@ struct WireTests {
   /// `make soak` tries ten million.
   @Test("nothing that a host says passes its reader and harms the engine", arguments: 1...4)
   func conversations(_ seed: Int) throws {
-    for number in 0..<5000 {
+    for number in Sample.of(0..<5000, 1000, for: "conversations \(seed)") {
       try HostConversation(seed: UInt64(seed * 1_000_003 + number)).check()
     }
   }
