@@ -54,8 +54,10 @@ struct LostValueTests {
   }
 
   @Test func aRetryThatIsNotNeededKeepsTheValue() async throws {
-    try snapshot("unless `test -e made` run `touch made; echo snap-42` check `false`")
+    try snapshot("unless `test -e made` run `touch made; echo snap-42` check `test -e well`")
     #expect(try await place.reprise("run", "work").status == 1)
+    #expect(try await place.reprise("resume", "work").status == 1)
+    try place.write("runbooks/well", "")
     #expect(try await place.reprise("resume", "work").status == 0)
     #expect(try await used() == "restore snap-42\n")
   }
