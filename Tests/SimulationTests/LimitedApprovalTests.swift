@@ -24,6 +24,7 @@ struct LimitedApprovalTests {
     "step a on db { output leads: bool from `leads` } step go on db where leads { \(ask) }",
     "step a on last { output busy: bool = false from `busy` } step go when busy { \(ask) }",
     "step a on db { check `note` } step b { output n: int from `sum` } step go when n > 5 { \(ask) }",
+    "step a on db { check `note` } step go { unless `idle` \(ask) }",
     "first of { phase safe { step a on db { check `idle` } } phase asked { step go { \(ask) } } }",
   ])
   func aQuestionThatTheLimitMayRemoveIsFound(_ question: String) throws {

@@ -62,7 +62,7 @@ package struct LimitedApprovals {
     }
   }
 
-  /// Whether earlier steps decide if this one is reached: by a condition, a list, a group or a failed alternative.
+  /// Whether earlier steps decide if this one is reached: by a condition or guard, a list, a group or a failed alternative.
   private func isDecidedDuringRun(_ step: Step) -> Bool {
     if groups(of: step.path).contains(where: { state.plan.group($0)?.within != nil }) {
       return true
@@ -70,7 +70,8 @@ package struct LimitedApprovals {
     return nodes(around: step.path).contains { node in
       switch node.kind {
       case .step(let step):
-        [step.when, step.condition].contains { isDecidedDuringRun($0, step.environment) }
+        !step.unless.isEmpty
+          || [step.when, step.condition].contains { isDecidedDuringRun($0, step.environment) }
       case .sequence(_, let when, let environment?): isDecidedDuringRun(when, environment)
       case .loop(let loop): isDecidedDuringRun(loop.items?.list, loop.environment)
       case .firstOf: true
