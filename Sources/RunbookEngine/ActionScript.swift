@@ -88,13 +88,10 @@ extension ExchangeBuilder {
     guard state.description?.leavesNotes ?? false else { return false }
     let attempts = state.tasks[id]?.attempts.compactMap { state.attempts[$0] } ?? []
     let earlier = attempts.last?.attempt.purpose == .rollback ? attempts.dropLast() : attempts[...]
-    // After `unless` has held, the attempt that succeeded may have run only the `apply`.
-    if let step = state.index.step(id.step), step.apply != nil, !step.unless.isEmpty,
-      earlier.count > 1
-    {
-      return false
-    }
-    return earlier.last { $0.end?.status == 0 }?.attempt.purpose == .forward
+    // An attempt that ran only `apply`, and found none pending, has left no note.
+    let mayOnlyApply = state.index.step(id.step).map { $0.apply != nil && !$0.unless.isEmpty } ?? false
+    let succeeded = earlier.last { $0.end?.status == 0 && !(mayOnlyApply && $0.end?.isUnchanged == true) }
+    return succeeded?.attempt.purpose == .forward
       && !earlier.contains { $0.attempt.purpose == .rollback && $0.end?.status == nil && !$0.isStoppedByGuard }
   }
 }

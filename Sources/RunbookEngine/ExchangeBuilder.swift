@@ -190,9 +190,10 @@ package struct ExchangeBuilder {
     guard let code = step.apply, let task = state.tasks[id],
       PendingApply(step, task, in: state).isAllThatIsLeft
     else { return nil }
-    return .action(
-      ActionScript.apply(script(code, id, step)),
-      timeout: state.amount(step.timeout, environment: step.environment))
+    var apply = ActionScript.apply(script(code, id, step))
+    // Without an action before it, the script must itself report that nothing has changed.
+    apply.text = "unset reprise_key\n" + apply.text
+    return .action(apply, timeout: state.amount(step.timeout, environment: step.environment))
   }
 
   private func action(
