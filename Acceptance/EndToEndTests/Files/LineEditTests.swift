@@ -35,6 +35,15 @@ struct LineEditTests {
       #"no line "p" in section "a" no line "q=9" in section "a""#, #"p=0\n[a]\np = 1\nq=1\n"#,
       #"p=0\n[a]\nq=1\n"#
     ),
+    (#"line "e=new" in section "s""#, #"[s]\ne=old \\\n  --port=80\nu=x\n"#, #"[s]\ne=new\nu=x\n"#),
+    (
+      #"line "a = log" in section "s""#, #"[s]\na = ban[n=1]\n  mail[to=x]\nb=1\n"#,
+      #"[s]\na = log\nb=1\n"#
+    ),
+    (#"no line "k" in section "s""#, #"[s]\nk =\n  x\n# why\n  y\nz=1\n"#, #"[s]\n# why\nz=1\n"#),
+    (#"line "k = 2" in section "s""#, #"[s]\nk: 1\n"#, #"[s]\nk = 2\n"#),
+    (#"line "a=3" in section "s""#, #"[s]\n  a=1\n  flag\n"#, #"[s]\n  a=3\n  flag\n"#),
+    (#"line "x" matching "^a""#, #"a \\\n  b\nc\n"#, #"x\nc\n"#),
   ]
 
   @Test(arguments: ["awk", "busybox"])
@@ -72,14 +81,29 @@ struct LineEditTests {
     ("a\\nset", #"line "$text""#, "line break"),
     ("", #"no line matching "k" in section "$text""#, "is empty"),
     ("s", #"line "k = z" in section "$text""#, "several lines"),
+    ("s", #"line "v = 1" in section "$text""#, "several lines"),
+    ("s", #"line "Max-Size = 1" in section "$text""#, "another spelling"),
+    ("S", #"no line "max_size" in section "$text""#, "another spelling"),
   ])
   func anEditThatWouldGoWrongIsRefused(_ text: String, _ edit: String, _ reason: String)
     async throws
   {
+    let file = #"[s]\nk = a\n  x\nv = [\n  1,\n]\nmax_size = 2\n"#
     try await Workplace().expect(
       #"input text = "\#(text)" step set { write "HERE/f" { \#(edit) } }"#,
-      #"printf '[s]\nk =\n  x\n' > f; ends 1 run work; grep '\#(reason)' said; has f '[s]\nk =\n  x\n'"#
-    )
+      #"printf '\#(file)' > f; ends 1 run work; grep '\#(reason)' said; has f '\#(file)'"#)
+  }
+
+  @Test(arguments: [
+    ("my.cnf", #"[S]\nmax-size=1\n  skip-x\n"#, #"[S]\nmax_size=2\n  skip-x\n"#),
+    ("smb.conf", #"[s]\nMAX_SIZE = 1\n  b = 1\n"#, #"[s]\nmax_size=2\n  b = 1\n"#),
+    ("a.service", #"[s]\nMax_Size=0\nmax_size=1 \\\nb=1\n"#, #"[s]\nMax_Size=0\nmax_size=2\n"#),
+  ])
+  func theNameOfAFileTellsItsDialect(_ name: String, _ before: String, _ after: String) async throws
+  {
+    try await Workplace().expect(
+      #"step set { write "HERE/\#(name)" { line "max_size=2" in section "s" } }"#,
+      "printf '\(before)' > \(name); ends 0 run work; has \(name) '\(after)'")
   }
 
   @Test func validationNeitherChangesNorSeesTheOldFiles() async throws {

@@ -4,6 +4,9 @@
 #                      and the line. Any but the first may be empty
 #
 # Every edit sees the file as it was, and none touches a line that another one sets. So a second pass changes nothing.
+#
+# INI dialects differ in how a value continues and in which spellings of a key are the same. The file's name tells some
+# of them. Where an edit depends on the dialect and that is not known, the edit is refused.
 
 # shellcheck disable=SC2154 # `_path` and `reprise_…` come from the other files and the engine
 
@@ -21,8 +24,9 @@ reprise_edit() {
     3) echo "$_path is binary or UTF-16: \`line\` edits text in UTF-8 or a one-byte encoding" ;;
     4) echo "$_path ends its lines with CR alone: \`line\` needs LF or CRLF" ;;
     5) echo "$_path is not UTF-8, so a line with characters beyond ASCII would mix two encodings" ;;
-    6) echo "the value to change in $_path has several lines: \`line\` would leave the others behind" ;;
+    6) echo "the value to change in $_path may have several lines: name the next one too, with \`line\` to keep it or \`no line\` to remove it" ;;
     7) echo "the name of a section for $_path is empty" ;;
+    8) echo "$_path has the key in another spelling, which may be the same key: use that spelling, or \`matching\`" ;;
     *) echo "$_path can't be read, or a pattern for it is invalid" ;;
   esac >&2
   exit 65
@@ -43,19 +47,79 @@ reprise_find_matches() {
   done
 }
 
+# In the awk program:
+#   head[n]       the line whose value the line n continues
+#   doubt[n]      the line that continues the value of n in some dialects only
+#   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
+#   dropRest      removes the lines that continue the line n, but for those that an edit sets
+#   indentation   what a new line must keep, so that an indented line after it does not become its continuation
 reprise_apply_edits() {
-  reprise_edits=$reprise_edits LC_ALL=C awk '
+  case $_path in
+    */systemd/* | *.service | *.socket | *.timer | *.mount | *.target | *.network) _dialect=systemd ;;
+    *.cnf) _dialect=mysql ;;
+    */smb.conf | *gitconfig | */.git/config) _dialect=caseless ;;
+    *) _dialect= ;;
+  esac
+  reprise_edits=$reprise_edits LC_ALL=C awk -v dialect="$_dialect" '
     function trim(text) { sub(/^[ \t]+/, "", text); sub(/[ \t]+$/, "", text); return text }
-    function key(text) { sub(/=.*/, "", text); return trim(text) }
-    function covers(e, n) { return section[e] == "" || within[n] == section[e] && !(n in header) }
+    function hasKey(text) { return text ~ /=|:[ \t]|:$/ }
+    function key(text) {
+      sub(/=.*/, "", text); sub(/:([ \t].*)?$/, "", text); text = trim(text)
+      if (dialect == "mysql") { gsub(/-/, "_", text); sub(/^loose_/, "", text) }
+      if (dialect == "caseless") gsub(/[ \t]/, "", text)
+      return dialect == "mysql" || dialect == "caseless" ? tolower(text) : text
+    }
+    function loosely(text) { sub(/[=:].*/, "", text); gsub(/[-_ \t"]/, "", text); return tolower(text) }
+    function isIn(name, n) {
+      return dialect == "mysql" || dialect == "caseless" ? tolower(within[n]) == tolower(name) : within[n] == name
+    }
+    function covers(e, n) { return section[e] == "" || isIn(section[e], n) && !(n in header) }
+    function isByKey(e) {
+      return section[e] != "" && pattern[e] == "" && line[e] != "" && (verb[e] == "set" || !hasKey(line[e]))
+    }
     function fits(e, n) {
-      if (!covers(e, n) || n in taken) return 0
+      if (!covers(e, n) || n in taken || n in head && isByKey(e) && line[e] !~ /^[ \t]/ && hasKey(line[e])) return 0
       if (text[n] == line[e] && (verb[e] == "set" || line[e] != "")) return 1
       if (n in wanted) return 0
       if (pattern[e] != "") return ((e, n) in matches)
-      return section[e] != "" && line[e] != "" && (verb[e] == "set" || !index(line[e], "=")) && key(text[n]) == key(line[e])
+      return isByKey(e) && !(n in head) && key(text[n]) == key(line[e])
     }
-    function load(n, name, rest) {
+    function join(n, isHeader, isDeeper) {
+      isDeeper = indent[n] > indent[owner]
+      if (isEscaped) {
+        if (dialect == "systemd" || isDeeper || !isHeader && !hasKey(text[n])) head[n] = owner
+        else doubt[owner] = n
+      } else if (owner && isDeeper && dialect == "" && within[owner] != "" && hasKey(text[owner])) {
+        if (text[owner] ~ /[=:][ \t]*$/ || text[n] !~ /^[ \t]*[A-Za-z0-9_][-A-Za-z0-9_. \t]*([=:].*)?$/) head[n] = owner
+        else if (!(owner in doubt)) doubt[owner] = n
+      } else if (owner && !isHeader && !hasKey(text[n]) && isOpenValue(owner, n)) doubt[owner] = n
+    }
+    function isOpenValue(first, n, all) {
+      if (dialect != "" || within[first] == "") return 0
+      while (first < n) all = all text[first++]
+      return gsub(/[[{]/, "", all) > gsub(/[]}]/, "", all) || gsub(/"/, "", all) % 2
+    }
+    function dropRest(n, m) {
+      for (m = n + 1; m <= count && (m in head || text[m] ~ /^[ \t]*([#;].*)?$/); m++) {
+        if (m in head && !(m in wanted) && !(m in taken)) gone[m] = 1
+      }
+    }
+    function requireOneValue(n) {
+      if (n in doubt && !(doubt[n] in wanted) && !(doubt[n] in taken) && !(doubt[n] in gone)) exit 6
+    }
+    function requireOneSpelling(e, n) {
+      if (dialect != "" || !isByKey(e)) return
+      for (n = setAt[e] + 1; n <= count; n++) {
+        if (n in head || n in header || n in wanted || n in taken || n in gone || text[n] ~ /^[ \t]*[#;]/) continue
+        if (verb[e] == "set" ? !covers(e, n) || !hasKey(line[e]) : tolower(within[n]) != tolower(section[e])) continue
+        if (text[n] ~ /[=:]/ && loosely(text[n]) == loosely(line[e]) && (key(text[n]) != key(line[e]) || !covers(e, n))) exit 8
+      }
+    }
+    function indentation(n, m) {
+      for (m = n + 1; m <= count && (m in head || text[m] ~ /^[ \t]*([#;].*)?$/); m++) continue
+      return dialect == "" && m <= count && indent[m] > 0 ? substr(text[n], 1, indent[n]) : ""
+    }
+    function load(n, name, rest, isHeader) {
       if (text[count--] != ".") exit 2
       if (substr(text[1], 1, 3) == "\357\273\277") { mark = "\357\273\277"; text[1] = substr(text[1], 4) }
       if (substr(text[1], 1, 2) == "\377\376" || substr(text[1], 1, 2) == "\376\377") exit 3
@@ -63,14 +127,13 @@ reprise_apply_edits() {
       for (n = 1; n <= count; n++) {
         if (index(text[n], "\001")) exit 3
         ending[n] = n == count ? "" : sub(/\r$/, "", text[n]) ? "\r\n" : "\n"
-        match(text[n], /^[ \t]*/); indent = RLENGTH
+        match(text[n], /^[ \t]*/); indent[n] = RLENGTH
         isComment = text[n] ~ /^[ \t]*([#;].*)?$/
-        if (!isComment && owner && indent > ownerIndent && (!index(text[n], "=") || text[owner] ~ /=[ \t]*$/)) {
-          spans[owner] = 1
-        } else if (!isComment && text[n] !~ /^[ \t]*\[.*\][ \t]*([#;].*)?$/) {
-          owner = index(text[n], "=") ? n : 0; ownerIndent = indent
-        } else if (!isComment) {
-          owner = 0
+        isHeader = text[n] ~ /^[ \t]*\[.*\][ \t]*([#;].*)?$/
+        if (!isComment) join(n, isHeader)
+        if (!isComment || text[n] ~ /^[ \t]*$/) isEscaped = text[n] ~ /(^|[^\\])(\\\\)*\\$/
+        if (!isComment && !(n in head)) owner = isHeader ? 0 : n
+        if (isHeader && !(n in head)) {
           name = text[n]; sub(/^[ \t]*\[/, "", name); sub(/\][ \t]*([#;].*)?$/, "", name); name = trim(name); header[n] = 1
         }
         within[n] = name ""
@@ -82,13 +145,14 @@ reprise_apply_edits() {
       eol = count > 1 ? ending[1] : "\n"
       if (text[count] == "") count--
     }
-    function set(e, n) {
+    function set(e, n, new) {
       for (n = count; n > 0 && !fits(e, n); n--) continue
       if (n > 0) {
-        if (section[e] != "" && n in spans && text[n] != line[e]) exit 6
-        taken[n] = 1
-        if (text[n] != line[e] && ending[n] == "") ending[n] = eol
-        text[n] = line[e]
+        taken[n] = 1; setAt[e] = n
+        new = (isByKey(e) && line[e] !~ /^[ \t]/ ? indentation(n) : "") line[e]
+        if (text[n] != new && ending[n] == "") ending[n] = eol
+        if (!(n in head) && new !~ /\\$/ && (text[n] != new || isByKey(e) && new !~ /[=:][ \t]*$/)) replaced[n] = text[n] != new
+        text[n] = new
       } else if ((section[e], line[e]) in done) return
       else if (section[e] == "") added[count + 1] = added[count + 1] line[e] eol
       else if (section[e] in last) added[last[section[e]]] = added[last[section[e]]] line[e] eol
@@ -119,7 +183,12 @@ reprise_apply_edits() {
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "set"; n++) if (covers(e, n) && text[n] == line[e]) wanted[n] = 1
       for (e = 1; e <= edits; e++) if (verb[e] == "set") { set(e); done[section[e], line[e]] = 1 }
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "remove"; n++) if (!(n in wanted) && fits(e, n)) gone[n] = e
-      for (n in gone) if (section[gone[n]] != "" && n in spans) exit 6
+      for (n = 1; n <= count; n++) {
+        if (n in head || !(n in gone || n in replaced)) continue
+        if (n in gone || replaced[n]) requireOneValue(n)
+        dropRest(n)
+      }
+      for (e = 1; e <= edits; e++) requireOneSpelling(e)
       printf "%s", mark
       for (n = 1; n <= count + 1; n++) {
         if (n <= count && !(n in gone)) emit(text[n] ending[n])
