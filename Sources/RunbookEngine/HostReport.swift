@@ -49,6 +49,8 @@ package struct StatusReport: Hashable, Sendable {
   package var logSize = 0
   package var output: [UInt8] = []
   package var error: [UInt8] = []
+  /// How many bytes from the requested offset on the host has freed, under a lower limit than the present one.
+  package var holes: [OutputStream: Int] = [:]
   /// The complete records of the log.
   package var answers: [ProbeAnswer] = []
   /// The log offset after each answer. It is journaled with the answer, so a resume reads on from there.

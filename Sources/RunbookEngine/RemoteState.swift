@@ -22,6 +22,11 @@ package enum RemoteState {
     entries(try await ask(host, "list", ActionScript.left("reprise_list_left"), [:]))
   }
 
+  /// The names of the state directories in which something is still running. `remove` leaves those alone.
+  package static func running(_ host: HostInquiry) async throws(TransportError) -> Set<String> {
+    Set(entries(try await ask(host, "running", ActionScript.left("reprise_list_running"), [:])).map(\.path))
+  }
+
   /// - Parameter names: as `directories` gave them.
   package static func remove(
     _ names: [String], _ host: HostInquiry

@@ -75,6 +75,8 @@ package struct Handshake: Hashable, Sendable {
   /// The marker that the run leaves on hosts after a final outcome. A host that has it refuses the handshake.
   /// Empty if the journal knows of that outcome and the run is now being rolled back.
   package var endMark = ""
+  /// The host frees the part of a stream that the engine would not keep with this limit.
+  package var outputLimit: Int = DriveOptions().outputLimit
 
   /// The name of a host's directory; the engine's machine gets `local`. A host that is itself
   /// named `local` gets a leading space, which no host name can contain.

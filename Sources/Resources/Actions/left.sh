@@ -23,6 +23,42 @@ reprise_list_base() {
     awk '{ size = $1; sub(/.*\//, ""); print $0 "\t" size }'
 }
 
+# The names of the state directories in which an action, or a process that outlived its timeout, is still running.
+reprise_list_running() { reprise_each_base reprise_list_running_in_base; }
+
+reprise_list_running_in_base() {
+  for _run in "$reprise_base"/*/; do
+    _run=${_run%/}
+    if reprise_is_at_work "$_run"; then printf '%s\t0\n' "${_run##*/}"; fi
+  done
+}
+
+# Reads the claims in the run's directory $1, and the notes of survivors beside them (supervisor.sh).
+reprise_is_at_work() {
+  for _claim in "$1"/*/*.c; do
+    { read -r _status && read -r _pid _start _ _ _wrapper _; } 2> /dev/null < "$_claim" || continue
+    [ -z "$_status" ] || continue
+    if reprise_is_alive "$_pid.$_start" || reprise_is_alive "$_wrapper"; then return 0; fi
+  done
+  for _claim in "$1"/*/*.c+*; do
+    if reprise_is_alive "${_claim##*+}"; then return 0; fi
+  done
+  return 1
+}
+
+# Whether the process PID.START exists and is no zombie. Without /proc, only its id can be checked.
+reprise_is_alive() {
+  case ${1%%.*} in '' | 1 | *[!0-9]*) return 1 ;; esac
+  if [ ! -r /proc/self/stat ]; then
+    ps -p "${1%%.*}" > /dev/null 2>&1
+    return
+  fi
+  IFS= read -r _stat 2> /dev/null < "/proc/${1%%.*}/stat" || return 1
+  case ${_stat##*") "} in [ZX]*) return 1 ;; esac
+  reprise_word 20 "${_stat##*") "}"
+  [ "$_word" = "${1#*.}" ]
+}
+
 reprise_remove_left() { reprise_each_base reprise_remove_from_base; }
 
 reprise_remove_from_base() {
@@ -30,6 +66,7 @@ reprise_remove_from_base() {
     case $name in
       '' | kept-files | *[!0-9A-Za-z_=-]*) continue ;;
     esac
+    if reprise_is_at_work "$reprise_base/$name"; then continue; fi
     # The copies of directories are elsewhere (directory.sh).
     for _note in "$reprise_base/$name"/*/code; do
       if [ -f "$_note" ] && read -r _holder < "$_note"; then

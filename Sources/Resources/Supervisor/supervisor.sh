@@ -559,6 +559,52 @@ _unblock() {
   done
 }
 
+# _trim KEY TICKS: keeps the output of a running exchange within the limit, whether or not an engine collects it. Forks
+# a trimmer, which looks ten times a second for TICKS times and while the output grows, and otherwise once a second.
+# It ends with the action, or when a newer link takes over.
+_trim() {
+  _key=$1 _tries=$2 _asks=0 _has_given=0
+  _check_liveness
+  [ "$_wrapper_lives$_status" = 1 ] || return 0
+  {
+    trap '' HUP
+    trap - EXIT
+    _running=1 _holed='' _seen_size=''
+    while [ "$_running" = 1 ] && _guard; do
+      if [ $((_tries -= 1)) -gt 0 ]; then _nap 0.1; else _nap 1; fi
+      _check_liveness
+      _running=$_wrapper_lives$_status
+      _find_output "$_key"
+      _measure "$_output_file" "$_error_file"
+      _punch "$_output_file" "$_output_size"
+      _punch "$_error_file" "$_error_size"
+      [ "$_seen_size" = "$_output_size.$_error_size" ] || [ ! "$_holed" ] || _tries=20
+      _seen_size=$_output_size.$_error_size
+    done
+  } </dev/null >/dev/null 2>&1 3>&- &
+}
+
+# _punch FILE SIZE: frees all but the head and the tail, and notes the start and the end of that hole in FILEh. The head
+# has room for a status request that begins at its end.
+_punch() {
+  _text=$(($2 - _kept))
+  [ "$_text" -gt "$_head" ] || return 0
+  _holed=1 _hole_start=$_head
+  # An earlier link may have had a lower limit.
+  [ ! -s "$1h" ] || { read -r _hole_start _hole <"$1h" && [ "$_text" -gt "$_hole" ]; } || return 0
+  echo "$((_hole_start < _head ? _hole_start : _head)) $_text" >"$1h"
+  fallocate -p -o "$_head" -l $((_text - _head)) "$1"
+}
+
+# _portion FILE OFFSET SIZE: sets _text to the number of bytes to send. If those would reach into a hole, as for an
+# engine with a higher limit, it is minus the distance to the end of the hole.
+_portion() {
+  _text=$(($3 - $2)) _hole=0 _hole_start=0
+  [ "$_text" -le "$_limit" ] || _text=$_limit
+  [ ! -s "$1h" ] || read -r _hole_start _hole <"$1h"
+  [ "$2" -ge "${_hole:-0}" ] || [ $(($2 + _text)) -le "$_hole_start" ] || _text=$(($2 - _hole))
+}
+
 # ---- The wrapper: runs an exchange ---------------------------------------------------------------
 # A wrapper is either the link's runner or a process that the loop forked for one exchange. It reports on
 # standard error; descriptor 5 is the runner's pipe from the loop. The items of an exchange form one `&&`
@@ -1050,7 +1096,13 @@ _lead() {
   trap : PIPE
   _on_exit _survive
   _loop
+  _leave
+}
+
+# Ends the loop. What is still running has no collector from now on.
+_leave() {
   trap - EXIT
+  for _exchange in $_given $_forked; do _trim "${_exchange%.*}" 50; done
   exit 0
 }
 
@@ -1101,6 +1153,7 @@ _t() {
 # lists those wrappers as KEY.PID, for status requests that arrive before a wrapper has written a file.
 _give() {
   if [ "$2" ] && [ "$_has_runner" ]; then
+    _given=$1.0
     printf '%s\n' "$_line" 2>/dev/null >&3 && return
     _has_runner=''
   fi
@@ -1198,10 +1251,10 @@ _l() {
     [ "$_output_file" != - ] || _output_size=0
     [ "$_error_file" != - ] || _error_size=0
   fi
-  _output_count=$((_output_size - _output_from)) _error_count=$((_error_size - _error_from))
-  _log_count=$((_log_size - _log_from))
-  [ "$_output_count" -le "$_limit" ] || _output_count=$_limit
-  [ "$_error_count" -le "$_limit" ] || _error_count=$_limit
+  _portion "$_output_file" "$_output_from" "$_output_size"
+  _output_count=$_text
+  _portion "$_error_file" "$_error_from" "$_error_size"
+  _error_count=$_text _log_count=$((_log_size - _log_from))
   [ "$_log_count" -le 131072 ] || _log_count=131072
   set -- "$_key" "$_boot" "$_claim" "$_wrapper_lives" "$_group_lives" \
     "$_output_from" "$_error_from" "$_log_from" "$_output_size" "$_error_size" "$_log_size" \
@@ -1210,6 +1263,11 @@ _l() {
   _send "$_output_file" "$_output_from" "$_output_count"
   _send "$_error_file" "$_error_from" "$_error_count"
   _send "$_key.l" "$_log_from" "$_log_count"
+  # The link may go silent without closing.
+  case $_claim$_wrapper_lives$_trimmed in
+    *" $_key "*) ;;
+    p1*) _trimmed="$_trimmed$_key " && _trim "$_key" 0 ;;
+  esac
 }
 
 # _c KEY SECONDS: cancels the running action or probe. KEY.x is created before TERM is sent.
@@ -1296,8 +1354,7 @@ _p() {
 # The engine is closing the link.
 _x() {
   printf '%s Q\n' "$_nonce"
-  trap - EXIT
-  exit 0
+  _leave
 }
 
 # The loop's EXIT trap. A failed fork makes dash exit: answer the frame and restart the loop. This works once.
@@ -1334,14 +1391,14 @@ _ends_with_session() {
   esac
 }
 
-# _hello NONCE SHELL RUN HOST EPOCH ID OWNER ENDED: does the handshake, then runs the loop. ID is the id for a
+# _hello NONCE SHELL RUN HOST EPOCH ID OWNER ENDED LIMIT: does the handshake, then runs the loop. ID is the id for a
 # new directory. OWNER is NUMBER.WORD: engines with two copies of one journal use the same NUMBER, and only
 # the first to get here gets the run. ENDED is the mark that the run leaves at its final end; it is empty if
-# the engine already knows of that end.
+# the engine already knows of that end. LIMIT is `--output-limit`.
 _hello() {
   _nonce=$1 _shell=$2 _epoch=$5 _wrapper='' _user='' _sec='' _yo=''
   _forking='' _forked='' _has_runner=1 _knows_env='' _setsid=setsid _unblocked=''
-  _pw='' _no='' _verified=''
+  _pw='' _no='' _verified='' _given='' _trimmed=' ' _kept=$9 _head=$(($9 / 2 + 1048576))
   printf '\n%s G\n' "$_nonce"
   _boot_file=${REPRISE_BOOT_ID_FILE:-/proc/sys/kernel/random/boot_id}
   unset REPRISE_BOOT_ID_FILE

@@ -298,6 +298,7 @@ final class HostConnections {
       run: run.state.description?.id ?? "", hostName: Handshake.directory(of: host),
       epoch: Handshake.epoch(owner: run.state.owner.epoch, link: linkCount),
       owner: "\(run.state.owner.epoch).\(ownerNonce)",
-      endMark: run.state.hadEnded ? "" : run.state.endMark)
+      endMark: run.state.hadEnded ? "" : run.state.endMark, outputLimit: context.options.outputLimit
+    )
   }
 }

@@ -63,7 +63,9 @@ final class OutputCollector {
     let share = OutputShare(
       limit: isCovered && !isUnwanted ? context.options.outputLimit : 0, known, size: size,
       isOver: isOver)
-    if let end = share.skipsTo, end > known.offset {
+    if let end = share.skipsTo ?? statusReport.holes[stream].map({ known.offset + $0 }),
+      end > known.offset
+    {
       skip(
         key, stream, known, upTo: end,
         isUnwanted ? .unwanted : isCovered ? .limit : .secretChanged)

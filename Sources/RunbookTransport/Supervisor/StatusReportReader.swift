@@ -52,6 +52,11 @@ struct StatusReportReader {
       result.actionIsAlive = action
     }
     guard read(words[14...]) else { return nil }
+    // A hole has a count below 0 too, but lies within the file.
+    for (position, stream) in [OutputStream.output, .error].enumerated()
+    where counts[position] < 0 && sizes[position] > offsets[position] {
+      result.holes[stream] = min(-counts[position], sizes[position] - offsets[position])
+    }
     for (part, count) in zip([Part.output, .error, .log], counts) where count > 0 {
       waiting.append((part, count))
     }

@@ -22,7 +22,7 @@ package enum SupervisorProgram {
     program += "_hello \(nonce) ".utf8
     program += ShellWord.quote(shell)
     program += " \(run) \(hostName) \(EpochName.encode(handshake.epoch)) \(directoryID)".utf8
-    program += " '\(handshake.owner)' '\(handshake.endMark)'\n".utf8
+    program += " '\(handshake.owner)' '\(handshake.endMark)' \(handshake.outputLimit)\n".utf8
     return sent(program, nonce)
   }
 

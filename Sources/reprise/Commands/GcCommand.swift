@@ -15,8 +15,8 @@ struct GcCommand: Command {
       reprise gc --older-than 30    old versions of files too, after 30 days
 
       Visits this machine and every host used by a stored run, and removes the state directories \
-      of completed and rolled-back runs. Directories of resumable runs, and of runs that belong to \
-      another state, are kept.
+      of completed and rolled-back runs. Directories of resumable runs, of runs that belong to \
+      another state, and those in which an action is still running are kept.
 
       Backups of files replaced by `write` and `upload` are kept for rollback, even after success, \
       until the run is closed or they exceed --older-than. What a `stash` moved aside is kept: see \
@@ -64,16 +64,21 @@ struct GcCommand: Command {
       (place, host) throws(TransportError) in
       let found = try await RemoteState.directories(host)
       let known = await asTheyAreNow(known, found.map(\.path), store)
-      let ended = found.filter { known[$0.path].map { $0.isOver && $0.owner == nil } ?? false }
-      let kept = found.filter { entry in !ended.contains(entry) && known[entry.path] != nil }
+      let over = found.filter { known[$0.path].map { $0.isOver && $0.owner == nil } ?? false }
+      let running: Set<String> = over.isEmpty ? [] : try await RemoteState.running(host)
+      let (ended, busy) = (over.filter { !running.contains($0.path) }, over.filter { running.contains($0.path) })
+      let kept = found.filter { entry in !over.contains(entry) && known[entry.path] != nil }
       let foreign = found.filter { known[$0.path] == nil && !$0.path.hasPrefix("gc-") }
       if !dryRun, !ended.isEmpty { try await RemoteState.remove(ended.map(\.path), host) }
+      write(place.host?.name, busy, "kept, an action is still running:", .inDoubt)
       write(place.host?.name, ended, dryRun ? "would remove" : "removed", .done)
       write(place.host?.name, kept, "kept, can be resumed:", .toCome)
       write(place.host?.name, foreign, "kept, belongs to another state:", .toCome)
-      if !(ended + kept + foreign).isEmpty { isTold = true }
+      if !(over + kept + foreign).isEmpty { isTold = true }
+      // A running action may still need its backups.
+      let idle = running.reduce(into: known) { $0[$1] = nil }
       for user in users.sorted(by: { ($0 ?? "") < ($1 ?? "") })
-      where try await tidyFiles(of: user, place, host, known, store) { isTold = true }
+      where try await tidyFiles(of: user, place, host, idle, store) { isTold = true }
     }
     if !isTold, status == .done, !json {
       Output.standard.write("Nothing to clean up, locally or on the hosts.\n")
