@@ -70,7 +70,7 @@ extension ExchangeBuilder {
     if action.rollback != nil {
       values["reprise_mark"] = state.mark(of: id)
       values["reprise_key"] = "t" + (state.tasks[id]?.attempts.first ?? "").replacing(".", with: "_")
-      values["reprise_done"] = hasLeftSomething(id) ? "yes" : ""
+      values["reprise_done"] = ""
       values["reprise_idle"] = ""
     }
     return values
@@ -80,19 +80,6 @@ extension ExchangeBuilder {
   func writesSecret(_ id: TaskID, _ step: Step) -> Bool {
     guard step.action?.file != nil, let code = step.action?.code else { return false }
     return !script(code, id, step).secrets.isEmpty
-  }
-
-  /// Whether the host must still have the task's backup: the action succeeded, and no earlier rollback was
-  /// interrupted or failed only its check (either may have finished and removed the backup).
-  private func hasLeftSomething(_ id: TaskID) -> Bool {
-    guard state.description?.leavesNotes ?? false else { return false }
-    let attempts = state.tasks[id]?.attempts.compactMap { state.attempts[$0] } ?? []
-    let earlier = attempts.last?.attempt.purpose == .rollback ? attempts.dropLast() : attempts[...]
-    // An attempt that ran only `apply`, and found none pending, has left no note.
-    let mayOnlyApply = state.index.step(id.step).map { $0.apply != nil && !$0.unless.isEmpty } ?? false
-    let succeeded = earlier.last { $0.end?.status == 0 && !(mayOnlyApply && $0.end?.isUnchanged == true) }
-    return succeeded?.attempt.purpose == .forward
-      && !earlier.contains { $0.attempt.purpose == .rollback && $0.end?.status == nil && !$0.isStoppedByGuard }
   }
 }
 

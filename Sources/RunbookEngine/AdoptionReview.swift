@@ -221,7 +221,7 @@ package struct AdoptionReview: Sendable {
       return .underway
     case .inDoubt, .polling(_, .settling): return .inDoubt
     case .ended(.failed), .ended(.abandoned): return isGone && task.isTouched ? .ran : .free
-    case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.satisfied): return .ran
+    case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.satisfied), .ended(.partlyUndone): return .ran
     }
   }
 

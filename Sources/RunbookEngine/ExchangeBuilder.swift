@@ -16,29 +16,24 @@ package struct ExchangeBuilder {
 
   /// The whole attempt: guards, action, checks, outputs; or the rollback.
   package func exchange(for id: TaskID, _ attempt: Attempt, now: Timestamp) -> Exchange? {
+    guard attempt.purpose == .forward else { return RollbackBuilder(of: id, self)?.exchange(attempt, now: now) }
     guard let step = state.index.step(id.step) else { return nil }
-    let fileGuard = fileGuard(id, step, attempt.purpose)
-    var items: [Exchange.Item] = []
-    switch attempt.purpose {
-    case .forward:
-      items += probes(.require, step.requires, id, step)
-      if let apply = pendingApply(id, step) {
-        items.append(apply)
-      } else {
-        items += probes(.unless, step.unless, id, step) + fileGuard
-        if let action = action(id, step, .forward) { items.append(action) }
-      }
-      items += checksAndOutputs(id, step)
-    case .rollback:
-      guard let action = action(id, step, .rollback) else { return nil }
-      items = fileGuard + [action] + probes(.check, step.rollbackChecks, id, step)
+    let fileGuard = fileGuard(id, step, .forward)
+    var items = probes(.require, step.requires, id, step)
+    if let task = state.tasks[id], PendingApply(step, task, in: state).isAllThatIsLeft {
+      items += [applyAlone(id, step)].compactMap(\.self)
+    } else {
+      items += probes(.unless, step.unless, id, step) + fileGuard
+      if let action = action(id, step, .forward) { items.append(action) }
     }
-    var exchange = exchange(
-      attempt.key, items, id, step, attempt: attempt.number,
-      isUndoing: attempt.purpose == .rollback)
+    items += checksAndOutputs(id, step)
+    var exchange = exchange(attempt.key, items, id, step, attempt: attempt.number)
     if !fileGuard.isEmpty { exchange.environment["reprise_idle"] = ownPeriods(of: id, now: now) }
-    if attempt.purpose == .forward, step.changesFiles || step.isApply == true {
+    if step.changesFiles || step.isApply == true {
       exchange.environment["reprise_unchanged"] = String(ExchangeEnd.unchangedStatus)
+    }
+    if step.apply != nil || step.isApply == true, ApplyTrigger(of: id, in: state).isDueToAnotherUser {
+      exchange.environment["reprise_due"] = "yes"
     }
     return exchange
   }
@@ -59,24 +54,26 @@ package struct ExchangeBuilder {
   }
 
   /// Only the task's checks and outputs, without the action.
-  package func poll(for id: TaskID, key: String, onlyLasting: Bool) -> Exchange? {
+  package func poll(for id: TaskID, key: String) -> Exchange? {
     guard let step = state.index.step(id.step), let task = state.tasks[id] else { return nil }
+    if task.isAskingUndo { return RollbackBuilder(of: id, self)?.poll(task, key: key) }
     let items: [Exchange.Item]
-    if task.isAskingUndo {
-      items = probes(.check, step.rollbackChecks, id, step)
-    } else if case .polling(_, .accepted) = task.phase {
+    if case .polling(_, .accepted) = task.phase {
       items = outputs(id, step)
-    } else if onlyLasting {
-      items =
-        probes(.check, step.checks, id, step) { $0.isLasting }
-        + outputs(id, step) { $0.isLasting == true }
     } else if task.isCheckingOutputs {
       items = probes(.check, step.checks, id, step) { $0.readsOwnOutputs }
     } else {
       items = checksAndOutputs(id, step)
     }
-    return exchange(
-      key, items, id, step, attempt: task.attempts.count, isUndoing: task.isAskingUndo)
+    return exchange(key, items, id, step, attempt: task.attempts.count)
+  }
+
+  /// The lasting checks and outputs of a task, for its own host or its `StandIn`.
+  func recheck(of id: TaskID, on host: Target, key: String) -> Exchange? {
+    guard let step = state.index.step(id.step), let task = state.tasks[id] else { return nil }
+    let asked = TaskID(id.step, on: host, batch: id.batch)
+    let items = probes(.check, step.checks, asked, step) { $0.isLasting } + outputs(asked, step) { $0.isLasting == true }
+    return exchange(key, items, asked, step, attempt: task.attempts.count)
   }
 
   func freshOutputs(of id: TaskID, key: String) -> Exchange? {
@@ -186,17 +183,15 @@ package struct ExchangeBuilder {
     return exchange
   }
 
-  private func pendingApply(_ id: TaskID, _ step: Step) -> Exchange.Item? {
-    guard let code = step.apply, let task = state.tasks[id],
-      PendingApply(step, task, in: state).isAllThatIsLeft
-    else { return nil }
+  func applyAlone(_ id: TaskID, _ step: Step) -> Exchange.Item? {
+    guard let code = step.apply else { return nil }
     var apply = ActionScript.apply(script(code, id, step))
     // Without an action before it, the script must itself report that nothing has changed.
     apply.text = "unset reprise_key\n" + apply.text
     return .action(apply, timeout: state.amount(step.timeout, environment: step.environment))
   }
 
-  private func action(
+  func action(
     _ id: TaskID, _ step: Step, _ purpose: Attempt.Purpose
   ) -> Exchange.Item? {
     let own: Exchange.Script?
@@ -236,7 +231,7 @@ package struct ExchangeBuilder {
     }
   }
 
-  private func probes(
+  func probes(
     _ stage: ProbeStage, _ checks: [Check], _ id: TaskID, _ step: Step,
     where isWanted: (Check) -> Bool = { _ in true }
   ) -> [Exchange.Item] {

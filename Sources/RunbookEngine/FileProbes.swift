@@ -35,21 +35,37 @@ extension ExchangeBuilder {
 
   /// `reprise_idle`
   func ownPeriods(of id: TaskID, now: Timestamp) -> String {
-    periods(after: id, until: now).map { period in
+    func text(_ period: ClosedRange<Timestamp>) -> String {
       [period.lowerBound, period.upperBound]
         .map { String(now.milliseconds - $0.milliseconds) }.joined(separator: ":")
-    }.joined(separator: " ")
+    }
+    return
+      (periodsThatStay(after: id).map { "!" + text($0) } + periods(after: id, until: now).map(text))
+      .joined(separator: " ")
+  }
+
+  /// When later `run` steps with `no rollback` were at work on the task's host. What changed then is meant to stay.
+  private func periodsThatStay(after id: TaskID) -> [ClosedRange<Timestamp>] {
+    guard state.index.step(id.step)?.action?.rollback?.ownChanges == .duringLaterTasksOnHost,
+      let own = state.tasks[id].flatMap(state.lastForwardAttempt)?.period
+    else { return [] }
+    let staying = Set(
+      state.index.steps.filter { $0.reasonForNoRollback != nil && !$0.changesFiles }.map(\.path))
+    if staying.isEmpty { return [] }
+    return state.tasks { staying.contains($0.id.step) && $0.isTouched && $0.id.host == id.host }
+      .flatMap(\.attempts).compactMap { state.attempts[$0]?.period }.filter {
+        $0.upperBound > own.upperBound
+      }
+      .sorted { $0.upperBound > $1.upperBound }.prefix(100).map(\.self)
   }
 
   private func keptExchange(
     of id: TaskID, key: String, limit: Int, _ select: (BuiltInRollback) -> ActionProgram?
   ) -> Exchange? {
-    guard let step = state.index.step(id.step),
-      let program = step.action?.kind.rollback.flatMap(select)
+    guard let undo = RollbackBuilder(of: id, self),
+      let program = undo.step.action?.kind.rollback.flatMap(select)
     else { return nil }
-    let probe = Exchange.Probe(
-      stage: .require, index: 0, script: script(for: program, id, step), limit: limit)
-    return exchange(key, [.probe(probe)], id, step, attempt: 1)
+    return undo.exchange(key, probing: program, limit: limit)
   }
 
   /// The periods in which the run itself may have changed a task's files.
@@ -92,7 +108,7 @@ extension ExchangeBuilder {
   /// Whether what the other task did to the task's files may be undone with them, although the host has no record of it.
   private func goes(with id: TaskID, _ other: TaskID) -> Bool {
     guard let step = state.index.step(other.step) else { return false }
-    if step.changesFiles, step.reasonForNoRollback != nil { return false }
+    if step.reasonForNoRollback != nil { return false }
     let sharesHistory =
       step.action?.file != nil && step.apply == nil
       && state.index.step(id.step)?.action?.file != nil

@@ -139,19 +139,18 @@ extension RunState {
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
-  /// The user as whom the task's step runs on its host; nil is the account of the connection.
-  package func user(of id: TaskID) -> String? {
-    index.step(id.step).flatMap { step in
-      step.user.map { text($0, for: id, environment: step.userEnvironment ?? step.environment) }
-    }
-  }
-
   /// Every user who may hold backups of the run, on any host.
   package var keepingUsers: Set<String?> {
     let hosts: [Target] = [.local] + binding.hosts.map { .host($0.name) }
     return Set(
       index.steps.filter { $0.action?.rollback != nil }
-        .flatMap { step in hosts.map { user(of: TaskID(step.path, on: $0)) } })
+        .flatMap { step in hosts.map { user(of: TaskID(step.path, on: $0)) } }
+    ).union(keeping.flatMap(users))
+  }
+
+  /// Every user as whom the task has acted.
+  package func users(of id: TaskID) -> [String?] {
+    [user(of: id)] + ChangeRecord.all(of: id, in: self).map(\.user)
   }
 
   /// The name of the task's backup on its host.

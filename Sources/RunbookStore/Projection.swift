@@ -40,7 +40,7 @@ enum Projection {
       .secretsSealed, .outputReceived, .outputSkipped, .probeAnswered, .exchangeEnded, .polled,
       .retryScheduled,
       .outputSet, .outputHeld, .outputLost, .outputUnreadable, .taskEnded, .rollbackTaskEnded,
-      .doubtRaised, .rechecked, .compared,
+      .doubtRaised, .rechecked, .compared, .rollbackContinued,
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
       .driftIgnored, .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
       break

@@ -32,6 +32,7 @@ enum EventSamples {
     case .stepFailed: "stepFailed"
     case .groupResolved: "groupResolved"
     case .rollbackSkipped: "rollbackSkipped"
+    case .rollbackContinued: "rollbackContinued"
     case .batchesFixed: "batchesFixed"
     case .itemsFixed: "itemsFixed"
     case .fileFixed: "fileFixed"
@@ -77,7 +78,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 61
+  static let caseCount = 62
 
   private static let runs: [Event] =
     [
@@ -143,6 +144,7 @@ enum EventSamples {
       .itemsFixed(instance, items: ["a", "b c"], body: ["p/s"]),
       .outputSet(TaskID("s"), name: "names", value: .list(["a", "b c"])),
       .rollbackSkipped(TaskID("a", host: "db-1"), by: "root"),
+      .rollbackContinued(TaskID("a", host: "db-1"), undone: ["3.1", "7.2"]),
       .fileFixed(
         "put", path: "/srv/app.tar", FileDigest(size: 1 << 40, sha256: "00ff")),
       .fileFixed("put", path: "/srv/item", FileDigest(size: 0, sha256: "00ff"), batch: [0, 2]),
@@ -169,7 +171,7 @@ enum EventSamples {
   ]
 
   private static let outcomes: [TaskOutcome] =
-    [.done, .doneByCheck, .accepted(by: "root"), .satisfied] + failures.map(TaskOutcome.failed)
+    [.done, .doneByCheck, .accepted(by: "root"), .satisfied, .partlyUndone] + failures.map(TaskOutcome.failed)
 
   private static let ends: [ExchangeEnd] =
     verdicts.map { ExchangeEnd(verdict: $0) } + [

@@ -37,7 +37,7 @@ import Testing
         "1 begins Repair · run 7f3c · ▶ started on 2 hosts, by root@install-01",
         "5 asks Repair · run 7f3c · ❓ Is <\u{2060}!channel> calm, ada@desk?",
         "15 fails Repair · run 7f3c · ❌ failed, rolling back: install (a): exited with status 2",
-        "17 ends Repair · run 7f3c · ↩ rolled back after 5.1s · Not undone: install",
+        "17 ends Repair · run 7f3c · ↩ partly rolled back after 5.1s · Not undone: install",
       ])
   }
 

@@ -25,7 +25,7 @@ struct ReportTests {
       body: """
         on failure rollback
         step a on all { run `echo x > "$marks/a"` rollback `rm "$marks/a"` }
-        step b on all { run `exit 3` no rollback "a test" }
+        step b on all { run `exit 3` rollback `true` }
         """),
   ]
 

@@ -57,7 +57,7 @@ struct NewerWorkTests {
         """)
       let ran = try await site.reprise("run", "work")
       #expect(
-        ran.status == 1 && ran.text.contains("is rolled back"), "\(ran.text) \(ran.errorText)")
+        ran.status == 1 && ran.text.contains("is partly rolled back"), "\(ran.text) \(ran.errorText)")
       #expect(try site.shell("cat marks/data/one") == "old\n")
     }
   }

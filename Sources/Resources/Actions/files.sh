@@ -370,7 +370,7 @@ reprise_read_clock() {
 }
 
 # Whether this run may have modified ($1 = Y) or created ($1 = W) the file $2: its time is in one of the
-# periods of reprise_idle, which are FROM:TO in milliseconds before _asked.
+# periods of reprise_idle, which are FROM:TO in milliseconds before _asked. Those that come first with a `!` mean no.
 reprise_is_of_run() {
   _at=$(stat -c "%.3$1" -- "$2" 2> /dev/null) || :
   case $_at in
@@ -392,8 +392,10 @@ reprise_is_of_run() {
   _late=3000
   if [ "$1" = W ]; then _late=0; fi
   for _period in $reprise_idle; do
-    if [ "$_ago" -le "$((${_period%:*} + _late))" ] && [ "$_ago" -ge "${_period#*:}" ]; then
-      return 0
+    _from=${_period%:*}
+    if [ "$_ago" -le "$((${_from#!} + _late))" ] && [ "$_ago" -ge "${_period#*:}" ]; then
+      [ "$_from" = "${_from#!}" ]
+      return
     fi
   done
   return 1
@@ -588,14 +590,15 @@ reprise_call() {
 
 # Ends an action that has changed nothing with the status that tells the engine so, unless its own `apply` is due.
 reprise_exit_unchanged() {
-  if [ -n "${reprise_owed-}" ] && reprise_is_undone; then exit 0; fi
+  if [ -n "${reprise_due-}" ] || { [ -n "${reprise_owed-}" ] && reprise_is_undone; }; then exit 0; fi
   exit "${reprise_unchanged:-0}"
 }
 
-# Runs `applying`, the code of an `apply`, if a file has changed since its last success.
+# Runs `applying`, the code of an `apply`, if a file has changed since its last success. If another user has changed
+# it, there is no note here, and the engine sets reprise_due.
 reprise_apply() {
   reprise_find_kept apply
-  if [ ! -e "$_kept/owed" ]; then
+  if [ ! -e "$_kept/owed" ] && [ -z "${reprise_due-}" ]; then
     echo "no file has changed here: nothing to apply"
     # After a step's own action, that action has said whether anything changed.
     if [ -z "${reprise_key-}" ]; then exit "${reprise_unchanged:-0}"; fi
@@ -603,6 +606,7 @@ reprise_apply() {
   fi
   reprise_call applying < /dev/null
   [ "$_status" -eq 0 ] || exit "$_status"
+  [ -e "$_kept/owed" ] || return 0
   set --
   while IFS= read -r _note; do
     # Earlier versions wrote a word here instead of a path.

@@ -22,6 +22,9 @@ extension RunStore {
       guard case .ended(.failed(.action)) = task.undo else { continue }
       evidence.undoTails[task.id] = await lastLines(of: task, .rollback, state)
     }
+    for case .admitted(let key) in Remainder.all(in: state).prefix(32).map(\.cause) {
+      evidence.admissions[key] = (try? await lastLines(of: key, state))?.unlessEmpty
+    }
     for (id, _) in state.doubts.prefix(32) {
       guard let key = state.tasks[id]?.attempts.last else { continue }
       evidence.lineCounts[id] = try? await countLines(of: key, state.runID)

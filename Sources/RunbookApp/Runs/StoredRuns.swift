@@ -72,7 +72,7 @@ extension RunSummary {
     isWaiting = owner != nil && !state.questions.isEmpty
     isRollingBack = !isOver && state.isRollingBack
     isDeadEnd = state.isDeadEnd
-    isPartlyRolledBack = isOver && !state.skippedRollbacks.isEmpty
+    isPartlyRolledBack = isOver && state.hasLeftChanges
     limit = state.limitWords
     without = state.namesLeftBehind
   }

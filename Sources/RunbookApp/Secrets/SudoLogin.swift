@@ -67,8 +67,10 @@ package enum SudoLogin {
 
   static func hostsRunningSudo(_ state: RunState) -> Set<Target> {
     Set(
-      state.attempts.values.filter { $0.isInFlight && state.user(of: $0.task) != nil }
-        .map(\.task.target))
+      state.attempts.values.filter {
+        $0.isInFlight && state.users(of: $0.task).contains { $0 != nil }
+      }
+      .map(\.task.target))
   }
 
   @MainActor private static func ask() throws(SecretProblem) -> [UInt8] {

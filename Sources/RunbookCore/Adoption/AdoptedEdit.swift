@@ -91,11 +91,16 @@ package struct AdoptedEdit {
       return isLeftOut && isEdited && isWanted == true ? [.local] : []
     }
     if step.isOnAnyHost == true, !isLeftOut { return [] }
-    guard isWanted != false, state.selectors(of: group).isEmpty || changesFilter(of: place.path)
-    else { return [] }
     let oldPlace = Instance(oldName(of: place.path), batch: place.batch)
     let oldStep = before.index.step(oldPlace.path)
-    let old = Set(oldStep?.group.map { before.members(of: $0, at: oldPlace) } ?? [])
+    let hasLeftAny = oldStep?.isOnAnyHost == true && step.isOnAnyHost != true && !isLeftOut
+    guard isWanted != false,
+      state.selectors(of: group).isEmpty || changesFilter(of: place.path) || hasLeftAny
+    else { return [] }
+    let old = Set(
+      hasLeftAny
+        ? before.steps[oldPlace]?.hosts.compactMap(\.name) ?? []
+        : oldStep?.group.map { before.members(of: $0, at: oldPlace) } ?? [])
     let isSkippedByWhen = isLeftOut && step.condition == nil
     // The scheduler decides `where` once more, when the host has the outputs that it reads.
     let readsOtherOutputs = !state.outputs(inFilterOf: step).isSubset(

@@ -94,6 +94,8 @@ package enum Event: Hashable, Sendable {
   case outputUnreadable(TaskID, name: String, problem: String)
   case taskEnded(TaskID, TaskOutcome)
   case rollbackTaskEnded(TaskID, TaskOutcome)
+  /// The rollback that has just ended undid only these attempts. It runs again for the task's other changes.
+  case rollbackContinued(TaskID, undone: [AttemptKey])
   /// The outcome can't be known; the check or a person decides.
   case doubtRaised(TaskID, Doubt)
   /// A resume repeated the lasting checks of a task that had succeeded.
@@ -284,11 +286,13 @@ package enum TaskOutcome: Codable, Hashable, Sendable {
   case failed(Failure)
   /// The run has left the task's host behind, or an adopted runbook no longer has the task.
   case abandoned
+  /// A rollback has done what it could, and says that something remains.
+  case partlyUndone
 
   /// The run may continue after the task. See also `TaskState.hasSucceeded`.
   package var isGood: Bool {
     switch self {
-    case .done, .doneByCheck, .accepted, .satisfied, .abandoned: true
+    case .done, .doneByCheck, .accepted, .satisfied, .abandoned, .partlyUndone: true
     case .failed: false
     }
   }

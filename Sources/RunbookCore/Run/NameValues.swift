@@ -47,13 +47,14 @@ extension RunState {
     expression.evaluate { reference in
       switch reference {
       case .name(let name):
+        if let recorded = undoing?[name] { return recorded }
         if let text = variables[name] { return .string(text) }
         if host != nil, let output = outputReference(name, environment: environment) {
           return value(of: output, host: host, at: place)
         }
         return value(of: name, environment: environment, at: place)
       case .column(let column):
-        return host == nil ? nil : .string(variables["host_" + column] ?? "")
+        return host == nil ? nil : undoing?.values["host_" + column] ?? .string(variables["host_" + column] ?? "")
       }
     }
   }
@@ -81,6 +82,7 @@ extension RunState {
       switch piece {
       case .text(let text): return text
       case .name(let name):
+        if let recorded = undoing?[name] { return recorded?.environmentText ?? "" }
         if let value = host[name] { return value }
         if name == "reprise_run" { return description?.id ?? "" }
         if name == "reprise_step" { return id.step }
@@ -213,6 +215,14 @@ extension RunState {
     }
   }
 
+  /// The user as whom the task's step runs on its host; nil is the account of the connection.
+  package func user(of id: TaskID) -> String? {
+    if let undoing { return undoing.user }
+    return index.step(id.step).flatMap { step in
+      step.user.map { text($0, for: id, environment: step.userEnvironment ?? step.environment) }
+    }
+  }
+
   /// The environment variables for a task's code, except secrets.
   package func environmentValues(for id: TaskID, environment: Int, attempt: Int) -> [String: String]
   {
@@ -232,6 +242,10 @@ extension RunState {
           values[name + "_by_host"] = valuesByHost(of: reference, at: id.instance)
         }
       }
+    }
+    if let undoing {
+      for (name, value) in undoing.values where !unread.contains(name) { values[name] = value.environmentText }
+      for name in undoing.unset { values[name] = nil }
     }
     values["reprise_run"] = description?.id
     values["reprise_step"] = id.step

@@ -21,6 +21,8 @@ extension RunState {
     var attemptLedger: AttemptLedger = .init()
     var outputLedger: OutputLedger = .init()
     var cache: ScheduleCache = .init()
+    /// Set only in the copy from which one rollback takes its values.
+    var undoing: ChangeRecord?
   }
 
   /// A class, so that the many types that hold a state need no code of their own to copy and destroy its parts.

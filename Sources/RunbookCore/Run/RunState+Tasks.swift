@@ -32,7 +32,8 @@ extension RunState {
       switch task.outcome {
       case nil, .failed(.action)?, .failed(.cancelled)?: ids.insert(task.id)
       // A failed check means that `apply` succeeded: it runs before the checks.
-      case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?, .abandoned?: break
+      case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?, .abandoned?, .partlyUndone?:
+        break
       }
     }
     return ids.sorted { $0.description < $1.description }
@@ -46,7 +47,7 @@ extension RunState {
     return Set(
       tasks.values.filter { task in
         paths.contains(task.id.step) && task.hasSucceeded && task.undo == .none
-          && !isUndone(task.id) && !isGone(task.id)
+          && !isUndone(task.id) && StandIn(for: task.id, in: self).isPossible
       }.map(\.id))
   }
 
@@ -147,7 +148,7 @@ extension RunState {
   }
 
   /// The `no rollback` steps whose action may have run in a scope where a rollback has started. In reading
-  /// order, each with the runbook's reason.
+  /// order, each with the runbook's reason. For the whole run, also those that an adoption has removed.
   package var notUndone: [(step: StepPath, reason: String)] {
     if rollbacks.isEmpty { return [] }
     let touched = Set(tasks.values.filter { $0.isTouched && isUndone($0.id) }.map(\.id.step))
@@ -157,5 +158,9 @@ extension RunState {
       }
       return (step.path, reason)
     }
+      + removedSteps.filter { step in
+        rollbacks[Instance("")] != nil && step.changesHost
+          && tasks.values.contains { $0.id.step == step.path && $0.isTouched && !$0.isUndoneWell }
+      }.map { ($0.path, "the adopted runbook no longer has this step") }
   }
 }

@@ -70,9 +70,12 @@ package struct RunState: Sendable {
     case .driftIgnored:
       parts.hostLedger.waive(missedStepsShown)
       parts.owner.apply(fact)
+    case .conditionReopened(let place):
+      pinChanges(after: place)
+      parts.scopeLedger.apply(fact)
     case .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepFailed, .groupResolved, .batchesFixed,
       .itemsFixed,
-      .fileFixed, .rollbackEnded, .rollbackHalted, .conditionReopened:
+      .fileFixed, .rollbackEnded, .rollbackHalted:
       parts.scopeLedger.apply(fact)
     case .stepStarted(let step, let hosts):
       parts.scopeLedger.apply(fact)
@@ -84,6 +87,7 @@ package struct RunState: Sendable {
     case .compared(let id, _, let answers):
       parts.taskLedger.update(id) { $0.compared(answers) }
     case .attemptStarted(let id, let attempt):
+      if attempt.purpose == .forward { closeChanges(of: id) }
       parts.attemptLedger.start(attempt, of: id, on: parts.hostLedger.hosts[id.target], at: time)
       let condition = index.part(of: id.step) { $0.condition }
       parts.taskLedger.update(id) { $0.start(attempt, where: condition, at: time) }
@@ -109,6 +113,9 @@ package struct RunState: Sendable {
         $0.lastPoll = nil
       }
     case .outputSet(let id, let name, let value):
+      if tasks[id]?.endOrder != nil, outputs[slot(of: name, by: id)] != value, tasks[id]?.outcome == nil {
+        pinChanges(after: id.instance)
+      }
       parts.outputLedger.set(slot(of: name, by: id), to: value)
       parts.taskLedger.update(id) { $0.outputsSet.insert(name) }
     case .outputHeld(let id, let name, let check):
@@ -128,6 +135,8 @@ package struct RunState: Sendable {
     case .rollbackTaskEnded(let id, let outcome):
       parts.taskLedger.endRollback(id, outcome, in: index, at: time)
       retireAttempts(of: id)
+    case .rollbackContinued(let id, let undone):
+      parts.taskLedger.update(id) { $0.continueRollback(after: undone) }
     case .rollbackSkipped(let id, let by):
       retireAttempts(of: id)
       parts.taskLedger.update(id) { $0.skipRollback(by: by) }
@@ -175,6 +184,26 @@ package struct RunState: Sendable {
 
   private mutating func retireAttempts(of id: TaskID) {
     parts.attemptLedger.retire(parts.taskLedger.tasks[id]?.attempts ?? [])
+  }
+
+  /// A further attempt starts with the present values, so the earlier ones keep theirs.
+  private mutating func closeChanges(of id: TaskID) {
+    guard let task = tasks[id], task.isTouched || task.changeLog.hasRecords, let step = index.step(id.step)
+    else { return }
+    let records = task.isTouched && step.keepsRecords ? ChangeRecorder(step, in: self).records(of: task) : []
+    parts.taskLedger.update(id) { $0.changeLog.close(records) }
+  }
+
+  /// The outputs of a place are about to change, although later steps may have acted on them.
+  private mutating func pinChanges(after place: Instance) {
+    pin(
+      ChangeRecorder.unpinned(in: self) {
+        index.part(of: $0.step) { $0.canBeUndone } == true && index.follows($0.instance, place)
+      })
+  }
+
+  private mutating func pin(_ records: [(TaskID, ChangeRecord)]) {
+    for (id, record) in records { parts.taskLedger.update(id) { $0.changeLog.pinned = record } }
   }
 
   /// Restarts the `for` period of a host's checks: they were not polled while the connection was down.
@@ -267,6 +296,13 @@ package struct RunState: Sendable {
     return state
   }
 
+  /// The state from which this pass of the task's rollback takes its values.
+  package func asSeen(by id: TaskID, in pass: UndoPlan.Pass?) -> RunState {
+    var state = asSeen(by: id) ?? self
+    if let record = pass?.record { state.parts.undoing = record }
+    return state
+  }
+
   func with(outputs values: [OutputSlot: Value]) -> RunState {
     var state = self
     for (slot, value) in values { state.parts.outputLedger.set(slot, to: value) }
@@ -285,7 +321,9 @@ package struct RunState: Sendable {
   private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
     parts.hostLedger.abandon(host, by: person, epoch: owner.epoch)
     parts.owner.leaveBehind(host)
-    for id in lastingDiscoveries(includingGone: true) where id.host == host {
+    for id in lastingDiscoveries(includingGone: true)
+    where id.host == host || index.step(id.step)?.isOnAnyHost == true && isAbandoned(id.target) {
+      guard StandIn(for: id, in: self).candidates.isEmpty else { continue }
       for output in index.step(id.step)?.outputs ?? [] where output.isLasting == true {
         rediscover(slot(of: output.name, by: id), as: nil)
       }
@@ -349,6 +387,7 @@ package struct RunState: Sendable {
       reconcileHosts(after: edit, at: time)
       for id in askedAgain(since: before, new) { keepValues(beforeAnswerTo: id) }
     }
+    pin(ChangeRecorder.outdated(in: before, by: self, new))
     askAgain()
   }
 
@@ -376,7 +415,7 @@ package struct RunState: Sendable {
       let newcomers = edit.newcomers(to: step, in: self)
       // The task of a host that an earlier edit added may have ended at the old `where`.
       for id in newcomers.map({ TaskID(step.path, on: $0, batch: step.batch) })
-      where tasks[id]?.outcome == .satisfied && tasks[id]?.attempts.isEmpty == true {
+      where tasks[id]?.outcome == .satisfied && (tasks[id]?.attempts.isEmpty == true || !known.hosts.contains(id.target)) {
         parts.taskLedger.reopen(id, in: index)
       }
       let joined = newcomers.filter { !known.hosts.contains($0) }
@@ -446,6 +485,7 @@ extension RunState {
     _modify { yield &parts.cache }
   }
 
+  var undoing: ChangeRecord? { _read { yield storage.parts.undoing } }
   package var removedSteps: [Step] { storage.parts.removedSteps }
   package var originalNames: [StepPath: StepPath] { storage.parts.originalNames }
 

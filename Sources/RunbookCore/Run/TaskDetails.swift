@@ -15,6 +15,7 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var changedSecrets: Set<String> = []
     var outputFailure: Failure?
     var earlierOutputs: [OutputSlot: Value] = [:]
+    var changeLog: ChangeLog = .init()
     var isCheckingOutputs: Bool = false
     var answerDeadline: Timestamp?
 
@@ -122,6 +123,11 @@ extension TaskState {
   package var outputFailure: Failure? {
     get { details.read { $0.outputFailure } }
     set { if newValue != outputFailure { details.change { $0.outputFailure = newValue } } }
+  }
+
+  var changeLog: ChangeLog {
+    get { details.read { $0.changeLog } }
+    set { if newValue != changeLog { details.change { $0.changeLog = newValue } } }
   }
 
   /// The values that the last forward attempt saw, for outputs that have changed or were lost since.

@@ -92,8 +92,8 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
   /// Neither the action nor its checks are underway, and the rollback has not begun.
   package var isAtRest: Bool {
     switch phase {
-    case .toCome, .inDoubt, .ended: undo == .none
-    case .inFlight, .polling, .pausing: false
+    case .toCome, .pausing, .inDoubt, .ended: undo == .none
+    case .inFlight, .polling: false
     }
   }
 

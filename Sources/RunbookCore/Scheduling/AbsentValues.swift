@@ -13,12 +13,15 @@ struct AbsentValues {
     lazy var undecided = undecidedNames(in: isRollback ? [] : step.checks, step)
     lazy var tested = Set(
       (isRollback ? [] : step.requires + step.unless + step.checks).flatMap(\.names))
-    return failure(in: step.environment) { reads.needs($0) || undecided.contains($0) }
+    func isOpen(_ name: String) -> Bool { state.undoing?.values[name] == nil }
+    return failure(in: step.environment) {
+      isOpen($0) && (reads.needs($0) || undecided.contains($0))
+    }
       ?? failure(ofGroupsIn: step.environment) {
-        reads.reads($0, evenWithFallback: true) || tested.contains($0)
+        isOpen($0) && (reads.reads($0, evenWithFallback: true) || tested.contains($0))
       }
       ?? step.userEnvironment.flatMap { environment in
-        failure(in: environment) { step.user?.names.contains($0) ?? false }
+        failure(in: environment) { state.undoing == nil && step.user?.names.contains($0) ?? false }
       }
   }
 

@@ -33,18 +33,22 @@ enum AttemptStarter {
       case .rollback: return pass.endRollback(id, .failed(failure))
       }
     }
-    if purpose == .forward, waitsForTemporaryChanges(id, &pass) { return .active }
-    if purpose == .rollback {
+    switch purpose {
+    case .forward:
+      if waitsForTemporaryChanges(id, &pass) || readsEarlierOutputs(id, &pass) { return .active }
+    case .rollback:
       if lacksOutputs(id, &pass) { return .active }
-      if let step = pass.state.index.step(id.step),
-        let failure = AbsentValues(
-          state: pass.state.asSeen(by: id) ?? pass.state, id: id, isForecast: !pass.waits
-        ).failure(of: step, isRollback: true)
-      {
+      guard let next = UndoPlan(of: id, in: pass.state).passes.first else {
+        return pass.endRollback(id, .partlyUndone)
+      }
+      if let failure = AbsentValues(
+        state: pass.state.asSeen(by: id, in: next), id: id, isForecast: !pass.waits
+      )
+      .failure(of: next.step, isRollback: true) {
         return pass.endRollback(id, .failed(failure))
       }
-      reopenApplies(after: id, &pass)
     }
+    if purpose == .forward || pass.state.isUndone(id) { reopenApplies(after: id, &pass) }
     let number = (pass.state.tasks[id]?.attempts.count ?? 0) + 1
     let attempt = Attempt(key: pass.state.nextAttemptKey, number: number, purpose: purpose)
     pass.record(.attemptStarted(id, attempt))
@@ -97,10 +101,23 @@ enum AttemptStarter {
     return changes.contains(where: pass.reopened.contains)
   }
 
-  /// A block's rollback may continue after the phase around it has applied its files. That `apply` must run
-  /// again once the file is restored.
+  /// A further attempt replaces the task's outputs. So those that the rollback needs to undo the last one are read
+  /// first, even if a failed check kept them from being read then. Returns true while that is underway.
+  private static func readsEarlierOutputs(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    guard pass.waits, pass.state.tasks[id]?.isTouched == true,
+      let step = pass.state.index.step(id.step),
+      step.canBeUndone, !step.outputs.isEmpty
+    else { return false }
+    let reads = StepReads(step, pass.state.plan.environments[step.environment], isRollback: true)
+    return step.outputs.map(\.name).contains { name in
+      (reads.mentions(name) || step.rollbackChecks.contains { $0.names.contains(name) })
+        && pass.state.isUnread(name, of: id) && StepOutputs(step).recover(name, of: id, &pass)
+    }
+  }
+
+  /// A file may be written or restored after the phase around it has applied its files, as on a host that an
+  /// adoption has added to the step. That `apply` must run again.
   private static func reopenApplies(after id: TaskID, _ pass: inout SchedulingPass) {
-    guard pass.state.isUndone(id) else { return }
     for apply in pass.state.applies(after: id)
     where pass.state.tasks[apply]?.outcome != nil && !pass.state.isUndone(apply) {
       pass.reopen(apply)

@@ -17,9 +17,7 @@ package struct LostOutput: Hashable, Sendable {
 extension RunState {
   /// The task's last forward attempt in which the action has or may have started.
   func lastAction(of id: TaskID) -> AttemptState? {
-    tasks[id]?.attempts.compactMap { attempts[$0] }.last {
-      $0.attempt.purpose == .forward && ($0.end == nil || $0.end?.status != nil)
-    }
+    tasks[id]?.attempts.compactMap { attempts[$0] }.last(where: \.mayHaveActed)
   }
 
   /// Whether the output lacks a value although the task's action has or may have succeeded.
@@ -33,7 +31,9 @@ extension RunState {
   /// The outputs that the task's rollback reads and whose values are not known. Empty once an operator has
   /// chosen to run the rollback regardless.
   package func lostOutputs(ofRollback id: TaskID) -> [LostOutput] {
-    guard let step = index.step(id.step), tasks[id]?.ignoresLostOutputs != true else { return [] }
+    guard tasks[id]?.ignoresLostOutputs != true, let pass = UndoPlan(of: id, in: self).passes.first
+    else { return [] }
+    let step = pass.step
     let table = plan.environments[step.environment]
     lazy var mentions = step.rollbackCodes.map { Mentions(in: $0, table) }
     var lost: [LostOutput] = []
@@ -57,6 +57,10 @@ extension RunState {
       {
         lost.append(LostOutput(writer: id, name: name, cause: .neverSet))
       }
+    }
+    if let record = pass.record {
+      // The record knows what its action set.
+      lost.removeAll { $0.writer == id && (!pass.isNewest || record.values[$0.name] != nil) }
     }
     return lost.sorted { ($0.name, $0.writer.description) < ($1.name, $1.writer.description) }
   }

@@ -4,7 +4,7 @@ extension RunState {
     guard index.hasLastingDiscovery else { return [] }
     let done = tasks.values.filter {
       $0.outcome == .done && index.step($0.id.step)?.isLastingDiscovery == true && !isUndone($0.id)
-        && (includingGone || !isGone($0.id))
+        && (includingGone || StandIn(for: $0.id, in: self).isPossible)
     }
     return Set(
       Dictionary(grouping: done) { TaskID($0.id.step, on: $0.id.target) }.values

@@ -130,8 +130,9 @@ enum RollbackScheduler {
   /// Before anything is undone, checks for all file actions whether someone has changed their files since.
   private static func compare(_ order: [[TaskID]], _ pass: inout SchedulingPass) -> Advancement {
     var progress = Advancement.ended
-    for id in order.joined() where pass.state.index.step(id.step)?.rollback == .byAction {
-      guard let task = pass.state.tasks[id], task.undo == .none || task.undo == .inDoubt(.changed)
+    for id in order.joined() {
+      guard let task = pass.state.tasks[id], task.undo == .none || task.undo == .inDoubt(.changed),
+        UndoPlan(of: id, in: pass.state).passes.first?.step.rollback == .byAction
       else {
         continue
       }

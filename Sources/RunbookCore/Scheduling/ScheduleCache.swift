@@ -47,7 +47,8 @@ extension Event {
     switch self {
     case .attemptStarted(_, let attempt): attempt.purpose == .rollback
     case .rollbackTaskEnded(_, let outcome): outcome.isGood
-    case .secretsSealed, .outputReceived, .outputSkipped, .probeAnswered, .exchangeEnded, .polled:
+    case .secretsSealed, .outputReceived, .outputSkipped, .probeAnswered, .exchangeEnded, .polled,
+      .rollbackContinued:
       true
     default: false
     }

@@ -31,10 +31,12 @@ package enum Scheduler {
   }
 
   private static func walk(_ pass: inout SchedulingPass) {
-    for host in pass.state.hostsToDispenseWith { pass.record(.hostAbandoned(host: host, by: "the runbook")) }
+    let unreachable = DispensableHosts(pass.state)
+    for host in unreachable.toLeaveBehind { pass.record(.hostAbandoned(host: host, by: "the runbook")) }
+    for host in unreachable.toDial { pass.request(.connect(.host(host))) }
     for host in pass.state.hostsToLock where pass.isUp(.host(host)) { pass.request(.lock(host)) }
     if !pass.state.owner.refusedLocks.isEmpty { _ = releasesLocks(&pass) }
-    for id in pass.state.dueRechecks { pass.request(.recheck(id), for: id) }
+    for id in pass.state.dueRechecks { pass.request(.recheck(id), for: StandIn(for: id, in: pass.state).task) }
     pass.gate = StartGate(pass.state)
     if pass.isPausing { pass.gate.bar() }
     var blocks = BlockScheduler()

@@ -42,7 +42,8 @@ struct StartGate {
     let givenUp = Set(state.owner.giveUpCauses.keys.filter(state.owner.hasGivenUp))
       .filter { host in host.name.map { state.owner.only?.contains($0) ?? true } ?? true }
     if givenUp.isEmpty { return [] }
-    var needed = Set(state.hostsToLock.map(Target.host)).union(state.awaitedRechecks.map(\.target))
+    var needed = Set(state.hostsToLock.map(Target.host))
+      .union(state.awaitedRechecks.map { StandIn(for: $0, in: state).task.target })
       .union(missingHosts)
     for work in state.openWork
     where givenUp.contains(work.target)
@@ -63,12 +64,13 @@ struct StartGate {
 extension RunState {
   /// The rechecks that the run must wait for. Omits given-up hosts that the run can continue without.
   var awaitedRechecks: Set<TaskID> {
-    owner.toRecheck.filter { toleratedLoss($0) == nil }
+    owner.toRecheck.filter { toleratedLoss(StandIn(for: $0, in: self).task) == nil }
   }
 
   /// Why the task's host was given up; nil if it was not, or if the run can't continue without it.
   func toleratedLoss(_ id: TaskID) -> String? {
-    guard case .givenUp(let reason, _)? = owner.connections[id.target], goesOn(without: id)
+    guard case .givenUp(let reason, _)? = owner.connections[id.target], goesOn(without: id),
+      !DispensableHosts(self).undecided.contains(id.host ?? "")
     else {
       return nil
     }

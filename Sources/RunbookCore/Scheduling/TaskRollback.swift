@@ -1,7 +1,19 @@
-/// Moves the rollback of one task from its attempt to its outcome.
+/// Moves the rollback of one task from its attempt to its outcome, once for each pass of its `UndoPlan`.
 enum TaskRollback {
   static func advance(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
-    guard let step = pass.state.index.step(id.step) else { return .ended }
+    let passes = UndoPlan(of: id, in: pass.state).passes
+    guard let step = passes.first?.step ?? pass.state.index.step(id.step) else { return .ended }
+    let progress = advance(id, step, &pass)
+    guard progress == .ended, passes.count > 1, pass.state.tasks[id]?.rollbackSkippedBy == nil,
+      let undone = passes[0].record?.attempts
+    else { return progress }
+    pass.record(.rollbackContinued(id, undone: undone))
+    return advance(id, &pass)
+  }
+
+  private static func advance(_ id: TaskID, _ step: Step, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
     // An `apply` task has no state yet if the rollback began before it started.
     let task = pass.state.tasks[id] ?? TaskState(id)
     switch task.undo {
@@ -26,6 +38,12 @@ enum TaskRollback {
       }
       if RebootRule.defersFailure(of: attempt, &pass) { return .active }
       if case .complete = end.verdict { return conclude(id, step, .done, &pass) }
+      if end.verdict == .actionFailed, end.status == Remainder.status, !end.timedOut,
+        !end.cancelled,
+        Remainder.mayBeAdmitted(by: step, pass.state.plan.environments[step.environment])
+      {
+        return pass.endRollback(id, .partlyUndone)
+      }
       guard case .requireFailed = end.verdict, step.rollback == .byAction else {
         return pass.endRollback(id, .failed(failure(of: end)))
       }
@@ -78,10 +96,18 @@ enum TaskRollback {
   private static func conclude(
     _ id: TaskID, _ step: Step, _ outcome: TaskOutcome, _ pass: inout SchedulingPass
   ) -> Advancement {
-    if let position = step.rollbackChecks.firstIndex(where: { pass.state.isFalse($0, id, step) }) {
-      return pass.endRollback(id, .failed(.check(position)))
+    pass.endRollback(
+      id, falseCheck(of: id, step, pass.state).map { .failed(.check($0)) } ?? outcome)
+  }
+
+  private static func falseCheck(of id: TaskID, _ step: Step, _ state: RunState) -> Int? {
+    guard step.rollbackChecks.contains(where: { !$0.isAskedOnHost }),
+      let undo = UndoPlan(of: id, in: state).passes.first
+    else { return nil }
+    let seen = state.asSeen(by: id, in: undo)
+    return step.rollbackChecks.firstIndex {
+      undo.isJudged(by: $0, state.plan.environments[step.environment]) && seen.isFalse($0, id, step)
     }
-    return pass.endRollback(id, outcome)
   }
 
   private static func failure(of end: ExchangeEnd) -> Failure {

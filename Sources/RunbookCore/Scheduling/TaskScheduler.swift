@@ -89,6 +89,9 @@ struct TaskScheduler {
     if let reason = pass.state.missingPrecondition(of: id) {
       return pass.end(id, .failed(.notStarted(reason)))
     }
+    if step.isApply == true, ApplyTrigger(of: id, in: pass.state).isIdle {
+      return pass.end(id, .satisfied)
+    }
     if step.needsHost { return AttemptStarter.start(id, .forward, &pass) }
     if let failure = pass.absentValues(of: id).failure(of: step) {
       return pass.end(id, .failed(failure))

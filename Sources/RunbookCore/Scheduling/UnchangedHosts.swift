@@ -7,18 +7,6 @@ extension RunState {
 
   package var hasTouchedHosts: Bool { tasks.values.contains(where: hasChangedHost) }
 
-  /// The unreachable hosts to leave behind now. Another host of their group must have answered.
-  var hostsToDispenseWith: [String] {
-    guard !owner.giveUpCauses.isEmpty, cancelledBy == nil, closedBy == nil,
-      rollbacks[Instance("")] == nil
-    else { return [] }
-    return dispensableHosts { owner.connections[.host($0)] == .up }.filter { host in
-      owner.giveUpCauses[.host(host)] == .unreachable && owner.hasGivenUp(.host(host))
-        && abandonedHosts[host] == nil
-        && !tasks.values.contains { $0.id.host == host && mayChangeHost($0) }
-    }.sorted()
-  }
-
   /// The hosts of those `dispensable` groups in which one has answered.
   package func dispensableHosts(hasAnswered: (String) -> Bool) -> Set<String> {
     let groups: [[String]] = plan.groups.filter { $0.isDispensable == true }.map { pool(of: $0.id) }
@@ -35,7 +23,7 @@ extension RunState {
     }
   }
 
-  private func mayChangeHost(_ task: TaskState) -> Bool {
+  func mayChangeHost(_ task: TaskState) -> Bool {
     hasChangedHost(task) || task.phase == .inFlight && index.step(task.id.step)?.changesHost ?? true
   }
 }

@@ -7,7 +7,7 @@ final class InquiryTracker {
     /// The checks of a task, polled or to settle a doubt.
     case poll(TaskID)
     /// The lasting checks of a task that had succeeded.
-    case recheck(TaskID)
+    case recheck(TaskID, on: Target)
     /// The `fresh` outputs of a task.
     case refresh(TaskID)
     /// The secret outputs of a task.
@@ -22,9 +22,10 @@ final class InquiryTracker {
 
     var host: Target {
       switch self {
-      case .poll(let id), .recheck(let id), .reloadSecretOutputs(let id), .compare(let id),
+      case .poll(let id), .reloadSecretOutputs(let id), .compare(let id),
         .refresh(let id), .upload(_, let id):
         id.target
+      case .recheck(_, let host): host
       case .lock(let host), .unlock(let host): .host(host)
       }
     }
@@ -116,10 +117,10 @@ final class InquiryTracker {
       return builder.outputQuestions(for: id, key: key)
     case .poll(let id):
       context.observe(.asking(id))
-      return builder.poll(for: id, key: key, onlyLasting: false)
-    case .recheck(let id):
+      return builder.poll(for: id, key: key)
+    case .recheck(let id, let host):
       context.observe(.asking(id))
-      return builder.poll(for: id, key: key, onlyLasting: true)
+      return builder.recheck(of: id, on: host, key: key)
     case .refresh(let id):
       return ExchangeBuilder(run.state.withFreshOutputs, secrets.vault).freshOutputs(
         of: id, key: key)
@@ -170,14 +171,16 @@ final class InquiryTracker {
   private func conclude(_ question: Question, _ end: ExchangeEnd) {
     let answers: [ProbeAnswer]
     switch question.subject {
-    case .poll(let id), .recheck(let id), .refresh(let id), .reloadSecretOutputs(let id):
+    case .poll(let id), .recheck(let id, _), .refresh(let id), .reloadSecretOutputs(let id):
       answers = secrets.conceal(question.inquiry.answers, of: id)
     case .compare, .lock, .unlock, .upload:
       answers = question.inquiry.answers.map(secrets.vault.redactor.redact)
     }
     switch question.subject {
     case .poll(let id): run.record(.polled(id, end, answers: answers))
-    case .recheck(let id):
+    // Another host has answered first.
+    case .recheck(let id, _) where !run.state.owner.toRecheck.contains(id): break
+    case .recheck(let id, _):
       for event in run.state.events(forRecheckOf: id, end, answers) { run.record(event) }
     // The answer may be older than the latest action. The scheduler asks again if it still wants one.
     case .refresh where question.progress != progress: context.requestTurn()

@@ -194,7 +194,8 @@ package actor RunDriver {
       case .connect(let host): hosts.connect(host, &group)
       case .follow(let key): attempts.follow(key, isFresh: fresh.contains(key))
       case .poll(let id): inquiries.ask(.poll(id))
-      case .recheck(let id): inquiries.ask(.recheck(id))
+      case .recheck(let id):
+        inquiries.ask(.recheck(id, on: StandIn(for: id, in: run.state).task.target))
       case .refresh(let id): if !inbox.answersSome(of: effects) { inquiries.ask(.refresh(id)) }
       case .reloadSecretOutputs(let id): inquiries.ask(.reloadSecretOutputs(id))
       case .compare(let id): inquiries.ask(.compare(id))

@@ -171,7 +171,7 @@ actor TaskProber {
       state.suppose(.outputSet(id, name: output.name, value: value))
     }
     state.suppose(.roundBegun(id, .checks))
-    return ExchangeBuilder(state, vault).poll(for: id, key: "", onlyLasting: false)
+    return ExchangeBuilder(state, vault).poll(for: id, key: "")
   }
 
   /// Names the entries that differ, and compares the first few text files line by line.

@@ -66,7 +66,8 @@ struct ReportPage {
       .items(document.situation.stillChanged.survivors.map { item($0.description, $1.joined(separator: ", ")) }))
     add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.situation.leftBehind.map(leftBehind)))
     add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
-    let pending = document.situation.stillChanged.pending(in: document.state, words)
+    let changed = document.situation.stillChanged
+    let pending = changed.remaining(in: document.state, words) + changed.pending(in: document.state, words)
     add(words.stillChanged, .items(pending.map { item($0.label, $0.text) }))
     add(words("Results", "Constats"), .items(results))
     add("Tests", .table(["", "test", words("hosts", "hôtes"), words("found", "constaté")], tests))

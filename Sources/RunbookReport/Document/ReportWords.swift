@@ -146,12 +146,12 @@ package struct ReportWords: Sendable {
   func status(_ document: RunDocument) -> String {
     status(
       document.outcome, document.stopped, hasFailed: !document.failures.isEmpty,
-      isPartial: document.rows.contains { $0.undo == .leftOut },
+      isPartial: document.situation.stillChanged.isPartial,
       isInterrupted: document.isInterrupted)
       + (document.outcome == nil ? "" : without(document.situation.leftBehind.map(\.name)))
   }
 
-  /// - Parameter isPartial: an operator has skipped the rollback of a task.
+  /// - Parameter isPartial: the rollback has left a change in place.
   func status(
     _ outcome: RunOutcome?, _ stopped: StopReason? = nil, hasFailed: Bool = false,
     isPartial: Bool = false, isInterrupted: Bool = false

@@ -269,7 +269,7 @@ package struct RunDocument: Sendable {
 
   private func rowState(_ outcome: TaskOutcome, _ answers: [ProbeAnswer]) -> RowState {
     switch outcome {
-    case .done: .done
+    case .done, .partlyUndone: .done
     case .doneByCheck: .byCheck
     case .accepted(let by): .accepted(by: by)
     case .satisfied: .satisfied

@@ -94,12 +94,12 @@ package struct ClosingText {
           ? last("was cancelled\(by) during rollback", ". To undo the rest:  ")
           : last("was cancelled\(by)", ". To continue:  "))
     case .rolledBack:
-      let isWhole = situation.stillChanged.skipped.isEmpty
+      let isWhole = !situation.stillChanged.isPartial
       let what = isWhole ? "is rolled back" : "is partly rolled back"
       guard situation.failures.contains(where: { !$0.isRollback && !$0.isCancelled }) else {
         return (hasFailedNow ? failures : []) + notUndone + last(what, ". To start again:  ")
       }
-      let subject = notUndone.isEmpty && isWhole ? "everything it changed" : "it"
+      let subject = isWhole ? "everything it changed" : "it"
       return (hasFailedNow ? failures : []) + notUndone + last("failed", "; \(subject) \(what). To start again:  ")
     case .closed: return owed + noReturn + alternatives + closed
     case .rollbackFailed:

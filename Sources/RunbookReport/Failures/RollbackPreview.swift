@@ -59,6 +59,9 @@ package struct RollbackPreview: Hashable, Sendable {
         }
       }
     }
+    for (id, what) in StillChanged(state, isRunning: false, nil).remainders {
+      add(.cannotUndo, [id], what.english, state)
+    }
     for step in state.removedSteps {
       let changed = (tasks[step.path] ?? []).filter { $0.isTouched && !$0.isUndoneWell }
       add(.cannotUndo, changed.map(\.id), "the adopted runbook no longer has this step", state)

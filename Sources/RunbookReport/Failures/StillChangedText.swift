@@ -7,10 +7,16 @@ struct StillChangedText {
 
   /// The steps that a rollback did not undo, with the runbook's reasons.
   var notUndone: [Line] {
-    let kept = changed.irreversible
-    if kept.isEmpty { return skipped }
+    table(
+      changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
+      under: "Still there after the rollback:")
+      + skipped + table(changed.irreversible, under: "Not undone, as declared in the runbook:")
+  }
+
+  private func table(_ kept: [(step: String, reason: String)], under head: String) -> [Line] {
+    if kept.isEmpty { return [] }
     let column = 4 + (kept.map { Printable.width($0.step) }.max() ?? 0)
-    return skipped + ["Not undone, as declared in the runbook:"]
+    return [Line(head)]
       + kept.map { step, reason in
         var line = Line("    ")
         line.append(step, .strong)

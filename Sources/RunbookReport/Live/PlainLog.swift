@@ -258,6 +258,8 @@ package struct PlainLog: Sendable {
       if case .failed(let failure) = outcome {
         let answers = self.state.tasks[id]?.undoAnswers ?? []
         state(.failed, "the rollback of \(place) failed: \(FailureWords.of(failure, answers))")
+      } else if outcome == .partlyUndone {
+        state(.rolledBack, "\(place) undone only in part")
       } else if self.state.isCleanup(id) {
         state(.done, "cleanup: \(place) reverted")
       } else {
@@ -284,6 +286,8 @@ package struct PlainLog: Sendable {
     case .doubtSettled(let id, let decision, let by):
       let words = decision == .accept ? "accepted as done" : "marked for rerun"
       line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by.rawValue)")
+    case .rollbackContinued(let id, _):
+      line.append("  \(id.step)\(self.state.place([id])): an earlier attempt is still to be undone")
     case .rollbackSkipped(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
     case .taskReopened(let id, _) where self.state.isGone(id): return nil

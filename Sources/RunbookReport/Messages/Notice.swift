@@ -85,7 +85,7 @@ package struct Notices: Sendable {
       let hasFailed = outcome == .failed || outcome == .rollbackFailed
       let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
       let situation = RunSituation(asJournaled: state)
-      let status = ReportWords(.en).status(outcome, isPartial: !situation.stillChanged.skipped.isEmpty)
+      let status = ReportWords(.en).status(outcome, isPartial: situation.stillChanged.isPartial)
       tell(
         hasFailed ? .fails : .ends,
         status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure(situation) : "")
@@ -129,7 +129,7 @@ package struct Notices: Sendable {
 
   /// ` · Not undone: install on db-1`, for the changes that a rollback has left in place.
   private func notUndone(_ changed: StillChanged) -> String {
-    let names: [String] = state.inWords(changed.skipped) + changed.irreversible.map(\.step)
+    let names: [String] = state.inWords(changed.tasksNotUndone) + changed.irreversible.map(\.step)
     return names.isEmpty ? "" : " · Not undone: " + Words.list(names)
   }
 

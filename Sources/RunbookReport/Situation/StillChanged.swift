@@ -10,6 +10,8 @@ package struct StillChanged: Sendable {
   package let skipped: [TaskID]
   /// The steps that a rollback has passed over, with the runbook's reasons.
   package let irreversible: [(step: StepPath, reason: String)]
+  /// What rollbacks have left behind, although they have ended.
+  package let remainders: [(task: TaskID, what: Phrase)]
   /// Processes that a timeout or a cancel could not end.
   package let survivors: [(task: TaskID, processes: [String])]
 
@@ -27,7 +29,37 @@ package struct StillChanged: Sendable {
     }
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
+    remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0.cause, evidence)) }
     survivors = state.survivors
+  }
+
+  /// Whether a rollback has left any change in place.
+  package var isPartial: Bool { !(skipped.isEmpty && irreversible.isEmpty && remainders.isEmpty) }
+
+  /// The tasks whose own rollback was skipped or has left something.
+  package var tasksNotUndone: [TaskID] { (remainders.map(\.task) + skipped).withoutRepeats }
+
+  /// Each remainder with the place of its task.
+  package func remaining(in state: RunState, _ words: ReportWords) -> [(
+    label: String, text: String
+  )] {
+    remainders.map { ($0.step + state.place([$0]), words($1.english, $1.french)) }
+  }
+
+  private static func phrase(for cause: Remainder.Cause, _ evidence: RunEvidence?) -> Phrase {
+    switch cause {
+    case .admitted(let key):
+      if let said = evidence?.admissions[key]?.joined(separator: "; ") {
+        return Phrase(english: said, french: said)
+      }
+      return Phrase(
+        english: "its rollback says that something remains",
+        french: "son retour arrière signale qu'il reste quelque chose")
+    case .lacksOutput(let name, let attempt):
+      return Phrase(
+        english: "whatever attempt \(attempt) changed: its `\(name)` is not known",
+        french: "ce que l'essai \(attempt) a pu modifier : son `\(name)` est inconnu")
+    }
   }
 
   /// The temporary changes and the files that are not applied, each kind with its label.

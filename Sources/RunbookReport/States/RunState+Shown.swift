@@ -17,7 +17,8 @@ extension RunState {
     case .toCome: return .toCome
     case .inFlight, .pausing, .polling: return atWork
     case .inDoubt: return .inDoubt
-    case .ended(.done), .ended(.doneByCheck), .ended(.accepted): return isUnchanged(task) ? .satisfied : .done
+    case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.partlyUndone):
+      return isUnchanged(task) ? .satisfied : .done
     case .ended(.satisfied): return .satisfied
     case .ended(.failed): return .failed
     case .ended(.abandoned): return .abandoned

@@ -196,7 +196,7 @@ package struct HistoryRows {
       answered.insert(id)
       decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
     case .stepStarted(let step, let hosts): currentHosts?[step] = Set(hosts)
-    case .refreshed, .roundBegun, .questionAsked: break
+    case .refreshed, .roundBegun, .questionAsked, .rollbackContinued: break
     case .rediscovered(let id, let name, let value):
       currentHosts = currentHosts ?? [:]
       decide(
@@ -283,7 +283,7 @@ package struct HistoryRows {
     case .satisfied: close(id, .satisfied, at: time, note(outcome, id))
     case .failed: close(id, .failed, at: time, note(outcome, id))
     case .abandoned: close(id, .abandoned, at: time, note(outcome, id))
-    case .doneByCheck: close(id, .done, at: time, note(outcome, id))
+    case .doneByCheck, .partlyUndone: close(id, .done, at: time, note(outcome, id))
     case .accepted:
       close(id, .done, at: time, note(outcome, id))
       // The time at which an operator accepted the task says nothing about the action's duration.
@@ -330,6 +330,7 @@ package struct HistoryRows {
     switch outcome {
     case .done: ""
     case .abandoned: words("the run continues without its host", "l'exécution continue sans son hôte")
+    case .partlyUndone: words("only in part", "en partie seulement")
     case .doneByCheck:
       words("was in doubt; its check passes", "était en doute ; sa vérification est remplie")
     case .accepted(let by):

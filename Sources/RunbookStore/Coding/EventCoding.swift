@@ -150,6 +150,7 @@ extension Event {
     case "denied": self = try .denied(json("task"), by: json("by"), comment: json("comment"))
     case "doubtSettled":
       self = try .doubtSettled(json("task"), json("decision"), by: json("by"))
+    case "rollbackContinued": self = try .rollbackContinued(json("task"), undone: json("undone"))
     case "rollbackSkipped": self = try .rollbackSkipped(json("task"), by: json("by"))
     case "taskReopened": self = try .taskReopened(json("task"), by: json("by"))
     case "conditionReopened": self = try .conditionReopened(json("place"))
@@ -291,6 +292,8 @@ extension JSONWriter {
       fields(("event", "denied"), ("task", task), ("by", by), ("comment", comment))
     case .doubtSettled(let task, let decision, let by):
       fields(("event", "doubtSettled"), ("task", task), ("decision", decision), ("by", by))
+    case .rollbackContinued(let task, let undone):
+      fields(("event", "rollbackContinued"), ("task", task), ("undone", undone))
     case .rollbackSkipped(let task, let by):
       fields(("event", "rollbackSkipped"), ("task", task), ("by", by))
     case .taskReopened(let task, let by):

@@ -108,6 +108,7 @@ extension TaskOutcome: JSONPart {
     switch name {
     case "done": self = .done
     case "doneByCheck": self = .doneByCheck
+    case "partlyUndone": self = .partlyUndone
     case "accepted": self = try .accepted(by: json("by"))
     case "satisfied": self = .satisfied
     case "abandoned": self = .abandoned
@@ -119,6 +120,7 @@ extension TaskOutcome: JSONPart {
     json.object {
       switch self {
       case .done: $0.fields(("outcome", "done"))
+      case .partlyUndone: $0.fields(("outcome", "partlyUndone"))
       case .doneByCheck: $0.fields(("outcome", "doneByCheck"))
       case .accepted(let by): $0.fields(("outcome", "accepted"), ("by", by))
       case .satisfied: $0.fields(("outcome", "satisfied"))

@@ -158,7 +158,7 @@ private struct EventFilter {
       .outputSet(let id, _, _), .outputUnreadable(let id, _, _),
       .outputHeld(let id, _, _), .outputLost(let id, _, _), .taskEnded(let id, _),
       .rollbackTaskEnded(let id, _), .doubtRaised(let id, _), .rechecked(let id, _, _),
-      .compared(let id, _, _),
+      .compared(let id, _, _), .rollbackContinued(let id, _),
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),
       .rollbackSkipped(let id, _), .answered(let id, _, _, _), .rediscovered(let id, _, _),
       .refreshed(let id, _), .roundBegun(let id, _), .questionAsked(let id, _), .taskReopened(let id, _):

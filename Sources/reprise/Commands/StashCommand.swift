@@ -122,7 +122,7 @@ struct StashCommand: Command {
         found += entries.map { (id, run.runID, $0) }
       } else {
         owners[run.mark(of: id)] = (id, run.runID)
-        users.insert(run.user(of: id))
+        users.formUnion(run.users(of: id))
       }
     }
     for user in users {

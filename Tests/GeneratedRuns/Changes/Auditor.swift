@@ -34,6 +34,8 @@ struct Auditor {
   /// What had succeeded for a host when it was removed. No `--rerun` reaches that, and it counts if the host returns.
   private(set) var keptWhileAway: Set<Share> = []
   private(set) var running: [String: Execution] = [:]
+  /// The values with which each share has been undone since its last action.
+  private var undoneWith: [Share: [[String: String]]] = [:]
   private var inputs: Set<String>
   /// The machines on which each step has started an action.
   private var touched: [Int: Set<Machine>] = [:]
@@ -150,6 +152,7 @@ struct Auditor {
     touched[step.id, default: []].insert(execution.machine)
     if let member { workplaces[member.id, default: []].insert(execution.machine) }
     undone.subtract(shares)
+    for share in shares { undoneWith[share] = nil }
     if execution.succeeds { standing.formUnion(shares) }
   }
 
@@ -157,7 +160,10 @@ struct Auditor {
     if touched[execution.step]?.contains(execution.machine) != true {
       report(.machine, "\(execution): the action never started there")
     }
-    if !undone.isDisjoint(with: shares) { report(.repeated, "\(execution): it was undone before") }
+    if shares.contains(where: { undoneWith[$0]?.contains(execution.values) == true }) {
+      report(.repeated, "\(execution): it was undone before")
+    }
+    for share in shares { undoneWith[share, default: []].append(execution.values) }
     standing.subtract(shares)
     undone.formUnion(shares)
   }

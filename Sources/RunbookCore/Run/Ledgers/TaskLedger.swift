@@ -94,8 +94,10 @@ struct TaskLedger: Codable, Sendable {
     _ id: TaskID, _ outcome: TaskOutcome, in index: PlanIndex, at time: Timestamp
   ) {
     update(id) {
+      let hasRun = $0.undo == .inFlight
       $0.undo = .ended(outcome)
       $0.undoneAt = time
+      if outcome == .partlyUndone, hasRun { $0.changeLog.admissions += $0.attempts.suffix(1) }
     }
     // This file was restored after `apply` had run for the other restored files: run `apply` again.
     for apply in index.applies(after: id) {

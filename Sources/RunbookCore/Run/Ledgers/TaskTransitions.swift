@@ -109,6 +109,14 @@ extension TaskState {
     }
   }
 
+  /// The task's other changes get a rollback of their own, to which no earlier decision applies.
+  mutating func continueRollback(after undone: [AttemptKey]) {
+    changeLog.undone.formUnion(undone)
+    undo = .none
+    isDecided = false
+    ignoresLostOutputs = false
+  }
+
   mutating func skipRollback(by: String) {
     undo = .ended(.accepted(by: by))
     rollbackSkippedBy = by
@@ -194,6 +202,7 @@ extension TaskState {
   mutating func reopen() {
     // A task that was undone needs no rollback until it starts again.
     if isUndoneWell { isTouched = false }
+    if !isTouched { changeLog = ChangeLog() }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none

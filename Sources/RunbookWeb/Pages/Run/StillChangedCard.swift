@@ -21,7 +21,9 @@ struct StillChangedCard {
         text: id.step + view.place(of: [id]) + words.colon + " " + processes.joined(separator: ", ")
       )
     }
-    let facts = survivors + changed.pending(in: view.state, words)
+    let facts =
+      survivors + changed.remaining(in: view.state, words).prefix(20)
+      + changed.pending(in: view.state, words)
     if facts.isEmpty { return "" }
     return
       "<h2>\(words.stillChanged)</h2>\(Markup.definitions(facts.map { ($0.label, "\($0.text)") }))"

@@ -1,0 +1,102 @@
+import Glibc
+import Testing
+
+@testable import Harness
+
+@Suite("“Rolled back” means that the files are as before")
+struct RestoredTests {
+  @Test func aCorrectedInputDoesNotRedirectTheRollback() async throws {
+    try await Workplace().expect(
+      """
+      input version: string
+      step unpack { run `mkdir "HERE/rel/$version"` rollback `rm -r "HERE/rel/$version"` }
+      step verify { check `false` }
+      """,
+      """
+      mkdir -p rel/v2; ends 1 run work --input version=v3
+      ends 1 resume --adopt --input version=v2 --accept unpack --yes
+      ends 0 rollback work; grep 'is rolled back' said; [ "$(ls rel)" = v2 ]
+      """)
+  }
+
+  @Test func whatEachAttemptHasMadeIsRemoved() async throws {
+    try await Workplace().expect(
+      """
+      step start { run `mktemp HERE/made/XXXXXX` output id check `test -e HERE/healthy` rollback `rm "$id"` retry 2 }
+      """,
+      """
+      mkdir made; ends 1 run work; touch healthy; ends 0 resume; [ "$(ls made | wc -l)" = 3 ]
+      ends 0 rollback work; grep 'is rolled back' said; rmdir made
+      """)
+  }
+
+  @Test func aStashIsRestoredAfterItsPatternWasCorrected() async throws {
+    try await Workplace().expect(
+      #"step clear { stash "HERE/one" } step verify { check `false` }"#,
+      #"""
+      echo 1 > one; echo 2 > two; ends 1 run work; sed -i 's,/one",/two",' runbooks/work.runbook
+      ends 1 resume --adopt --rerun clear --yes; [ ! -e one ] && [ ! -e two ]
+      ends 0 rollback work; has one '1\n'; has two '2\n'
+      """#)
+  }
+
+  @Test func aRollbackCanSayWhatRemains() async throws {
+    try await Workplace().expect(
+      """
+      step first { run `touch HERE/first` rollback `rm HERE/first` }
+      step grant { run `true` rollback `echo "the role app keeps its login" >&2; exit "$reprise_partly"` }
+      """,
+      """
+      ends 0 run work; ends 0 rollback work; [ ! -e first ]
+      grep 'is partly rolled back' said; grep 'grant  the role app keeps its login' said
+      ends 0 runs --json; grep '"isPartlyRolledBack":true' said
+      ends 0 report work; grep 'the role app keeps its login' said
+      """)
+  }
+
+  @Test(arguments: ["", "step tidy { run `true` rollback `true` }"])
+  func whatANoRollbackStepWroteIsNotDisplacedUnasked(_ later: String) async throws {
+    try await Workplace().expect(
+      """
+      step tune { write "HERE/conf" { line "workers 8" } }
+      step rotate { run `echo "password new" >> HERE/conf` no rollback "the old password is revoked" }
+      \(later)
+      """,
+      """
+      echo old > conf; ends 0 run work; ends 75 rollback work --yes; grep 'password new' conf
+      ends 0 resume --accept tune; grep 'is partly rolled back' said; grep 'password new' conf
+      """)
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "it needs root"), arguments: [false, true])
+  func aFileThatAnotherUserWroteIsAppliedAndRestored(inPhase: Bool) async throws {
+    let write = #"write "/tmp/$place/conf" { content "new" } as "nobody""#
+    let apply = #"apply `test "$(id -u)" = 0 && cp "/tmp/$place/conf" "/tmp/$place/loaded"`"#
+    let body =
+      inPhase ? "phase set { step conf { \(write) } \(apply) }" : "step conf { \(write) \(apply) }"
+    try await Workplace().expect(
+      "input place: string \(body)",
+      """
+      app=$(mktemp -d); trap 'rm -r "$app"' EXIT; printf old > "$app/conf"; chown -R nobody: "$app"
+      ends 1 run work --input "place=${app##*/}"; sed -i s/nobody/root/ runbooks/work.runbook
+      ends 0 resume --adopt --yes \(inPhase ? "--accept conf" : ""); has "$app/loaded" new
+      ends 0 rollback work; has "$app/conf" old; has "$app/loaded" old
+      """)
+  }
+
+  @Test func aStoredRunShowsWhatRemainsAndGoesOnWithItsRollback() async throws {
+    try await Workplace().expect(
+      "step unused { check `true` }",
+      """
+      start=/tmp/reprise-changes-run
+      rm -rf $start; mkdir -p $start/rel/v1 stored; trap 'rm -rf $start' EXIT
+      cp '\(Repository.endToEndTests)/Fixtures/stored/changes/halfway.sqlite' stored/reprise.sqlite
+      # The supervisor's directory on this machine, as the run left it.
+      told() { "$reprise" history work --events --json --state stored | grep -oP '"'$1'":"\\K[^"]+' | tail -n 1; }
+      local=$XDG_STATE_HOME/reprise/$(told run)/local
+      mkdir -p "$local"; echo "$(told directoryID)." > "$local/id"
+      ends 0 rollback work --yes --state stored
+      grep 'the role stays' said; rmdir $start/rel
+      """)
+  }
+}

@@ -1,0 +1,49 @@
+/// The file actions behind one `apply`, of a step or of a phase, on one host.
+package struct ApplyTrigger {
+  private let id: TaskID
+  private let state: RunState
+  private let writers: [TaskState]
+
+  package init(of id: TaskID, in state: RunState) {
+    self.id = id
+    self.state = state
+    guard state.index.step(id.step)?.isApply == true else {
+      writers = [state.tasks[id]].compactMap(\.self)
+      return
+    }
+    let paths = state.index.applies.filter { $0.value.contains(id.step) }.keys
+    let isFlat = paths.allSatisfy {
+      state.index.node(of: $0).map(state.index.batchDepth) == id.batch.count
+    }
+    let ids =
+      isFlat
+      ? paths.map { TaskID($0, on: id.target, batch: id.batch) }
+      : state.tasks(inBatch: id.batch).filter { $0.target == id.target && paths.contains($0.step) }
+    writers = ids.compactMap { state.tasks[$0] }
+  }
+
+  /// Whether no file action has been on the host. After some adoptions only the host can tell.
+  var isIdle: Bool {
+    writers.allSatisfy(\.attempts.isEmpty) && state.removedSteps.isEmpty
+      && state.originalNames.isEmpty
+  }
+
+  /// Whether another user has changed a file since the `apply` last succeeded. The host's note of that is in the
+  /// other user's directory, where the `apply` does not look.
+  package var isDueToAnotherUser: Bool {
+    let edited = writers.filter(\.changeLog.hasRecords)
+    if edited.isEmpty { return false }
+    let user = state.user(of: id)
+    let applied =
+      state.tasks[id]?.attempts.last { state.attempts[$0]?.end?.status == 0 }?.ordinal ?? 0
+    return edited.contains { writer in
+      let foreign = ChangeRecord.all(of: writer.id, in: state).filter { $0.user != user }.flatMap(
+        \.attempts)
+      let undoing = writer.attempts.filter { state.attempts[$0]?.attempt.purpose == .rollback }
+      return !foreign.isEmpty
+        && (foreign + undoing).contains {
+          $0.ordinal ?? 0 > applied && state.attempts[$0]?.end?.isUnchanged != true
+        }
+    }
+  }
+}

@@ -1,0 +1,73 @@
+/// What a task has acted with. Its rollback works from this, whatever the runbook and its values say by then.
+package struct ChangeRecord: Codable, Hashable, Sendable {
+  /// The attempts that made the change, oldest first. Empty for a step without an action.
+  package var attempts: [AttemptKey] = []
+  /// Nil is the account of the connection.
+  package var user: String?
+  var action: Action?
+  var rollback: Rollback
+  /// By the name under which the step reads them. No secret is among them.
+  var values: [String: Value] = [:]
+  /// The step's own outputs that have no value, because the action failed.
+  var unset: Set<String> = []
+  /// The step's own outputs that may have a value, which was never read or is not stored.
+  var unknown: Set<String> = []
+
+  /// The record's word on a name: nil if it has none, and `.some(nil)` if the name has no value.
+  subscript(name: String) -> Value?? {
+    if let value = values[name] { return value }
+    return unset.contains(name) ? .some(nil) : nil
+  }
+
+  /// Whether the action undoes itself.
+  var isBuiltIn: Bool { action?.kind.rollback != nil }
+
+  /// Whether both stand for the same work, wherever their code is written.
+  func isAlike(_ other: ChangeRecord) -> Bool {
+    (user, values, unset, unknown) == (other.user, other.values, other.unset, other.unknown)
+      && isBuiltIn == other.isBuiltIn && (!isBuiltIn || action?.source == other.action?.source)
+  }
+}
+
+/// The records of one task. Most tasks have none: while nothing has changed, the run's state is their record.
+struct ChangeLog: Codable, Hashable, Sendable {
+  /// The records of the attempts before the last one, oldest first.
+  var earlier: [ChangeRecord] = []
+  /// The record of the last attempt, without its outputs, once the run's values have moved on.
+  var pinned: ChangeRecord?
+  /// The attempts whose change is undone, while that of others is not.
+  var undone: Set<AttemptKey> = []
+  /// The attempts of the rollback that have reported something left behind.
+  var admissions: [AttemptKey] = []
+
+  var hasRecords: Bool { pinned != nil || !earlier.isEmpty }
+
+  /// Replaces the records when a further attempt starts.
+  mutating func close(_ records: [ChangeRecord]) {
+    (earlier, pinned) = ([], nil)
+    for record in records {
+      if earlier.last?.isAlike(record) == true {
+        earlier[earlier.count - 1].attempts += record.attempts
+      } else {
+        earlier.append(record)
+      }
+    }
+  }
+}
+
+extension AttemptState {
+  /// The action has started, or may have.
+  var mayHaveActed: Bool { attempt.purpose == .forward && (end == nil || end?.status != nil) }
+}
+
+extension Step {
+  /// A file that stays needs its record too: its `apply` has to know who wrote it.
+  var keepsRecords: Bool { canBeUndone || changesFiles }
+
+  var canBeUndone: Bool {
+    switch rollback {
+    case .code, .byAction: true
+    case .notNeeded, .refused, .noReturn: false
+    }
+  }
+}

@@ -1,0 +1,124 @@
+/// Makes the `ChangeRecord`s of one step's tasks. It refers to the state, so don't keep it while events are applied.
+struct ChangeRecorder {
+  private let step: Step
+  private let state: RunState
+  private let names: [String]
+
+  init(_ step: Step, in state: RunState) {
+    self.step = step
+    self.state = state
+    let table = state.plan.environments[step.environment]
+    let reads = StepReads(step, table)
+    let secrets = Set(state.index.secretFlow.readings(of: step.path).map(\.name))
+    let own = Set(step.outputs.map(\.name))
+    // A script may read any variable of its environment. Lists of hosts are long, so they count only if it names them.
+    names = table.meanings.flatMap { name, meaning -> [String] in
+      switch meaning {
+      case .literal, .input, .item, .joined: [name]
+      case .group: [name, name + "_addresses"].filter(reads.mentions)
+      case .output where own.contains(name): []
+      case .output: [name] + [name + "_by_host"].filter(reads.mentions)
+      case .secret: []
+      }
+    }.filter { !secrets.contains($0) }
+  }
+
+  /// What the task's last attempt got, without the outputs that it set.
+  func arguments(of id: TaskID) -> ChangeRecord {
+    if let pinned = state.tasks[id]?.changeLog.pinned { return pinned }
+    let seen = state.asSeen(by: id) ?? state
+    var record = ChangeRecord(user: seen.user(of: id), action: step.action, rollback: step.rollback)
+    let columns = seen.hostVariables(of: id.host)
+    record.values = columns.mapValues(Value.string)
+    for name in names {
+      record.values[name] = seen.evaluate(
+        .name(name), environment: step.environment, at: id.instance, on: id.host, columns)
+    }
+    return record
+  }
+
+  /// A record for each attempt that may have acted, oldest first.
+  func records(of task: TaskState) -> [ChangeRecord] {
+    guard step.changesHost || !task.changeLog.earlier.isEmpty else {
+      return [arguments(of: task.id)]
+    }
+    var records = task.changeLog.earlier
+    guard let last = state.lastForwardAttempt(of: task) else { return records }
+    if last.mayHaveActed {
+      var record = arguments(of: task.id)
+      record.attempts = [last.id]
+      for output in step.outputs { add(output, of: task, to: &record) }
+      return records + [record]
+    }
+    // An attempt that `unless` has stopped may still read the outputs of the action before it.
+    guard var newest = records.popLast() else { return [] }
+    for output in step.outputs
+    where task.outputsSet.contains(output.name) && !newest.hasRead(output) {
+      add(output, of: task, to: &newest)
+    }
+    return records + [newest]
+  }
+
+  private func add(_ output: OutputDeclaration, of task: TaskState, to record: inout ChangeRecord) {
+    let name = output.name
+    record.values[name] = nil
+    record.unset.remove(name)
+    record.unknown.remove(name)
+    if task.outputsSet.contains(name) {
+      record.values[name] = state.outputs[state.slot(of: name, by: task.id)]
+      if record.values[name] == nil { record.unknown.insert(name) }
+    } else if state.isUnread(name, of: task.id) {
+      record.unknown.insert(name)
+    } else if let fallback = output.defaultValue {
+      record.values[name] = fallback
+    } else {
+      record.unset.insert(name)
+    }
+  }
+}
+
+extension ChangeRecord {
+  /// The task's records; none while the run's state is all the record that it needs.
+  package static func all(of id: TaskID, in state: RunState) -> [ChangeRecord] {
+    guard let task = state.tasks[id], task.changeLog.hasRecords,
+      let step = state.index.step(id.step)
+    else { return [] }
+    return ChangeRecorder(step, in: state).records(of: task)
+  }
+
+  fileprivate func hasRead(_ output: OutputDeclaration) -> Bool {
+    values[output.name] != nil && values[output.name] != output.defaultValue
+  }
+}
+
+extension ChangeRecorder {
+  /// The records to pin before the values of `state` change: those of the tasks that a rollback would still undo.
+  static func unpinned(in state: RunState, where isMeant: (TaskID) -> Bool) -> [(
+    TaskID, ChangeRecord
+  )] {
+    let open = state.tasks { task in
+      (task.isTouched || task.phase == .inFlight || task.hasSucceeded) && !task.isUndoneWell
+        && task.changeLog.pinned == nil && isMeant(task.id)
+    }
+    return Dictionary(grouping: open, by: \.id.step).flatMap {
+      path, tasks -> [(TaskID, ChangeRecord)] in
+      guard let step = state.index.step(path) else { return [] }
+      let recorder = ChangeRecorder(step, in: state)
+      return tasks.map { ($0.id, recorder.arguments(of: $0.id)) }
+    }
+  }
+
+  /// The records that an adoption would falsify, by the new names of their tasks.
+  static func outdated(in before: RunState, by after: RunState, _ new: StepRenaming) -> [(
+    TaskID, ChangeRecord
+  )] {
+    var recorders: [StepPath: ChangeRecorder] = [:]
+    for step in after.index.steps where step.keepsRecords {
+      recorders[step.path] = ChangeRecorder(step, in: after)
+    }
+    return unpinned(in: before) { recorders[new($0).step] != nil }.map { (new($0), $1) }.filter {
+      id, record in
+      after.tasks.contains(id) && recorders[id.step]?.arguments(of: id).isAlike(record) == false
+    }
+  }
+}

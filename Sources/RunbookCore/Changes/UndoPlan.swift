@@ -1,0 +1,140 @@
+/// The executions that undo one task: one for each distinct change, newest first. Two changes are distinct if their
+/// rollbacks would get other values, or run as other users. Here `resume --adopt --input version=v2` after a failure
+/// with `v3` makes two:
+///
+///     run `mkdir "rel/$version"`  check `healthy`  rollback `rm -r "rel/$version"`
+package struct UndoPlan {
+  package struct Pass {
+    /// What the pass does about the step's own `apply`, which runs as the user that the step has now.
+    package enum Apply {
+      /// It follows the undo, if a file has changed.
+      case follows
+      /// A later pass runs it.
+      case isPostponed
+      /// The files are restored, and it is all that is left.
+      case alone
+    }
+
+    /// With the action whose change is to be undone.
+    package var step: Step
+    /// Nil if the run's state has the values.
+    package var record: ChangeRecord?
+    package var apply: Apply = .follows
+    /// The pass undoes the task's last action.
+    var isNewest: Bool = true
+    /// The names whose values tell this pass from those that follow; nil in the last one.
+    var distinguishing: Set<String>?
+  }
+
+  /// Those that have not succeeded yet, but for the last one of a rollback that has ended.
+  package private(set) var passes: [Pass] = []
+  /// The changes that can't be undone, each with the output that its rollback lacks.
+  private(set) var lacking: [(record: ChangeRecord, output: String)] = []
+
+  package init(of id: TaskID, in state: RunState) {
+    guard let step = state.index.step(id.step) else { return }
+    let records = ChangeRecord.all(of: id, in: state)
+    guard let task = state.tasks[id], !records.isEmpty else {
+      passes = [Pass(step: step)]
+      return
+    }
+    let table = state.plan.environments[step.environment]
+    let user = state.user(of: id)
+    let changes = Self.distinct(records, step, table, as: step.isApply == true ? .some(user) : nil)
+    for change in changes.reversed()
+    where task.changeLog.undone.isDisjoint(with: change.record.attempts) {
+      // For the last action, an operator may still know the value, or its host may.
+      let mayBeDecided = change.isNewest && (changes.count == 1 || !change.record.unknown.isEmpty)
+      if !mayBeDecided, let output = change.missingOutput(table) {
+        lacking.append((change.record, output))
+      } else {
+        passes.append(Pass(step: change.step, record: change.record, isNewest: change.isNewest))
+      }
+    }
+    if step.apply != nil, step.rollback == .byAction,
+      changes.contains(where: { $0.record.user != user })
+    {
+      for position in passes.indices { passes[position].apply = .isPostponed }
+      var oldest = changes[0].record
+      (oldest.attempts, oldest.user) = ([], user)
+      passes.append(Pass(step: step, record: oldest, apply: .alone, isNewest: false))
+    }
+    for position in passes.indices.dropLast() {
+      let (own, last) = (passes[position].record?.values ?? [:], passes.last?.record?.values ?? [:])
+      passes[position].distinguishing =
+        passes[position].apply == .isPostponed ? [] : Set(own.keys.filter { own[$0] != last[$0] })
+    }
+  }
+
+  /// Oldest first. Equal changes are undone in the place of the first, so that the oldest undo has the last word.
+  ///
+  /// - Parameter user: replaces the users of the records.
+  private static func distinct(
+    _ records: [ChangeRecord], _ step: Step, _ table: NameTable, as user: String??
+  ) -> [Change] {
+    var changes: [Change] = []
+    for (position, var record) in records.enumerated() {
+      if let user { record.user = user }
+      guard var change = Change(record, step, table) else { continue }
+      change.isNewest = position == records.count - 1
+      if let twin = changes.firstIndex(where: { $0.identity.isAlike(change.identity) }) {
+        change.record.attempts.insert(contentsOf: changes[twin].record.attempts, at: 0)
+        changes[twin] = change
+      } else {
+        changes.append(change)
+      }
+    }
+    return changes
+  }
+
+  /// A record with the step that undoes it.
+  private struct Change {
+    var record: ChangeRecord
+    var step: Step
+    var isNewest: Bool = false
+    /// The record, reduced to what the rollback reads.
+    var identity: ChangeRecord
+
+    /// Nil if neither the step nor its earlier version can undo the record.
+    init?(_ record: ChangeRecord, _ current: Step, _ table: NameTable) {
+      self.record = record
+      step = current
+      if record.isBuiltIn {
+        (step.action, step.rollback) = (record.action, .byAction)
+      } else if current.rollback == .byAction {
+        (step.action, step.rollback) = (record.action, record.rollback)
+      }
+      guard step.canBeUndone else { return nil }
+      // The host has one history for all that a task has written as one user.
+      var reader = step
+      if step.action?.file != nil { reader.action = nil }
+      reader.user = nil
+      let reads = StepReads(reader, table, isRollback: true)
+      let tested = Set(step.rollbackChecks.flatMap(\.names))
+      func isRead(_ name: String) -> Bool { reads.mentions(name) || tested.contains(name) }
+      identity = ChangeRecord(
+        user: record.user, action: reader.action, rollback: step.rollback,
+        values: record.values.filter { isRead($0.key) }, unset: record.unset.filter(isRead),
+        unknown: record.unknown.filter(isRead))
+    }
+
+    func missingOutput(_ table: NameTable) -> String? {
+      let reads = StepReads(step, table, isRollback: true)
+      let tested = Set(step.rollbackChecks.flatMap(\.names))
+      return identity.unknown.min()
+        ?? identity.unset.filter { reads.needs($0) || tested.contains($0) }.min()
+    }
+  }
+}
+
+extension UndoPlan.Pass {
+  /// Whether the check judges this pass. One that reads none of the pass's own values waits for the last pass.
+  package func isJudged(by check: Check, _ table: NameTable) -> Bool {
+    guard let distinguishing else { return true }
+    var reader = step
+    (reader.action, reader.user, reader.apply, reader.rollback) = (nil, nil, nil, .notNeeded)
+    reader.builtInRollbackChecks = [check]
+    let reads = StepReads(reader, table, isRollback: true)
+    return distinguishing.contains { reads.mentions($0) || check.names.contains($0) }
+  }
+}

@@ -1,0 +1,38 @@
+/// Decides about the unreachable hosts of `dispensable` groups that the run has not changed. Such a host is left
+/// behind once another one of its group has answered; otherwise the fault may be on the engine's side.
+struct DispensableHosts {
+  private static let mostDials: Int = 8
+
+  private(set) var toLeaveBehind: [String] = []
+  /// Those that wait for an answer from `toDial`.
+  private(set) var undecided: Set<String> = []
+  /// Hosts that the run does not need yet, such as those of later batches.
+  private(set) var toDial: [String] = []
+
+  init(_ state: RunState) {
+    let owner = state.owner
+    guard !owner.giveUpCauses.isEmpty, state.cancelledBy == nil, state.closedBy == nil,
+      state.rollbacks[Instance("")] == nil
+    else { return }
+    var left: Set<String> = []
+    for group in state.plan.groups where group.isDispensable == true {
+      let hosts = state.pool(of: group.id)
+      let unreachable = hosts.filter { host in
+        owner.giveUpCauses[.host(host)] == .unreachable && owner.hasGivenUp(.host(host))
+          && state.abandonedHosts[host] == nil
+          && !state.tasks.values.contains { $0.id.host == host && state.mayChangeHost($0) }
+      }
+      if unreachable.isEmpty { continue }
+      if hosts.contains(where: { owner.connections[.host($0)] == .up }) {
+        left.formUnion(unreachable)
+        continue
+      }
+      let others = hosts.filter {
+        !owner.hasGivenUp(.host($0)) && owner.only?.contains($0) != false
+      }
+      if !others.isEmpty { undecided.formUnion(unreachable) }
+      toDial += others.prefix(Self.mostDials)
+    }
+    toLeaveBehind = left.sorted()
+  }
+}

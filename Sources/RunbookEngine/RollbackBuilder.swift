@@ -1,0 +1,92 @@
+import RunbookCore
+
+/// Makes the frames of the next pass of a task's rollback, with the values and the user of the change that it undoes.
+struct RollbackBuilder {
+  private let id: TaskID
+  private let pass: UndoPlan.Pass
+  /// Has the run's present state.
+  private let present: ExchangeBuilder
+  /// Has the values of the pass.
+  private let past: ExchangeBuilder
+
+  var step: Step { pass.step }
+
+  /// Nil if no change of the task can be undone.
+  init?(of id: TaskID, _ builder: ExchangeBuilder) {
+    guard let pass = UndoPlan(of: id, in: builder.state).passes.first else { return nil }
+    self.id = id
+    self.pass = pass
+    present = builder
+    past = ExchangeBuilder(builder.state.asSeen(by: id, in: pass), builder.vault)
+  }
+
+  func exchange(_ attempt: Attempt, now: Timestamp) -> Exchange? {
+    var step = step
+    // The empty `apply` still clears the host's notes of what is pending.
+    if pass.apply == .isPostponed { step.apply = Code(text: ":", origin: step.origin) }
+    let isAlone = pass.apply == .alone
+    guard let action = isAlone ? past.applyAlone(id, step) : past.action(id, step, .rollback) else {
+      return nil
+    }
+    let fileGuard = isAlone ? [] : past.fileGuard(id, step, .rollback)
+    var exchange = past.exchange(
+      attempt.key, fileGuard + [action] + checks(all: false), id, step, attempt: attempt.number,
+      isUndoing: true)
+    if !fileGuard.isEmpty {
+      exchange.environment["reprise_idle"] = present.ownPeriods(of: id, now: now)
+    }
+    if step.rollback == .byAction {
+      exchange.environment["reprise_done"] = hasLeftSomething ? "yes" : ""
+    }
+    if isAlone || step.isApply == true && ApplyTrigger(of: id, in: present.state).isDueToAnotherUser
+    {
+      exchange.environment["reprise_due"] = "yes"
+    }
+    if Remainder.mayBeAdmitted(by: step, table) {
+      exchange.environment["reprise_partly"] = String(Remainder.status)
+    }
+    return exchange
+  }
+
+  func poll(_ task: TaskState, key: String) -> Exchange {
+    let isSettling = if case .settling = task.undo { true } else { false }
+    return past.exchange(
+      key, checks(all: isSettling), id, step, attempt: task.attempts.count, isUndoing: true)
+  }
+
+  /// One probe of the files that the change has left or kept.
+  func exchange(_ key: String, probing program: ActionProgram, limit: Int) -> Exchange {
+    let probe = Exchange.Probe(
+      stage: .require, index: 0, script: past.script(for: program, id, step), limit: limit)
+    var exchange = past.exchange(key, [.probe(probe)], id, step, attempt: 1)
+    exchange.environment["reprise_done"] = hasLeftSomething ? "yes" : ""
+    return exchange
+  }
+
+  private var table: NameTable { present.state.plan.environments[step.environment] }
+
+  private func checks(all: Bool) -> [Exchange.Item] {
+    past.probes(.check, step.rollbackChecks, id, step) { all || pass.isJudged(by: $0, table) }
+  }
+
+  /// Whether the host must still have the change's backup: the action succeeded, and no earlier rollback was
+  /// interrupted or failed only its check (either may have finished and removed the backup).
+  private var hasLeftSomething: Bool {
+    let state = present.state
+    guard state.description?.leavesNotes ?? false else { return false }
+    let attempts = (state.tasks[id]?.attempts ?? []).compactMap { state.attempts[$0] }.filter {
+      $0.attempt.purpose == .rollback || pass.record?.attempts.contains($0.id) != false
+    }
+    let earlier = attempts.last?.attempt.purpose == .rollback ? attempts.dropLast() : attempts[...]
+    // An attempt that ran only `apply` has left no note if none was pending, or if another user wrote the file.
+    let mayOnlyApply = step.apply != nil && !step.unless.isEmpty
+    if mayOnlyApply, pass.apply == .isPostponed { return false }
+    let succeeded = earlier.last {
+      $0.end?.status == 0 && !(mayOnlyApply && $0.end?.isUnchanged == true)
+    }
+    return succeeded?.attempt.purpose == .forward
+      && !earlier.contains {
+        $0.attempt.purpose == .rollback && $0.end?.status == nil && !$0.isStoppedByGuard
+      }
+  }
+}

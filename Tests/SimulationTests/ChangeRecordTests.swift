@@ -1,0 +1,132 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+
+@Suite("A rollback undoes what each attempt did")
+struct ChangeRecordTests {
+  private let world = ChangingWorld()
+
+  private static func release(_ version: String, rollback: String = "`remove $version`") -> String {
+    """
+    input version = "\(version)"
+    step unpack on db { run `make $version` rollback \(rollback) }
+    step verify on db { check `healthy` }
+    """
+  }
+
+  private func adopt(
+    _ body: String, in run: Simulation, rerun: [String] = [], accept: [String] = []
+  ) async throws {
+    let review = try await run.review(body, hosts: ["db1"], rerun: rerun, accept: accept)
+    _ = try await run.drive(ResumeOptions(review: review))
+  }
+
+  private func failed(_ body: String) async throws -> Simulation {
+    world.fail("healthy@db1")
+    let run = try world.simulate(body, hosts: 1)
+    #expect(try await run.drive() == .ended(.failed))
+    return run
+  }
+
+  @Test func correctedCodeGetsTheOldValues() async throws {
+    let run = try await failed(Self.release("v3"))
+    try await adopt(Self.release("v2", rollback: "`delete $version`"), in: run, accept: ["unpack"])
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log == ["make v3@db1", "delete v3@db1"])
+  }
+
+  @Test func eachDistinctChangeIsUndoneOnceAndTheOldestLast() async throws {
+    let run = try await failed(Self.release("a"))
+    for version in ["b", "a", "c"] {
+      try await adopt(Self.release(version), in: run, rerun: ["unpack"])
+    }
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.dropFirst(4) == ["remove c@db1", "remove b@db1", "remove a@db1"])
+    #expect(await !run.state.hasLeftChanges)
+  }
+
+  @Test func aRollbackThatReadsNoChangedValueRunsOnce() async throws {
+    let run = try await failed(Self.release("a", rollback: "`stop`"))
+    try await adopt(Self.release("b", rollback: "`stop`"), in: run, rerun: ["unpack"])
+    _ = try await run.rollBack()
+    #expect(world.log == ["make a@db1", "make b@db1", "stop@db1"])
+  }
+
+  @Test func aCheckOfTheWholeWaitsForTheLastChange() async throws {
+    let rollback = "{ run `remove $version` check `gone $version` check `empty` }"
+    let run = try await failed(Self.release("a", rollback: rollback))
+    try await adopt(Self.release("b", rollback: rollback), in: run, rerun: ["unpack"])
+    _ = try await run.rollBack()
+    #expect(
+      world.probes.filter { $0 != "healthy@db1" } == ["gone b@db1", "gone a@db1", "empty@db1"])
+  }
+
+  @Test func aRollbackThatFailsHalfwayContinuesWithWhatIsLeft() async throws {
+    let run = try await failed(Self.release("a"))
+    try await adopt(Self.release("b"), in: run, rerun: ["unpack"])
+    world.fail("remove a@db1")
+    #expect(try await run.rollBack() == .ended(.rollbackFailed))
+    world.fail()
+    #expect(try await run.drive() == .ended(.rolledBack))
+    #expect(world.log.dropFirst(2) == ["remove b@db1", "remove a@db1", "remove a@db1"])
+  }
+
+  @Test(arguments: [("output id", "start@db1"), ("output id from `newest`", "newest@db1")])
+  func anOutputThatAFailedCheckLeftUnreadIsReadBeforeTheRetry(_ output: String, _ source: String)
+    async throws
+  {
+    world.answer(source, inTurn: ["c1", "c2"])
+    let run = try await failed(
+      "step start on db { run `start` \(output) check `healthy` rollback `remove $id` retry 2 }")
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.dropFirst(2) == ["remove c2@db1", "remove c1@db1"])
+  }
+
+  @Test func aFailedAttemptWithoutItsOutputIsNamed() async throws {
+    world.fail("start@db1")
+    world.answer("start", "c2")
+    let run = try world.simulate(
+      "step start on db { run `start` output id rollback `remove $id` }", hosts: 1)
+    _ = try await run.drive()
+    world.fail()
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.dropFirst(2) == ["remove c2@db1"])
+    #expect(await Remainder.all(in: run.state).map(\.cause) == [.lacksOutput("id", attempt: 1)])
+  }
+
+  @Test func anOutputThatIsReadAgainDoesNotReachAnEarlierChange() async throws {
+    func body(_ code: String) -> String {
+      """
+      step pick on db { output name from `\(code)` }
+      step add on db { run `add $name` rollback `remove $name` }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.answer("first", "one")
+    world.answer("second", "two")
+    let run = try await failed(body("first"))
+    try await adopt(body("second"), in: run, rerun: ["pick"])
+    _ = try await run.rollBack()
+    #expect(world.log == ["add one@db1", "remove one@db1"])
+  }
+
+  @Test func aRemovedStepMakesTheRollbackPartial() async throws {
+    let run = try await failed(Self.release("a"))
+    try await adopt("step verify on db { check `healthy` }", in: run, accept: ["unpack"])
+    _ = try await run.rollBack()
+    #expect(await run.state.notUndone.map(\.step) == ["unpack"])
+  }
+
+  @Test func theReservedStatusIsAFailureForCodeThatDoesNotNameIt() async throws {
+    let fleet = SimulatedFleet { _, script, _ in
+      .init(status: script == "undo" ? Remainder.status : 0)
+    }
+    let run = try Simulation("step a on db { run `a` rollback `undo` }", hosts: 1, fleet: fleet)
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .ended(.rollbackFailed))
+  }
+}
