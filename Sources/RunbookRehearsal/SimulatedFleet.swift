@@ -16,6 +16,8 @@ package final class SimulatedFleet: Transport {
     package var effect: (@Sendable () -> Void)?
     /// The power of its host fails before its exit status is written down.
     package var isCutShort = false
+    /// It exits with 0 when it is cancelled.
+    package var catchesCancel: Bool = false
 
     package init(
       status: Int = 0, output: String = "", looks: Int = 0,
@@ -39,6 +41,8 @@ package final class SimulatedFleet: Transport {
     package var values: [String: String]
     /// What was brought for it.
     package var input: [UInt8]?
+    /// Nil is the account of the connection.
+    package var user: String?
   }
 
   /// Faults that tests plant in the hosts themselves.
@@ -85,6 +89,7 @@ package final class SimulatedFleet: Transport {
     var status: Int?
     var effect: (@Sendable () -> Void)?
     var wasCancelled = false
+    var catchesCancel: Bool = false
     /// Nil while its action runs, and for good where the power failed.
     var end: ExchangeEnd?
     var output: [UInt8] = []

@@ -189,7 +189,7 @@ final class SimulatedLink: HostLink {
     let exchange = execution.exchange
     var call = SimulatedFleet.Call(
       key: exchange.key, host: host, script: "", values: exchange.environment,
-      input: simulated.brought[exchange.key])
+      input: simulated.brought[exchange.key], user: exchange.user)
     var verdict: ExchangeEnd.Verdict?
     while verdict == nil, execution.next < exchange.items.count {
       switch exchange.items[execution.next] {
@@ -207,6 +207,7 @@ final class SimulatedLink: HostLink {
           execution.output = Array(result.output.utf8)
           execution.status = result.status
           execution.effect = result.effect
+          execution.catchesCancel = result.catchesCancel
           if result.isCutShort {
             state.cutsDue.insert(host)
             execution.looksLeft = max(1, result.looks)
@@ -240,6 +241,7 @@ final class SimulatedLink: HostLink {
     var end = ExchangeEnd(verdict: verdict ?? (execution.isSatisfied ? .satisfied : .complete))
     end.status = execution.status
     end.cancelled = execution.wasCancelled
+    end.hasCaughtCancel = execution.wasCancelled && execution.catchesCancel
     end.outputSize = execution.output.count
     end.logSize = execution.answers.count
     execution.end = end

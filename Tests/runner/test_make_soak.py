@@ -115,7 +115,7 @@ def test_what_never_ran_comes_in_tiers(repository):
     assert repository.summary(".ci/soak") == f"0: {len(names)} passed, 0 failed, 0 not run"
     assert len(list(repository.root.glob(".build/soak/logs/*"))) == len(names)
     runs = [line.split()[1:] for line in repository.started() if line.startswith("soak-runs")]
-    for kind in ("interruptions", "changes"):
+    for kind in ("interruptions", "changes", "effects"):
         ranges = [(int(first), int(count)) for name, count, first in runs if name == kind]
         seeds = sorted(seed for first, count in ranges for seed in range(first, first + count))
         assert seeds == list(range(1, 100_001))

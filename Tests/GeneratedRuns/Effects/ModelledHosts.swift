@@ -1,0 +1,169 @@
+import Synchronization
+
+@testable import RunbookCore
+@testable import RunbookRehearsal
+
+/// What the scripts of an `EffectRunbook` do to their hosts. A class, because the fleet and the trial share it.
+final class ModelledHosts: Sendable {
+  /// The part of the world that one task changes.
+  struct Site: Hashable, Sendable {
+    var step: Int
+    var host: String
+    var item: String?
+  }
+
+  struct Object: Hashable, Sendable {
+    var name: String
+    /// Nobody else can remove it.
+    var user: String?
+  }
+
+  struct World: Sendable {
+    var runbook: EffectRunbook
+    /// Oldest first.
+    var objects: [Site: [Object]] = [:]
+    var files = ModelledFiles()
+    /// Sites whose check has not held since their last action.
+    var unchecked: Set<Site> = []
+    /// Where the second alternative of a `first of` has run, by the first step of the first.
+    var replaced: Set<Site> = []
+    /// Names for which an action has started, whether or not it made them.
+    var attempted: [Site: Set<String>] = [:]
+    var wrongUndos: [String] = []
+    var isOpen = false
+    var leader = "db1"
+    var log: [String] = []
+    fileprivate var counts: [String: Int] = [:]
+
+    /// Counts an execution, and returns its number.
+    fileprivate mutating func count(_ what: String) -> Int {
+      counts[what, default: 0] += 1
+      return counts[what] ?? 0
+    }
+  }
+
+  let world: Mutex<World>
+
+  init(_ runbook: EffectRunbook) { world = Mutex(World(runbook: runbook)) }
+
+  /// An attempt in doubt may never have started. Undoing it is right all the same.
+  func noteDoubt(about step: EffectRunbook.Step, on host: String) {
+    world.withLock { world in
+      for item in [nil] + EffectRunbook.items.map(Optional.some) {
+        world.attempted[Site(step: step.id, host: host, item: item), default: []].insert(
+          world.runbook.tag)
+      }
+    }
+  }
+
+  func run(_ call: SimulatedFleet.Call) -> SimulatedFleet.Result {
+    world.withLock { world in
+      if call.script.contains("\n") { return builtIn(call, &world) }
+      let words = call.script.split(separator: " ").map {
+        $0.hasPrefix("$") ? call.values[String($0.dropFirst())] ?? "" : String($0)
+      }
+      let result = run(words, call, &world)
+      let user = call.user.map { " as \($0)" } ?? ""
+      world.log.append(
+        "\(words.joined(separator: " ")) on \(call.host)\(user): \(result.status) \(result.output)")
+      return result
+    }
+  }
+
+  private func run(_ words: [String], _ call: SimulatedFleet.Call, _ world: inout World)
+    -> SimulatedFleet.Result
+  {
+    func holds(_ isTrue: Bool) -> SimulatedFleet.Result { .init(status: isTrue ? 0 : 1) }
+    if words[0] == "leader" { return .init(output: world.leader) }
+    guard let step = Int(words[1]).flatMap(world.runbook.step) else { return holds(world.isOpen) }
+    let site = Site(step: step.id, host: call.host, item: call.values["item"])
+    let objects = world.objects[site] ?? []
+    let object = Object(name: words.count > 2 ? words[2] : "", user: call.user)
+    switch words[0] {
+    case "make": return make(object, step, site, &world)
+    case "has" where step.has(.file):
+      return holds(world.files.content[site]?.hasPrefix(object.name) == true)
+    case "has": return holds(objects.contains { object.name == "any" || $0.name == object.name })
+    case "newest": return .init(status: objects.isEmpty ? 1 : 0, output: objects.last?.name ?? "")
+    case "healthy":
+      let isThere = !objects.isEmpty || world.files.content[site] != nil
+      guard world.count("check \(step.id)") != step.failure.check, isThere else {
+        return holds(false)
+      }
+      world.unchecked.remove(site)
+      return holds(true)
+    case "instead":
+      world.replaced.insert(site)
+      return holds(true)
+    case "keep": return .init(status: Int(words[3]) ?? 2)
+    default:
+      if world.attempted[site]?.contains(object.name) != true {
+        world.wrongUndos.append("\(step.name) on \(site.host): no action has made “\(object.name)”")
+      }
+      world.objects[site]?.removeAll { $0 == object }
+      return holds(true)
+    }
+  }
+
+  /// An action that catches a cancel makes its object last. Any other has made it when it fails halfway or is cut off.
+  private func make(
+    _ wanted: Object, _ step: EffectRunbook.Step, _ site: Site, _ world: inout World
+  )
+    -> SimulatedFleet.Result
+  {
+    let number = world.count("action \(step.id)")
+    let object = Object(name: step.makesItsOwnName ? "n\(number)" : wanted.name, user: wanted.user)
+    let fails = number == step.failure.action
+    world.attempted[site, default: []].insert(object.name)
+    if fails, step.has(.failsAtOnce) { return .init(status: 1) }
+    world.unchecked.insert(site)
+    var result = SimulatedFleet.Result(
+      status: fails ? 1 : 0, output: object.name, looks: step.has(.slow) ? 3 : 0)
+    guard step.has(.catchesCancel) else {
+      world.objects[site, default: []].append(object)
+      return result
+    }
+    result.catchesCancel = true
+    result.effect = { [self] in self.world.withLock { $0.objects[site, default: []].append(object) }
+    }
+    return result
+  }
+
+  /// The engine's own scripts, which end with the functions that they call.
+  private func builtIn(_ call: SimulatedFleet.Call, _ world: inout World) -> SimulatedFleet.Result {
+    // Nobody else changes the files, so no comparison finds anything.
+    if call.probe != nil { return .init() }
+    let script = ModelledFiles.Script(call)
+    let path = call.values["reprise_path"] ?? ""
+    var (status, isChanged, looks) = (0, false, 0)
+    if let step = Int(path.filter(\.isNumber)).flatMap(world.runbook.step),
+      script.writes || script.undoes
+    {
+      let site = Site(step: step.id, host: call.host, item: call.values["item"])
+      let fails = script.writes && world.count("action \(step.id)") == step.failure.action
+      if script.undoes {
+        status = world.files.undo(site, call) ? 0 : 1
+      } else if !(fails && step.has(.failsAtOnce)) {
+        isChanged = world.files.write(site, call)
+        if isChanged { world.unchecked.insert(site) }
+      }
+      if fails { status = 1 }
+      if step.has(.slow), script.applied == nil { looks = 3 }
+    }
+    if status == 0, script.applies, world.files.isDue(call) {
+      let steps = world.runbook.blocks.first { $0.contains { $0.id == script.applied } }?
+        .filter { $0.id == script.applied || $0.has(.phaseApply) }
+      if steps?.contains(where: { $0.has(.applyNeedsRoot) }) == true, call.user != "root" {
+        status = 1
+      } else {
+        world.files.apply(steps?.map(\.id) ?? [], call)
+      }
+      isChanged = true
+    }
+    if status == 0, !isChanged, let unchanged = call.values["reprise_unchanged"].flatMap(Int.init) {
+      status = unchanged
+    }
+    world.log.append("\(script) \(path) on \(call.host) as \(call.user ?? "-"): \(status)")
+    return .init(status: status, looks: looks)
+  }
+}
