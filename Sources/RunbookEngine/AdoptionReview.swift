@@ -20,6 +20,9 @@ package struct AdoptionReview: Sendable {
   /// Changes that `rollback at end` has undone, and that are made again because added hosts need them.
   package private(set) var repeated: [TaskID] = []
 
+  /// What rollbacks will get as their actions had it, although the edit changes it.
+  package var keptValues: [KeptValues] { problems.isEmpty ? KeptValues.all(in: state.assuming([.adopted(adoption)])) : [] }
+
   private let state: RunState
   private let edit: AdoptedEdit
   private let rerun: [TaskName]

@@ -130,10 +130,11 @@ package struct ExchangeBuilder {
       key, items + [.probe(isWanted)], id, step, attempt: 1)
   }
 
-  /// The outputs of a task that needs no action.
+  /// The outputs of a task that needs no action, or whose action is over.
   package func outputQuestions(for id: TaskID, key: String) -> Exchange? {
     guard let step = state.index.step(id.step) else { return nil }
-    return exchange(key, outputs(id, step), id, step, attempt: 1)
+    let past = Self(state.asSeen(byLastActionOf: id), vault)
+    return past.exchange(key, past.outputs(id, step), id, step, attempt: 1)
   }
 
   /// Only the task's secret outputs.

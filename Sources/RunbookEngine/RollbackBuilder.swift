@@ -38,7 +38,8 @@ struct RollbackBuilder {
     if step.rollback == .byAction {
       exchange.environment["reprise_done"] = hasLeftSomething ? "yes" : ""
     }
-    if isAlone || step.isApply == true && ApplyTrigger(of: id, in: present.state).isDueToAnotherUser
+    if isAlone || pass.apply == .isDue
+      || step.isApply == true && ApplyTrigger(of: id, in: present.state).isDueToAnotherUser
     {
       exchange.environment["reprise_due"] = "yes"
     }

@@ -114,6 +114,67 @@ struct ChangeRecordTests {
     #expect(world.log == ["add one@db1", "remove one@db1"])
   }
 
+  @Test func aDefaultDoesNotUndoWhatAValueHasRestored() async throws {
+    world.fail("tune@db1")
+    world.answer("tune", "original")
+    let run = try world.simulate(
+      #"step tune on db { run `tune` output old = "off" rollback `set $old` }"#, hosts: 1)
+    _ = try await run.drive()
+    world.fail()
+    _ = try await run.drive()
+    _ = try await run.rollBack()
+    #expect(world.log.dropFirst(2) == ["set original@db1"])
+    #expect(await run.state.hasLeftChanges)
+  }
+
+  @Test(arguments: [("", "healthy@db1"), ("unless `has $version`", "make v3@db1")])
+  func anOutputIsNotReadWithTheCorrectedInput(_ unless: String, _ failing: String) async throws {
+    func body(_ version: String) -> String {
+      """
+      input version = "\(version)"
+      step unpack on db {
+        \(unless) run `make $version` output dir from `where $version` check `healthy` rollback `remove $dir`
+      }
+      """
+    }
+    for version in ["v2", "v3"] { world.answer("where \(version)", "rel/\(version)") }
+    world.fail(failing, "has v3@db1", "healthy@db1")
+    let run = try world.simulate(body("v3"), hosts: 1)
+    _ = try await run.drive()
+    try await adopt(body("v2"), in: run)
+    let end = try await run.rollBack()
+    let undone = world.log.filter { $0.hasPrefix("remove") }
+    #expect(undone == (unless.isEmpty ? ["remove rel/v2@db1", "remove rel/v3@db1"] : []))
+    #expect(end == (unless.isEmpty ? .ended(.rolledBack) : .stopped(.inDoubt)))
+  }
+
+  @Test func theFailedUndoOfAFailedAttemptIsNamedAndStopsNothing() async throws {
+    let first = "step first on db { run `first` rollback `unfirst` }\n"
+    world.fail("make a@db1", "remove a@db1", "healthy@db1")
+    let run = try world.simulate(first + Self.release("a"), hosts: 1)
+    _ = try await run.drive()
+    try await adopt(first + Self.release("b"), in: run)
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.suffix(3) == ["remove b@db1", "remove a@db1", "unfirst@db1"])
+    #expect(await Remainder.all(in: run.state).map(\.task.step) == ["unpack"])
+  }
+
+  @Test func aStepWithOnlyARollbackHasAChangeForEachTimeItRan() async throws {
+    func body(_ name: String) -> String {
+      "input name = \"\(name)\" step tidy on db { rollback `remove $name` } step verify on db { check `healthy` }"
+    }
+    let run = try await failed(body("a"))
+    for name in ["b", "c"] { try await adopt(body(name), in: run, rerun: ["tidy"]) }
+    _ = try await run.rollBack()
+    #expect(world.log == ["remove c@db1", "remove b@db1", "remove a@db1"])
+  }
+
+  @Test func theReviewNamesTheValuesThatARollbackKeeps() async throws {
+    let run = try await failed(Self.release("a"))
+    let review = try await run.review(Self.release("b"), hosts: ["db1"], accept: ["unpack"])
+    #expect(review.keptValues == [KeptValues(step: "unpack", names: ["$version"])])
+  }
+
   @Test func aRemovedStepMakesTheRollbackPartial() async throws {
     let run = try await failed(Self.release("a"))
     try await adopt("step verify on db { check `healthy` }", in: run, accept: ["unpack"])

@@ -43,6 +43,10 @@ struct LineEditTests {
     (#"no line "k" in section "s""#, #"[s]\nk =\n  x\n# why\n  y\nz=1\n"#, #"[s]\n# why\nz=1\n"#),
     (#"line "k = 2" in section "s""#, #"[s]\nk: 1\n"#, #"[s]\nk = 2\n"#),
     (#"line "a=3" in section "s""#, #"[s]\n  a=1\n  flag\n"#, #"[s]\n  a=3\n  flag\n"#),
+    (
+      #"line "id * : b = 2" in section "s""#, #"[s]\nid * : b = 1\nid * : r = 3\n"#,
+      #"[s]\nid * : b = 2\nid * : r = 3\n"#
+    ),
     (#"line "x" matching "^a""#, #"a \\\n  b\nc\n"#, #"x\nc\n"#),
   ]
 
@@ -82,13 +86,16 @@ struct LineEditTests {
     ("", #"no line matching "k" in section "$text""#, "is empty"),
     ("s", #"line "k = z" in section "$text""#, "several lines"),
     ("s", #"line "v = 1" in section "$text""#, "several lines"),
+    ("s", #"line "empty = 1" in section "$text""#, "several lines"),
+    ("s", #"line "dir = /" in section "$text""#, "several lines"),
     ("s", #"line "Max-Size = 1" in section "$text""#, "another spelling"),
     ("S", #"no line "max_size" in section "$text""#, "another spelling"),
   ])
   func anEditThatWouldGoWrongIsRefused(_ text: String, _ edit: String, _ reason: String)
     async throws
   {
-    let file = #"[s]\nk = a\n  x\nv = [\n  1,\n]\nmax_size = 2\n"#
+    let file =
+      #"[s]\nk = a\n  x\nv = [\n  1,\n]\nmax_size = 2\nempty =\n  x[] = 1\ndir = C:\\\nflag\n"#
     try await Workplace().expect(
       #"input text = "\#(text)" step set { write "HERE/f" { \#(edit) } }"#,
       #"printf '\#(file)' > f; ends 1 run work; grep '\#(reason)' said; has f '\#(file)'"#)

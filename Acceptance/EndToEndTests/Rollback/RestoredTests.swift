@@ -14,7 +14,7 @@ struct RestoredTests {
       """,
       """
       mkdir -p rel/v2; ends 1 run work --input version=v3
-      ends 1 resume --adopt --input version=v2 --accept unpack --yes
+      ends 1 resume --adopt --input version=v2 --accept unpack --yes; grep 'keeps.*unpack.*version' said
       ends 0 rollback work; grep 'is rolled back' said; [ "$(ls rel)" = v2 ]
       """)
   }
@@ -38,6 +38,36 @@ struct RestoredTests {
       ends 1 resume --adopt --rerun clear --yes; [ ! -e one ] && [ ! -e two ]
       ends 0 rollback work; has one '1\n'; has two '2\n'
       """#)
+  }
+
+  @Test func attemptsWhoseSecretOutputIsGoneAreNamed() async throws {
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      step start {
+        run `: "$token"; mktemp HERE/made/XXXXXX > HERE/last`
+        output id from `cat HERE/last` check `test -e HERE/healthy` rollback `rm "$id"`
+      }
+      """,
+      """
+      export TOKEN=a-long-token; mkdir made; ends 1 run work; touch healthy; ends 0 resume
+      ends 0 rollback work; grep 'is partly rolled back' said; grep 'attempt 1' said; [ "$(ls made | wc -l)" = 1 ]
+      """)
+  }
+
+  @Test(arguments: [false, true])
+  func eachServiceLoadsItsRestoredFile(inPhase: Bool) async throws {
+    let write = #"write "HERE/$service.conf" { content "new" }"#
+    let apply = #"apply `cp "HERE/$service.conf" "HERE/$service.loaded"`"#
+    let body =
+      inPhase ? "phase set { step conf { \(write) } \(apply) }" : "step conf { \(write) \(apply) }"
+    try await Workplace().expect(
+      "input service: string \(body) step verify { check `false` }",
+      """
+      printf old | tee a.conf > b.conf; ends 1 run work --input service=a
+      ends 1 resume --adopt --input service=b --rerun conf \(inPhase ? "--rerun apply" : "") --yes
+      ends 0 rollback work; has a.loaded old; has b.loaded old
+      """)
   }
 
   @Test func aRollbackCanSayWhatRemains() async throws {

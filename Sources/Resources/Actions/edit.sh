@@ -50,6 +50,7 @@ reprise_find_matches() {
 # In the awk program:
 #   head[n]       the line whose value the line n continues
 #   doubt[n]      the line that continues the value of n in some dialects only
+#   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
 #   dropRest      removes the lines that continue the line n, but for those that an edit sets
 #   indentation   what a new line must keep, so that an indented line after it does not become its continuation
@@ -62,14 +63,24 @@ reprise_apply_edits() {
   esac
   reprise_edits=$reprise_edits LC_ALL=C awk -v dialect="$_dialect" '
     function trim(text) { sub(/^[ \t]+/, "", text); sub(/[ \t]+$/, "", text); return text }
-    function hasKey(text) { return text ~ /=|:[ \t]|:$/ }
+    function hasKey(text) { return index(text, "=") || dialect == "" && text ~ /:[ \t]|:$/ }
     function key(text) {
-      sub(/=.*/, "", text); sub(/:([ \t].*)?$/, "", text); text = trim(text)
+      if (!sub(/=.*/, "", text) && dialect == "") sub(/:([ \t].*)?$/, "", text)
+      text = trim(text)
       if (dialect == "mysql") { gsub(/-/, "_", text); sub(/^loose_/, "", text) }
       if (dialect == "caseless") gsub(/[ \t]/, "", text)
       return dialect == "mysql" || dialect == "caseless" ? tolower(text) : text
     }
-    function loosely(text) { sub(/[=:].*/, "", text); gsub(/[-_ \t"]/, "", text); return tolower(text) }
+    function loosely(text) { gsub(/[-_ \t"]/, "", text); return tolower(text) }
+    function resembles(text, name, before) {
+      before = text; sub(/[=:].*/, "", before)
+      return text ~ /[=:]/ && (loosely(key(text)) == loosely(name) || loosely(before) == loosely(name))
+    }
+    function mayBeKey(text, first) {
+      if (text ~ /^[ \t]*[A-Za-z0-9_][-A-Za-z0-9_.]*[ \t]*$/) return first !~ /[=:][ \t]*$/
+      gsub(/\[[^]]*\]/, "", text)
+      return hasKey(text) && text !~ /^[ \t]*-/
+    }
     function isIn(name, n) {
       return dialect == "mysql" || dialect == "caseless" ? tolower(within[n]) == tolower(name) : within[n] == name
     }
@@ -87,10 +98,10 @@ reprise_apply_edits() {
     function join(n, isHeader, isDeeper) {
       isDeeper = indent[n] > indent[owner]
       if (isEscaped) {
-        if (dialect == "systemd" || isDeeper || !isHeader && !hasKey(text[n])) head[n] = owner
+        if (dialect == "systemd" || isDeeper) head[n] = owner
         else doubt[owner] = n
       } else if (owner && isDeeper && dialect == "" && within[owner] != "" && hasKey(text[owner])) {
-        if (text[owner] ~ /[=:][ \t]*$/ || text[n] !~ /^[ \t]*[A-Za-z0-9_][-A-Za-z0-9_. \t]*([=:].*)?$/) head[n] = owner
+        if (!mayBeKey(text[n], text[owner])) head[n] = owner
         else if (!(owner in doubt)) doubt[owner] = n
       } else if (owner && !isHeader && !hasKey(text[n]) && isOpenValue(owner, n)) doubt[owner] = n
     }
@@ -112,7 +123,7 @@ reprise_apply_edits() {
       for (n = setAt[e] + 1; n <= count; n++) {
         if (n in head || n in header || n in wanted || n in taken || n in gone || text[n] ~ /^[ \t]*[#;]/) continue
         if (verb[e] == "set" ? !covers(e, n) || !hasKey(line[e]) : tolower(within[n]) != tolower(section[e])) continue
-        if (text[n] ~ /[=:]/ && loosely(text[n]) == loosely(line[e]) && (key(text[n]) != key(line[e]) || !covers(e, n))) exit 8
+        if (resembles(text[n], key(line[e])) && (key(text[n]) != key(line[e]) || !covers(e, n))) exit 8
       }
     }
     function indentation(n, m) {

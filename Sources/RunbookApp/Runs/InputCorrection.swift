@@ -48,7 +48,8 @@ package struct InputCorrection: Sendable {
       review.difference, of: state, to: edited.plan, edited.binding, commands: Commands())
     self.run = run
     outdatesApproval = state.tasks.values.contains { $0.confirmedBy != nil }
-    lines = Array(text.lines.dropFirst()) + text.repeated(review.repeated)
+    lines =
+      Array(text.lines.dropFirst()) + text.repeated(review.repeated) + text.kept(review.keptValues)
     (changedSteps, isDecided) = (open.undecided, review.undecided.isEmpty)
     let mark = edited.mark(of: review)
     self.mark = review.difference.isEmpty ? nil : mark

@@ -22,7 +22,7 @@ extension RunStore {
       guard case .ended(.failed(.action)) = task.undo else { continue }
       evidence.undoTails[task.id] = await lastLines(of: task, .rollback, state)
     }
-    for case .admitted(let key) in Remainder.all(in: state).prefix(32).map(\.cause) {
+    for key in Remainder.all(in: state).compactMap(\.attempt).prefix(32) {
       evidence.admissions[key] = (try? await lastLines(of: key, state))?.unlessEmpty
     }
     for (id, _) in state.doubts.prefix(32) {

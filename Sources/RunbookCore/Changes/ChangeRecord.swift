@@ -1,6 +1,6 @@
 /// What a task has acted with. Its rollback works from this, whatever the runbook and its values say by then.
 package struct ChangeRecord: Codable, Hashable, Sendable {
-  /// The attempts that made the change, oldest first. Empty for a step without an action.
+  /// The attempts that made the change, oldest first. A step without an action numbers its records instead.
   package var attempts: [AttemptKey] = []
   /// Nil is the account of the connection.
   package var user: String?
@@ -8,7 +8,7 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
   var rollback: Rollback
   /// By the name under which the step reads them. No secret is among them.
   var values: [String: Value] = [:]
-  /// The step's own outputs that have no value, because the action failed.
+  /// The step's own outputs that were not set, because the action failed. `values` has their defaults.
   var unset: Set<String> = []
   /// The step's own outputs that may have a value, which was never read or is not stored.
   var unknown: Set<String> = []
@@ -19,12 +19,15 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
     return unset.contains(name) ? .some(nil) : nil
   }
 
+  func hasRead(_ output: String) -> Bool { values[output] != nil && !unset.contains(output) }
+
   /// Whether the action undoes itself.
   var isBuiltIn: Bool { action?.kind.rollback != nil }
 
-  /// Whether both stand for the same work, wherever their code is written.
+  /// Whether both stand for the same work, wherever their code is written. An unknown value is like no other.
   func isAlike(_ other: ChangeRecord) -> Bool {
-    (user, values, unset, unknown) == (other.user, other.values, other.unset, other.unknown)
+    (user, values, unset) == (other.user, other.values, other.unset) && unknown.isEmpty
+      && other.unknown.isEmpty
       && isBuiltIn == other.isBuiltIn && (!isBuiltIn || action?.source == other.action?.source)
   }
 }
@@ -37,7 +40,7 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var pinned: ChangeRecord?
   /// The attempts whose change is undone, while that of others is not.
   var undone: Set<AttemptKey> = []
-  /// The attempts of the rollback that have reported something left behind.
+  /// The attempts of the rollback that have left something behind.
   var admissions: [AttemptKey] = []
 
   var hasRecords: Bool { pinned != nil || !earlier.isEmpty }

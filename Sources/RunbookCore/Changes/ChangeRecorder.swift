@@ -39,10 +39,12 @@ struct ChangeRecorder {
 
   /// A record for each attempt that may have acted, oldest first.
   func records(of task: TaskState) -> [ChangeRecord] {
-    guard step.changesHost || !task.changeLog.earlier.isEmpty else {
-      return [arguments(of: task.id)]
-    }
     var records = task.changeLog.earlier
+    guard step.changesHost || task.isTouched else {
+      var record = arguments(of: task.id)
+      record.attempts = ["0.\(records.map(\.attempts.count).reduce(0, +))"]
+      return records + [record]
+    }
     guard let last = state.lastForwardAttempt(of: task) else { return records }
     if last.mayHaveActed {
       var record = arguments(of: task.id)
@@ -50,10 +52,13 @@ struct ChangeRecorder {
       for output in step.outputs { add(output, of: task, to: &record) }
       return records + [record]
     }
-    // An attempt that `unless` has stopped may still read the outputs of the action before it.
+    // An attempt that `unless` has stopped may still read the outputs of the action before it, if it has its values.
     guard var newest = records.popLast() else { return [] }
+    guard arguments(of: task.id).values.allSatisfy({ newest.values[$0] ?? $1 == $1 }) else {
+      return records + [newest]
+    }
     for output in step.outputs
-    where task.outputsSet.contains(output.name) && !newest.hasRead(output) {
+    where task.outputsSet.contains(output.name) && !newest.hasRead(output.name) {
       add(output, of: task, to: &newest)
     }
     return records + [newest]
@@ -69,9 +74,8 @@ struct ChangeRecorder {
       if record.values[name] == nil { record.unknown.insert(name) }
     } else if state.isUnread(name, of: task.id) {
       record.unknown.insert(name)
-    } else if let fallback = output.defaultValue {
-      record.values[name] = fallback
     } else {
+      record.values[name] = output.defaultValue
       record.unset.insert(name)
     }
   }
@@ -85,10 +89,6 @@ extension ChangeRecord {
     else { return [] }
     return ChangeRecorder(step, in: state).records(of: task)
   }
-
-  fileprivate func hasRead(_ output: OutputDeclaration) -> Bool {
-    values[output.name] != nil && values[output.name] != output.defaultValue
-  }
 }
 
 extension ChangeRecorder {
@@ -97,7 +97,7 @@ extension ChangeRecorder {
     TaskID, ChangeRecord
   )] {
     let open = state.tasks { task in
-      (task.isTouched || task.phase == .inFlight || task.hasSucceeded) && !task.isUndoneWell
+      (task.isTouched || state.mayBeActing(task) || task.hasSucceeded) && !task.isUndoneWell
         && task.changeLog.pinned == nil && isMeant(task.id)
     }
     return Dictionary(grouping: open, by: \.id.step).flatMap {

@@ -3,6 +3,8 @@ package struct Remainder: Hashable, Sendable {
   package enum Cause: Hashable, Sendable {
     /// The rollback's code has exited with `$reprise_partly` in this attempt. Its last lines say what remains.
     case admitted(AttemptKey)
+    /// This attempt of the rollback has failed to undo an action that had failed too.
+    case failedToo(AttemptKey)
     /// The change of the attempt with this number was not undone, because the rollback needs that output of it.
     case lacksOutput(String, attempt: Int)
   }
@@ -13,6 +15,14 @@ package struct Remainder: Hashable, Sendable {
   package var task: TaskID
   package var cause: Cause
 
+  /// The attempt of the rollback whose output says more.
+  package var attempt: AttemptKey? {
+    switch cause {
+    case .admitted(let key), .failedToo(let key): key
+    case .lacksOutput: nil
+    }
+  }
+
   package static func all(in state: RunState) -> [Remainder] {
     state.tasks { $0.isUndoneWell && $0.rollbackSkippedBy == nil && $0.changeLog != ChangeLog() }
       .sorted { $0.id.description < $1.id.description }
@@ -22,7 +32,10 @@ package struct Remainder: Hashable, Sendable {
             output,
             attempt: record.attempts.first.flatMap { state.attempts[$0] }?.attempt.number ?? 1)
         }
-        return (task.changeLog.admissions.map(Cause.admitted) + lacking).map {
+        let ran: [Cause] = task.changeLog.admissions.map {
+          state.attempts[$0]?.end?.status == status ? .admitted($0) : .failedToo($0)
+        }
+        return (ran + lacking).map {
           Remainder(task: task.id, cause: $0)
         }
       }

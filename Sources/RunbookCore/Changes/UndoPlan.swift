@@ -11,6 +11,8 @@ package struct UndoPlan {
       case follows
       /// A later pass runs it.
       case isPostponed
+      /// An earlier pass has restored its files, so it runs although the host notes no change.
+      case isDue
       /// The files are restored, and it is all that is left.
       case alone
     }
@@ -22,6 +24,10 @@ package struct UndoPlan {
     package var apply: Apply = .follows
     /// The pass undoes the task's last action.
     var isNewest: Bool = true
+    /// An output of that action that the rollback needs, and that the record lacks.
+    var missingOutput: String?
+    /// The pass undoes only attempts that failed, and that a later one has superseded. Its failure stops nothing.
+    var isBestEffort: Bool = false
     /// The names whose values tell this pass from those that follow; nil in the last one.
     var distinguishing: Set<String>?
   }
@@ -45,11 +51,24 @@ package struct UndoPlan {
     where task.changeLog.undone.isDisjoint(with: change.record.attempts) {
       // For the last action, an operator may still know the value, or its host may.
       let mayBeDecided = change.isNewest && (changes.count == 1 || !change.record.unknown.isEmpty)
-      if !mayBeDecided, let output = change.missingOutput(table) {
-        lacking.append((change.record, output))
-      } else {
-        passes.append(Pass(step: change.step, record: change.record, isNewest: change.isNewest))
+      // A default must not undo what a value that was read has restored.
+      let missing =
+        change.missingOutput(table)
+        ?? change.identity.unset.filter { name in changes.contains { $0.record.hasRead(name) } }
+        .min()
+      if !mayBeDecided, let missing {
+        lacking.append((change.record, missing))
+        continue
       }
+      let hasFailed = change.record.attempts.allSatisfy {
+        state.attempts[$0]?.end?.status ?? 0 != 0
+      }
+      passes.append(
+        Pass(
+          step: change.step, record: change.record, isNewest: change.isNewest,
+          missingOutput: missing,
+          isBestEffort: hasFailed && !change.isNewest && !change.record.isBuiltIn
+            && step.isApply != true))
     }
     if step.apply != nil, step.rollback == .byAction,
       changes.contains(where: { $0.record.user != user })
@@ -58,6 +77,14 @@ package struct UndoPlan {
       var oldest = changes[0].record
       (oldest.attempts, oldest.user) = ([], user)
       passes.append(Pass(step: step, record: oldest, apply: .alone, isNewest: false))
+    } else if step.apply != nil || step.isApply == true {
+      // One undo restores all files of the task, but each `apply` may be for another service.
+      for position in passes.indices where position > 0 || !task.changeLog.undone.isEmpty {
+        let attempts = passes[position].record?.attempts ?? []
+        if attempts.contains(where: { state.attempts[$0]?.end?.isUnchanged != true }) {
+          passes[position].apply = .isDue
+        }
+      }
     }
     for position in passes.indices.dropLast() {
       let (own, last) = (passes[position].record?.values ?? [:], passes.last?.record?.values ?? [:])
@@ -122,7 +149,9 @@ package struct UndoPlan {
       let reads = StepReads(step, table, isRollback: true)
       let tested = Set(step.rollbackChecks.flatMap(\.names))
       return identity.unknown.min()
-        ?? identity.unset.filter { reads.needs($0) || tested.contains($0) }.min()
+        ?? identity.unset.filter {
+          identity.values[$0] == nil && (reads.needs($0) || tested.contains($0))
+        }.min()
     }
   }
 }

@@ -245,7 +245,7 @@ extension RunState {
     }
     if let undoing {
       for (name, value) in undoing.values where !unread.contains(name) { values[name] = value.environmentText }
-      for name in undoing.unset { values[name] = nil }
+      for name in undoing.unset where undoing.values[name] == nil { values[name] = nil }
     }
     values["reprise_run"] = description?.id
     values["reprise_step"] = id.step

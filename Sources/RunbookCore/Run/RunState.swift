@@ -129,6 +129,8 @@ package struct RunState: Sendable {
     case .outputUnreadable(let id, let name, let problem):
       parts.taskLedger.update(id) { $0.outputFailure = .output(name, problem) }
     case .taskEnded(let id, let outcome):
+      // A step with only a rollback may run again without an attempt.
+      if tasks[id]?.changeLog.pinned != nil, tasks[id]?.attempts.isEmpty == true { closeChanges(of: id) }
       parts.taskLedger.end(id, outcome, isCancelled: parts.lifecycle.cancelledBy != nil, at: time)
       retireAttempts(of: id)
       if outcome == .abandoned { loseOutputs(of: id) }
@@ -188,9 +190,10 @@ package struct RunState: Sendable {
 
   /// A further attempt starts with the present values, so the earlier ones keep theirs.
   private mutating func closeChanges(of id: TaskID) {
-    guard let task = tasks[id], task.isTouched || task.changeLog.hasRecords, let step = index.step(id.step)
+    guard let task = tasks[id], task.isTouched || task.changeLog.pinned != nil, let step = index.step(id.step)
     else { return }
-    let records = task.isTouched && step.keepsRecords ? ChangeRecorder(step, in: self).records(of: task) : []
+    let hasChange = step.keepsRecords && (task.isTouched || !step.changesHost)
+    let records = hasChange ? ChangeRecorder(step, in: self).records(of: task) : []
     parts.taskLedger.update(id) { $0.changeLog.close(records) }
   }
 
@@ -300,6 +303,13 @@ package struct RunState: Sendable {
   package func asSeen(by id: TaskID, in pass: UndoPlan.Pass?) -> RunState {
     var state = asSeen(by: id) ?? self
     if let record = pass?.record { state.parts.undoing = record }
+    return state
+  }
+
+  /// The state with the values that the task's last action got, from which that action's outputs are read.
+  package func asSeen(byLastActionOf id: TaskID) -> RunState {
+    var state = self
+    if let record = ChangeRecord.all(of: id, in: self).last { state.parts.undoing = record }
     return state
   }
 

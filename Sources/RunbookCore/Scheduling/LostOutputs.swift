@@ -61,6 +61,12 @@ extension RunState {
     if let record = pass.record {
       // The record knows what its action set.
       lost.removeAll { $0.writer == id && (!pass.isNewest || record.values[$0.name] != nil) }
+      // A later attempt that did not act has set the output from other values.
+      if let name = pass.missingOutput, !lost.contains(where: { $0.name == name }),
+        !index.secretFlow.contains(id.step, name)
+      {
+        lost.append(LostOutput(writer: id, name: name, cause: .neverSet))
+      }
     }
     return lost.sorted { ($0.name, $0.writer.description) < ($1.name, $1.writer.description) }
   }

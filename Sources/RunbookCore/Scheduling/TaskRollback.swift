@@ -45,7 +45,7 @@ enum TaskRollback {
         return pass.endRollback(id, .partlyUndone)
       }
       guard case .requireFailed = end.verdict, step.rollback == .byAction else {
-        return pass.endRollback(id, .failed(failure(of: end)))
+        return fail(id, failure(of: end), &pass)
       }
       if let failure = FileGuard.failure(of: task.undoAnswers, step) {
         return pass.endRollback(id, .failed(failure))
@@ -79,7 +79,7 @@ enum TaskRollback {
         since: since, atOnce: true, now: pass.now)
     switch asking {
     case .over:
-      guard let doubt else { return pass.endRollback(id, .failed(.check(position))) }
+      guard let doubt else { return fail(id, .check(position), &pass) }
       pass.record(.doubtRaised(id, doubt))
       return .active
     case .at(let due):
@@ -96,8 +96,25 @@ enum TaskRollback {
   private static func conclude(
     _ id: TaskID, _ step: Step, _ outcome: TaskOutcome, _ pass: inout SchedulingPass
   ) -> Advancement {
-    pass.endRollback(
-      id, falseCheck(of: id, step, pass.state).map { .failed(.check($0)) } ?? outcome)
+    guard let position = falseCheck(of: id, step, pass.state) else {
+      return pass.endRollback(id, outcome)
+    }
+    return fail(id, .check(position), &pass)
+  }
+
+  /// An attempt that failed, say for lack of rights, has probably left nothing, and its undo may fail for that very
+  /// reason. That is reported as a remainder, and the earlier steps are undone.
+  private static func fail(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
+    let hasEnded =
+      switch failure {
+      case .action(_, timedOut: false), .check: true
+      default: false
+      }
+    let isTolerated =
+      hasEnded && UndoPlan(of: id, in: pass.state).passes.first?.isBestEffort == true
+    return pass.endRollback(id, isTolerated ? .partlyUndone : .failed(failure))
   }
 
   private static func falseCheck(of id: TaskID, _ step: Step, _ state: RunState) -> Int? {

@@ -44,7 +44,8 @@ package struct ClosingText {
   /// The lines for an observer, who has already read `stated`, and that a run succeeded.
   package var linesForObserver: [Line] {
     guard situation.status == .ended(.succeeded) else { return status }
-    return results + leftBehind.lines + LockText(state).lines + copied
+    return results + StillChangedText(changed: situation.stillChanged, state: state).remainders
+      + leftBehind.lines + LockText(state).lines + copied
   }
 
   private func lines(ended outcome: RunOutcome) -> [Line] {

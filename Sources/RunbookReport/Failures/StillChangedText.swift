@@ -7,10 +7,14 @@ struct StillChangedText {
 
   /// The steps that a rollback did not undo, with the runbook's reasons.
   var notUndone: [Line] {
+    remainders + skipped
+      + table(changed.irreversible, under: "Not undone, as declared in the runbook:")
+  }
+
+  var remainders: [Line] {
     table(
       changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
       under: "Still there after the rollback:")
-      + skipped + table(changed.irreversible, under: "Not undone, as declared in the runbook:")
   }
 
   private func table(_ kept: [(step: String, reason: String)], under head: String) -> [Line] {

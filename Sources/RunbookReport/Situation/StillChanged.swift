@@ -55,6 +55,13 @@ package struct StillChanged: Sendable {
       return Phrase(
         english: "its rollback says that something remains",
         french: "son retour arrière signale qu'il reste quelque chose")
+    case .failedToo(let key):
+      let said = evidence?.admissions[key]?.last.map { " (\($0))" } ?? ""
+      return Phrase(
+        english: "whatever an earlier, failed attempt changed: its rollback failed too" + said,
+        french:
+          "ce qu'un essai précédent, en échec, a pu modifier : son retour arrière a échoué aussi"
+          + said)
     case .lacksOutput(let name, let attempt):
       return Phrase(
         english: "whatever attempt \(attempt) changed: its `\(name)` is not known",

@@ -75,6 +75,10 @@ package struct DifferenceText {
     }
   }
 
+  package func kept(_ values: [KeptValues]) -> [Line] {
+    values.map { head("! keeps", $0.step, "the rollback of what has run gets the old " + Words.list($0.names)) }
+  }
+
   /// The operator's choices for a step that has run and was then edited or removed.
   ///
   /// - Parameter wish: options that are given already: ` --adopt --accept other`.

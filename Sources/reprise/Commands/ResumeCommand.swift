@@ -285,7 +285,7 @@ struct ResumeCommand: Command {
     let text = DifferenceText(
       review.difference, of: state.assuming(state.abandoning(without.hosts, by: "")),
       to: edited.plan, edited.binding, commands: manner.commands)
-    manner.output.write((text.lines + text.repeated(review.repeated)).rendered(manner.style))
+    manner.output.write((text.lines + text.repeated(review.repeated) + text.kept(review.keptValues)).rendered(manner.style))
     var problems = review.problems
     if problems.isEmpty, !ignoreDrift, !review.hostsToRecognize.isEmpty {
       let access = manner.knowing(state.description).hosts.access

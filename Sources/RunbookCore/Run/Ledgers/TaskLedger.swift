@@ -94,7 +94,7 @@ struct TaskLedger: Codable, Sendable {
     _ id: TaskID, _ outcome: TaskOutcome, in index: PlanIndex, at time: Timestamp
   ) {
     update(id) {
-      let hasRun = $0.undo == .inFlight
+      let hasRun = $0.undo != .none
       $0.undo = .ended(outcome)
       $0.undoneAt = time
       if outcome == .partlyUndone, hasRun { $0.changeLog.admissions += $0.attempts.suffix(1) }

@@ -201,8 +201,7 @@ extension TaskState {
   /// Resets the task so that it runs again.
   mutating func reopen() {
     // A task that was undone needs no rollback until it starts again.
-    if isUndoneWell { isTouched = false }
-    if !isTouched { changeLog = ChangeLog() }
+    if isUndoneWell { (isTouched, changeLog) = (false, ChangeLog()) }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none
