@@ -122,7 +122,7 @@ struct TidyTests {
         "cat \(site.stateHome)/made/state/reprise/kept-files/*/*/replaced/f 2>/dev/null || true"
       #expect(try site.shell(found) == (loss.contains("replaced") ? "mine\n" : ""))
       let runs = try await site.reprise("runs").text
-      #expect(runs.contains("rolled back"), "\(runs)")
+      #expect(runs.contains("partly rolled back"), "\(runs)")
     }
   }
 

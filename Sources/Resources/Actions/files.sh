@@ -30,6 +30,8 @@ if [ -r /proc/self/status ]; then
 fi
 case $reprise_uid in '' | *[!0-9]*) reprise_uid=$(id -u) ;; esac
 reprise_start=$PWD
+# A rollback that has left a file as it is (reprise_report_loss) ends with the status that tells the engine so.
+if [ -n "${reprise_partly-}" ]; then trap 'trap "[ \$? -ne 0 ] || exit $reprise_partly" EXIT' USR1; fi
 for reprise_summer in cksum md5sum ''; do
   if command -v "$reprise_summer" > /dev/null; then break; fi
 done
@@ -584,8 +586,8 @@ reprise_call() {
   (set -e; cd -- "$reprise_start" 2> /dev/null || cd || exit; "$@")
   _status=$?
   set -e
-  # That status is for reprise_exit_unchanged alone.
-  if [ "$_status" = "${reprise_unchanged-}" ]; then _status=1; fi
+  # These statuses are for our own code alone.
+  case $_status in "${reprise_unchanged-}" | "${reprise_partly-}") _status=1 ;; esac
 }
 
 # Ends an action that has changed nothing with the status that tells the engine so, unless its own `apply` is due.
@@ -626,7 +628,9 @@ reprise_is_lost() {
 # The same, for the backup directory _kept.
 reprise_report_loss() {
   if [ -e "$_kept/leave" ]; then
-    echo "$1 was left unchanged: its backup no longer exists"
+    echo "$1 was left unchanged: its backup no longer exists" >&2
+    # This may be a subshell, and the rollback goes on with its other files.
+    if [ -n "${reprise_partly-}" ]; then kill -s USR1 "$$"; fi
     reprise_forget
     return 0
   fi

@@ -9,7 +9,7 @@ package struct Remainder: Hashable, Sendable {
     case lacksOutput(String, attempt: Int)
   }
 
-  /// `$reprise_partly`. It has this meaning only for code that names the variable.
+  /// `$reprise_partly`. It has this meaning only for built-in actions, and for code that names the variable.
   package static let status: Int = 197
 
   package var task: TaskID
@@ -43,7 +43,9 @@ package struct Remainder: Hashable, Sendable {
 
   /// Whether the step's rollback can report that something remains.
   package static func mayBeAdmitted(by step: Step, _ table: NameTable) -> Bool {
-    guard case .code(let code, _) = step.rollback, step.isApply != true else { return false }
+    guard case .code(let code, _) = step.rollback, step.isApply != true else {
+      return step.rollback == .byAction
+    }
     return SecretFlow.words(of: code.text).contains("reprise_partly")
       || code.isShell && SecretFlow.words(of: table.shell).contains("reprise_partly")
   }
