@@ -51,8 +51,13 @@ package struct EffectTrial {
 
   private mutating func work() async throws {
     if choices.chance(1, in: 5) { lose() }
-    let needsLostHost = !runbook.isDispensable && !runbook.steps.allSatisfy { $0.has(.onAny) }
     let first = try await perform(.resume, killed: choices.chance(1, in: 2))
+    let reached = await simulation.state.steps.keys.compactMap {
+      $0.path.split(separator: "/").last
+    }
+    let onAllHosts = runbook.steps.filter { !$0.has(.onAny) }.map(\.name) + ["other"]
+    let needsLostHost =
+      !runbook.isDispensable && reached.contains { onAllHosts.contains(String($0)) }
     if case .stopped(.hostUnreachable(let hosts))? = first, hosts.map(\.name) == [lost],
       !needsLostHost
     {
