@@ -14,6 +14,13 @@ struct GeneratedEffectTests {
     }
   }
 
+  /// Runs that only `make soak` would reach, each of which has broken a promise.
+  @Test(arguments: [25, 1412, 2250] as [UInt64])
+  func leaveTheHostsAsTheySayInRareRuns(seed: UInt64) async throws {
+    let report = try await EffectTrial.run(seed: seed)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   @Test func everyLegalPairOfFormsIsDrawn() {
     let forms = EffectRunbook.Form.allCases
     var missing = Set(forms.flatMap { one in forms.map { Set([one, $0]) } })

@@ -97,7 +97,9 @@ extension ChangeRecorder {
     TaskID, ChangeRecord
   )] {
     let open = state.tasks { task in
-      (task.isTouched || state.mayBeActing(task) || task.hasSucceeded) && !task.isUndoneWell
+      (task.isTouched || state.mayBeActing(task) || task.hasSucceeded)
+        // The `apply` of its phase may be still to come after a file is restored.
+        && (!task.isUndoneWell || state.index.applies[task.id.step] != nil)
         && task.changeLog.pinned == nil && isMeant(task.id)
     }
     return Dictionary(grouping: open, by: \.id.step).flatMap {

@@ -28,8 +28,8 @@ package struct UndoPlan {
     var missingOutput: String?
     /// The pass undoes only attempts that failed, and that a later one has superseded. Its failure stops nothing.
     var isBestEffort: Bool = false
-    /// The names whose values tell this pass from those that follow; nil in the last one.
-    var distinguishing: Set<String>?
+    /// For each pass that follows, the names whose values tell this one from it.
+    var distinguishing: [Set<String>] = []
   }
 
   /// Those that have not succeeded yet, but for the last one of a rollback that has ended.
@@ -87,9 +87,11 @@ package struct UndoPlan {
       }
     }
     for position in passes.indices.dropLast() {
-      let (own, last) = (passes[position].record?.values ?? [:], passes.last?.record?.values ?? [:])
-      passes[position].distinguishing =
-        passes[position].apply == .isPostponed ? [] : Set(own.keys.filter { own[$0] != last[$0] })
+      let own =
+        passes[position].apply == .isPostponed ? [:] : passes[position].record?.values ?? [:]
+      passes[position].distinguishing = passes[(position + 1)...].map { later in
+        Set(own.keys.filter { own[$0] != later.record?.values[$0] })
+      }
     }
   }
 
@@ -157,13 +159,15 @@ package struct UndoPlan {
 }
 
 extension UndoPlan.Pass {
-  /// Whether the check judges this pass. One that reads none of the pass's own values waits for the last pass.
+  /// Whether the check judges this pass. It waits for the last pass that gives it the same values.
   package func isJudged(by check: Check, _ table: NameTable) -> Bool {
-    guard let distinguishing else { return true }
+    if distinguishing.isEmpty { return true }
     var reader = step
     (reader.action, reader.user, reader.apply, reader.rollback) = (nil, nil, nil, .notNeeded)
     reader.builtInRollbackChecks = [check]
     let reads = StepReads(reader, table, isRollback: true)
-    return distinguishing.contains { reads.mentions($0) || check.names.contains($0) }
+    return distinguishing.allSatisfy {
+      $0.contains { reads.mentions($0) || check.names.contains($0) }
+    }
   }
 }
