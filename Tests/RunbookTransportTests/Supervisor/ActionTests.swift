@@ -331,7 +331,7 @@ struct ActionTests {
       #expect(lines[1] == String(format: "%04o", Self.umask))
       if flavour != .busybox {
         // glibc's own signals 32 and 33 come ignored from every posix_spawn.
-        #expect(["0000000000000000", "0000000180000000"].contains(lines[2].suffix(16)))
+        #expect(UInt64(lines[2].suffix(16), radix: 16).map { $0 & ~0x1_8000_0000 } == 0)
       }
       #expect(lines[3] == "SigBlk:\t0000000000000000")
       // The shell keeps its script open, its children see nothing; one is ls's own directory.
