@@ -330,8 +330,9 @@ struct ActionTests {
       #expect(lines[0] == Substring(stand.home))
       #expect(lines[1] == String(format: "%04o", Self.umask))
       if flavour != .busybox {
-        // glibc's own signals 32 and 33 come ignored from every posix_spawn.
-        #expect(UInt64(lines[2].suffix(16), radix: 16).map { $0 & ~0x1_8000_0000 } == 0)
+        // glibc's own signals 32 and 33 come ignored from every posix_spawn. On a BusyBox host only 32 stays so.
+        let ignored = ["0000000000000000", "0000000080000000", "0000000180000000"]
+        #expect(ignored.contains(String(lines[2].suffix(16))))
       }
       #expect(lines[3] == "SigBlk:\t0000000000000000")
       // The shell keeps its script open, its children see nothing; one is ls's own directory.
