@@ -113,6 +113,8 @@ enum ActionScript {
     calling(":").applied(by: script)
   }
 
+  static var takingOverApply: Exchange.Script { calling("reprise_take_over_apply") }
+
   static func lock(isRelease: Bool) -> Exchange.Script {
     calling(isRelease ? "reprise_unlock" : "reprise_lock", HostScripts.lock)
   }

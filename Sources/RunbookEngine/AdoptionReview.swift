@@ -93,7 +93,7 @@ package struct AdoptionReview: Sendable {
     var kept = adoption
     kept.opened = []
     let edited = state.assuming([.adopted(kept)])
-    var waiting = edited.unfinishedTasks.map(\.id).filter { !edited.isGone($0) }
+    var waiting = edited.unfinishedTasks.map(\.id).filter { !Participation(of: $0, in: edited).isGone }
     var found: Set<TaskID> = []
     while let id = waiting.popLast() {
       waiting += edited.temporaryChanges(around: id).filter {
@@ -239,7 +239,7 @@ package struct AdoptionReview: Sendable {
   private mutating func checkOutputs(_ id: TaskID) {
     let index = PlanIndex(adoption.plan)
     // Steps that read a lost host's output fail by themselves.
-    guard let step = index.step(newName(of: id.step)), !state.isAbandoned(id.target) else { return }
+    guard let step = index.step(newName(of: id.step)), !Participation(of: id.target, in: state).isLeftBehind else { return }
     for output in step.outputs where output.defaultValue == nil {
       let slot = OutputSlot(
         step: id.step, name: output.name, host: output.isByHost ? id.host : nil)

@@ -23,7 +23,7 @@ package struct ExchangeBuilder {
     if let task = state.tasks[id], PendingApply(step, task, in: state).isAllThatIsLeft {
       items += [applyAlone(id, step)].compactMap(\.self)
     } else {
-      items += probes(.unless, step.unless, id, step) + fileGuard
+      items += pendingApplyProbe(id, step) + probes(.unless, step.unless, id, step) + fileGuard
       if let action = action(id, step, .forward) { items.append(action) }
     }
     items += checksAndOutputs(id, step)
@@ -48,7 +48,7 @@ package struct ExchangeBuilder {
           + probes(.check, step.checks, id, step) + outputs(id, step)
       case .rollback: probes(.check, step.rollbackChecks, id, step)
       }
-    return (items + fileGuard(id, step, purpose)).reduce(0) { sum, item in
+    return (items + fileGuard(id, step, purpose) + pendingApplyProbe(id, step)).reduce(0) { sum, item in
       if case .probe(let probe) = item { sum + probe.limit } else { sum }
     }
   }

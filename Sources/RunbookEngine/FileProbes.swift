@@ -2,16 +2,37 @@ import RunbookCore
 
 /// Probes of the files that a task has left or kept.
 extension ExchangeBuilder {
-  /// The exchange that lists or permanently deletes the files that a task's `stash` moved aside.
-  package func kept(of id: TaskID, key: String, isPurge: Bool, limit: Int) -> Exchange? {
-    keptExchange(of: id, key: key, limit: limit) { isPurge ? $0.purge : $0.list }
+  /// The exchanges that list or permanently delete what a task's `stash` moved aside, one for each distinct change.
+  package func kept(of id: TaskID, key: String, isPurge: Bool, limit: Int) -> [Exchange] {
+    UndoPlan(of: id, in: state, isWhole: true).passes.enumerated().compactMap { number, pass in
+      RollbackBuilder(of: id, pass, self).exchange("\(key).\(number)", limit: limit) {
+        isPurge ? $0.purge : $0.list
+      }
+    }
   }
 
   /// The exchange that checks whether a task's files are still as its action left them.
   func comparison(of id: TaskID, key: String, now: Timestamp) -> Exchange? {
-    var exchange = keptExchange(of: id, key: key, limit: Self.checksumLimit) { $0.compare }
+    var exchange = RollbackBuilder(of: id, self)?.exchange(key, limit: Self.checksumLimit) {
+      $0.compare
+    }
     exchange?.environment["reprise_idle"] = ownPeriods(of: id, now: now)
     return exchange
+  }
+
+  /// An action takes over the `apply` that an earlier run has left pending for its files. This probe does that for an
+  /// action which `unless` may skip.
+  func pendingApplyProbe(_ id: TaskID, _ step: Step) -> [Exchange.Item] {
+    guard step.changesFiles, step.unless.contains(where: \.isAskedOnHost),
+      step.apply != nil || !state.applies(after: id).isEmpty
+    else { return [] }
+    let script = ActionScript.takingOverApply
+    return [
+      .probe(
+        Exchange.Probe(
+          stage: .require, index: step.pendingApplyPosition, script: script,
+          limit: Self.defaultLimit))
+    ]
   }
 
   /// The probe that stops a retry or a rollback from replacing someone else's change, unless a person has chosen that.
@@ -46,9 +67,7 @@ extension ExchangeBuilder {
 
   /// When later `run` steps with `no rollback` were at work on the task's host. What changed then is meant to stay.
   private func periodsThatStay(after id: TaskID) -> [ClosedRange<Timestamp>] {
-    guard state.index.step(id.step)?.action?.rollback?.ownChanges == .duringLaterTasksOnHost,
-      let own = state.tasks[id].flatMap(state.lastForwardAttempt)?.period
-    else { return [] }
+    guard let own = state.tasks[id].flatMap(state.lastForwardAttempt)?.period else { return [] }
     let staying = Set(
       state.index.steps.filter { $0.reasonForNoRollback != nil && !$0.changesFiles }.map(\.path))
     if staying.isEmpty { return [] }
@@ -57,15 +76,6 @@ extension ExchangeBuilder {
         $0.upperBound > own.upperBound
       }
       .sorted { $0.upperBound > $1.upperBound }.prefix(100).map(\.self)
-  }
-
-  private func keptExchange(
-    of id: TaskID, key: String, limit: Int, _ select: (BuiltInRollback) -> ActionProgram?
-  ) -> Exchange? {
-    guard let undo = RollbackBuilder(of: id, self),
-      let program = undo.step.action?.kind.rollback.flatMap(select)
-    else { return nil }
-    return undo.exchange(key, probing: program, limit: limit)
   }
 
   /// The periods in which the run itself may have changed a task's files.

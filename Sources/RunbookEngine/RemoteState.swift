@@ -86,11 +86,11 @@ package enum RemoteState {
   ) async throws(TransportError) -> [Entry] {
     let builder = ExchangeBuilder(state, SecretVault([], reader: nil))
     let key = (state.description?.id ?? "") + "." + (state.tasks[id]?.attempts.first ?? "0")
-    guard
-      let exchange = builder.kept(
-        of: id, key: (purges ? "purge." : "list.") + key, isPurge: purges, limit: limit)
-    else { return [] }
-    return entries(try await said(host, exchange))
+    var found: [Entry] = []
+    for exchange in builder.kept(of: id, key: (purges ? "purge." : "list.") + key, isPurge: purges, limit: limit) {
+      found += entries(try await said(host, exchange)).filter { !found.contains($0) }
+    }
+    return found
   }
 
   private static func ask(

@@ -14,6 +14,10 @@ struct RollbackBuilder {
   /// Nil if no change of the task can be undone.
   init?(of id: TaskID, _ builder: ExchangeBuilder) {
     guard let pass = UndoPlan(of: id, in: builder.state).passes.first else { return nil }
+    self.init(of: id, pass, builder)
+  }
+
+  init(of id: TaskID, _ pass: UndoPlan.Pass, _ builder: ExchangeBuilder) {
     self.id = id
     self.pass = pass
     present = builder
@@ -56,7 +60,10 @@ struct RollbackBuilder {
   }
 
   /// One probe of the files that the change has left or kept.
-  func exchange(_ key: String, probing program: ActionProgram, limit: Int) -> Exchange {
+  func exchange(_ key: String, limit: Int, probing select: (BuiltInRollback) -> ActionProgram?)
+    -> Exchange?
+  {
+    guard let program = step.action?.kind.rollback.flatMap(select) else { return nil }
     let probe = Exchange.Probe(
       stage: .require, index: 0, script: past.script(for: program, id, step), limit: limit)
     var exchange = past.exchange(key, [.probe(probe)], id, step, attempt: 1)
@@ -82,7 +89,11 @@ struct RollbackBuilder {
     // An attempt that ran only `apply` has left no note if none was pending, or if another user wrote the file.
     let mayOnlyApply = step.apply != nil && !step.unless.isEmpty
     if mayOnlyApply, pass.apply == .isPostponed { return false }
-    let succeeded = earlier.last {
+    // Or if another run did.
+    let all = (state.tasks[id]?.attempts ?? []).compactMap { state.attempts[$0] }
+    let inherited = zip(all, all.dropFirst()).filter { PendingApply.isFound(by: $0.0, step) }.map(
+      \.1.id)
+    let succeeded = earlier.filter { !inherited.contains($0.id) }.last {
       $0.end?.status == 0 && !(mayOnlyApply && $0.end?.isUnchanged == true)
     }
     return succeeded?.attempt.purpose == .forward

@@ -101,14 +101,14 @@ package struct RunOpening: Sendable {
     let isCancelling = self.state.cancelledBy != nil
     let failed = self.state.reopenable.filter {
       !isCancelling
-        && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false || self.state.isGone($0))
+        && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false || Participation(of: $0, in: self.state).isGone)
     }
     takeLocks(opener)
     for (name, decision) in settled where !skipped.contains(name) {
       var id = name
       id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
       // Its host was left behind, or the adopted runbook has dropped it.
-      if self.state.isAbandoned(id.target) || self.state.tasks[id]?.outcome == .abandoned { continue }
+      if Participation(of: id.target, in: self.state).isLeftBehind || self.state.tasks[id]?.outcome == .abandoned { continue }
       // The host did not answer, so the action may still be running. Request its status before any rerun.
       if decision == .rerun, let task = self.state.tasks[id],
         task.undo == .inFlight || task.undo == .none && task.phase == .inFlight

@@ -27,7 +27,8 @@ struct OwnOutputTests {
     let run = try world.simulate("on failure rollback " + Self.create)
     #expect(try await run.drive() == .stopped(.inDoubt))
     #expect(world.log == ["create@local"])
-    #expect(await run.state.lostOutputs(ofRollback: TaskID("create")).map(\.cause) == [.neverSet])
+    #expect(
+      TaskValues(of: TaskID("create"), in: await run.state).lostOutputs.map(\.cause) == [.neverSet])
   }
 
   @Test func aRollbackGetsTheValueAlthoughAnEarlierCheckFailed() async throws {

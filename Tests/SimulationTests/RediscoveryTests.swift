@@ -65,7 +65,10 @@ struct RediscoveryTests {
     options.rerun = [TaskName("find")]
     #expect(try await simulation.drive(options) == .ended(.succeeded))
     let state = await simulation.state
-    #expect(["db1", "db2"].filter { state.hasMovedAway(from: TaskID("a", host: $0)) } == ["db1"])
+    #expect(
+      ["db1", "db2"].filter {
+        Participation(of: TaskID("a", host: $0), for: .result, in: state) == .notChosen
+      } == ["db1"])
     simulation.fleet.setReachable("db1", true)
     _ = try await simulation.rollBack()
     #expect(cluster.log.sorted() == ["-a db1@db1", "-a db2@db2", "bad@db1", "bad@db2"])

@@ -566,6 +566,16 @@ reprise_note_owed() {
   reprise_protect_store
 }
 
+# Does for the files of an action what the action would do if it found them right, and says which runs have left their
+# `apply` pending. Never fails: the action, if it runs, reports what is wrong.
+reprise_take_over_apply() {
+  (reprise_with "${reprise_globs-$reprise_path}" reprise_owe_each) || :
+}
+
+reprise_owe_each() {
+  for _owing; do reprise_owe "$_owing"; done
+}
+
 # Runs the command $2… with each line of $1 as a further argument.
 reprise_with() {
   _lines=$1 _ifs=$IFS IFS=$_newline

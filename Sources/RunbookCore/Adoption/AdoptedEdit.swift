@@ -111,7 +111,7 @@ package struct AdoptedEdit {
     let joining = state.members(of: group, at: place).filter { host in
       guard old.contains(host) else { return !isSkippedByWhen }
       return then.selects(host, for: oldPlace, ignoring: wasUnderway) == false
-        && !state.isGone(host, from: group)
+        && !Participation(of: host, in: group, state).isGone
         && (readsOtherOutputs || now.selects(host, for: place, ignoring: underway) != false)
     }
     return joining.prefix(step.isOnAnyHost == true ? 1 : .max).map(Target.host)
@@ -128,7 +128,7 @@ package struct AdoptedEdit {
       let id = task.id
       // An answer to a run without an owner is recorded before the task ends.
       guard task.outcome == .done || task.outcome == nil && task.confirmedBy != nil,
-        !state.isUndone(id), !state.isGone(id),
+        !state.isUndone(id), !Participation(of: id, in: state).isGone,
         let step = state.index.step(id.step), step.question != nil
       else { return false }
       func guarded(_ steps: [StepPath]) -> [Instance] {
@@ -227,7 +227,7 @@ package struct AdoptedEdit {
       {
         hosts.formUnion(
           (iterations[position].hosts ?? []).filter {
-            before.abandonedHosts[$0] == nil && before.isGone($0, from: group)
+            before.abandonedHosts[$0] == nil && Participation(of: $0, in: group, before).isGone
               && after.pool(of: group).contains($0)
           })
       }

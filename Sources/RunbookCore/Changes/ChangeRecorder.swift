@@ -69,12 +69,12 @@ struct ChangeRecorder {
     record.values[name] = nil
     record.unset.remove(name)
     record.unknown.remove(name)
-    if task.outputsSet.contains(name) {
+    switch ValueStatus(ofOutput: name, of: task.id, in: state) {
+    case .current:
       record.values[name] = state.outputs[state.slot(of: name, by: task.id)]
       if record.values[name] == nil { record.unknown.insert(name) }
-    } else if state.isUnread(name, of: task.id) {
-      record.unknown.insert(name)
-    } else {
+    case .stale, .lost: record.unknown.insert(name)
+    case .absent:
       record.values[name] = output.defaultValue
       record.unset.insert(name)
     }

@@ -16,13 +16,30 @@ package struct PendingApply {
   /// Whether the task's next attempt, or the one in flight, runs `apply` without the action. The host knows whether
   /// a file has really changed.
   package var isAllThatIsLeft: Bool {
-    guard step.apply != nil, task.isTouched else { return false }
+    guard step.apply != nil, !step.unless.isEmpty else { return false }
     let earlier = task.attempts.filter { !state.inFlight.contains($0) }
       .compactMap { state.attempts[$0] }.filter { $0.attempt.purpose == .forward }
+    if earlier.last.map({ Self.isFound(by: $0, step) }) == true { return true }
+    guard task.isTouched else { return false }
     guard let action = earlier.last(where: { $0.end == nil || $0.end?.status != nil }),
       action.end?.status != 0
     else { return false }
     return earlier.last?.end?.verdict == .satisfied
       || step.unless.contains { !$0.isAskedOnHost && !state.isFalse($0, task.id, step) }
+  }
+
+  /// Whether `unless` has held in this attempt, and the host has noted an `apply` as pending, perhaps for another run.
+  package static func isFound(by attempt: AttemptState, _ step: Step) -> Bool {
+    attempt.end?.verdict == .satisfied
+      && attempt.answers.contains { step.isPendingApplyProbe($0) && !$0.text.isEmpty }
+  }
+}
+
+extension Step {
+  /// The index of the probe that prints something if an `apply` is pending. It counts as a `require`, and always holds.
+  package var pendingApplyPosition: Int { guardPosition + 1 }
+
+  func isPendingApplyProbe(_ answer: ProbeAnswer) -> Bool {
+    answer.stage == .require && answer.index == pendingApplyPosition
   }
 }

@@ -24,7 +24,7 @@ package struct Remainder: Hashable, Sendable {
   }
 
   package static func all(in state: RunState) -> [Remainder] {
-    state.tasks { $0.isUndoneWell && $0.rollbackSkippedBy == nil && $0.changeLog != ChangeLog() }
+    state.tasks { $0.isUndoneWell && $0.changeLog != ChangeLog() }
       .sorted { $0.id.description < $1.id.description }
       .flatMap { task in
         let lacking = UndoPlan(of: task.id, in: state).lacking.map { record, output in
@@ -35,7 +35,8 @@ package struct Remainder: Hashable, Sendable {
         let ran: [Cause] = task.changeLog.admissions.map {
           state.attempts[$0]?.end?.status == status ? .admitted($0) : .failedToo($0)
         }
-        return (ran + lacking).map {
+        // What an operator has skipped is named as such.
+        return (ran + (task.rollbackSkippedBy == nil ? lacking : [])).map {
           Remainder(task: task.id, cause: $0)
         }
       }

@@ -37,7 +37,8 @@ package struct UndoPlan {
   /// The changes that can't be undone, each with the output that its rollback lacks.
   private(set) var lacking: [(record: ChangeRecord, output: String)] = []
 
-  package init(of id: TaskID, in state: RunState) {
+  /// - Parameter isWhole: includes the passes that have succeeded.
+  package init(of id: TaskID, in state: RunState, isWhole: Bool = false) {
     guard let step = state.index.step(id.step) else { return }
     let records = ChangeRecord.all(of: id, in: state)
     guard let task = state.tasks[id], !records.isEmpty else {
@@ -47,45 +48,57 @@ package struct UndoPlan {
     let table = state.plan.environments[step.environment]
     let user = state.user(of: id)
     let changes = Self.distinct(records, step, table, as: step.isApply == true ? .some(user) : nil)
-    for change in changes.reversed()
-    where task.changeLog.undone.isDisjoint(with: change.record.attempts) {
-      // For the last action, an operator may still know the value, or its host may.
-      let mayBeDecided = change.isNewest && (changes.count == 1 || !change.record.unknown.isEmpty)
-      // A default must not undo what a value that was read has restored.
-      let missing =
-        change.missingOutput(table)
-        ?? change.identity.unset.filter { name in changes.contains { $0.record.hasRead(name) } }
-        .min()
-      if !mayBeDecided, let missing {
-        lacking.append((change.record, missing))
-        continue
-      }
-      let hasFailed = change.record.attempts.allSatisfy {
-        state.attempts[$0]?.end?.status ?? 0 != 0
-      }
-      passes.append(
-        Pass(
-          step: change.step, record: change.record, isNewest: change.isNewest,
-          missingOutput: missing,
-          isBestEffort: hasFailed && !change.isNewest && !change.record.isBuiltIn
-            && step.isApply != true))
+    let undone = isWhole ? [] : task.changeLog.undone
+    for change in changes.reversed() where undone.isDisjoint(with: change.record.attempts) {
+      add(change, of: changes, table, state)
     }
     if step.apply != nil, step.rollback == .byAction,
       changes.contains(where: { $0.record.user != user })
     {
-      for position in passes.indices { passes[position].apply = .isPostponed }
-      var oldest = changes[0].record
-      (oldest.attempts, oldest.user) = ([], user)
-      passes.append(Pass(step: step, record: oldest, apply: .alone, isNewest: false))
+      postponeApply(of: step, as: user, oldest: changes[0].record)
     } else if step.apply != nil || step.isApply == true {
-      // One undo restores all files of the task, but each `apply` may be for another service.
-      for position in passes.indices where position > 0 || !task.changeLog.undone.isEmpty {
-        let attempts = passes[position].record?.attempts ?? []
-        if attempts.contains(where: { state.attempts[$0]?.end?.isUnchanged != true }) {
-          passes[position].apply = .isDue
-        }
+      repeatApply(from: undone.isEmpty ? 1 : 0, state)
+    }
+    distinguishPasses()
+  }
+
+  private mutating func add(
+    _ change: Change, of changes: [Change], _ table: NameTable, _ state: RunState
+  ) {
+    // For the last action, an operator may still know the value, or its host may.
+    let mayBeDecided = change.isNewest && (changes.count == 1 || !change.record.unknown.isEmpty)
+    // A default must not undo what a value that was read has restored.
+    let missing =
+      change.missingOutput(table)
+      ?? change.identity.unset.filter { name in changes.contains { $0.record.hasRead(name) } }.min()
+    if !mayBeDecided, let missing { return lacking.append((change.record, missing)) }
+    let hasFailed = change.record.attempts.allSatisfy { state.attempts[$0]?.end?.status ?? 0 != 0 }
+    passes.append(
+      Pass(
+        step: change.step, record: change.record, isNewest: change.isNewest, missingOutput: missing,
+        isBestEffort: hasFailed && !change.isNewest && !change.record.isBuiltIn
+          && change.step.isApply != true))
+  }
+
+  /// Other users restore the files, so a last pass applies them as the step's present user.
+  private mutating func postponeApply(of step: Step, as user: String?, oldest: ChangeRecord) {
+    for position in passes.indices { passes[position].apply = .isPostponed }
+    var record = oldest
+    (record.attempts, record.user) = ([], user)
+    passes.append(Pass(step: step, record: record, apply: .alone, isNewest: false))
+  }
+
+  /// One undo restores all files of the task, but each `apply` may be for another service.
+  private mutating func repeatApply(from first: Int, _ state: RunState) {
+    for position in passes.indices.dropFirst(first) {
+      let attempts = passes[position].record?.attempts ?? []
+      if attempts.contains(where: { state.attempts[$0]?.end?.isUnchanged != true }) {
+        passes[position].apply = .isDue
       }
     }
+  }
+
+  private mutating func distinguishPasses() {
     for position in passes.indices.dropLast() {
       let own =
         passes[position].apply == .isPostponed ? [:] : passes[position].record?.values ?? [:]

@@ -137,7 +137,7 @@ extension Step {
     guard keepsNothing ?? false else { return answer }
     var answer = answer
     answer.errorText = []
-    if answer.stage != .output { answer.text = [] }
+    if answer.stage != .output, !isPendingApplyProbe(answer) { answer.text = [] }
     return answer
   }
 }

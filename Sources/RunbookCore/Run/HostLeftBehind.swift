@@ -20,7 +20,8 @@ package struct HostLeftBehind: Hashable, Sendable {
     keepsLock = state.unreleasedHosts.contains(name)
     for task in state.tasks.values {
       guard task.id.host == name else {
-        if task.outcome == .abandoned, !task.isTouched, !state.isAbandoned(task.id.target),
+        if task.outcome == .abandoned, !task.isTouched,
+          !Participation(of: task.id.target, in: state).isLeftBehind,
           state.batchHosts(of: task.id)?.contains(name) == true
         {
           notRun.append(task.id)
@@ -96,7 +97,8 @@ extension RunState {
 
   /// The hosts to suggest for `--without`: those that the last owner could not reach or use.
   package var abandonable: [String] {
-    owner.giveUpCauses.keys.filter(owner.hasGivenUp).compactMap(\.name).sorted()
+    owner.giveUpCauses.keys.filter { Participation(of: $0, in: self).isGivenUp }.compactMap(\.name)
+      .sorted()
   }
 
   /// Every host that `--without` may name.

@@ -34,14 +34,6 @@ extension RunState {
     return left.isEmpty && words.count < only.count ? words : only.sorted()
   }
 
-  /// Whether `resume --limit` defers the task: its host is outside the limit or, for a local step, any host
-  /// of its batch is.
-  package func isDeferred(_ id: TaskID) -> Bool {
-    guard let only = owner.only else { return false }
-    if let host = id.host { return !only.contains(host) }
-    return !only.isSuperset(of: batchHosts(of: id) ?? [])
-  }
-
   /// The hosts outside the limit that have work left for a later resume, started or not.
   package var deferredHosts: [String] {
     guard let only = owner.only else { return [] }

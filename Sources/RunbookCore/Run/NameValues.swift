@@ -135,7 +135,7 @@ extension RunState {
     var names = names(in: group, at: place)
     if hasLostHosts, batchMembers(of: group, at: place) != nil {
       // The `rollback at end` of a batch that has lost all its hosts still needs their names.
-      let present = names.filter { !isGone($0, from: group) }
+      let present = names.filter { !Participation(of: $0, in: group, self).isGone }
       if !present.isEmpty { names = present }
     }
     if names == binding.groups[group], let known = hostIndex.groupTexts[group] {

@@ -135,8 +135,4 @@ package struct Owner: Codable, Sendable {
   package func remedy(for host: Target) -> String? {
     if case .givenUp(_, let remedy)? = connections[host] { remedy } else { nil }
   }
-
-  package func hasGivenUp(_ host: Target) -> Bool {
-    if case .givenUp? = connections[host] { true } else { false }
-  }
 }

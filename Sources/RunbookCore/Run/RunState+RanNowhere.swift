@@ -23,11 +23,12 @@ extension RunState {
       let rows = removedRows[inventoryGroup(of: group)], selects(nil, for: place) != false
     else { return false }
     let isMeant = rows.contains { row in
-      guard isGone(row.name, from: group) else { return false }
+      guard Participation(of: row.name, in: group, self).isGone else { return false }
       let holds = evaluate(
         condition, environment: step.environment, at: place, on: row.name, row.variables)
       // A host that was left behind has taken its values with it.
-      return holds.map { $0 == .bool(true) } ?? isAbandoned(.host(row.name))
+      return holds.map { $0 == .bool(true) }
+        ?? Participation(of: .host(row.name), in: self).isLeftBehind
     }
     guard isMeant else { return false }
     if place.batch.isEmpty { return true }
@@ -35,17 +36,22 @@ extension RunState {
       $0.step == place.path && tasks[$0]?.hasSucceeded == true
     }
     return !hasRun
-      && pool(of: group).allSatisfy { isGone($0, from: group) || selects($0, for: place) == false }
+      && pool(of: group).allSatisfy {
+        Participation(of: $0, in: group, self).isGone || selects($0, for: place) == false
+      }
   }
 
   private func runsInAnotherBatch(_ step: Instance) -> Bool {
     guard
       let depth = step.batch.indices.first(where: {
-        isDeserted(Instance(step.path, batch: Array(step.batch[...$0])))
+        Participation(at: Instance(step.path, batch: Array(step.batch[...$0])), in: self)
+          == .deserted
       })
     else { return false }
     let loop = Instance(loops(around: step)[depth].name, batch: Array(step.batch[..<depth]))
-    let others = (iterations[loop] ?? []).indices.filter { !isDeserted(loop.iteration(at: $0)) }
+    let others = (iterations[loop] ?? []).indices.filter {
+      Participation(at: loop.iteration(at: $0), in: self) != .deserted
+    }
     let isSkipped = others.allSatisfy { position in
       var other = step
       other.batch[depth] = position + 1
@@ -68,14 +74,15 @@ extension RunState {
     guard hasNoHostLeft(step), let node = index.node(of: step.path) else { return false }
     return sequence(first: node) { index[$0].parent }.filter(index.isAlternative).contains {
       // In a deserted batch, the other alternatives are abandoned too.
-      !isDeserted(
-        Instance(index[$0].name, batch: Array(step.batch.prefix(index.batchDepth(of: $0)))))
+      Participation(
+        at: Instance(index[$0].name, batch: Array(step.batch.prefix(index.batchDepth(of: $0)))),
+        in: self) != .deserted
     }
   }
 
   /// Whether a step of the alternative has run nowhere. In a `rolling`, that may show only in a later batch.
   func hasStepThatRanNowhere(in alternative: Int, _ scope: Instance) -> Bool {
-    hasLostHosts && !isDeserted(scope)
+    hasLostHosts && Participation(at: scope, in: self) != .deserted
       && steps.keys.contains { step in
         step.batch.starts(with: scope.batch)
           && index.node(of: step.path).map { index.contains(alternative, $0) } == true
@@ -135,7 +142,7 @@ extension RunState {
       let started = step.isOnAnyHost == true ? nil : steps[Instance(step.path)]
       let all = started?.hosts.compactMap(\.name) ?? members(of: group, at: nil)
       return all.contains(where: hosts.contains)
-        && all.allSatisfy { hosts.contains($0) || isGone($0, from: group) }
+        && all.allSatisfy { hosts.contains($0) || Participation(of: $0, in: group, self).isGone }
     }.map(\.path)
   }
 

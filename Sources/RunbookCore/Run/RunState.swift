@@ -231,7 +231,7 @@ package struct RunState: Sendable {
       index.secretFlow.contains(writer.step, slot.name)
         && slot == self.slot(of: slot.name, by: writer)
     }
-    parts.owner.askAgain(checks: lastingTasks().filter { !isDeferred($0) }, outputs: outputs)
+    parts.owner.askAgain(checks: lastingTasks().filter { Participation(of: $0, for: .followUp, in: self) != .deferred }, outputs: outputs)
     parts.owner.addRechecks(of: lastingDiscoveries())
   }
 
@@ -332,7 +332,7 @@ package struct RunState: Sendable {
     parts.hostLedger.abandon(host, by: person, epoch: owner.epoch)
     parts.owner.leaveBehind(host)
     for id in lastingDiscoveries(includingGone: true)
-    where id.host == host || index.step(id.step)?.isOnAnyHost == true && isAbandoned(id.target) {
+    where id.host == host || index.step(id.step)?.isOnAnyHost == true && Participation(of: id.target, in: self).isLeftBehind {
       guard StandIn(for: id, in: self).candidates.isEmpty else { continue }
       for output in index.step(id.step)?.outputs ?? [] where output.isLasting == true {
         rediscover(slot(of: output.name, by: id), as: nil)
@@ -439,10 +439,10 @@ package struct RunState: Sendable {
     var unused: Set<TaskID> = []
     for (id, task) in tasks where !task.hasSucceeded && task.undo == .none && !isUndone(id) {
       if steps[id.instance]?.hosts.contains(id.target) == true {
-        if task.outcome == .abandoned, !isGone(id) { parts.taskLedger.reopen(id, in: index) }
-      } else if isAbandoned(id.target)
+        if task.outcome == .abandoned, !Participation(of: id, in: self).isGone { parts.taskLedger.reopen(id, in: index) }
+      } else if Participation(of: id.target, in: self).isLeftBehind
         // A question outlives its host, but not its place.
-        ? edit.moves(id.step) && index.step(id.step)?.question != nil : isGone(id) || edit.moves(id.step)
+        ? edit.moves(id.step) && index.step(id.step)?.question != nil : Participation(of: id, in: self).isGone || edit.moves(id.step)
       {
         if task.attempts.isEmpty { unused.insert(id) }
         parts.taskLedger.end(id, .abandoned, isCancelled: false, at: time)

@@ -9,16 +9,19 @@ struct AnyHost {
 
   /// Returns nil while the search goes on. If no host answers, returns the first, for which the run then stops.
   func choose(among hosts: [Target], _ pass: inout SchedulingPass) -> Target? {
-    let present: [Target] = hosts.filter { host in
-      !pass.state.isGone(task(on: host))
-        && !pass.state.isExcluded(node, batch: instance.batch, on: host.name)
+    var present: [Target] = []
+    var usable: [Target] = []
+    for host in hosts {
+      switch Participation(ofWaiting: task(on: host), node: node, in: &pass.state) {
+      case .takesPart, .notChosen: usable.append(host)
+      case .deferred, .unreachable, .lost: break
+      case .leftBehind, .removed, .deserted, .excluded: continue
+      }
+      present.append(host)
     }
     func rank(_ host: Target) -> Int {
       pass.state.cache.silentHosts.contains(host)
         ? 2 : pass.state.tasks.contains(task(on: host)) ? 0 : 1
-    }
-    let usable: [Target] = present.filter {
-      !pass.state.owner.hasGivenUp($0) && !pass.state.isDeferred(task(on: $0))
     }
     let candidates: [Target] = (0...2).flatMap { place in usable.filter { rank($0) == place } }
     let since: Timestamp = pass.state.cache.searches.removeValue(forKey: instance) ?? pass.now
@@ -42,21 +45,24 @@ struct AnyHost {
   func mayMove(_ state: RunState) -> Bool {
     guard let hosts = state.steps[instance]?.hosts, hosts.count == 1, state.cancelledBy == nil,
       let task = state.tasks[task(on: hosts[0])], task.outcome == nil || task.outcome == .abandoned,
-      state.owner.connections[hosts[0]] != .up || state.isGone(task.id),
+      state.owner.connections[hosts[0]] != .up || Participation(of: task.id, in: state).isGone,
       task.undo == .none, task.confirmedBy == nil, !state.isUndone(task.id)
     else { return false }
     guard step.changesHost, task.isTouched || task.phase == .inFlight else { return true }
     // An action that failed may have run in part, so it moves only if a person has left its host behind. One that may
     // have succeeded never runs a second time.
-    guard state.isGone(task.id), let action = state.lastAction(of: task.id) else { return false }
+    guard Participation(of: task.id, in: state).isGone, let action = state.lastAction(of: task.id)
+    else { return false }
     return (action.end?.status ?? 0) != 0 && !action.wasInDoubt && !state.hasCrossed(task)
   }
 
   /// Ends the step's tasks on other hosts than its present one.
   func dropTasks(on hosts: [Target], _ pass: inout SchedulingPass) {
-    for id in hosts.map(task) where pass.state.hasMovedAway(from: id) {
+    for id in hosts.map(task)
+    where Participation(of: id, for: .result, in: pass.state) == .notChosen {
       guard let task = pass.state.tasks[id], task.outcome == nil else { continue }
-      pass.record(.taskEnded(id, pass.state.isGone(id) ? .abandoned : .satisfied))
+      pass.record(
+        .taskEnded(id, Participation(of: id, in: pass.state).isGone ? .abandoned : .satisfied))
     }
   }
 
@@ -66,14 +72,6 @@ struct AnyHost {
 }
 
 extension RunState {
-  /// Whether only `on any` steps could use the host, and none has chosen it.
-  package func isPassedOver(_ host: String) -> Bool {
-    func has(_ group: GroupID?) -> Bool { group.map(pool)?.contains(host) ?? false }
-    let steps: [Step] = index.steps.filter { has($0.group) }
-    return !steps.isEmpty && steps.allSatisfy { $0.isOnAnyHost == true }
-      && !plan.locks.contains { has($0.group) } && !tasks.keys.contains { $0.host == host }
-  }
-
   /// Tells a forecast which hosts an `on any` step would pass over.
   package mutating func avoid(_ hosts: some Sequence<Target>) { cache.silentHosts.formUnion(hosts) }
 }

@@ -5,19 +5,7 @@ enum AttemptStarter {
     -> Advancement
   {
     if purpose == .forward, let obstacle = obstacle(to: id, &pass) { return obstacle }
-    guard pass.isUp(id.target) else {
-      // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
-      if purpose == .forward || !pass.state.isUndone(id), let reason = pass.state.toleratedLoss(id)
-      {
-        let failure =
-          pass.state.isDistrusted(id.target) ? Failure.notStarted(reason) : .unreachable(reason)
-        return purpose == .forward
-          ? pass.end(id, .failed(failure)) : pass.endRollback(id, .failed(failure))
-      }
-      guard pass.state.owner.hasGivenUp(id.target) else { return .active }
-      if purpose == .rollback { pass.gate.rollbackNeeds(id.target) }
-      return .idle
-    }
+    guard pass.isUp(id.target) else { return withoutConnection(id, purpose, &pass) }
     if RebootRule.raisesDoubt(id, purpose, &pass) { return .active }
     // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
     // action unless it can write the claim.
@@ -27,25 +15,17 @@ enum AttemptStarter {
     switch pass.reloadSecretOutputs(for: id) {
     case .done: break
     case .underway: return .active
-    case .failed(let failure):
-      switch purpose {
-      case .forward: return pass.end(id, .failed(failure))
-      case .rollback: return pass.endRollback(id, .failed(failure))
-      }
+    case .failed(let failure): return pass.fail(id, failure, purpose)
     }
     switch purpose {
     case .forward:
       if waitsForTemporaryChanges(id, &pass) || readsEarlierOutputs(id, &pass) { return .active }
     case .rollback:
-      if lacksOutputs(id, &pass) { return .active }
-      guard let next = UndoPlan(of: id, in: pass.state).passes.first else {
-        return pass.endRollback(id, .partlyUndone)
+      if let progress = pass.settle(pass.values(of: id).forRollback, of: id, .rollback) {
+        return progress
       }
-      if let failure = AbsentValues(
-        state: pass.state.asSeen(by: id, in: next), id: id, isForecast: !pass.waits
-      )
-      .failure(of: next.step, isRollback: true) {
-        return pass.endRollback(id, .failed(failure))
+      if UndoPlan(of: id, in: pass.state).passes.isEmpty {
+        return pass.endRollback(id, .partlyUndone)
       }
     }
     if purpose == .forward || pass.state.isUndone(id) { reopenApplies(after: id, &pass) }
@@ -56,39 +36,32 @@ enum AttemptStarter {
     return .active
   }
 
+  private static func withoutConnection(
+    _ id: TaskID, _ purpose: Attempt.Purpose, _ pass: inout SchedulingPass
+  )
+    -> Advancement
+  {
+    switch Participation(of: id, for: .followUp, in: pass.state) {
+    // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
+    case .lost(let reason) where purpose == .forward || !pass.state.isUndone(id):
+      let failure =
+        pass.state.isDistrusted(id.target) ? Failure.notStarted(reason) : .unreachable(reason)
+      return pass.fail(id, failure, purpose)
+    case .lost, .unreachable, .leftBehind:
+      if purpose == .rollback { pass.gate.rollbackNeeds(id.target) }
+      return .idle
+    case .takesPart, .removed, .deserted, .notChosen, .excluded, .deferred: return .active
+    }
+  }
+
   /// Looks at the task's host, values and approvals once more. Returns nil if its action may start.
   private static func obstacle(to id: TaskID, _ pass: inout SchedulingPass) -> Advancement? {
     if let outcome = pass.state.outcomeWithoutHost(id) { return pass.end(id, outcome) }
     if id.target == .local, pass.waits, pass.state.index.step(id.step)?.group != nil {
       return pass.end(id, .failed(.notStarted("it is meant for hosts, not for this machine")))
     }
-    if let step = pass.state.index.step(id.step),
-      let failure = pass.absentValues(of: id).failure(of: step)
-    {
-      return pass.end(id, .failed(failure))
-    }
-    if let reason = pass.state.departure(of: id) ?? pass.state.pathEscape(of: id)
-      ?? (pass.waits ? pass.state.retraction(of: id) : nil)
-    {
-      return pass.end(id, .failed(.notStarted(reason)))
-    }
-    if pass.state.awaitsApproval(id) { return .idle }
-    let questions = pass.state.outdatedApprovals(for: id)
-    for question in questions { pass.reopen(question) }
-    return questions.isEmpty ? nil : .idle
-  }
-
-  /// A rollback never runs on a guess. It waits for values that can still be read, and otherwise for an operator.
-  private static func lacksOutputs(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
-    let outputs = pass.state.lostOutputs(ofRollback: id)
-    if outputs.isEmpty { return false }
-    for lost in outputs where lost.cause == .unread {
-      guard let step = pass.state.index.step(lost.writer.step) else { continue }
-      if StepOutputs(step).recover(lost.name, of: lost.writer, &pass) { return true }
-    }
-    if pass.state.lostOutputs(ofRollback: id).isEmpty { return false }
-    pass.record(.doubtRaised(id, .valueLost))
-    return true
+    if let progress = pass.settle(pass.values(of: id).forAction, of: id) { return progress }
+    return pass.state.pathEscape(of: id).map { pass.end(id, .failed(.notStarted($0))) }
   }
 
   /// A resume may start a task in a block that had ended. The changes that `rollback at end` undid there are
@@ -111,7 +84,8 @@ enum AttemptStarter {
     let reads = StepReads(step, pass.state.plan.environments[step.environment], isRollback: true)
     return step.outputs.map(\.name).contains { name in
       (reads.mentions(name) || step.rollbackChecks.contains { $0.names.contains(name) })
-        && pass.state.isUnread(name, of: id) && StepOutputs(step).recover(name, of: id, &pass)
+        && ValueStatus(ofOutput: name, of: id, in: pass.state).isUnread
+        && StepOutputs(step).recover(name, of: id, &pass)
     }
   }
 

@@ -52,7 +52,7 @@ struct BlockScheduler {
       return nil
     }
     // Its steps will be abandoned, and the condition may read what they never set.
-    if pass.state.isDeserted(instance) { return nil }
+    if Participation(at: instance, in: pass.state) == .deserted { return nil }
     guard mayStart, !pass.gate.isHeld else { return .idle }
     switch pass.state.decide(when, environment: environment, at: instance) {
     case .success(true):

@@ -18,7 +18,8 @@ struct DispensableHosts {
     for group in state.plan.groups where group.isDispensable == true {
       let hosts = state.pool(of: group.id)
       let unreachable = hosts.filter { host in
-        owner.giveUpCauses[.host(host)] == .unreachable && owner.hasGivenUp(.host(host))
+        owner.giveUpCauses[.host(host)] == .unreachable
+          && Participation(of: .host(host), in: state).isGivenUp
           && state.abandonedHosts[host] == nil
           && !state.tasks.values.contains { $0.id.host == host && state.mayChangeHost($0) }
       }
@@ -28,7 +29,7 @@ struct DispensableHosts {
         continue
       }
       let others = hosts.filter {
-        !owner.hasGivenUp(.host($0)) && owner.only?.contains($0) != false
+        !Participation(of: .host($0), in: state).isGivenUp && owner.only?.contains($0) != false
       }
       if !others.isEmpty { undecided.formUnion(unreachable) }
       toDial += others.prefix(Self.mostDials)

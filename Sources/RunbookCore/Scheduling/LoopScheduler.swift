@@ -10,7 +10,7 @@ struct LoopScheduler {
   func run(mayStart: Bool, _ pass: inout SchedulingPass, body: Body) -> Advancement {
     if pass.state.steps[instance]?.failure != nil { return .failed }
     if pass.state.iterations[instance] == nil {
-      if pass.state.isDeserted(instance) { return .ended }
+      if Participation(at: instance, in: pass.state) == .deserted { return .ended }
       guard mayStart, !pass.gate.isHeld else { return .idle }
       do {
         try recordIterations(&pass)
@@ -36,7 +36,12 @@ struct LoopScheduler {
     // The cursor keeps the cost of a turn independent of the iterations that have ended.
     for position in iterations.indices.dropFirst(pass.state.cache.cursors[instance, default: 0]) {
       let scope = instance.iteration(at: position)
-      if pass.state.isPassedOver(node.id, batch: scope.batch, of: iterations[position]) { continue }
+      if Participation(
+        of: iterations[position], batch: scope.batch, rolling: node.id, in: &pass.state)
+        == .excluded
+      {
+        continue
+      }
       if mayStart, pass.endsTurnEarly() { return .active }
       let progress = body(scope, mayStart, &pass)
       if progress == .ended {
@@ -48,7 +53,8 @@ struct LoopScheduler {
       let goesOn =
         loop.items != nil
         ? loop.onFailure == .continue
-        : mayFail > 0 && pass.state.droppedOut(of: instance, batches: position + 1).count <= mayFail
+        : mayFail > 0
+          && pass.state.excludedHosts(of: instance, batches: position + 1).count <= mayFail
       guard goesOn else { return .failed }
       isFailed = true
       // While starts are held back, a failed iteration may still have tasks to run.

@@ -73,7 +73,7 @@ extension RunState {
     var outage: Outage = Outage()
     var steps: [Set<[Target]>] = []
     for (rolling, failures) in failures {
-      if let rolling, case let hosts = droppedOut(of: rolling, known),
+      if let rolling, case let hosts = excludedHosts(of: rolling, known),
         hosts.count <= mayFail(in: rolling) ?? 0
       {
         outage.hosts.formUnion(hosts)

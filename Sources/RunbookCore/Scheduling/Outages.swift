@@ -83,23 +83,15 @@ extension RunState {
     return outage.isWhole || (host.map(outage.hosts.contains) ?? !outage.hosts.isEmpty)
   }
 
-  /// Whether a batch is skipped because all its hosts are excluded.
-  mutating func isPassedOver(_ rolling: Int, batch: [Int], of iteration: Iteration) -> Bool {
-    guard let members = iteration.hosts, !members.isEmpty else { return false }
-    return members.allSatisfy { isExcluded(rolling, batch: batch.dropLast(), on: $0) }
-      // A batch that started and then failed does not count as skipped.
-      && !index[rolling].children.contains { hasBegun($0, batch: batch) }
-  }
-
   /// The hosts of a `rolling` on which a task or its rollback failed (they may still be out of
   /// a load balancer), and all hosts of a batch that can't continue at all. A retried host
   /// counts only if it fails again.
-  package mutating func droppedOut(of rolling: Instance, batches: Int = .max) -> Set<String> {
+  package mutating func excludedHosts(of rolling: Instance, batches: Int = .max) -> Set<String> {
     let known = outages()
-    return droppedOut(of: rolling, known, batches: batches)
+    return excludedHosts(of: rolling, known, batches: batches)
   }
 
-  func droppedOut(
+  func excludedHosts(
     of rolling: Instance, _ known: [Instance: Outage], batches: Int = .max
   ) -> Set<String> {
     var hosts: Set<String> = []
@@ -209,7 +201,7 @@ extension RunState {
             ?? false
         return (isMember ? [id.target] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
       }
-    }.filter { !isUndone($0) && !isGone($0) }
+    }.filter { !isUndone($0) && !Participation(of: $0, in: self).isGone }
   }
 
   /// The tasks that an outage kept from starting, in reading order. A step without tasks is
@@ -239,7 +231,7 @@ extension RunState {
           let batch = instance.batch + [position + 1]
           guard steps[Instance(step.path, batch: batch)] == nil,
             let rolling = index.node(named: instance.path),
-            state.isPassedOver(rolling, batch: batch, of: iteration)
+            Participation(of: iteration, batch: batch, rolling: rolling, in: &state) == .excluded
           else { return nil }
           return TaskID(step.path, batch: batch)
         }

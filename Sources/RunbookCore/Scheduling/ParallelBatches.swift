@@ -41,7 +41,11 @@ struct ParallelBatches {
       }
       window.waiting.removeFirst()
       let batch: [Int] = loop.instance.iteration(at: position).batch
-      if pass.state.isPassedOver(loop.node.id, batch: batch, of: iterations[position]) { continue }
+      if Participation(
+        of: iterations[position], batch: batch, rolling: loop.node.id, in: &pass.state) == .excluded
+      {
+        continue
+      }
       advance(position, &pass)
     }
     // A task that was reopened meanwhile may belong to a batch that counts as over.
@@ -62,7 +66,11 @@ struct ParallelBatches {
     var window: Window = Window()
     for (position, iteration) in (pass.state.iterations[loop.instance] ?? []).enumerated() {
       let scope: Instance = loop.instance.iteration(at: position)
-      if pass.state.isPassedOver(loop.node.id, batch: scope.batch, of: iteration) { continue }
+      if Participation(of: iteration, batch: scope.batch, rolling: loop.node.id, in: &pass.state)
+        == .excluded
+      {
+        continue
+      }
       switch body(scope, false, &pass) {
       case .ended: break
       case .active, .failed: window.underway.append(position)
@@ -90,6 +98,6 @@ struct ParallelBatches {
   /// Whether the failures so far keep further batches from starting.
   private func exceedsThreshold(_ pass: inout SchedulingPass) -> Bool {
     let mayFail: Int = pass.state.mayFail(in: loop.instance) ?? 0
-    return mayFail == 0 || pass.state.droppedOut(of: loop.instance).count > mayFail
+    return mayFail == 0 || pass.state.excludedHosts(of: loop.instance).count > mayFail
   }
 }

@@ -15,7 +15,7 @@ enum RebootRule {
     let isShuttingDown = attempt.end?.isShuttingDown ?? false
     guard pass.isUp(id.target) else {
       // A slow reboot stops the run like any unreachable host.
-      return !pass.state.owner.hasGivenUp(id.target)
+      return !Participation(of: id.target, in: pass.state).isGivenUp
         || isShuttingDown && !pass.state.goesOn(without: id)
     }
     if raisesDoubt(id, attempt.attempt.purpose, &pass) { return true }

@@ -58,9 +58,9 @@ extension RunState {
       switch tasks[id]?.undo ?? .none {
       case .ended(let outcome): !outcome.isGood
       case .inDoubt, .settling: true
-      case .inFlight, .polling: owner.hasGivenUp(id.target)
+      case .inFlight, .polling: Participation(of: id.target, in: self).isGivenUp
       case .none:
-        owner.hasGivenUp(id.target)
+        Participation(of: id.target, in: self).isGivenUp
           && (isUndone(id)
             || index.step(id.step)?.isUndoneAtEnd ?? false && tasks[id]?.outcome != nil)
       }

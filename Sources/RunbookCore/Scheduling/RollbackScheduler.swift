@@ -10,7 +10,7 @@ enum RollbackScheduler {
       return .active
     }
     let begun = pass.state.tasks(in: node, scope).filter { pass.state.tasks[$0]?.phase != .toCome }
-    if isDeferred(begun, pass.state) { return .idle }
+    if waitsForLimit(begun, pass.state) { return .idle }
     if settle(node, scope, &pass) == .active { return .active }
     let progress = undo(pass.state.permittedUndoOrder(node, scope), of: scope, &pass)
     if progress == .ended, let point = pass.state.barrier(for: scope).last {
@@ -55,11 +55,11 @@ enum RollbackScheduler {
   }
 
   /// Whether `resume --limit` defers any task that is still to be undone. If so, the whole rollback waits.
-  private static func isDeferred(_ ids: some Sequence<TaskID>, _ state: RunState) -> Bool {
+  private static func waitsForLimit(_ ids: some Sequence<TaskID>, _ state: RunState) -> Bool {
     guard state.owner.only != nil else { return false }
     return ids.contains { id in
       if case .ended? = state.tasks[id]?.undo { return false }
-      return state.isDeferred(id) && !state.isAbandoned(id.target)
+      return Participation(of: id, for: .followUp, in: state) == .deferred
     }
   }
 
@@ -67,7 +67,7 @@ enum RollbackScheduler {
   private static func undo(
     _ order: [[TaskID]], of scope: Instance? = nil, _ pass: inout SchedulingPass
   ) -> Advancement {
-    if isDeferred(order.joined(), pass.state) { return .idle }
+    if waitsForLimit(order.joined(), pass.state) { return .idle }
     let compared = compare(order, &pass)
     guard compared == .ended else {
       // Keep following rollbacks that an earlier owner started.
@@ -132,7 +132,9 @@ enum RollbackScheduler {
     var progress = Advancement.ended
     for id in order.joined() {
       guard let task = pass.state.tasks[id], task.undo == .none || task.undo == .inDoubt(.changed),
-        UndoPlan(of: id, in: pass.state).passes.first?.step.rollback == .byAction
+        task.changeLog.hasRecords
+          ? UndoPlan(of: id, in: pass.state).passes.first?.step.rollback == .byAction
+          : pass.state.index.part(of: id.step, { $0.rollback == .byAction }) == true
       else {
         continue
       }
@@ -141,7 +143,7 @@ enum RollbackScheduler {
         continue
       }
       // Nothing can be undone on this host now, but the rollback proceeds on the others.
-      if pass.state.owner.hasGivenUp(id.target) { continue }
+      if Participation(of: id.target, in: pass.state).isGivenUp { continue }
       // No new rollback starts in this state, so skip the comparison and let running rollbacks finish.
       guard pass.state.cancelledBy == nil, pass.state.owner.refusedLocks.isEmpty else {
         return .ended

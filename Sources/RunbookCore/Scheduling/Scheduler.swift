@@ -46,7 +46,7 @@ package enum Scheduler {
     if pass.state.closedBy != nil {
       // Closing does not wait for attempts on hosts that were given up.
       let isOver = pass.state.inFlight.allSatisfy { key in
-        pass.state.attempts[key].map { pass.state.owner.hasGivenUp($0.task.target) } ?? true
+        pass.state.attempts[key].map { Participation(of: $0.task.target, in: pass.state).isGivenUp } ?? true
       }
       if isOver { finish(.closed, &pass) }
       return
@@ -96,8 +96,8 @@ package enum Scheduler {
   /// Requests the release of all host locks; returns true once none is held. Waits for locking in progress
   /// first: a release that overtook it would leave the lock behind.
   private static func releasesLocks(_ pass: inout SchedulingPass) -> Bool {
-    guard pass.state.hostsToLock.map(Target.host).allSatisfy(pass.state.owner.hasGivenUp) else { return false }
-    let hosts = pass.state.unreleasedHosts.filter { !pass.state.owner.hasGivenUp(.host($0)) }
+    guard pass.state.hostsToLock.map(Target.host).allSatisfy({ Participation(of: $0, in: pass.state).isGivenUp }) else { return false }
+    let hosts = pass.state.unreleasedHosts.filter { !Participation(of: .host($0), in: pass.state).isGivenUp }
     for host in hosts where pass.isUp(.host(host)) { pass.request(.unlock(host)) }
     return hosts.isEmpty
   }

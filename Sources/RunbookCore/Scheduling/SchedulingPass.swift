@@ -78,6 +78,9 @@ struct SchedulingPass {
     AbsentValues(state: state, id: id, isForecast: !waits)
   }
 
+  /// The same holds for this result.
+  func values(of id: TaskID) -> TaskValues { TaskValues(of: id, in: state, isForecast: !waits) }
+
   /// Whether the host is connected. If not, requests a connection, unless the host was given up.
   mutating func isUp(_ host: Target) -> Bool {
     switch state.owner.connections[host] {
@@ -96,6 +99,17 @@ struct SchedulingPass {
     guard isUp(id.target) else { return false }
     if reloadSecretOutputs(for: id) != .underway { request(effect) }
     return true
+  }
+
+  /// Requests an effect for a task that has started. Returns a reason if the task has to end without it.
+  mutating func loss(requesting effect: Effect, for id: TaskID) -> String? {
+    if request(effect, for: id) { return nil }
+    switch Participation(of: id, for: .followUp, in: state) {
+    case .lost(let reason): return reason
+    case .takesPart, .leftBehind, .removed, .deserted, .notChosen, .excluded, .deferred,
+      .unreachable:
+      return nil
+    }
   }
 
   mutating func reloadSecretOutputs(for id: TaskID) -> SecretReloader.Reload {

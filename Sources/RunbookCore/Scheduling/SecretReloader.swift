@@ -23,7 +23,8 @@ struct SecretReloader {
     let wanted = pass.state.owner.outputsToReload.filter { _, writer in
       pass.state.tasks[writer]?.outcome != nil
         && (pass.state.owner.connections[writer.target] == .up
-          || pass.state.cancelledBy == nil && !pass.state.isDeferred(writer))
+          || pass.state.cancelledBy == nil
+            && Participation(of: writer, for: .followUp, in: pass.state) != .deferred)
     }
     for (slot, writer) in wanted {
       if case .failed(.output(let name, _)) = reload(slot, of: writer, readers: [], &pass),
@@ -67,10 +68,8 @@ struct SecretReloader {
     guard mentioned == .done else { return mentioned }
     if pass.isUp(writer.target) {
       pass.request(.reloadSecretOutputs(writer))
-    } else if pass.state.owner.hasGivenUp(writer.target) {
-      let problem =
-        pass.state.isAbandoned(writer.target)
-        ? "its host was left behind" : "its host can't be reached"
+    } else if case let host = Participation(of: writer.target, in: pass.state), host.isGivenUp {
+      let problem = host.isLeftBehind ? "its host was left behind" : "its host can't be reached"
       pass.record(.outputLost(writer, name: slot.name, problem: problem))
       return reload(slot, of: writer, readers: readers, &pass)
     }

@@ -28,7 +28,7 @@ struct SelectionCheck {
       if let failure = failure(ofGroupsIn: condition, environment: group.environment) {
         return failure
       }
-      for host in allowed where !state.isGone(host, from: group.id) {
+      for host in allowed where !Participation(of: host, in: group.id, state).isGone {
         if case .failure(let undecided) = state.truth(
           of: condition, environment: group.environment, at: place, on: host)
         {

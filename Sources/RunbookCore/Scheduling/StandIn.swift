@@ -18,7 +18,7 @@ package struct StandIn {
       step.action == nil, let group = step.group
     else { return [] }
     return state.members(of: group, at: id.instance).filter { host in
-      guard host != id.host, !state.isGone(host, from: group) else { return false }
+      guard host != id.host, !Participation(of: host, in: group, state).isGone else { return false }
       return step.condition.map {
         state.evaluate($0, environment: step.environment, at: id.instance, on: host) == .bool(true)
       } ?? true
@@ -28,20 +28,16 @@ package struct StandIn {
   /// The task as it is asked now: on its own host, unless that is away and another one may answer.
   package var task: TaskID {
     let connections = state.owner.connections
-    let isAway =
-      state.isGone(id) || state.isDeferred(id) || connections[id.target].map { $0 != .up } ?? false
-    guard isAway else { return id }
-    let usable = candidates.map { TaskID(id.step, on: $0, batch: id.batch) }
-      .filter { !state.owner.hasGivenUp($0.target) && !state.isDeferred($0) }
-    return usable.first { connections[$0.target] == .up } ?? usable.first {
-      connections[$0.target] == nil
-    }
-      ?? usable.first
-      ?? (state.isGone(id)
-        ? candidates.first.map { TaskID(id.step, on: $0, batch: id.batch) } : nil)
-      ?? id
+    let own = Participation(of: id, in: state)
+    if own == .takesPart, connections[id.target] ?? .up == .up { return id }
+    let others = candidates.map { TaskID(id.step, on: $0, batch: id.batch) }
+    let usable = others.filter { Participation(of: $0, for: .followUp, in: state) == .takesPart }
+    let best =
+      usable.first { connections[$0.target] == .up }
+      ?? usable.first { connections[$0.target] == nil }
+    return best ?? usable.first ?? (own.isGone ? others.first : nil) ?? id
   }
 
   /// Whether any host is left to ask.
-  var isPossible: Bool { !state.isGone(id) || !candidates.isEmpty }
+  var isPossible: Bool { !Participation(of: id, in: state).isGone || !candidates.isEmpty }
 }

@@ -39,8 +39,10 @@ struct StartGate {
 
   /// The given-up hosts that the run still needs. A task that may fail without its host does not count.
   func blockingHosts(in state: RunState) -> Set<Target> {
-    let givenUp = Set(state.owner.giveUpCauses.keys.filter(state.owner.hasGivenUp))
-      .filter { host in host.name.map { state.owner.only?.contains($0) ?? true } ?? true }
+    let givenUp = Set(
+      state.owner.giveUpCauses.keys.filter { Participation(of: $0, in: state).isGivenUp }
+    )
+    .filter { host in host.name.map { state.owner.only?.contains($0) ?? true } ?? true }
     if givenUp.isEmpty { return [] }
     var needed = Set(state.hostsToLock.map(Target.host))
       .union(state.awaitedRechecks.map { StandIn(for: $0, in: state).task.target })
@@ -64,17 +66,13 @@ struct StartGate {
 extension RunState {
   /// The rechecks that the run must wait for. Omits given-up hosts that the run can continue without.
   var awaitedRechecks: Set<TaskID> {
-    owner.toRecheck.filter { toleratedLoss(StandIn(for: $0, in: self).task) == nil }
-  }
-
-  /// Why the task's host was given up; nil if it was not, or if the run can't continue without it.
-  func toleratedLoss(_ id: TaskID) -> String? {
-    guard case .givenUp(let reason, _)? = owner.connections[id.target], goesOn(without: id),
-      !DispensableHosts(self).undecided.contains(id.host ?? "")
-    else {
-      return nil
+    owner.toRecheck.filter { id in
+      if case .lost = Participation(of: StandIn(for: id, in: self).task, for: .recheck, in: self) {
+        false
+      } else {
+        true
+      }
     }
-    return reason
   }
 
   func isDistrusted(_ host: Target) -> Bool { owner.giveUpCauses[host] == .distrusted }

@@ -69,7 +69,8 @@ struct StepOutputs {
     guard task.isAtRest else { return false }
     switch task.lastPoll?.verdict {
     case nil, .checkFailed?:
-      return pass.request(.poll(id), for: id) || !pass.state.owner.hasGivenUp(id.target)
+      return pass.request(.poll(id), for: id)
+        || !Participation(of: id.target, in: pass.state).isGivenUp
     case .complete?: _ = take(id, &pass)
     case _?: break
     }

@@ -25,7 +25,7 @@ enum StepScheduler {
     for host in known.hosts {
       let id = TaskID(step.path, on: host, batch: batch)
       if pass.state.tasks[id]?.phase == .toCome,
-        pass.state.isExcluded(node, batch: batch, on: host.name)
+        Participation(ofWaiting: id, node: node, in: &pass.state) == .excluded
       {
         continue
       }
@@ -55,7 +55,7 @@ enum StepScheduler {
   private static func open(
     _ step: Step, node: Int, _ instance: Instance, _ pass: inout SchedulingPass
   ) -> Advancement {
-    if pass.state.isDeserted(instance) {
+    if Participation(at: instance, in: pass.state) == .deserted {
       // Its tasks are only recorded as abandoned. A group that was never found is stood in for by the batch.
       let batch = pass.state.batchHosts(of: TaskID(step.path, batch: instance.batch)) ?? []
       let members = step.group.map { pass.state.members(of: $0, at: instance) }
@@ -102,7 +102,10 @@ enum StepScheduler {
     else { return nil }
     guard let host = search.choose(among: hosts, &pass) else { return .active }
     // No host is left, or none answers.
-    if old == [host] || pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)) {
+    if old == [host]
+      || Participation(of: TaskID(step.path, on: host, batch: instance.batch), in: pass.state)
+        .isGone
+    {
       return nil
     }
     return start(step, node: node, instance, on: [host], insteadOf: old, &pass)
@@ -117,8 +120,10 @@ enum StepScheduler {
     guard let condition = step.condition, !hosts.isEmpty else { return hosts }
     var chosen: [Target] = []
     for host in hosts {
+      let id = TaskID(step.path, on: host, batch: instance.batch)
+      let participation = Participation(ofWaiting: id, node: node, in: &pass.state)
       // An excluded host may lack the values for `where`. Keep it; `begin` evaluates the condition later.
-      if pass.state.isExcluded(node, batch: instance.batch, on: host.name) {
+      if participation == .excluded {
         chosen.append(host)
         continue
       }
@@ -126,8 +131,7 @@ enum StepScheduler {
         condition, environment: step.environment, at: instance, on: host.name)
       {
       case .success(let holds): if holds { chosen.append(host) }
-      case .failure where pass.state.isGone(TaskID(step.path, on: host, batch: instance.batch)):
-        chosen.append(host)
+      case .failure where participation.isGone: chosen.append(host)
       case .failure(let reason): throw reason
       }
     }
@@ -148,7 +152,7 @@ enum StepScheduler {
         task.outcome == .abandoned || task.phase == .toCome && task.isUndoneWell
           || !others.isEmpty && task.outcome == .satisfied
       else { continue }
-      if !pass.state.isGone(id) { pass.reopen(id) }
+      if !Participation(of: id, in: pass.state).isGone { pass.reopen(id) }
     }
     return run(step, node: node, batch: instance.batch, mayStart: true, &pass)
   }

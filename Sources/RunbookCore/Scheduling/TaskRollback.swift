@@ -1,6 +1,9 @@
 /// Moves the rollback of one task from its attempt to its outcome, once for each pass of its `UndoPlan`.
 enum TaskRollback {
   static func advance(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    if let task = pass.state.tasks[id], task.isUndoneWell, !task.changeLog.hasRecords {
+      return .ended
+    }
     let passes = UndoPlan(of: id, in: pass.state).passes
     guard let step = passes.first?.step ?? pass.state.index.step(id.step) else { return .ended }
     let progress = advance(id, step, &pass)
@@ -18,7 +21,7 @@ enum TaskRollback {
     let task = pass.state.tasks[id] ?? TaskState(id)
     switch task.undo {
     case .none:
-      if let person = id.host.flatMap({ pass.state.abandonedHosts[$0] }) {
+      if case .leftBehind(let person) = Participation(of: id, for: .followUp, in: pass.state) {
         pass.record(.rollbackSkipped(id, by: person))
         return .ended
       }

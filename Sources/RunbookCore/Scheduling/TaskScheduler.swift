@@ -18,8 +18,9 @@ struct TaskScheduler {
 
   func run(_ id: TaskID, mayStart: Bool, _ pass: inout SchedulingPass) -> Advancement {
     guard let task = pass.state.tasks[id] else { return .idle }
-    if task.outcome == nil, pass.state.isDeferred(id),
-      task.phase != .toCome || !pass.state.isGone(id)
+    if task.outcome == nil, pass.state.owner.only != nil,
+      Participation(of: id, for: task.phase == .toCome ? .start : .followUp, in: pass.state)
+        == .deferred
     {
       return task.phase == .toCome ? .idle : .active
     }
@@ -30,7 +31,7 @@ struct TaskScheduler {
       return mayStart && !pass.gate.isHeld ? begin(id, &pass) : .idle
     case .inFlight:
       return follow(id, task, &pass)
-    case .polling(_, .afterAction) where pass.state.isGone(id):
+    case .polling(_, .afterAction) where Participation(of: id, in: pass.state).isGone:
       return pass.end(id, .abandoned)
     case .polling(let since, let polling):
       guard pass.waits else { return follow(id, task, &pass) }
@@ -106,7 +107,7 @@ struct TaskScheduler {
       return .active
     }
     guard let end = attempt.end else {
-      guard !pass.request(.follow(key), for: id), let reason = pass.state.toleratedLoss(id) else {
+      guard let reason = pass.loss(requesting: .follow(key), for: id) else {
         return .active
       }
       if !step.changesHost { return pass.end(id, .failed(.unreachable(reason))) }
@@ -141,7 +142,7 @@ struct TaskScheduler {
     case .outputFailed(let position, _):
       return failOutput(id, outputs.failure(at: position, end, task.lastAnswers), &pass)
     case .notStarted
-    where (!task.earlierOutputs.isEmpty || pass.state.isOutdated(id)) && !isUndoing
+    where pass.values(of: id).asJournaled != .current && !isUndoing
       && pass.state.cancelledBy == nil:
       // Start again with the hosts and values as they are now.
       pass.reopen(id)
@@ -157,7 +158,7 @@ struct TaskScheduler {
   private func satisfy(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     guard
       let unread = step.outputs.first(where: {
-        $0.source == nil && pass.state.isUnread($0.name, of: id)
+        $0.source == nil && ValueStatus(ofOutput: $0.name, of: id, in: pass.state).isUnread
       })
     else { return skipAction(id, &pass) }
     if !outputs.recover(unread.name, of: id, &pass) { pass.record(.doubtRaised(id, .outputLost)) }
@@ -169,16 +170,14 @@ struct TaskScheduler {
   ///
   ///     unless `installed`  run `install`  check `healthy`  retry 2
   private func skipAction(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
-    guard pass.waits, let task = pass.state.tasks[id], task.isTouched else {
-      return pass.end(id, .satisfied)
-    }
+    guard pass.waits, let task = pass.state.tasks[id] else { return pass.end(id, .satisfied) }
     if PendingApply(step, task, in: pass.state).isAllThatIsLeft {
       guard pass.state.cancelledBy == nil, !isUndoing else {
         return pass.end(id, .failed(.cancelled))
       }
       return pass.gate.isBarred ? .active : AttemptStarter.start(id, .forward, &pass)
     }
-    if step.checks.isEmpty { return pass.end(id, .satisfied) }
+    if step.checks.isEmpty || !task.isTouched { return pass.end(id, .satisfied) }
     if let failure = pass.absentValues(of: id).failure(of: step) {
       return pass.end(id, .failed(failure))
     }
@@ -266,7 +265,7 @@ struct TaskScheduler {
   ) -> Advancement {
     if pass.now < due {
       pass.request(.wake(due))
-    } else if !pass.request(.poll(id), for: id), let reason = pass.state.toleratedLoss(id) {
+    } else if let reason = pass.loss(requesting: .poll(id), for: id) {
       switch polling {
       case .afterAction, .interrupted: return pass.end(id, .failed(.unreachable(reason)))
       case .settling(let doubt), .accepted(_, let doubt): pass.record(.doubtRaised(id, doubt))
@@ -310,8 +309,7 @@ struct TaskScheduler {
     if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil {
       return awaitAnswer(id, &pass)
     }
-    for place in pass.state.placesOutdated(byAnswerTo: id) { pass.record(.scopeReopened(place)) }
-    return pass.end(id, .done)
+    return pass.settle(pass.values(of: id).ofAnswer, of: id) ?? pass.end(id, .done)
   }
 
   /// With a `timeout`, the owner stays until the answer or the deadline, so that the failure policy applies in time.
@@ -378,7 +376,7 @@ struct TaskScheduler {
 
   private func askOutputs(_ id: TaskID, _ doubt: Doubt, _ pass: inout SchedulingPass) -> Advancement
   {
-    if !pass.request(.poll(id), for: id), pass.state.toleratedLoss(id) != nil {
+    if pass.loss(requesting: .poll(id), for: id) != nil {
       pass.record(.doubtRaised(id, doubt))
     }
     return .active

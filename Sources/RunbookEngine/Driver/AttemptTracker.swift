@@ -294,20 +294,15 @@ final class AttemptTracker {
         let why = isUndone ? "undone before it started" : "cancelled before it started"
         return .take(.end(ExchangeEnd(verdict: .notStarted(why)), mayLackOutput: false))
       }
-      if attempt.attempt.purpose == .forward,
-        run.state.tasks[attempt.task]?.earlierOutputs.isEmpty == false
-      {
-        let end = ExchangeEnd(verdict: .notStarted("a lasting output has changed"))
-        return .take(.end(end, mayLackOutput: false))
-      }
-      if attempt.attempt.purpose == .forward, run.state.isOutdated(attempt.task) {
-        let end = ExchangeEnd(verdict: .notStarted("its hosts or its approval have changed"))
-        return .take(.end(end, mayLackOutput: false))
+      let values = TaskValues(of: attempt.task, in: run.state)
+      if attempt.attempt.purpose == .forward, case .stale(let staleness) = values.asJournaled {
+        let why =
+          staleness == .reading
+          ? "a lasting output has changed" : "its hosts or its approval have changed"
+        return .take(.end(ExchangeEnd(verdict: .notStarted(why)), mayLackOutput: false))
       }
       // An earlier owner journaled this rollback while it still had the original secret outputs.
-      if attempt.attempt.purpose == .rollback,
-        !run.state.lostOutputs(ofRollback: attempt.task).isEmpty
-      {
+      if attempt.attempt.purpose == .rollback, !values.lostOutputs.isEmpty {
         return .take(.doubt(.valueLost))
       }
       // A held attempt keeps being polled, because the bar may be lifted.

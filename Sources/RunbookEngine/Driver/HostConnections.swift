@@ -76,7 +76,8 @@ final class HostConnections {
   /// The hosts that earlier owners reached, and that still have state of the run.
   var knownHosts: Set<Target> {
     let met = run.state.hosts.filter { host, known in
-      known.directoryID != nil && !known.isCleanedUp && !run.state.isAbandoned(host)
+      known.directoryID != nil && !known.isCleanedUp
+        && !Participation(of: host, in: run.state).isLeftBehind
         && (try? run.state.destination(of: host)) != nil
     }
     return Set(met.keys)
@@ -113,7 +114,9 @@ final class HostConnections {
 
   /// Tries once to connect to each host that has no link, without recording anything.
   nonisolated(nonsending) func connectOnce(to hosts: Set<Target>) async {
-    let dialers = hosts.filter { links[$0] == nil && !run.state.isAbandoned($0) }.map(dialer)
+    let dialers = hosts.filter {
+      links[$0] == nil && !Participation(of: $0, in: run.state).isLeftBehind
+    }.map(dialer)
     // Connect concurrently, so that the timeouts of silent hosts do not add up.
     let results = await withTaskGroup(of: DriverContext.Input.self) { group in
       for dial in dialers { group.addTask { await dial() } }

@@ -70,7 +70,8 @@ package struct Forecaster: Sendable {
     forecast.items = consensus.rows
     let chosen: Set<Target> = Set(forecast.items.map(\.task.target))
     forecast.unreachable = await hosts.unreachable.filter { host, _ in
-      chosen.contains(host) || host.name.map(start.isPassedOver) != true
+      chosen.contains(host)
+        || host.name.map({ Participation(ofCandidate: $0, in: start) }) != .notChosen
     }
     return forecast
   }

@@ -21,7 +21,7 @@ struct MovedTasks {
       default: break
       }
     }
-    for (id, result) in results where state.hasMovedAway(from: id) {
+    for (id, result) in results where Participation(of: id, for: .result, in: state) == .notChosen {
       guard let task = state.tasks[id], task.isTouched else { continue }
       byStep[id.instance, default: []].append((task, result))
     }

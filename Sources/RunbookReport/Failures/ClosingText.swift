@@ -284,7 +284,7 @@ package struct ClosingText {
         let loop = state.index[id].loop, let group = loop.group,
         let most = state.mayFail(in: instance)
       else { return nil }
-      let count = state.droppedOut(of: instance).count
+      let count = state.excludedHosts(of: instance).count
       guard count > most else { return nil }
       var line = Line()
       line.append(ShownState.leftOut.glyph)

@@ -54,7 +54,7 @@ package struct DoubtText {
   }
 
   private func lostValues(_ id: TaskID) -> [Line] {
-    let lost = state.lostOutputs(ofRollback: id)
+    let lost = TaskValues(of: id, in: state).lostOutputs
     let known = lost.prefix(Self.mostFiles).map { output in
       let name = "\(output.name) of \(output.writer)"
       return switch output.cause {
@@ -90,7 +90,7 @@ package struct DoubtText {
       rerun = "replace it, and keep a copy of the current version"
       accept = "leave it as it is now, and continue"
     } else if open.doubt == .valueLost {
-      let absent = state.lostOutputs(ofRollback: id).filter { $0.cause != .changed }
+      let absent = TaskValues(of: id, in: state).lostOutputs.filter { $0.cause != .changed }
       let own = state.index.step(id.step)?.outputsInRollback ?? []
       rerun =
         absent.contains { own.contains($0.name) }

@@ -58,7 +58,7 @@ struct LeftBehindText {
     let ids = state.tasks {
       $0.outcome == .abandoned && $0.isTouched && !$0.isUndoneWell
         && !named.contains($0.id.target)
-        && state.isGone($0.id)
+        && Participation(of: $0.id, in: state).isGone
     }.map(\.id)
     if ids.isEmpty { return [] }
     let names = Words.list(state.inWords(ids), most: 8)

@@ -7,8 +7,8 @@ struct LockText {
   init(_ state: RunState) { self.state = state }
 
   var lines: [Line] {
-    let unreached = state.unreleasedHosts.filter { state.owner.hasGivenUp(.host($0)) }
-      .map { ($0, state.isAbandoned(.host($0)) ? "it was left behind" : "it can't be reached") }
+    let unreached = state.unreleasedHosts.filter { Participation(of: .host($0), in: state).isGivenUp }
+      .map { ($0, Participation(of: .host($0), in: state).isLeftBehind ? "it was left behind" : "it can't be reached") }
     let kept = state.keptLocks.map { ($0.key, $0.value) } + unreached
     return kept.sorted { $0.0 < $1.0 }.flatMap(lines)
   }

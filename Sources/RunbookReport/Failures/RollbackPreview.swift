@@ -77,8 +77,9 @@ package struct RollbackPreview: Hashable, Sendable {
     for group in state.permittedUndoOrder(state.index.root, Instance(""), isForecast: true) {
       var pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
       add(
-        .skipped, pending.filter { state.isAbandoned($0.target) }, "its host is left behind", state)
-      pending.removeAll { state.isAbandoned($0.target) }
+        .skipped, pending.filter { Participation(of: $0.target, in: state).isLeftBehind },
+        "its host is left behind", state)
+      pending.removeAll { Participation(of: $0.target, in: state).isLeftBehind }
       guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
       var how = "revert " + (step.action?.line ?? step.name)
       if case .code(let code, _) = step.rollback { how = "`\(code.firstLine)`" }
@@ -89,7 +90,9 @@ package struct RollbackPreview: Hashable, Sendable {
   /// The entries that are not only about hosts that the run has left behind.
   func onRemainingHosts(of state: RunState) -> RollbackPreview {
     var preview = self
-    preview.entries.removeAll { $0.tasks.allSatisfy { state.isAbandoned($0.target) } }
+    preview.entries.removeAll {
+      $0.tasks.allSatisfy { Participation(of: $0.target, in: state).isLeftBehind }
+    }
     return preview
   }
 

@@ -82,7 +82,7 @@ package struct PlainLog: Sendable {
       var shown: ShownState =
         outcome == .satisfied ? .satisfied : outcome.isGood ? .done : .failed
       if outcome == .abandoned { shown = .abandoned }
-      if shown == .satisfied, state.hasMovedAway(from: id) { shown = .leftOut }
+      if shown == .satisfied, Participation(of: id, for: .result, in: state) == .notChosen { shown = .leftOut }
       if state.tasks[id].map(state.isUnchanged) == true { shown = .satisfied }
       var isAway = false
       if case .failed(.unreachable) = outcome { isAway = true }
@@ -235,7 +235,7 @@ package struct PlainLog: Sendable {
         let node = self.state.index.node(of: instance.path)
       else { return nil }
       let ids = hosts.map { TaskID(instance.path, on: $0, batch: instance.batch) }
-        .filter { !self.state.isDeferred($0) && !self.state.isGone($0) }
+        .filter { !Participation(of: $0, in: self.state).isLeftOut }
         .filter { !self.state.isExcluded(node, batch: $0.batch, on: $0.host) }
       if ids.isEmpty { return nil }
       state(.running, instance.path + self.state.place(ids))
@@ -290,7 +290,7 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): an earlier attempt is still to be undone")
     case .rollbackSkipped(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): rollback skipped by \(by)")
-    case .taskReopened(let id, _) where self.state.isGone(id): return nil
+    case .taskReopened(let id, _) where Participation(of: id, in: self.state).isGone: return nil
     case .taskReopened(let id, _) where self.state.tasks[id]?.approvedValues != nil:
       line.append("  \(id.step)\(self.state.place([id])): the earlier answer no longer applies")
     case .taskReopened(let id, let by):

@@ -91,10 +91,11 @@ package struct NextCommands: Sendable {
   /// For unreachable hosts that will not return.
   private static func leaving(_ state: RunState) -> [NextCommand] {
     // A host that refused the first login is not gone.
-    let hosts = state.abandonable.filter { !state.isPassedOver($0) }.filter {
-      state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil
-        || state.hasTouchedHosts
-    }
+    let hosts = state.abandonable.filter { Participation(ofCandidate: $0, in: state) != .notChosen }
+      .filter {
+        state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil
+          || state.hasTouchedHosts
+      }
     guard (1...20).contains(hosts.count), hosts.count < state.hostCount || state.hasTouchedHosts
     else { return [] }
     let isRollingBack = state.rollbacks[Instance("")] != nil && !state.isRollbackHalted
@@ -135,7 +136,7 @@ extension RunState {
       let choices: [NextCommand] =
         doubt == .valueLost
         ? [.accept(name), .skipRollback(name)]
-          + (lacksOwnOutput(inRollback: id) ? [] : [.rerun(name)])
+          + (TaskValues(of: id, in: self).rollbackLacksOwnOutput ? [] : [.rerun(name)])
         : [doubt.mayBeRunning ? .resume : .rerun(name), .accept(name)]
       return OpenDoubt(doubt: doubt, tasks: [id], choices: choices)
     }
@@ -151,7 +152,7 @@ extension RunState {
   var hostsNotCleanedUp: [Target] {
     let left = hosts.filter { host, known in
       known.directoryID != nil && !known.isCleanedUp && owner.giveUpCauses[host] != .stateMissing
-        && !isAbandoned(host)
+        && !Participation(of: host, in: self).isLeftBehind
     }
     return inInventoryOrder(Array(left.keys), by: \.name)
   }

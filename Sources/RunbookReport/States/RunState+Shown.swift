@@ -140,7 +140,7 @@ extension RunState {
             !scopes.contains(where: { leftOutScopes.contains(Instance($0, batch: batch)) })
           else { return count }
           let hosts: [String] = iteration.element.hosts ?? []
-          return count + hosts.count { !isGone(TaskID(step.path, on: .host($0), batch: batch)) }
+          return count + hosts.count { !Participation(of: TaskID(step.path, on: .host($0), batch: batch), in: self).isGone }
         }
       }
     }
@@ -163,7 +163,7 @@ extension RunState {
   package var hasSomethingToUndo: Bool {
     if !barrier().isEmpty {
       return permittedUndoOrder(index.root, Instance("")).joined().contains {
-        tasks[$0]?.isUndoneWell != true && !isAbandoned($0.target)
+        tasks[$0]?.isUndoneWell != true && !Participation(of: $0.target, in: self).isLeftBehind
       }
     }
     let undoable = index.steps.filter { step in
@@ -175,7 +175,7 @@ extension RunState {
     let paths = Set(undoable.map(\.path))
     return !paths.isEmpty
       && tasks.values.contains {
-        $0.isTouched && paths.contains($0.id.step) && !isUndone($0.id) && !isAbandoned($0.id.target)
+        $0.isTouched && paths.contains($0.id.step) && !isUndone($0.id) && !Participation(of: $0.id.target, in: self).isLeftBehind
       }
   }
 

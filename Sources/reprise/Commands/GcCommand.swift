@@ -52,7 +52,10 @@ struct GcCommand: Command {
     // Old versions of files are in the state directory of the user who replaced them.
     var users: Set<String?> = [nil]
     for run in all {
-      bindings += try await store.bindings(of: run.id)
+      let own: [Binding] = try await store.bindings(of: run.id)
+      bindings += own
+      // Only an adoption adds users, and reading a whole run is costly.
+      if own.count > 1 { users.formUnion(try await store.state(of: run.id).keepingUsers) }
       let source = try await store.source(of: run.id)
       users.formUnion(RunState(plan: source.plan, binding: source.binding).keepingUsers)
       await SudoLogin.prepareVisit(source, asks: hosts.askSudoPassword)

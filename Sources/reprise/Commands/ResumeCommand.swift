@@ -355,7 +355,7 @@ struct ResumeCommand: Command {
       }
       Output.error.write([line].rendered(common.errorStyle))
     }
-    let reopened = opening.reopened.filter { !opening.state.isDeferred($0) && !opening.state.isGone($0) }
+    let reopened = opening.reopened.filter { !Participation(of: $0, in: opening.state).isLeftOut }
     guard !reopened.isEmpty else { return [] }
     var line = Line("Retrying what failed: ")
     line.append(Words.list(opening.state.inWords(reopened), most: 8), .strong)

@@ -179,7 +179,7 @@ struct Operator {
 
   private func hostsToLeave(in state: RunState) -> [String] {
     state.binding.hosts.map(\.name).filter { name in
-      !state.isAbandoned(.host(name))
+      !Participation(of: .host(name), in: state).isLeftBehind
         && auditor.members[name].map { doomed.contains($0.id) } ?? false
     }
   }

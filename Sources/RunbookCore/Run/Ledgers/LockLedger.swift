@@ -41,14 +41,14 @@ extension RunState {
       !owner.lockedHosts.contains($0) && !owner.unlockedHosts.contains($0)
         && owner.refusedLocks[$0] == nil
         && (owner.refusedLocks.isEmpty && cancelledBy == nil || unreleasedHosts.contains($0))
-        && !(owner.hasGivenUp(.host($0)) && mayProceedWithoutLocking($0))
+        && !(Participation(of: .host($0), in: self).isGivenUp && mayProceedWithoutLocking($0))
     }
   }
 
   /// An unreachable host may still have the locks of an earlier owner. Or an operator has chosen to roll back
   /// the run without it.
   private func mayProceedWithoutLocking(_ host: String) -> Bool {
-    unreleasedHosts.contains(host) || isAbandoned(.host(host))
+    unreleasedHosts.contains(host) || Participation(of: .host(host), in: self).isLeftBehind
       || rollbacks[Instance("")] != nil
         && (owner.isDriftIgnored
           || tasks.values.contains { $0.id.host == host && $0.rollbackSkippedBy != nil })

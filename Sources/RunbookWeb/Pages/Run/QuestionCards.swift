@@ -138,7 +138,7 @@ struct QuestionCards {
     if next.isEmpty { return "" }
     let hosts = Set(next.compactMap(\.group).flatMap { state.members(of: $0, at: nil) })
     let names = state.binding.hosts.map(\.name).filter {
-      hosts.contains($0) && !state.isAbandoned(.host($0))
+      hosts.contains($0) && !Participation(of: .host($0), in: state).isLeftBehind
     }
     var rows = next.compactMap { step -> Markup? in
       step.reasonForNoRollback.map {

@@ -36,7 +36,9 @@ struct AbsentValues {
     let own = tasks(of: writer).filter {
       !output.isByHost || id.host == nil || $0.id.host == id.host
     }
-    if let host = own.lazy.filter({ state.isGone($0.id) }).compactMap(\.id.host).first {
+    if let host = own.lazy.filter({ Participation(of: $0.id, in: state).isGone }).compactMap(
+      \.id.host
+    ).first {
       return "the run continues without \(host), where `\(writer)` sets it"
     }
     if own.contains(where: \.hasFailed) { return "`\(writer)` failed" }
@@ -49,7 +51,8 @@ struct AbsentValues {
     output.writers.contains { writer in
       let own = tasks(of: writer)
       return own.isEmpty
-        ? isLimited(writer) : own.allSatisfy { $0.hasFailed || state.isGone($0.id) }
+        ? isLimited(writer)
+        : own.allSatisfy { $0.hasFailed || Participation(of: $0.id, in: state).isGone }
     }
   }
 

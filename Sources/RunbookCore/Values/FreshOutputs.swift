@@ -7,12 +7,13 @@ enum FreshOutputs {
     guard pass.waits, pass.state.index.hasFreshOutputs else { return true }
     for step in pass.state.index.steps where step.hasFreshOutputs {
       var isPending: Bool = false
-      for id in pass.state.latestReaders(of: step) where pass.state.owner.refreshed[id] == nil {
-        if pass.state.canRefresh(id) {
+      for id in pass.state.latestReaders(of: step) {
+        switch pass.values(of: id).ofFreshOutputs {
+        case .current: break
+        case .stale:
           pass.request(.refresh(id), for: id)
           isPending = true
-        } else {
-          pass.record(.refreshed(id, values: [:]))
+        case .absent, .lost: pass.record(.refreshed(id, values: [:]))
         }
       }
       if isPending { return false }
@@ -81,12 +82,16 @@ extension RunState {
       .compactMap { $0.max { $0.endOrder ?? 0 < $1.endOrder ?? 0 }?.id }
       .sorted { $0.description < $1.description }
   }
+}
 
-  /// Not while a secret output is missing, because the new text could not be masked.
-  fileprivate func canRefresh(_ id: TaskID) -> Bool {
-    switch owner.connections[id.target] {
-    case .up?, nil: !isGone(id) && owner.outputsToReload.isEmpty && owner.lostOutputs.isEmpty
-    case .lost?, .givenUp?: false
-    }
+extension TaskValues {
+  /// They can't be read again while a secret output is missing, because the new text could not be masked.
+  fileprivate var ofFreshOutputs: ValueStatus {
+    let owner = state.owner
+    if owner.refreshed[id] != nil { return .current }
+    let canRead =
+      owner.connections[id.target] ?? .up == .up && !Participation(of: id, in: state).isGone
+      && owner.outputsToReload.isEmpty && owner.lostOutputs.isEmpty
+    return canRead ? .stale(.reading) : .lost([])
   }
 }

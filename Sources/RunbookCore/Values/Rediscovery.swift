@@ -51,22 +51,20 @@ extension RunState {
     let all = index.step(step)?.group.map(selectors) ?? []
     return all.filter { !changedDiscoveries.isDisjoint(with: $0.writers) }
   }
+}
 
-  /// Whether a repeated discovery, or the choice of another host for `on any`, has taken the task's host out of its step.
-  package func hasMovedAway(from id: TaskID) -> Bool {
-    (!changedDiscoveries.isEmpty || index.part(of: id.step) { $0.isOnAnyHost } == true)
-      && steps[id.instance]?.hosts.contains(id.target) == false
-  }
-
+extension TaskValues {
   /// Why the task must not start, if a repeated discovery no longer names its host.
-  func departure(of id: TaskID) -> String? {
-    guard !changedDiscoveries.isEmpty, let host = id.host, !owner.isDriftIgnored else { return nil }
-    for group in index.step(id.step)?.group.map(lineage) ?? [] {
+  var departure: String? {
+    guard !state.changedDiscoveries.isEmpty, let host = id.host, !state.owner.isDriftIgnored else {
+      return nil
+    }
+    for group in state.index.step(id.step)?.group.map(state.lineage) ?? [] {
       guard
         let output = group.selectors.first(where: {
-          !changedDiscoveries.isDisjoint(with: $0.writers)
+          !state.changedDiscoveries.isDisjoint(with: $0.writers)
         }),
-        selected(by: group.id, among: [host], at: id.instance).isEmpty
+        state.selected(by: group.id, among: [host], at: id.instance).isEmpty
       else { continue }
       let verb = if case .found = group.selection { "names" } else { "selects" }
       return

@@ -1,0 +1,54 @@
+/// Whether a value can be used now. A task that reads several has the status of the first that is not current.
+///
+/// If the leader changes after the answer, `$leader` is stale for `fence`, and the question is asked again:
+///
+///     step find on any db { output leader from `who-leads` lasting }
+///     step approve { confirm "Fence $leader?" }
+///     step fence { run `fence "$leader"` no rollback "it stays fenced" }
+package enum ValueStatus: Hashable, Sendable {
+  case current
+  /// It has changed since it was read, or may have.
+  case stale(Staleness)
+  /// Nothing has set it. This is the failure of a task that needs it.
+  case absent(Failure)
+  /// It had a value, which is no longer known.
+  case lost([LostOutput])
+
+  /// What rests on the old value.
+  package enum Staleness: Hashable, Sendable {
+    /// Only the reading itself, which can be repeated.
+    case reading
+    /// The choice of the task's host, or a `when` around it. The text says which.
+    case decision(String)
+    /// These answers. None if they are already being asked for again.
+    case approval([TaskID])
+    /// The steps and scopes that have used an earlier answer.
+    case work([Instance])
+  }
+}
+
+extension ValueStatus {
+  /// Of an output of the task itself. One that the task's last action may have set is never `absent`.
+  init(ofOutput name: String, of id: TaskID, in state: RunState) {
+    let task = state.tasks[id]
+    if task?.changedSecrets.contains(name) == true {
+      self = .lost([LostOutput(writer: id, name: name, cause: .changed)])
+    } else if task?.outputsSet.contains(name) == true {
+      self = .current
+    } else if task?.isTouched == true, let action = state.lastAction(of: id),
+      action.end?.status == 0 || action.wasInDoubt
+    {
+      self = .lost([LostOutput(writer: id, name: name, cause: .unread)])
+    } else {
+      self = .absent(.output(name, "it has no value"))
+    }
+  }
+
+  /// The action has or may have succeeded, but the value was never read.
+  var isUnread: Bool {
+    switch self {
+    case .lost(let outputs): outputs.contains { $0.cause == .unread }
+    case .current, .stale, .absent: false
+    }
+  }
+}
