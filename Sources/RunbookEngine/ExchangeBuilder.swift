@@ -297,11 +297,13 @@ package struct ExchangeBuilder {
 /// Which secrets a piece of code gets: those that it mentions, and nothing else.
 extension ExchangeBuilder {
   /// The secrets that the code of a task mentions: they are read anew before it starts.
-  package func secrets(for id: TaskID) -> Set<SecretID> {
+  ///
+  /// - Parameter isReload: its outputs are to be read again, which a rollback may need.
+  package func secrets(for id: TaskID, isReload: Bool = false) -> Set<SecretID> {
     guard let step = state.index.step(id.step) else { return [] }
     let table = state.plan.environments[step.environment]
     let last = state.tasks[id]?.attempts.last.flatMap { state.attempts[$0] }
-    let codes = last?.attempt.purpose == .rollback ? step.rollbackCodes : step.codes
+    let codes = last?.attempt.purpose == .rollback && !isReload ? step.rollbackCodes : step.codes
     return Set(
       codes.flatMap { Mentions(in: $0, table).secrets.values }
         + state.secretSlots(readBy: id).map(\.secretID))

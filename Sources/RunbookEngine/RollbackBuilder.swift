@@ -36,6 +36,8 @@ struct RollbackBuilder {
     var exchange = past.exchange(
       attempt.key, fileGuard + [action] + checks(all: false), id, step, attempt: attempt.number,
       isUndoing: true)
+    // Only the action itself hands over to the engine.
+    exchange.environment["reprise_handover"] = nil
     if !fileGuard.isEmpty {
       exchange.environment["reprise_idle"] = present.ownPeriods(of: id, now: now)
     }
@@ -98,7 +100,8 @@ struct RollbackBuilder {
     }
     return succeeded?.attempt.purpose == .forward
       && !earlier.contains {
-        $0.attempt.purpose == .rollback && $0.end?.status == nil && !$0.isStoppedByGuard
+        $0.attempt.purpose == .rollback && ($0.end?.status == nil || $0.wasInDoubt)
+          && !$0.isStoppedByGuard
       }
   }
 }

@@ -108,7 +108,8 @@ package struct RunOpening: Sendable {
       var id = name
       id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
       // Its host was left behind, or the adopted runbook has dropped it.
-      if Participation(of: id.target, in: self.state).isLeftBehind || self.state.tasks[id]?.outcome == .abandoned { continue }
+      let isDropped = self.state.tasks[id].map { $0.outcome == .abandoned && !$0.isBeingUndone } ?? false
+      if isDropped || Participation(of: id.target, in: self.state).isLeftBehind { continue }
       // The host did not answer, so the action may still be running. Request its status before any rerun.
       if decision == .rerun, let task = self.state.tasks[id],
         task.undo == .inFlight || task.undo == .none && task.phase == .inFlight

@@ -43,6 +43,12 @@ package final class SimulatedFleet: Transport {
     package var input: [UInt8]?
     /// Nil is the account of the connection.
     package var user: String?
+    /// Those that the script mentions.
+    var secrets: [String: [UInt8]] = [:]
+
+    package func value(of name: String) -> String? {
+      secrets[name].map { String(decoding: $0, as: UTF8.self) } ?? values[name]
+    }
   }
 
   /// Faults that tests plant in the hosts themselves.

@@ -199,7 +199,7 @@ final class SimulatedLink: HostLink {
           let name = "\(script.text)@\(host)"
           simulated.claims.insert(exchange.key)
           execution.isClaimed = true
-          (call.script, call.probe) = (script.text, nil)
+          (call.script, call.secrets, call.probe) = (script.text, script.secrets, nil)
           fleet.witness(call)
           let result = fleet.behave(call, state.started[name] ?? 0)
           state.started[name, default: 0] += 1
@@ -224,7 +224,7 @@ final class SimulatedLink: HostLink {
         if execution.status != 0 { verdict = .actionFailed }
       case .probe(let probe):
         if execution.isSatisfied, probe.stage != .output { break }
-        (call.script, call.probe) = (probe.script.text, probe)
+        (call.script, call.secrets, call.probe) = (probe.script.text, probe.script.secrets, probe)
         let answer = ask(probe, call, fleet)
         execution.answers.append(answer)
         switch probe.stage {

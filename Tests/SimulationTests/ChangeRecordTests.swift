@@ -64,6 +64,60 @@ struct ChangeRecordTests {
       world.probes.filter { $0 != "healthy@db1" } == ["gone b@db1", "gone a@db1", "empty@db1"])
   }
 
+  @Test func aCheckWaitsForTheChangeOfAnotherUserWithTheSameValues() async throws {
+    let rollback = "{ run `remove $version` check `gone $version` }"
+    let run = try await failed(Self.release("a", rollback: rollback))
+    for user in ["", " as \"root\""] {
+      try await adopt(Self.release("b", rollback: rollback + user), in: run, rerun: ["unpack"])
+    }
+    _ = try await run.rollBack()
+    #expect(world.log.dropFirst(3) == ["remove b@db1", "remove b@db1", "remove a@db1"])
+    #expect(world.probes.filter { $0 != "healthy@db1" } == ["gone b@db1", "gone a@db1"])
+  }
+
+  @Test func whatAnEarlierPassHasLeftIsNamedAlthoughALaterOneIsSkipped() async throws {
+    let fleet = SimulatedFleet(answer: { call, _ in
+      let isRollback = call.script.hasPrefix("remove")
+      return .init(
+        status: isRollback && call.values["version"] == "b"
+          ? Remainder.status : call.script.hasPrefix("make") ? 0 : 1)
+    })
+    let rollback = "`remove $version $reprise_partly`"
+    let run = try Simulation(Self.release("a", rollback: rollback), hosts: 1, fleet: fleet)
+    _ = try await run.drive()
+    try await adopt(Self.release("b", rollback: rollback), in: run, rerun: ["unpack"])
+    #expect(try await run.rollBack() == .ended(.rollbackFailed))
+    var options = ResumeOptions()
+    options.skippedRollbacks = [TaskName("unpack")]
+    #expect(try await run.drive(options) == .ended(.rolledBack))
+    #expect(await Remainder.all(in: run.state).count == 1)
+  }
+
+  @Test func aChangeWhoseRollbackWasSkippedIsStillKnownAfterTheStepHasRunAgain() async throws {
+    world.fail("has@db1", "make@db1", "remove@db1")
+    let run = try world.simulate(
+      """
+      step gate on db { run `gate` point of no return "it stays" }
+      step add on db { unless `has` run `make` rollback `remove` }
+      """, hosts: 1)
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .ended(.rollbackFailed))
+    var options = ResumeOptions()
+    options.skippedRollbacks = [TaskName("add")]
+    _ = try await run.drive(options)
+    world.fail()
+    #expect(try await run.drive() == .ended(.succeeded))
+    _ = try await run.rollBack(override: .flag)
+    #expect(world.log == ["gate@db1", "make@db1", "remove@db1", "remove@db1"])
+  }
+
+  @Test(arguments: ["reboot", "reconnect"])
+  func theRollbackOfAHandoverIsOrdinaryCode(_ action: String) async throws {
+    let run = try world.simulate("step a on db { \(action) rollback `tidy` }", hosts: 1)
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+  }
+
   @Test func aRollbackThatFailsHalfwayContinuesWithWhatIsLeft() async throws {
     let run = try await failed(Self.release("a"))
     try await adopt(Self.release("b"), in: run, rerun: ["unpack"])

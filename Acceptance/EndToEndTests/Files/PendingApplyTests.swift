@@ -32,6 +32,24 @@ import Testing
     #expect(try await place.shell("cat conf loaded").text == "old\nnew\nold\n")
   }
 
+  @Test(arguments: [
+    #"step s { GUARD write "HERE/app/conf" { content "new" } APPLY }"#,
+    #"step s { GUARD upload "../new" to "HERE/app/conf" APPLY keep nothing }"#,
+    #"step s { GUARD stash "HERE/app/*" APPLY }"#,
+    #"phase p { step s { GUARD write "HERE/app/conf" { content "new" } } APPLY }"#,
+  ])
+  func unlessDoesNotHideTheApplyThatAnEarlierRunLeftPending(_ body: String) async throws {
+    try await Workplace().expect(
+      body.replacing("GUARD", with: "unless `! grep -qs old HERE/app/conf`")
+        .replacing("APPLY", with: "apply `test -e HERE/ready; echo >> HERE/loaded`"),
+      #"""
+      mkdir app; echo old > app/conf; echo new > new; ends 1 run work; ends 1 run work
+      touch ready; ends 0 run work; has loaded '\n'
+      ends 0 rollback work --yes; if grep -qs old app/conf; then exit 1; fi
+      ends 0 run work; has loaded '\n'
+      """#)
+  }
+
   /// Either the write itself fails at first, or only its `apply`.
   @Test(arguments: ["test -e ../ready; echo new", "echo new"])
   func aLostBackupFailsTheRollback(_ content: String) async throws {

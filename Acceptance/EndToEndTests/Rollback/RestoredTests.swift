@@ -40,6 +40,29 @@ struct RestoredTests {
       """#)
   }
 
+  @Test func everyStashOfACorrectedStepIsListedAndPurged() async throws {
+    try await Workplace().expect(
+      #"step clear { stash "HERE/one/data/*" } step verify { check `test -e HERE/healthy` }"#,
+      """
+      mkdir -p one/data two/data; touch one/data/a two/data/b; ends 1 run work
+      sed -i s,/one/,/two/, runbooks/work.runbook; touch healthy; ends 0 resume --adopt --rerun clear --yes
+      ends 0 stash; grep one/.reprise-stash said; grep two/.reprise-stash said
+      ends 0 stash work --purge --yes; [ -z "$(find one two -name a -o -name b)" ]
+      """)
+  }
+
+  @Test func aStashDoesNotDisplaceUnaskedWhatANoRollbackStepMade() async throws {
+    try await Workplace().expect(
+      """
+      step clear { stash "HERE/keys/*" }
+      step rotate { run `echo new > HERE/keys/app` no rollback "the old key is revoked" }
+      """,
+      """
+      mkdir keys; echo old > keys/app; ends 0 run work; ends 75 rollback work --yes; has keys/app 'new\\n'
+      ends 0 resume --accept clear; grep 'is partly rolled back' said; has keys/app 'new\\n'
+      """)
+  }
+
   @Test func attemptsWhoseSecretOutputIsGoneAreNamed() async throws {
     try await Workplace().expect(
       """
@@ -67,6 +90,41 @@ struct RestoredTests {
       printf old | tee a.conf > b.conf; ends 1 run work --input service=a
       ends 1 resume --adopt --input service=b --rerun conf \(inPhase ? "--rerun apply" : "") --yes
       ends 0 rollback work; has a.loaded old; has b.loaded old
+      """)
+  }
+
+  @Test func aFileThatTheOperatorLeavesAsItIsMakesTheRollbackPartial() async throws {
+    try await Workplace().expect(
+      #"step tune { write "HERE/conf" { content "new" } }"#,
+      """
+      echo old > conf; ends 0 run work; echo mine >> conf; ends 75 rollback work --yes
+      ends 0 resume --accept tune; grep 'is partly rolled back' said; grep 'tune .*left as they are' said; grep new conf
+      """)
+  }
+
+  @Test func aMaskedTextDoesNotReachTheRollback() async throws {
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      step login { check `test -n "$token"` }
+      step make {
+        require `test ! -e HERE/made` run `touch HERE/made; cat HERE/path` output path
+        check `false` retry 2 every 10ms rollback `echo "$path" > HERE/removed`
+      }
+      """,
+      """
+      export TOKEN=a-long-token; echo "/srv/$TOKEN/data" > path; ends 1 run work
+      ends 75 rollback work --yes; [ ! -e removed ]
+      """)
+  }
+
+  @Test func aStepThatIsSkippedAfterItsActionFailedIsNamed() async throws {
+    try await Workplace().expect(
+      #"input wanted = true step tune when wanted { write "HERE/conf" { content "new" } apply `false` }"#,
+      """
+      ends 1 run work; ends 0 resume --adopt --input wanted=false --yes; grep -A1 'Left half done' said | grep tune
+      ends 0 report work; grep 'Left half done.*tune' said
+      ends 0 rollback work --yes --dry-run; grep tune said
       """)
   }
 
@@ -111,6 +169,53 @@ struct RestoredTests {
       ends 1 run work --input "place=${app##*/}"; sed -i s/nobody/root/ runbooks/work.runbook
       ends 0 resume --adopt --yes \(inPhase ? "--accept conf" : ""); has "$app/loaded" new
       ends 0 rollback work; has "$app/conf" old; has "$app/loaded" old
+      """)
+  }
+
+  /// The user changes after the file was written for good, or after it was restored.
+  @Test(.enabled(if: geteuid() == 0, "it needs root"), arguments: [false, true])
+  func aPhaseAppliesAsItsNewUser(isUndone: Bool) async throws {
+    try await Workplace().expect(
+      """
+      input place: string
+      phase set {
+        step conf { write "/tmp/$place/conf" { content "new" } \(isUndone ? "" : #"no rollback "it stays""#) as "nobody" }
+        apply `test "$(id -u)" = 0 && cp "/tmp/$place/conf" "/tmp/$place/loaded"`
+      }
+      """,
+      """
+      app=$(mktemp -d); trap 'rm -r "$app"' EXIT; printf old > "$app/conf"; chown -R nobody: "$app"
+      ends 1 run work --input "place=${app##*/}"; \(isUndone ? "ends 1 rollback work --yes" : ":")
+      sed -i s/nobody/root/ runbooks/work.runbook
+      ends 0 resume --adopt --yes \(isUndone ? "" : "--accept conf"); has "$app/loaded" \(isUndone ? "old" : "new")
+      """)
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "it needs root"))
+  func gcFindsTheBackupsOfAUserThatAnAdoptionAdded() async throws {
+    try await Workplace().expect(
+      #"input place: string step conf { require `test "$(id -u)" != 0` write "/tmp/$place/conf" { content "new" } }"#,
+      """
+      app=$(mktemp -d); trap 'rm -r "$app"' EXIT; printf old > "$app/conf"; chown -R nobody: "$app"
+      ends 1 run work --input "place=${app##*/}"; sed -i 's/require/as "nobody" require/' runbooks/work.runbook
+      ends 0 resume --adopt --yes; ends 0 gc --older-than 0 --json; grep was/conf said
+      """)
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "the stored run is root's"))
+  func aRunOfTheLastReleaseIsResumedAndRolledBack() async throws {
+    try await Workplace().expect(
+      "step unused { check `true` }",
+      """
+      start=/tmp/reprise-retried-run
+      rm -rf $start; mkdir $start; trap 'rm -rf $start' EXIT; cd $start
+      tar -xzf '\(Repository.endToEndTests)/Fixtures/stored/retried/f26babda.tar.gz'
+      export XDG_STATE_HOME=$start/supervisor; touch healthy
+      ends 0 resume --state state; [ "$(ls app | grep -c pid)" = 3 ]
+      # That release has read no output before a retry.
+      ends 0 rollback work --yes --state state; grep 'is partly rolled back' said; grep 'attempt 1' said
+      [ "$(ls app | grep -c pid)" = 1 ]; [ ! -e app/v1 ]
+      has app/conf old; has app/loaded old; has app/cache/entry old
       """)
   }
 

@@ -40,15 +40,22 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var pinned: ChangeRecord?
   /// The attempts whose change is undone, while that of others is not.
   var undone: Set<AttemptKey> = []
-  /// The attempts of the rollback that have left something behind.
-  var admissions: [AttemptKey] = []
+  /// What rollbacks of the task have left behind. It is still there if the task runs again.
+  var remainders: [Remainder.Cause] = []
+  /// Why the text that an attempt has printed is no value.
+  var unreadable: [AttemptKey: String] = [:]
 
   var hasRecords: Bool { pinned != nil || !earlier.isEmpty }
 
+  mutating func leave(_ causes: [Remainder.Cause]) {
+    remainders += causes.filter { !remainders.contains($0) }
+  }
+
   /// Replaces the records when a further attempt starts.
   mutating func close(_ records: [ChangeRecord]) {
-    (earlier, pinned) = ([], nil)
-    for record in records {
+    let standing = records.filter { undone.isDisjoint(with: $0.attempts) }
+    (earlier, pinned, undone) = ([], nil, [])
+    for record in standing {
       if earlier.last?.isAlike(record) == true {
         earlier[earlier.count - 1].attempts += record.attempts
       } else {
@@ -72,5 +79,11 @@ extension Step {
     case .code, .byAction: true
     case .notNeeded, .refused, .noReturn: false
     }
+  }
+}
+
+extension TaskState {
+  package func problem(ofTextPrintedBy attempt: AttemptKey) -> String? {
+    changeLog.unreadable[attempt]
   }
 }

@@ -1,12 +1,14 @@
 /// Something that the rollback of a task has left on its host, although it has ended.
 package struct Remainder: Hashable, Sendable {
-  package enum Cause: Hashable, Sendable {
+  package enum Cause: Codable, Hashable, Sendable {
     /// The rollback's code has exited with `$reprise_partly` in this attempt. Its last lines say what remains.
     case admitted(AttemptKey)
     /// This attempt of the rollback has failed to undo an action that had failed too.
     case failedToo(AttemptKey)
     /// The change of the attempt with this number was not undone, because the rollback needs that output of it.
     case lacksOutput(String, attempt: Int)
+    /// Someone has changed the task's files since, and an operator has chosen to leave them.
+    case keptAsChanged
   }
 
   /// `$reprise_partly`. It has this meaning only for built-in actions, and for code that names the variable.
@@ -19,26 +21,32 @@ package struct Remainder: Hashable, Sendable {
   package var attempt: AttemptKey? {
     switch cause {
     case .admitted(let key), .failedToo(let key): key
-    case .lacksOutput: nil
+    case .lacksOutput, .keptAsChanged: nil
     }
   }
 
   package static func all(in state: RunState) -> [Remainder] {
-    state.tasks { $0.isUndoneWell && $0.changeLog != ChangeLog() }
-      .sorted { $0.id.description < $1.id.description }
-      .flatMap { task in
-        let lacking = UndoPlan(of: task.id, in: state).lacking.map { record, output in
-          Cause.lacksOutput(
-            output,
-            attempt: record.attempts.first.flatMap { state.attempts[$0] }?.attempt.number ?? 1)
-        }
-        let ran: [Cause] = task.changeLog.admissions.map {
-          state.attempts[$0]?.end?.status == status ? .admitted($0) : .failedToo($0)
-        }
-        // What an operator has skipped is named as such.
-        return (ran + (task.rollbackSkippedBy == nil ? lacking : [])).map {
-          Remainder(task: task.id, cause: $0)
-        }
+    state.tasks { !$0.changeLog.remainders.isEmpty }.sorted {
+      $0.id.description < $1.id.description
+    }
+    .flatMap { task in task.changeLog.remainders.map { Remainder(task: task.id, cause: $0) } }
+  }
+
+  /// What the pass of a rollback that is about to end well leaves behind.
+  ///
+  /// - Parameter outcome: `accepted` if an operator ends it.
+  static func causes(of id: TaskID, endingAs outcome: TaskOutcome, in state: RunState) -> [Cause] {
+    guard outcome.isGood, let task = state.tasks[id] else { return [] }
+    var causes: [Cause] = task.undo == .inDoubt(.changed) ? [.keptAsChanged] : []
+    if outcome == .partlyUndone, task.undo != .none, let key = task.attempts.last {
+      causes.append(state.attempts[key]?.end?.status == status ? .admitted(key) : .failedToo(key))
+    }
+    guard task.changeLog.hasRecords else { return causes }
+    return causes
+      + UndoPlan(of: id, in: state).lacking.map { record, output in
+        .lacksOutput(
+          output, attempt: record.attempts.first.flatMap { state.attempts[$0] }?.attempt.number ?? 1
+        )
       }
   }
 

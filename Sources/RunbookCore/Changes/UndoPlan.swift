@@ -67,10 +67,12 @@ package struct UndoPlan {
   ) {
     // For the last action, an operator may still know the value, or its host may.
     let mayBeDecided = change.isNewest && (changes.count == 1 || !change.record.unknown.isEmpty)
-    // A default must not undo what a value that was read has restored.
+    // A default must not undo what a real value has restored.
     let missing =
       change.missingOutput(table)
-      ?? change.identity.unset.filter { name in changes.contains { $0.record.hasRead(name) } }.min()
+      ?? change.identity.unset.filter { name in
+        changes.contains { $0.record.hasRead(name) || $0.record.unknown.contains(name) }
+      }.min()
     if !mayBeDecided, let missing { return lacking.append((change.record, missing)) }
     let hasFailed = change.record.attempts.allSatisfy { state.attempts[$0]?.end?.status ?? 0 != 0 }
     passes.append(

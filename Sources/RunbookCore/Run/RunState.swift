@@ -127,7 +127,12 @@ package struct RunState: Sendable {
     case .outputLost(let id, let name, let problem):
       parts.owner.lose(slot(of: name, by: id), problem: problem)
     case .outputUnreadable(let id, let name, let problem):
-      parts.taskLedger.update(id) { $0.outputFailure = .output(name, problem) }
+      let isPrinted = index.step(id.step)?.outputs.contains { $0.name == name && $0.source == nil } == true
+      let key = isPrinted ? lastAction(of: id)?.id : nil
+      parts.taskLedger.update(id) { task in
+        task.outputFailure = .output(name, problem)
+        if let key { task.changeLog.unreadable[key] = problem }
+      }
     case .taskEnded(let id, let outcome):
       // A step with only a rollback may run again without an attempt.
       if tasks[id]?.changeLog.pinned != nil, tasks[id]?.attempts.isEmpty == true { closeChanges(of: id) }
@@ -135,6 +140,7 @@ package struct RunState: Sendable {
       retireAttempts(of: id)
       if outcome == .abandoned { loseOutputs(of: id) }
     case .rollbackTaskEnded(let id, let outcome):
+      noteRemainders(of: id, endingAs: outcome)
       parts.taskLedger.endRollback(id, outcome, in: index, at: time)
       retireAttempts(of: id)
     case .rollbackContinued(let id, let undone):
@@ -167,6 +173,9 @@ package struct RunState: Sendable {
     case .noReturnOverridden, .runCopied, .featureUsed: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
+      if decision == .accept, tasks[id]?.isBeingUndone == true {
+        noteRemainders(of: id, endingAs: .accepted(by: by.rawValue))
+      }
       let isOverdue = tasks[id].map(isOverdue) ?? false
       let step = index.step(id.step)
       parts.taskLedger.update(id) {
@@ -186,6 +195,11 @@ package struct RunState: Sendable {
 
   private mutating func retireAttempts(of id: TaskID) {
     parts.attemptLedger.retire(parts.taskLedger.tasks[id]?.attempts ?? [])
+  }
+
+  private mutating func noteRemainders(of id: TaskID, endingAs outcome: TaskOutcome) {
+    let causes = Remainder.causes(of: id, endingAs: outcome, in: self)
+    if !causes.isEmpty { parts.taskLedger.update(id) { $0.changeLog.leave(causes) } }
   }
 
   /// A further attempt starts with the present values, so the earlier ones keep theirs.
@@ -222,7 +236,8 @@ package struct RunState: Sendable {
       parts.taskLedger.reopenFailures(excluded: excludedTasks)
       parts.scopeLedger.reopenFailures()
     }
-    parts.attemptLedger.followAgain(parts.taskLedger.takeOver(in: index, at: now))
+    let running = parts.taskLedger.takeOver(in: index, attempts, at: now)
+    parts.attemptLedger.followAgain(running)
     askAgain()
   }
 

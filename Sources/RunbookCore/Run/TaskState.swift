@@ -142,7 +142,7 @@ package struct AttemptState: Codable, Hashable, Identifiable, Sendable {
   /// wait for the `timeout` again.
   package var isOverdue = false
   /// A doubt was raised about its outcome, whether or not that has been settled since.
-  var wasInDoubt: Bool = false
+  package var wasInDoubt: Bool = false
   /// Nil if the attempt receives no secrets.
   package var seal: SecretSeal?
   /// Output and error. Empty, and so without memory of its own, while the attempt has printed nothing.

@@ -61,7 +61,14 @@ enum AttemptStarter {
       return pass.end(id, .failed(.notStarted("it is meant for hosts, not for this machine")))
     }
     if let progress = pass.settle(pass.values(of: id).forAction, of: id) { return progress }
-    return pass.state.pathEscape(of: id).map { pass.end(id, .failed(.notStarted($0))) }
+    if let reason = pass.state.pathEscape(of: id) {
+      return pass.end(id, .failed(.notStarted(reason)))
+    }
+    // An `apply` that is underway would miss this change, and yet count as done.
+    let isApplying = pass.state.applies(after: id).contains {
+      pass.state.tasks[$0]?.isAtRest == false && pass.state.tasks[$0]?.outcome == nil
+    }
+    return isApplying ? .idle : nil
   }
 
   /// A resume may start a task in a block that had ended. The changes that `rollback at end` undid there are

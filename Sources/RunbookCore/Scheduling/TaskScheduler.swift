@@ -81,7 +81,7 @@ struct TaskScheduler {
       switch pass.state.decide(
         expression, environment: step.environment, at: id.instance, on: id.host)
       {
-      case .success(let holds): if holds != check.isNegated { return skipAction(id, &pass) }
+      case .success(let holds): if holds != check.isNegated { return satisfy(id, &pass) }
       case .failure(let reason):
         if case .group = reason.failure { return pass.end(id, .failed(reason.failure)) }
         return pass.end(id, .failed(.unlessCannotTell(position)))

@@ -190,6 +190,10 @@ final class OutputCollector {
     }
     for output in step.outputs where output.source == nil {
       do throws(OutputProblem) {
+        // The journal has the masked text, also after a further attempt has started.
+        if run.state.tasks[id]?.problem(ofTextPrintedBy: key) == SecretKeeper.masked {
+          throw OutputProblem(text: SecretKeeper.masked)
+        }
         if !attempt.output.isCut, attempt.output.skipped > 0 {
           throw OutputProblem(
             text: "\(attempt.output.skipped) bytes of output were not kept")

@@ -38,7 +38,7 @@ final class SecretKeeper {
       }
       do throws(SecretProblem) {
         let reading = vault
-        let secrets = builder.secrets(for: id)
+        let secrets = builder.secrets(for: id, isReload: effect == .reloadSecretOutputs(id))
         vault.keep(try await reading.read(secrets))
         if case .follow(let key) = effect, fresh.contains(key) { seal(key, secrets) }
       } catch {

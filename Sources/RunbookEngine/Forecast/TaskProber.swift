@@ -83,7 +83,9 @@ actor TaskProber {
         || step.hasFile && builder.questions(for: id, key: "", localText: nil)?.problem != nil
     else { return nil }
     do {
-      let unread = Set(ids.flatMap(builder.secrets)).filter { vault.value(of: $0) == nil }
+      let unread = Set(ids.flatMap({ builder.secrets(for: $0) })).filter {
+        vault.value(of: $0) == nil
+      }
       vault.keep(try await builder.vault.read(unread))
       return nil
     } catch {

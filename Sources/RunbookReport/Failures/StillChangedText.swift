@@ -12,9 +12,13 @@ struct StillChangedText {
   }
 
   var remainders: [Line] {
-    table(
-      changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
-      under: "Still there after the rollback:")
+    list(
+      changed.dropped,
+      under: "Left half done, because the step was skipped after its action had run:"
+    ) { _ in nil }
+      + table(
+        changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
+        under: "Still there after the rollback:")
   }
 
   private func table(_ kept: [(step: String, reason: String)], under head: String) -> [Line] {

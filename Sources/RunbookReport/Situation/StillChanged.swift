@@ -6,6 +6,8 @@ package struct StillChanged: Sendable {
   package let temporary: [TaskID]
   /// The `apply` steps whose files have changed, and that have not run.
   package let unapplied: [TaskID]
+  /// Tasks of a successful run whose action had run without success when a condition came to skip them.
+  package let dropped: [TaskID]
   /// Rollbacks that an operator has skipped.
   package let skipped: [TaskID]
   /// The steps that a rollback has passed over, with the runbook's reasons.
@@ -27,6 +29,7 @@ package struct StillChanged: Sendable {
       // Only its output tells whether a failed action has written its file.
       return task?.hasFailed != true || state.index.step(id.step)?.apply == nil
     }
+    dropped = DroppedTasks.all(in: state)
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
     remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0.cause, evidence)) }
@@ -62,6 +65,10 @@ package struct StillChanged: Sendable {
         french:
           "ce qu'un essai précédent, en échec, a pu modifier : son retour arrière a échoué aussi"
           + said)
+    case .keptAsChanged:
+      return Phrase(
+        english: "its files had changed since, and were left as they are",
+        french: "ses fichiers avaient changé depuis, et ont été laissés tels quels")
     case .lacksOutput(let name, let attempt):
       return Phrase(
         english: "whatever attempt \(attempt) changed: its `\(name)` is not known",
@@ -69,12 +76,13 @@ package struct StillChanged: Sendable {
     }
   }
 
-  /// The temporary changes and the files that are not applied, each kind with its label.
+  /// The temporary changes, the files that are not applied and the dropped tasks, each kind with its label.
   package func pending(in state: RunState, _ words: ReportWords) -> [(label: String, text: String)]
   {
     [
       (words("Not undone yet", "Pas encore défait"), temporary),
       (words("Not applied yet", "Pas encore appliqué"), unapplied),
+      (words("Left half done", "Laissé à moitié fait"), dropped),
     ].compactMap { label, ids in
       let steps = ReportPage.grouped(ids, by: \.step).map { ids in
         let hosts = ids.compactMap(\.host).withoutRepeats

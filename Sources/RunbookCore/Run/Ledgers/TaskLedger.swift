@@ -94,10 +94,8 @@ struct TaskLedger: Codable, Sendable {
     _ id: TaskID, _ outcome: TaskOutcome, in index: PlanIndex, at time: Timestamp
   ) {
     update(id) {
-      let hasRun = $0.undo != .none
       $0.undo = .ended(outcome)
       $0.undoneAt = time
-      if outcome == .partlyUndone, hasRun { $0.changeLog.admissions += $0.attempts.suffix(1) }
     }
     // This file was restored after `apply` had run for the other restored files: run `apply` again.
     for apply in index.applies(after: id) {
@@ -138,12 +136,15 @@ struct TaskLedger: Codable, Sendable {
   }
 
   /// Prepares all tasks for a new owner. Returns the abandoned attempts that may still be running.
-  mutating func takeOver(in index: PlanIndex, at now: Timestamp) -> [AttemptKey] {
+  mutating func takeOver(
+    in index: PlanIndex, _ attempts: StateTable<AttemptState>, at now: Timestamp
+  ) -> [AttemptKey] {
     var running: [AttemptKey] = []
     // Tasks that are simply over stay untouched, so that copies of the state keep sharing them.
     for (id, task) in tasks where task.outcome == nil || task.undo != .none || task.isCompared {
       if task.mayBeRunning, let key = task.attempts.last { running.append(key) }
-      update(id) { $0.takeOver(of: index.step(id.step), at: now) }
+      let last = task.attempts.last.flatMap { attempts[$0] }?.attempt.purpose
+      update(id) { $0.takeOver(of: index.step(id.step), hasBegunUndo: last == .rollback, at: now) }
     }
     return running
   }

@@ -201,7 +201,9 @@ extension TaskState {
   /// Resets the task so that it runs again.
   mutating func reopen() {
     // A task that was undone needs no rollback until it starts again.
-    if isUndoneWell { (isTouched, changeLog) = (false, ChangeLog()) }
+    if isUndoneWell, rollbackSkippedBy == nil {
+      (isTouched, changeLog) = (false, ChangeLog(remainders: changeLog.remainders))
+    }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none
@@ -215,13 +217,15 @@ extension TaskState {
   }
 
   /// Prepares the task for a new owner, which repeats read-only checks and status requests.
-  mutating func takeOver(of step: @autoclosure () -> Step?, at now: Timestamp) {
+  ///
+  /// - Parameter hasBegunUndo: no check can tell any more whether the action had succeeded.
+  mutating func takeOver(of step: @autoclosure () -> Step?, hasBegunUndo: Bool, at now: Timestamp) {
     if mayBeRunning, !attempts.isEmpty {
       if undo == .none { phase = .inFlight } else { undo = .inFlight }
       lastPoll = nil
       return
     }
-    if case .inDoubt(let doubt) = phase, doubt != .edited, doubt != .cancelled,
+    if case .inDoubt(let doubt) = phase, doubt != .edited, doubt != .cancelled, !hasBegunUndo,
       Self.canSettleAction(of: step())
     {
       phase = .polling(since: now, .settling(doubt))

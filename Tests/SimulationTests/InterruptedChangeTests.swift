@@ -1,0 +1,143 @@
+import RunbookTestSupport
+import Synchronization
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+
+@Suite("Changes and rollbacks that a kill or a reboot has interrupted")
+struct InterruptedChangeTests {
+  private struct Token: SecretReader {
+    func read(_ secret: SecretDeclaration) -> [UInt8] { Array("a long token".utf8) }
+  }
+
+  private let world = ChangingWorld()
+
+  /// Kills the engine once an attempt of the step is journaled, before it is sent.
+  private func kill(_ run: Simulation, before step: String, _ drive: () async throws -> DriveEnd)
+    async throws
+  {
+    await run.journal.setWatch { contents, _ in
+      contents.state?.inFlight.contains { contents.state?.attempts[$0]?.task.step == step } != true
+    }
+    _ = try await drive()
+    await run.journal.setWatch(nil)
+  }
+
+  private func rerun(_ name: String) -> ResumeOptions {
+    var options = ResumeOptions()
+    options.rerun = [TaskName(name)]
+    return options
+  }
+
+  @Test func aFileIsNotWrittenWhileItsApplyIsUnderway() async throws {
+    func body(_ text: String) -> String {
+      #"phase set { step conf on db { write "/conf" { content "\#(text)" } } apply `reload` }"#
+    }
+    let run = try world.simulate(body("a"), hosts: 1)
+    try await kill(run, before: "set/apply") { try await run.drive() }
+    let review = try await run.review(body("b"), hosts: ["db1"], rerun: ["conf"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    let state = await run.state
+    let order = state.attempts.values.sorted { $0.id.ordinal ?? 0 < $1.id.ordinal ?? 0 }.map(
+      \.task.step)
+    #expect(order == ["set/conf", "set/apply", "set/conf", "set/apply"])
+  }
+
+  @Test func anUnlessExpressionDoesNotTurnADoubtIntoAnEmptyOutput() async throws {
+    func body(skips: Bool) -> String {
+      "input skips = \(skips) step add on db { unless skips run `make` output id check `healthy` rollback `remove $id` }"
+    }
+    let run = try world.simulate(body(skips: false), hosts: 1)
+    try await kill(run, before: "add") { try await run.drive() }
+    run.fleet.powerCut("db1")
+    #expect(try await run.drive() == .stopped(.inDoubt))
+    var options = rerun("add")
+    options.review = try await run.review(body(skips: true), hosts: ["db1"], rerun: ["add"])
+    #expect(try await run.drive(options) == .stopped(.inDoubt))
+    #expect(await run.state.outputs.isEmpty)
+  }
+
+  @Test func anActionInDoubtIsNotCheckedOnceItsRollbackHasBegun() async throws {
+    world.fail("healthy@db1", "unfirst@db1")
+    let run = try world.simulate(
+      """
+      step first on db { run `first` rollback `unfirst` }
+      step conf on db { write "/conf" { content "new" } check `healthy` }
+      """, hosts: 1)
+    try await kill(run, before: "conf") { try await run.drive() }
+    run.fleet.powerCut("db1")
+    #expect(try await run.rollBack() == .ended(.rollbackFailed))
+    let asked = world.probes.count { $0 == "healthy@db1" }
+    world.fail()
+    #expect(try await run.drive() == .ended(.rolledBack))
+    #expect(world.probes.count { $0 == "healthy@db1" } == asked)
+  }
+
+  @Test func aDoubtAboutTheRollbackOfAnAbandonedTaskCanBeDecided() async throws {
+    world.fail("out@local")
+    let run = try world.simulate(
+      "rolling db by 1 { step out { run `out` rollback at end `in` } step look on db { check `true` } }",
+      hosts: 2)
+    #expect(try await run.drive() == .ended(.failed))
+    world.fail()
+    try await kill(run, before: "out") { try await run.drive(ResumeOptions(without: ["db1"])) }
+    run.fleet.powerCut("local")
+    #expect(try await run.drive() == .stopped(.inDoubt))
+    #expect(try await run.drive(rerun("out")) == .ended(.succeeded))
+    #expect(world.log == ["out@local", "in@local", "out@local", "in@local"])
+  }
+
+  @Test func aRollbackThatAShutdownHasEndedMayHaveRemovedItsBackup() async throws {
+    let expectsBackup = Mutex<[Bool]>([])
+    let fleet = SimulatedFleet(
+      accidents: .init(signalsBeforeReboot: true),
+      answer: { call, _ in
+        var result = SimulatedFleet.Result()
+        guard call.probe == nil, call.script.hasSuffix("reprise_undo_write") else { return result }
+        result.isCutShort = expectsBackup.withLock {
+          $0.append(call.values["reprise_done"] != "")
+          return $0.count == 1
+        }
+        return result
+      })
+    let run = try Simulation(
+      #"step conf on db { write "/conf" { content "new" } }"#, hosts: 1, fleet: fleet)
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .stopped(.inDoubt))
+    #expect(try await run.drive(rerun("conf")) == .ended(.rolledBack))
+    #expect(expectsBackup.withLock { $0 } == [true, false])
+  }
+
+  private func withSecretOutput(default fallback: String = "") throws -> Simulation {
+    var run = try world.simulate(
+      """
+      secret token from env "TOKEN"
+      step add on db { run `make` output id\(fallback) from `read $token` rollback `remove $id` }
+      """, hosts: 1)
+    run.secrets = Token()
+    world.answer("read ", "an id")
+    return run
+  }
+
+  @Test func aSecretOutputIsReadAgainForARollbackThatHasBegun() async throws {
+    let run = try withSecretOutput()
+    _ = try await run.drive()
+    world.fail("remove @db1")
+    #expect(try await run.rollBack() == .ended(.rollbackFailed))
+    world.fail()
+    #expect(try await run.drive() == .ended(.rolledBack))
+  }
+
+  @Test func aFailedAttemptIsNotUndoneWithTheSecretOutputOfALaterOne() async throws {
+    let run = try withSecretOutput(default: #" = "none""#)
+    world.fail("make@db1")
+    _ = try await run.drive()
+    world.fail()
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log == ["make@db1", "make@db1", "remove @db1"])
+    #expect(await Remainder.all(in: run.state).map(\.cause) == [.lacksOutput("id", attempt: 1)])
+  }
+}
