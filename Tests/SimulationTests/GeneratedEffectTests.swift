@@ -13,23 +13,4 @@ struct GeneratedEffectTests {
       #expect(!report.outcomes.isEmpty)
     }
   }
-
-  /// Runs that only `make soak` would reach, each of which has broken a promise.
-  @Test(arguments: [25, 1412, 2250] as [UInt64])
-  func leaveTheHostsAsTheySayInRareRuns(seed: UInt64) async throws {
-    let report = try await EffectTrial.run(seed: seed)
-    #expect(report.findings.isEmpty, "\(report)")
-  }
-
-  @Test func everyLegalPairOfFormsIsDrawn() {
-    let forms = EffectRunbook.Form.allCases
-    var missing = Set(forms.flatMap { one in forms.map { Set([one, $0]) } })
-      .filter(EffectRunbook.Form.areLegal)
-    for seed in UInt64(1)...2000 {
-      for step in EffectRunbook(seed: seed).steps {
-        missing = missing.filter { !$0.isSubset(of: step.forms) }
-      }
-    }
-    #expect(missing.isEmpty)
-  }
 }

@@ -12,7 +12,7 @@ struct GeneratedChangeTests {
       for seed in Sample.of(1...100 as ClosedRange<UInt64>, 4, for: "changing hosts") {
         let venue = try LoopbackVenue(servers)
         let story = try await ChangeTrial(seed: seed).run(at: venue)
-        try await venue.restore()
+        try await venue.engine.restore()
         #expect(story.findings.isEmpty, "seed \(seed):\n\(story)")
         executions += story.executionCount
       }

@@ -3,79 +3,119 @@
 
 /// Compares the hosts with what a run says of itself at its end. Of the run it reads only what its closing lines name.
 struct EffectOracle {
-  typealias Site = ModelledHosts.Site
+  /// What the operator has done that excuses a step.
+  struct Past {
+    /// The input has had the value at which conditions skip their steps.
+    var mayHaveSkipped = false
+    /// These steps were accepted with an output that may be incomplete, and so may mislead their rollback.
+    var vouched: Set<Int> = []
+  }
 
-  private let world: ModelledHosts.World
+  private let runbook: EffectRunbook
+  private let world: Aftermath
   private let changed: StillChanged
   private let hosts: [String]
+  private let past: Past
 
-  init(_ world: ModelledHosts.World, _ state: RunState) {
+  init(_ runbook: EffectRunbook, _ world: Aftermath, _ state: RunState, _ past: Past) {
     let situation = RunSituation(asJournaled: state)
+    self.runbook = runbook
     self.world = world
+    self.past = past
     changed = situation.stillChanged
-    hosts = state.binding.hosts.map(\.name).filter { host in
-      !situation.leftBehind.contains { $0.name == host }
+    hosts = EffectRunbook.hosts.filter { host in !situation.leftBehind.contains { $0.name == host }
     }
   }
 
   var afterSuccess: [String] {
-    world.wrongUndos
-      + world.runbook.steps.flatMap { step in
+    wrongUndos
+      + runbook.steps.flatMap { step in
         let all = sites(of: step)
         let (replaced, wanted) = (all.filter(isReplaced), all.filter { !isReplaced($0) })
-        return
-          (step.has(.atEnd) ? remains(at: all) : remains(at: replaced) + missing(step, at: wanted))
-          + notLoaded(step)
+        // After a rollback that has stopped at a point of no return, the first alternative gets another turn.
+        return remains(at: step.has(.atEnd) ? all : runbook.has(.noReturn) ? [] : replaced)
+          + missing(step, at: wanted)
+          + unchecked(step, at: wanted) + notLoaded(step)
       }
   }
 
   var afterRollback: [String] {
-    world.wrongUndos + world.runbook.steps.flatMap { remains(at: sites(of: $0)) + notLoaded($0) }
+    wrongUndos + runbook.steps.flatMap { remains(at: sites(of: $0)) + notLoaded($0) }
+  }
+
+  private var wrongUndos: [String] {
+    world.wrongUndos.filter { !past.vouched.contains($0.step) }.map {
+      "on \($0), what no action had made was undone"
+    }
   }
 
   private func sites(of step: EffectRunbook.Step) -> [Site] {
     let items: [String?] = step.has(.items) ? EffectRunbook.items : [nil]
-    return items.flatMap { item in hosts.map { Site(step: step.id, host: $0, item: item) } }
+    let places = step.has(.local) && !step.has(.rolling) ? ["local"] : hosts
+    return items.flatMap { item in places.map { Site(step: step.id, host: $0, item: item) } }
   }
 
   private func isReplaced(_ site: Site) -> Bool {
-    let first = world.runbook.blocks.first { $0.contains { $0.id == site.step } }?[0]
-    return world.replaced.contains(Site(step: first?.id ?? 0, host: site.host, item: site.item))
-  }
-
-  private func isChanged(_ site: Site) -> Bool {
-    world.objects[site]?.isEmpty == false || world.files.content[site] != nil
+    guard let first = runbook.blocks.first(where: { $0.contains { $0.id == site.step } })?[0] else {
+      return false
+    }
+    return world.replaced.contains {
+      $0.step == first.id && $0.item == site.item && ($0.host == site.host || !first.has(.rolling))
+    }
   }
 
   private func isNamed(_ site: Site) -> Bool {
     let name = "/s\(site.step)"
     return changed.irreversible.contains { $0.step.hasSuffix(name) }
-      || changed.tasksNotUndone.contains { $0.step.hasSuffix(name) && $0.host == site.host }
+      || changed.tasksNotUndone.contains {
+        $0.step.hasSuffix(name) && $0.host ?? site.host == site.host
+      }
+  }
+
+  private func isDropped(_ site: Site) -> Bool {
+    changed.dropped.contains {
+      $0.step.hasSuffix("/s\(site.step)") && $0.host ?? site.host == site.host
+    }
   }
 
   private func remains(at sites: [Site]) -> [String] {
-    sites.filter { isChanged($0) && !isNamed($0) }.map { "\($0) is still changed, and not named" }
+    sites.filter { world.changed.contains($0) && !isNamed($0) && !past.vouched.contains($0.step) }
+      .map { "\($0) is still changed, and not named" }
   }
 
-  private func missing(_ step: EffectRunbook.Step, at sites: [Site]) -> [String] {
-    guard step.has(.onAny) else {
-      let isChecked = step.has(.check) || step.has(.within)
-      return sites.filter { !isChanged($0) }.map { "\($0) lacks its change" }
-        + sites.filter { isChecked && world.unchecked.contains($0) }.map {
-          "\($0) is unchecked since its last action"
-        }
+  private func missing(_ step: EffectRunbook.Step, at all: [Site]) -> [String] {
+    let isConditional = step.has(.when) || step.has(.phaseWhen) || step.has(.unlessExpression)
+    let leavesTrace =
+      step.isIdle == step.has(.atEnd) && !(step.isIdle && step.has(.partialRollback))
+    guard leavesTrace, !(isConditional && past.mayHaveSkipped) else { return [] }
+    let traces = step.isIdle ? world.tidied : world.changed
+    let sites = all.filter { !step.has(.onOneHost) || $0.host == "db2" }
+    guard step.isChosen else {
+      return sites.filter { !traces.contains($0) }.map { "\($0) lacks its change" }
+    }
+    // A leader may be no host that the step selects, or be lost with the batch that has it.
+    if step.has(.onLeader) || step.has(.onFiltered), step.has(.onOneHost) || step.has(.rolling) {
+      return []
     }
     // The one host may have been left behind since.
-    let made = Set(world.objects.filter { !$0.value.isEmpty }.keys).union(world.files.content.keys)
-    return Set(sites.map(\.item)).filter { item in
-      !made.contains { $0.step == step.id && $0.item == item }
+    return Set(sites.map(\.item))
+      .filter { item in
+        hosts.count == 2 && !traces.contains { $0.step == step.id && $0.item == item }
+      }
+      .map { "no host has the change of \(step.name) \($0 ?? "")" }
+  }
+
+  private func unchecked(_ step: EffectRunbook.Step, at sites: [Site]) -> [String] {
+    guard step.isChecked, !step.has(.atEnd) else { return [] }
+    return sites.filter {
+      world.changed.contains($0) && world.unchecked.contains($0) && !isDropped($0)
     }
-    .map { "no host has the change of \(step.name) \($0 ?? "")" }
+    .map { "\($0) is unchecked since its last action" }
   }
 
   private func notLoaded(_ step: EffectRunbook.Step) -> [String] {
     sites(of: step).filter {
-      step.isApplied && world.files.loaded[$0] != world.files.content[$0] && !isNamed($0)
+      step.isApplied && world.unapplied.contains($0) && !isNamed($0) && !isDropped($0)
     }
     .map { "\($0) is not applied" }
   }

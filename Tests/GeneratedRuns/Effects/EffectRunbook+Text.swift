@@ -1,70 +1,122 @@
-/// The runbook as text. Its code is `VERB STEP WORD`, which `ModelledHosts` executes.
-extension EffectRunbook {
-  static let items = ["a", "b"]
+import RunbookTestSupport
 
-  /// What stands between the braces of `runbook test { … }`.
-  var body: String {
-    var lines = [
-      "input tag = \"\(tag)\"",
-      "hosts g\(isDispensable ? " dispensable" : "") where role == \"db\"",
-    ]
-    if rollsBack { lines.append("on failure rollback") }
-    if steps.contains(where: { $0.has(.readsLeader) }) {
-      lines.append("step find on any g { output leader from `leader 0` lasting }")
-    }
-    // The last step keeps the run open until the operator is done with it.
-    return (lines + blocks.map(text) + ["step last on any g { check `open 0 $tag` }"]).joined(
-      separator: "\n")
-  }
+@testable import RunbookCore
+@testable import RunbookLanguage
 
-  private func text(of block: [Step]) -> String {
-    let first = block[0]
-    var text = block.map(\.text).joined(separator: "\n")
-    func wrap(_ head: String, _ last: String = "") {
-      text = "\(head) {\n  " + (text + last).replacing("\n", with: "\n  ") + "\n}"
-    }
-    if first.has(.parallel) { wrap("parallel") }
-    if first.has(.rollsBack) { text = "on failure rollback\n" + text }
-    if first.has(.continues) { text = "on failure continue\n" + text }
-    wrap("phase p\(first.id)", first.has(.phaseApply) ? "\napply `reload \(first.id)`" : "")
-    if first.has(.firstOf) {
-      wrap("first of", "\nphase q\(first.id) { step other on g { check `instead \(first.id)` } }")
-    }
-    if first.has(.items) { wrap("for item in \(Self.items)") }
-    if first.has(.rolling) { wrap("rolling g by 1") }
-    if first.has(.parallelBatches) { wrap("rolling g by 1 in parallel up to 2") }
-    return text
+/// The parts of an `EffectRunbook`'s site that depend on where it runs.
+package struct EffectSetting: Sendable {
+  /// Defines the verbs. Modelled hosts need none.
+  var shell: String?
+  /// Where the steps write their files.
+  var directory = ""
+  var ports = [22, 22]
+  /// The simulated clock jumps to each timer, and would pass a short one before a question is answered.
+  var timeout = "2m"
+
+  package init() {}
+
+  package init(shell: String, directory: String, ports: [Int]) {
+    self.shell = shell
+    self.directory = directory
+    self.ports = ports
+    timeout = "5s"
   }
 }
 
-extension EffectRunbook.Step {
-  fileprivate var text: String {
-    let object = makesItsOwnName ? "$o\(id)" : "$tag"
-    let leader = has(.readsLeader) ? " $leader" : ""
-    let parts: [String?] = [
-      has(.unless) ? "unless `has \(id) \(makesItsOwnName ? "any" : "$tag")`" : nil,
-      has(.file)
-        ? "write \"/\(id)\(has(.items) ? "$item" : "")\" { content \"$tag\(leader)\" }"
-        : "run `make \(id) \(makesItsOwnName ? "new" : "$tag")\(leader)`",
-      has(.stepApply) ? "apply `reload \(id)`" : nil,
-      has(.printedOutput) ? "output o\(id)" : nil,
-      has(.fetchedOutput) ? "output o\(id) from `newest \(id)`" : nil,
-      has(.check) ? "check `healthy \(id)`" : nil,
-      has(.within) ? "check `healthy \(id)` within 2s every 1s" : nil,
-      rollback(of: object), has(.retry) ? "retry 2" : nil,
-      has(.rerunIfInterrupted) ? "if interrupted rerun" : nil, user.map { "as \"\($0)\"" },
+/// The runbook as files. Its code is `VERB STEP WORD…`, which the venue's hosts execute.
+extension EffectRunbook {
+  package static let name = "effects"
+
+  /// The texts by their file names.
+  package func files(_ setting: EffectSetting) -> [String: String] {
+    var files = [
+      "\(Self.name).runbook": "runbook \(Self.name) {\n\(body(setting))\n}\n",
+      "site.runbook": """
+      inventory "hosts.tsv"
+      secret token from env "TOKEN"
+      \(setting.shell.map { "shell ```\n\($0)\n```" } ?? "")
+
+      """,
+      "hosts.tsv": "name\taddress\tport\trole\n"
+        + zip(Self.hosts, setting.ports).map { "\($0)\t127.0.0.1\t\($1)\tdb\n" }.joined(),
     ]
-    return
-      "step \(name) on \(has(.onAny) ? "any " : "")g { \(parts.compactMap(\.self).joined(separator: " ")) }"
+    for step in steps where step.has(.inPart) {
+      files["parts/u\(step.id).runbook"] = step.part(setting)
+    }
+    return files
   }
 
-  private func rollback(of object: String) -> String? {
-    if has(.noRollback) { return "no rollback \"a test\"" }
-    let head = has(.atEnd) ? "rollback at end" : "rollback"
-    if has(.file) { return has(.atEnd) ? head : nil }
-    let code =
-      has(.partialRollback) ? "`keep \(id) \(object) $reprise_partly`" : "`drop \(id) \(object)`"
-    return has(.rollbackCheck)
-      ? "\(head) { run \(code) check not `has \(id) \(object)` }" : "\(head) \(code)"
+  package func compile(_ setting: EffectSetting = .init()) throws -> RunState {
+    let files = files(setting)
+    func file(_ name: String) -> SourceFile { SourceFile(name: name, text: files[name] ?? "") }
+    let compiled = Compiler.compile(
+      file: file("\(Self.name).runbook"), site: file("site.runbook"),
+      parts: { file("parts/\($0).runbook") })
+    guard let plan = compiled.plan, let declaration = plan.inventory else {
+      throw TestFailure(DiagnosticRenderer.render(compiled.diagnostics))
+    }
+    let inventory = Inventory.parse(file("hosts.tsv"), declaration: declaration).inventory
+    let bound = Binder.bind(plan, inventory: inventory, inputs: [:], sources: compiled.sources)
+    guard let binding = bound.binding else {
+      throw TestFailure(DiagnosticRenderer.render(bound.diagnostics))
+    }
+    return RunState(plan: plan, binding: binding)
+  }
+
+  /// The runbook and its parts, for a person.
+  var text: String {
+    ([body(.init())] + steps.filter { $0.has(.inPart) }.map { $0.part(.init()) }).joined(
+      separator: "\n")
+  }
+
+  private func body(_ setting: EffectSetting) -> String {
+    let needsLeader = has(.readsLeader) || has(.onLeader) || has(.onFiltered)
+    let head: [String?] = [
+      "input tag = \"\(tag)\"",
+      "hosts g\(has(.dispensable) ? " dispensable" : "") where role == \"db\"",
+      has(.runRollsBack) ? "on failure rollback" : nil,
+      has(.runContinues) ? "on failure continue" : nil,
+      has(.lock)
+        ? "lock \"cluster\(setting.directory)\" on g\(has(.yieldingLock) ? " yielding" : "")" : nil,
+      needsLeader ? "step find on any g { output leader from `leader 0` lasting }" : nil,
+    ]
+    // The last step keeps the run open until the operator is done with it.
+    let last = "step last on any g { check `opened 0 $tag` }"
+    return
+      (head.compactMap(\.self) + steps.compactMap(\.declaration)
+      + blocks.map { text(of: $0, setting) } + [last])
+      .joined(separator: "\n")
+  }
+
+  private func text(of block: [Step], _ setting: EffectSetting) -> String {
+    let first = block[0]
+    var text = block.map { step in
+      let after = step.has(.after) && step.id != first.id ? " after \(first.statementName)" : ""
+      return step.has(.inPart) ? step.use + after : step.text(setting, after: after)
+    }.joined(separator: "\n")
+    func wrap(_ head: String, _ last: String = "") {
+      text = "\(head) {\n  " + (text + last).replacing("\n", with: "\n  ") + "\n}"
+    }
+    func prefix(_ line: String?) { if let line { text = line + "\n" + text } }
+    if first.has(.parallel) { wrap("parallel") }
+    for step in block where !step.has(.inPart) { prefix(step.reading) }
+    if first.has(.rollsBack) { prefix("on failure rollback") }
+    if first.has(.continues) { prefix("on failure continue") }
+    wrap(
+      "phase p\(first.id)" + (first.has(.phaseWhen) ? Step.condition : ""),
+      first.has(.phaseApply) ? "\napply `reload \(first.id)`" : "")
+    if first.has(.firstOf) {
+      wrap("first of", "\nphase q\(first.id) { step other on g { check `instead \(first.id)` } }")
+    }
+    if first.has(.loopContinues) { prefix("on failure continue") }
+    if first.has(.items) { wrap("for item in \(Self.items)") }
+    if first.has(.mayFail) { prefix("on failure continue up to 1") }
+    if first.has(.mayFailShare) { prefix("on failure continue up to 50%") }
+    if first.has(.rolling) {
+      wrap(
+        "rolling g by 1" + (first.has(.batchSizes) ? ", 50%" : "")
+          + (first.has(.parallelBatches) ? " in parallel up to 2" : ""))
+    }
+    return text
   }
 }

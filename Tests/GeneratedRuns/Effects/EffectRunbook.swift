@@ -1,106 +1,60 @@
 @testable import RunbookCore
 @testable import RunbookRehearsal
 
-/// A small runbook whose steps change `ModelledHosts`, and whose guards, checks and outputs read them.
+/// A small runbook whose steps change their hosts, and whose guards, checks and outputs read what they have changed.
 package struct EffectRunbook: Sendable {
-  /// What a step may have, or stand in.
-  package enum Form: CaseIterable, Sendable {
-    // Without one of these, the action makes an object that is named after the input.
-    case printedOutput, fetchedOutput, file
-    case unless, check, within, retry, rerunIfInterrupted, asUser, onAny, readsLeader
-    case atEnd, noRollback, partialRollback, rollbackCheck
-    case stepApply, phaseApply, applyNeedsRoot
-    case failsHalfway, failsAtOnce, slow, catchesCancel
-    case rolling, parallelBatches, items, parallel, firstOf, rollsBack, continues
-
-    static let ofBlocks: Set<Form> = [
-      .rolling, .parallelBatches, .items, .parallel, .firstOf, .rollsBack, .continues, .phaseApply,
-    ]
-
-    private static let rivals: [Set<Form>] = [
-      [.printedOutput, .fetchedOutput, .file], [.atEnd, .noRollback],
-      [.noRollback, .partialRollback],
-      [.noRollback, .rollbackCheck], [.file, .partialRollback], [.file, .rollbackCheck],
-      [.file, .catchesCancel],
-      [.file, .rerunIfInterrupted],
-      [.stepApply, .phaseApply], [.failsHalfway, .failsAtOnce], [.rollsBack, .continues],
-      [.rolling, .parallelBatches], [.printedOutput, .unless], [.check, .within],
-      [.phaseApply, .atEnd],
-      [.phaseApply, .parallel], [.atEnd, .parallel], [.onAny, .rolling],
-      [.onAny, .parallelBatches],
-    ]
-
-    /// The forms without which it means nothing.
-    var needs: Set<Form> {
-      switch self {
-      case .stepApply, .phaseApply, .applyNeedsRoot: [.file]
-      case .catchesCancel: [.slow]
-      default: []
-      }
-    }
-
-    package static func areLegal(together forms: Set<Form>) -> Bool {
-      let all = forms.union(forms.flatMap(\.needs))
-      return rivals.allSatisfy { $0.intersection(all).count < 2 }
-    }
-  }
-
   package struct Step: Sendable {
-    var id: Int
-    package var forms: Set<Form>
+    package var id: Int
+    /// Includes those of its block and of the runbook.
+    package var forms: Set<EffectForm>
     /// The number of the one execution of its action that fails, and of its check; 0 for none.
-    var failure: (action: Int, check: Int)
+    package var failure: (action: Int, check: Int) = (0, 0)
     var user: String?
 
     var name: String { "s\(id)" }
-    var makesItsOwnName: Bool { has(.printedOutput) || has(.fetchedOutput) }
+    package var makesItsOwnName: Bool { has(.printedOutput) || has(.fetchedOutput) }
     var isApplied: Bool { has(.stepApply) || has(.phaseApply) }
-    func has(_ form: Form) -> Bool { forms.contains(form) }
+    var isIdle: Bool { !forms.isDisjoint(with: EffectForm.idle) }
+    /// The run decides which host it gets.
+    var isChosen: Bool { has(.onLeader) || has(.onFiltered) || has(.onAny) && !has(.rolling) }
+    package func has(_ form: EffectForm) -> Bool { forms.contains(form) }
   }
+
+  /// The value of the input at which conditions skip their steps.
+  static let skippingTag = "z"
+  package static let hosts = ["db1", "db2"]
+  package static let items = ["a", "b"]
 
   /// The steps of one block share its forms.
   package var blocks: [[Step]] = []
   var tag = "x"
-  var isDispensable: Bool
-  var rollsBack: Bool
 
   package var steps: [Step] { Array(blocks.joined()) }
   func step(_ id: Int) -> Step? { steps.first { $0.id == id } }
+  func has(_ form: EffectForm) -> Bool { blocks.contains { $0.contains { $0.has(form) } } }
 
-  package init(seed: UInt64) {
-    var choices = Choices(scrambling: seed)
-    isDispensable = choices.chance(1, in: 5)
-    rollsBack = choices.chance(1, in: 8)
-    for _ in 0..<choices.pick(1, 2, 2) {
-      let around = Self.draw(among: Form.ofBlocks, to: [], oneIn: 6, &choices)
-      let count = around.contains(.parallel) ? 2 : choices.pick(1, 1, 2)
-      let first = steps.count + 1
-      blocks.append(
-        (first..<first + count).map { id in
-          let own = Set(Form.allCases).subtracting(Form.ofBlocks)
-          var forms = Self.draw(among: own, to: around, oneIn: 4, &choices)
-          // A phase applies its files as the one user of its steps.
-          if around.contains(.phaseApply), count > 1 { forms.remove(.asUser) }
-          let fails = forms.contains(.failsHalfway) || forms.contains(.failsAtOnce)
-          return Step(
-            id: id, forms: forms,
-            failure: (fails ? choices.pick(1, 1, 2) : 0, choices.pick(0, 1, 1, 2)),
-            user: forms.contains(.asUser) ? "app" : nil)
-        })
-    }
+  /// The smallest runbook with these forms.
+  package init(_ forms: Set<EffectForm>) {
+    let forms = EffectForm.completed(forms)
+    let step = Step(id: 2, forms: forms, user: forms.contains(.asUser) ? "nobody" : nil)
+    let shared = forms.subtracting(EffectForm.ofSteps).union(
+      forms.contains(.phaseApply) ? [.file] : [])
+    let sibling = Step(id: 1, forms: shared, user: forms.contains(.phaseApply) ? step.user : nil)
+    blocks = [forms.contains(.parallel) ? [sibling, step] : [step]]
   }
 
-  private static func draw(
-    among forms: Set<Form>, to given: Set<Form>, oneIn: Int, _ choices: inout Choices
-  )
-    -> Set<Form>
-  {
-    var drawn = given
-    for form in Form.allCases.filter(forms.contains).shuffled(using: &choices)
-    where choices.chance(1, in: oneIn) && Form.areLegal(together: drawn.union([form])) {
-      drawn.formUnion(form.needs.union([form]))
-    }
-    return drawn
+  package init(seed: UInt64, without excluded: Set<EffectForm> = []) {
+    var drawing = Drawing(choices: Choices(scrambling: seed), excluded: excluded)
+    // Forms that are legal in pairs may still not go together.
+    repeat { blocks = drawing.blocks() } while (try? compile()) == nil
+  }
+
+  /// The first draw of the seed, which is its runbook if it compiles.
+  package static func draft(seed: UInt64) -> EffectRunbook {
+    var drawing = Drawing(choices: Choices(scrambling: seed), excluded: [])
+    var runbook = EffectRunbook([])
+    runbook.blocks = drawing.blocks()
+    return runbook
   }
 
   /// Changes the steps of the block that has this step, if they share the change, and otherwise that step.
@@ -111,5 +65,57 @@ package struct EffectRunbook: Sendable {
         change(&blocks[block][position])
       }
     }
+  }
+}
+
+private struct Drawing {
+  var choices: Choices
+  let excluded: Set<EffectForm>
+
+  mutating func blocks() -> [[EffectRunbook.Step]] {
+    let common = add(EffectForm.ofRunbooks, to: [], oneIn: 10)
+    var blocks: [[EffectRunbook.Step]] = []
+    for _ in 0..<choices.pick(1, 2, 2) {
+      let around = add(EffectForm.ofBlocks, to: common, oneIn: 9)
+      let count = EffectForm.completed(around).contains(.parallel) ? 2 : choices.pick(1, 1, 2)
+      let first = blocks.joined().count + 1
+      var block = (first..<first + count).map { step($0, in: around) }
+      // A phase applies its files as the one user of its steps.
+      if around.contains(.phaseApply), block.contains(where: { $0.user != nil }) {
+        for position in block.indices { block[position].user = "nobody" }
+      }
+      blocks.append(block)
+    }
+    return blocks
+  }
+
+  private mutating func step(_ id: Int, in around: [EffectForm]) -> EffectRunbook.Step {
+    // Most forms are about actions, so a step without one is rarer. A failure is what most of them are there for.
+    let quiet = EffectForm.ofSteps.filter {
+      !EffectForm.completed([$0]).isDisjoint(with: EffectForm.idle)
+    }
+    let frequent: Set<EffectForm> = [
+      .file, .stepApply, .printedOutput, .failsHalfway, .unless, .check, .retry,
+    ]
+    var drawn = add(quiet, to: around, oneIn: 40)
+    drawn = add(frequent, to: drawn, oneIn: 6)
+    drawn = add(EffectForm.ofSteps.subtracting(quiet), to: drawn, oneIn: choices.pick(5, 8, 12))
+    let forms = EffectForm.completed(drawn)
+    let fails = forms.contains(.failsHalfway) || forms.contains(.failsAtOnce)
+    return EffectRunbook.Step(
+      id: id, forms: forms, failure: (fails ? choices.pick(1, 1, 2) : 0, choices.pick(0, 1, 1, 2)),
+      user: forms.contains(.asUser) ? "nobody" : nil)
+  }
+
+  private mutating func add(_ forms: Set<EffectForm>, to given: [EffectForm], oneIn: Int)
+    -> [EffectForm]
+  {
+    var drawn = given
+    for form in EffectForm.allCases.filter(forms.contains).shuffled(using: &choices)
+    where choices.chance(1, in: oneIn) && !excluded.contains(form) && drawn.allSatisfy(form.isLegal)
+    {
+      drawn.append(form)
+    }
+    return drawn
   }
 }

@@ -14,217 +14,231 @@ package struct EffectTrial {
     package var description: String { (story + findings).joined(separator: "\n") }
   }
 
-  private enum Verb { case resume, rollback, cancel }
-
+  private let venue: any EffectVenue
   private var runbook: EffectRunbook
   private var choices: Choices
-  private let hosts: ModelledHosts
-  private var simulation: Simulation
   private var report = Report()
+  private var state: RunState?
   /// The host that never answers again.
   private var lost: String?
+  private var past = EffectOracle.Past()
 
   /// Runs on one thread, so that the same seed does the same again.
   package static func run(seed: UInt64) async throws -> Report {
     try await OneThread.run {
-      var trial = try EffectTrial(seed: seed)
-      try await trial.work()
-      return trial.report
+      let runbook = EffectRunbook(seed: seed)
+      return try await run(runbook, seed: seed, at: ModelledVenue(runbook, seed: seed))
     }
   }
 
-  private init(seed: UInt64) throws {
-    runbook = EffectRunbook(seed: seed)
-    choices = Choices(scrambling: ~seed)
-    let hosts = ModelledHosts(runbook)
-    self.hosts = hosts
-    let accidents = SimulatedFleet.Accidents(
-      dropsInHundred: choices.pick(0, 0, 8), powerCutsInHundred: 40)
-    let fleet = SimulatedFleet(
-      seed: seed, accidents: accidents, answer: { call, _ in hosts.run(call) })
-    simulation = try Simulation(runbook.body, hosts: 2, fleet: fleet)
-    simulation.journal = MemoryJournal(
-      MemoryJournal.Contents(state: RunState(plan: simulation.plan, binding: simulation.binding)))
-    simulation.options.reconnectFor = 2000
-    report.story = [runbook.body]
+  package static func run(_ runbook: EffectRunbook, seed: UInt64, at venue: any EffectVenue)
+    async throws -> Report
+  {
+    var trial = EffectTrial(venue: venue, runbook: runbook, choices: Choices(scrambling: ~seed))
+    trial.report.story = [runbook.text]
+    do {
+      try await trial.work()
+    } catch {
+      trial.report.story += try venue.takeLog().prefix(30)
+      trial.report.findings.append("\(error)")
+    }
+    return trial.report
   }
+
+  private var isOver: Bool { state?.outcome?.isFinal == true || !report.findings.isEmpty }
 
   private mutating func work() async throws {
-    if choices.chance(1, in: 5) { lose() }
-    let first = try await perform(.resume, killed: choices.chance(1, in: 2))
-    let reached = await simulation.state.steps.keys.compactMap {
-      $0.path.split(separator: "/").last
-    }
-    let onAllHosts = runbook.steps.filter { !$0.has(.onAny) }.map(\.name) + ["other"]
-    let needsLostHost =
-      !runbook.isDispensable && reached.contains { onAllHosts.contains(String($0)) }
-    if case .stopped(.hostUnreachable(let hosts))? = first, hosts.map(\.name) == [lost],
-      !needsLostHost
-    {
+    if choices.chance(1, in: 5) { try lose() }
+    let start = EffectCommand(verb: .run, runbook: runbook, agrees: choices.chance(1, in: 2))
+    try await perform(start, killed: lost == nil)
+    if let lost, state?.owner.stopReason == .hostUnreachable([.host(lost)]), !needs(lost) {
       report.findings.append("the run has stopped for a host that it does not need")
     }
-    for _ in 0..<choices.pick(1, 2, 3) where await !isOver {
-      if lost == nil, choices.chance(1, in: 10) { lose() }
-      if choices.chance(1, in: 4) { try await perform(.cancel) }
-      try await perform(
-        .resume, edited: choices.chance(2, in: 3) ? drawEdit() : nil,
-        killed: choices.chance(1, in: 2))
-    }
-    if await !isOver, choices.chance(1, in: 3) {
-      try await perform(.rollback, killed: choices.chance(1, in: 2))
-    }
-    hosts.world.withLock { $0.isOpen = true }
+    for _ in 0..<choices.pick(1, 2, 3) where !isOver { try await move() }
+    if !isOver, choices.chance(1, in: 3) { try await rollBack(killed: true) }
+    try venue.calm()
     try await finish()
     guard report.findings.isEmpty, report.outcomes.last == .succeeded else { return }
-    try await perform(.rollback, killed: choices.chance(1, in: 2))
+    try await rollBack(killed: true)
     try await finish()
   }
 
-  private var isOver: Bool {
-    get async { await simulation.state.outcome?.isFinal == true || !report.findings.isEmpty }
+  /// Whether the run has come to something that only this host can do.
+  private func needs(_ host: String) -> Bool {
+    let own = runbook.steps.filter {
+      !$0.has(.local) && !$0.isChosen && (host == "db2" || !$0.has(.onOneHost))
+    }
+    let alone = runbook.steps.filter {
+      host == "db2" && $0.has(.onOneHost) || $0.has(.rolling) && !$0.has(.local)
+    }
+    let names = (own + alone).flatMap { [$0.name, "before\($0.id)"] } + ["other"]
+    let hasReached =
+      state?.steps.keys.contains { step in names.contains { step.path.hasSuffix("/" + $0) } }
+      == true
+    return !runbook.has(.dispensable)
+      && (runbook.has(.lock) || hasReached || alone.contains { $0.has(.onAny) })
   }
 
-  private mutating func lose() {
+  private mutating func move() async throws {
+    if lost == nil, choices.chance(1, in: 10) { try lose() }
+    if choices.chance(1, in: 4) { try await perform(EffectCommand(verb: .cancel)) }
+    if isOver { return }
+    var command = try resumption(adopting: choices.chance(2, in: 3) ? drawEdit() : nil)
+    command.agrees = command.runbook != nil || choices.chance(1, in: 2)
+    if lost == nil, choices.chance(1, in: 10) {
+      command.options.only = [choices.pick(from: EffectRunbook.hosts)]
+    }
+    try await perform(command, killed: true)
+  }
+
+  private mutating func lose() throws {
     let host = choices.pick("db1", "db1", "db2")
     lost = host
-    simulation.fleet.setReachable(host, false)
-    hosts.world.withLock { $0.leader = host == "db1" ? "db2" : "db1" }
+    try venue.lose(host)
     report.story.append("\(host) is lost")
   }
 
   private mutating func drawEdit() -> EffectRunbook {
     var edited = runbook
     let step = choices.pick(from: runbook.steps)
-    if step.has(.onAny), choices.chance(1, in: 2) {
+    if step.has(.onAny), !step.has(.value), choices.chance(1, in: 2) {
       edited.edit(step.id) { $0.forms.remove(.onAny) }
     } else if step.user != "root", choices.chance(1, in: 2) {
       edited.edit(step.id) { $0.user = "root" }
     } else {
-      edited.tag = choices.pick(from: ["x", "y", "z"].filter { $0 != runbook.tag })
+      edited.tag = choices.pick(
+        from: ["x", "y", EffectRunbook.skippingTag].filter { $0 != runbook.tag })
     }
     return edited
   }
 
+  private mutating func rollBack(killed: Bool = false, insisting: Bool = false) async throws {
+    var command = EffectCommand(verb: .rollback)
+    command.options.without = [lost].compactMap(\.self)
+    command.passesNoReturn = runbook.has(.noReturn) && (insisting || choices.chance(1, in: 2))
+    try await perform(command, killed: killed)
+  }
+
   /// Resumes until the run is over. An `apply` that keeps failing gets its rights, and a dead end is rolled back.
   private mutating func finish() async throws {
-    simulation.fleet.setAccidents(.init())
-    for round in 0..<14 where await !isOver {
-      let state = await simulation.state
+    for round in 0..<16 where !isOver {
+      guard let state else { break }
+      if state.isDeadEnd || round >= 10 && round.isMultiple(of: 2) {
+        // A run may be unable to go forward, but only if it has lost something.
+        if !state.isDeadEnd, state.rollbacks.isEmpty, lost == nil { break }
+        try await rollBack(insisting: true)
+        continue
+      }
+      // The user of a step that has been rolled back can't be changed.
+      if round == 6 { try venue.grantRights() }
       var edited = runbook
       for step in runbook.steps where step.has(.applyNeedsRoot) && step.isApplied {
         edited.edit(step.id) { $0.user = "root" }
       }
-      let isStuck =
-        state.isDeadEnd || round >= 9 && !state.rollbacks.isEmpty && round.isMultiple(of: 2)
-      let needsRights = round > 0 && edited.body != runbook.body
-      if isStuck {
-        try await perform(.rollback)
-      } else {
-        try await perform(.resume, edited: needsRights ? edited : nil)
-      }
+      // An action that `unless` skips can't make its checks hold.
+      if round > 2, edited.tag == EffectRunbook.skippingTag { edited.tag = "x" }
+      var command = try resumption(
+        adopting: round > 0 && edited.text != runbook.text ? edited : nil)
+      command.agrees = true
+      // A secret output that can't be read again keeps its rollback from starting.
+      command.options.skippedRollbacks += state.tasks { task in
+        guard round > 2, case .ended(.failed(.notStarted)) = task.undo else { return false }
+        return runbook.steps.contains {
+          $0.has(.secretOutput) && task.id.step.hasSuffix("/" + $0.name)
+        }
+      }.map { TaskName($0.id.description) }
+      command.options.ignoresDrift = round > 3
+      try await perform(command)
     }
-    if await !isOver { report.findings.append("the run does not end") }
+    if !isOver { report.findings.append("the run does not end") }
   }
 
-  /// Nil if the command was refused.
-  @discardableResult
-  private mutating func perform(_ verb: Verb, edited: EffectRunbook? = nil, killed: Bool = false)
-    async throws
-    -> DriveEnd?
-  {
-    let state = await simulation.state
-    let opener = RunOpening.Opener(
-      process: 1, epoch: state.owner.epoch + 1, operator: "test", now: simulation.clock.now())
-    let without = state.description == nil ? [] : [lost].compactMap(\.self)
-    var options = try options(in: state, adopting: edited, without: without)
-    if options.review?.isSettled == false {
-      options = try self.options(in: state, adopting: nil, without: without)
-    }
-    let opening: RunOpening? =
-      switch verb {
-      case .resume where state.description == nil:
-        RunOpening(
-          beginning: RunDescription(
-            id: "sim", runbook: "test", title: nil, operator: "test", machine: "here",
-            leavesNotes: true),
-          plan: state.plan, binding: state.binding, by: opener)
-      case .resume: try? RunOpening(resuming: state, options, by: opener)
-      case .rollback: try? RunOpening(rollingBack: state, without: without, by: opener)
-      case .cancel: try? RunOpening(cancelling: state, by: opener)
+  /// A task in doubt runs again, or stays as it is if its rollback lacks a value. The operator vouches for it only
+  /// if `unless` keeps it from printing its output again. An edit that the engine refuses is dropped.
+  private mutating func resumption(adopting edited: EffectRunbook?) throws -> EffectCommand {
+    var plain = EffectCommand(verb: .resume)
+    guard let state else { return plain }
+    plain.options.without = [lost].compactMap(\.self)
+    for (id, doubt) in state.doubts.sorted(by: { $0.task.description < $1.task.description }) {
+      let name = TaskName(id.description)
+      switch doubt {
+      case .valueLost: plain.options.skippedRollbacks.append(name)
+      case .outputLost:
+        plain.options.accepted.append(name)
+        past.vouched.formUnion(runbook.steps.filter { id.step.hasSuffix("/" + $0.name) }.map(\.id))
+      default: plain.options.rerun.append(name)
       }
-    guard let opening else { return nil }
-    if let edited, options.review != nil {
-      let old = runbook.body.split(separator: "\n")
-      report.story += edited.body.split(separator: "\n").filter { !old.contains($0) }.map {
+    }
+    guard let edited, let compiled = try? edited.compile(venue.setting) else { return plain }
+    var command = plain
+    func review() -> AdoptionReview {
+      AdoptionReview(
+        state, plan: compiled.plan, binding: compiled.binding, sources: [:],
+        rerun: command.options.rerun,
+        accepted: command.options.accepted, without: command.options.without, by: "test")
+    }
+    let first = review()
+    for open in first.undecided {
+      let names = open.tasks.map { TaskName($0.description) }
+      if choices.chance(1, in: 2) {
+        command.options.accepted += names
+      } else {
+        command.options.rerun += names
+      }
+    }
+    (command.runbook, command.options.review) = (edited, first.undecided.isEmpty ? first : review())
+    if command.options.review?.isSettled == true { return command }
+    report.story.append("an edit is refused: \(command.options.review?.problems ?? [])")
+    return plain
+  }
+
+  /// - Parameter killed: half of these commands are.
+  private mutating func perform(_ given: EffectCommand, killed: Bool = false) async throws {
+    var command = given
+    if killed, choices.chance(1, in: 2) {
+      command.killedAfter = Int.random(in: 0...40, using: &choices)
+    }
+    noteDoubts()
+    guard try await venue.perform(command) else {
+      return report.story.append("$ \(command)  # refused")
+    }
+    if let edited = command.runbook {
+      let old = runbook.text.split(separator: "\n")
+      report.story += edited.text.split(separator: "\n").filter { !old.contains($0) }.map {
         "edit: \($0)"
       }
       runbook = edited
-      hosts.world.withLock { $0.runbook = edited }
+      if edited.tag == EffectRunbook.skippingTag { past.mayHaveSkipped = true }
     }
-    report.story.append(
-      verb == .resume
-        ? "$ resume accept \(options.accepted) rerun \(options.rerun) skip \(options.skippedRollbacks)"
-        : "$ \(verb)")
-    return try await drive(
-      opening, killedAfter: killed ? Int.random(in: 0...40, using: &choices) : nil)
-  }
-
-  /// Nobody vouches for a task in doubt: it runs again, or stays as it is if its rollback lacks a value.
-  private mutating func options(
-    in state: RunState, adopting edited: EffectRunbook?, without: [String]
-  ) throws
-    -> ResumeOptions
-  {
-    var options = ResumeOptions()
-    options.without = without
-    for (id, doubt) in state.doubts.sorted(by: { $0.task.description < $1.task.description }) {
-      let name = TaskName(id.description)
-      if let step = runbook.steps.first(where: { id.step.hasSuffix("/" + $0.name) }) {
-        hosts.noteDoubt(about: step, on: id.host ?? "")
-      }
-      if doubt == .valueLost {
-        options.skippedRollbacks.append(name)
-      } else {
-        options.rerun.append(name)
-      }
-    }
-    guard let edited else { return options }
-    let compiled = try TestRunbook(edited.body, hosts: 2)
-    func review() -> AdoptionReview {
-      AdoptionReview(
-        state, plan: compiled.plan, binding: compiled.binding, sources: [:], rerun: options.rerun,
-        accepted: options.accepted, without: without, by: "test")
-    }
-    for open in review().undecided {
-      let names = open.tasks.map { TaskName($0.description) }
-      if choices.chance(1, in: 2) { options.accepted += names } else { options.rerun += names }
-    }
-    options.review = review()
-    return options
-  }
-
-  private mutating func drive(_ opening: RunOpening, killedAfter: Int?) async throws -> DriveEnd {
-    let (journal, fleet) = (simulation.journal, simulation.fleet)
-    await journal.crash(
-      at: killedAfter.map { journal.contents.facts.count + opening.facts.count + $0 })
-    await journal.setKills { fleet.setEngineDead(true) }
-    fleet.setEngineDead(false)
-    let end = try await simulation.drive(opening)
-    await journal.crash(at: nil)
-    let world = hosts.world.withLock { world in
-      defer { world.log = [] }
-      return world
-    }
-    let state = await simulation.state
+    state = try await venue.state()
     report.story +=
-      world.log.map { "    " + $0 } + [
-        "    → \(state.outcome.map { "\($0)" } ?? "\(end)".prefix(60) + "")"
-      ]
-    if let outcome = state.outcome, outcome.isFinal {
-      let oracle = EffectOracle(world, state)
-      report.outcomes.append(outcome)
-      report.findings += outcome == .succeeded ? oracle.afterSuccess : oracle.afterRollback
+      try ["$ \(command)"]
+      + (venue.takeLog() + ["→ \(state.map(Self.end) ?? "")"]).map { "    " + $0 }
+    guard let state, let outcome = state.outcome, outcome.isFinal else { return }
+    let oracle = EffectOracle(runbook, try venue.aftermath(), state, past)
+    report.outcomes.append(outcome)
+    report.findings += outcome == .succeeded ? oracle.afterSuccess : oracle.afterRollback
+  }
+
+  private static func end(of state: RunState) -> String {
+    let failures = state.tasks { $0.hasFailed || $0.isUndoneBadly }
+      .map { "\($0.id) \($0.isUndoneBadly ? "undo \($0.undo)" : "\($0.phase)")" }
+    let steps = state.steps.compactMap { step, known in known.failure.map { "\(step.path) \($0)" } }
+    let how = state.outcome.map { "\($0)" } ?? state.owner.stopReason.map { "\($0)" } ?? "killed"
+    return ([how] + (failures + steps + state.doubts.map { "\($0) \($1)" }).sorted()).joined(
+      separator: "; "
+    )
+    .replacing(/Runbook\w+\.\w+\./, with: "")
+  }
+
+  private func noteDoubts() {
+    for (id, _) in state?.doubts ?? [] {
+      guard let step = runbook.steps.first(where: { id.step.hasSuffix("/" + $0.name) }) else {
+        continue
+      }
+      for host in id.host.map({ [$0] }) ?? ["local"] + EffectRunbook.hosts {
+        venue.noteDoubt(about: step, on: host)
+      }
     }
-    return end
   }
 }

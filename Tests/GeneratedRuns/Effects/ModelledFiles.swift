@@ -4,8 +4,6 @@
 /// Files and the services that load them, as `write.sh`, `undo.sh` and `reprise_apply` treat them. Each user has
 /// backups and notes of their own.
 struct ModelledFiles: Sendable {
-  typealias Site = ModelledHosts.Site
-
   /// What a built-in script is asked to do.
   struct Script: CustomStringConvertible {
     let writes: Bool
@@ -75,12 +73,9 @@ struct ModelledFiles: Sendable {
       || owed.contains(Owned(user: call.user, subject: call.values["reprise_mark"] ?? ""))
   }
 
-  mutating func apply(_ steps: [Int], _ call: SimulatedFleet.Call) {
+  mutating func apply(_ sites: [Site], _ call: SimulatedFleet.Call) {
     owed.remove(Owned(user: call.user, subject: call.values["reprise_mark"] ?? ""))
-    for step in steps {
-      let site = Site(step: step, host: call.host, item: call.values["item"])
-      loaded[site] = content[site]
-    }
+    for site in sites { loaded[site] = content[site] }
   }
 
   private mutating func owe(_ call: SimulatedFleet.Call) {

@@ -5,13 +5,6 @@ import Synchronization
 
 /// What the scripts of an `EffectRunbook` do to their hosts. A class, because the fleet and the trial share it.
 final class ModelledHosts: Sendable {
-  /// The part of the world that one task changes.
-  struct Site: Hashable, Sendable {
-    var step: Int
-    var host: String
-    var item: String?
-  }
-
   struct Object: Hashable, Sendable {
     var name: String
     /// Nobody else can remove it.
@@ -22,18 +15,38 @@ final class ModelledHosts: Sendable {
     var runbook: EffectRunbook
     /// Oldest first.
     var objects: [Site: [Object]] = [:]
+    var values: [Site: String] = [:]
     var files = ModelledFiles()
+    var tidied: Set<Site> = []
     /// Sites whose check has not held since their last action.
     var unchecked: Set<Site> = []
     /// Where the second alternative of a `first of` has run, by the first step of the first.
     var replaced: Set<Site> = []
     /// Names for which an action has started, whether or not it made them.
     var attempted: [Site: Set<String>] = [:]
-    var wrongUndos: [String] = []
+    var wrongUndos: Set<Site> = []
     var isOpen = false
+    var hasGrantedRights = false
     var leader = "db1"
     var log: [String] = []
     fileprivate var counts: [String: Int] = [:]
+
+    var aftermath: Aftermath {
+      var all = Aftermath()
+      all.changed = Set(objects.keys).union(values.keys).union(files.content.keys).filter(isChanged)
+      all.unapplied = Set(files.content.keys).union(files.loaded.keys).filter {
+        files.content[$0] != files.loaded[$0]
+      }
+      (all.unchecked, all.replaced, all.tidied, all.wrongUndos) = (
+        unchecked, replaced, tidied, wrongUndos
+      )
+      return all
+    }
+
+    func isChanged(_ site: Site) -> Bool {
+      objects[site]?.isEmpty == false || values[site] ?? "start" != "start"
+        || files.content[site] != nil
+    }
 
     /// Counts an execution, and returns its number.
     fileprivate mutating func count(_ what: String) -> Int {
@@ -60,7 +73,7 @@ final class ModelledHosts: Sendable {
     world.withLock { world in
       if call.script.contains("\n") { return builtIn(call, &world) }
       let words = call.script.split(separator: " ").map {
-        $0.hasPrefix("$") ? call.values[String($0.dropFirst())] ?? "" : String($0)
+        $0.hasPrefix("$") ? call.value(of: String($0.dropFirst())) ?? "" : String($0)
       }
       let result = run(words, call, &world)
       let user = call.user.map { " as \($0)" } ?? ""
@@ -76,17 +89,26 @@ final class ModelledHosts: Sendable {
     func holds(_ isTrue: Bool) -> SimulatedFleet.Result { .init(status: isTrue ? 0 : 1) }
     if words[0] == "leader" { return .init(output: world.leader) }
     guard let step = Int(words[1]).flatMap(world.runbook.step) else { return holds(world.isOpen) }
-    let site = Site(step: step.id, host: call.host, item: call.values["item"])
+    let site = Site(of: step, call)
     let objects = world.objects[site] ?? []
     let object = Object(name: words.count > 2 ? words[2] : "", user: call.user)
     switch words[0] {
     case "make": return make(object, step, site, &world)
     case "has" where step.has(.file):
       return holds(world.files.content[site]?.hasPrefix(object.name) == true)
+    case "has" where step.has(.value): return holds(world.values[site] == object.name)
+    case "get": return .init(output: world.values[site] ?? "start")
+    case "put":
+      world.values[site] = object.name
+      return holds(true)
+    case "tidy":
+      world.tidied.insert(site)
+      return holds(true)
+    case "ready": return holds(world.count("guard \(step.id)") != 2 * step.failure.check)
     case "has": return holds(objects.contains { object.name == "any" || $0.name == object.name })
     case "newest": return .init(status: objects.isEmpty ? 1 : 0, output: objects.last?.name ?? "")
     case "healthy":
-      let isThere = !objects.isEmpty || world.files.content[site] != nil
+      let isThere = step.isIdle || world.isChanged(site)
       guard world.count("check \(step.id)") != step.failure.check, isThere else {
         return holds(false)
       }
@@ -97,10 +119,12 @@ final class ModelledHosts: Sendable {
       return holds(true)
     case "keep": return .init(status: Int(words[3]) ?? 2)
     default:
-      if world.attempted[site]?.contains(object.name) != true {
-        world.wrongUndos.append("\(step.name) on \(site.host): no action has made “\(object.name)”")
+      // Given the default of an output, a rollback has to find by itself what a failed action has left.
+      let isBlind = object.name == "none"
+      if !isBlind, world.attempted[site]?.contains(object.name) != true {
+        world.wrongUndos.insert(site)
       }
-      world.objects[site]?.removeAll { $0 == object }
+      world.objects[site]?.removeAll { $0 == object || isBlind && $0.user == object.user }
       return holds(true)
     }
   }
@@ -112,34 +136,43 @@ final class ModelledHosts: Sendable {
     -> SimulatedFleet.Result
   {
     let number = world.count("action \(step.id)")
-    let object = Object(name: step.makesItsOwnName ? "n\(number)" : wanted.name, user: wanted.user)
+    let object = Object(
+      name: step.makesItsOwnName
+        ? "\(step.has(.secretOutput) ? "secret" : "name")\(number)" : wanted.name, user: wanted.user
+    )
     let fails = number == step.failure.action
     world.attempted[site, default: []].insert(object.name)
     if fails, step.has(.failsAtOnce) { return .init(status: 1) }
     world.unchecked.insert(site)
     var result = SimulatedFleet.Result(
       status: fails ? 1 : 0, output: object.name, looks: step.has(.slow) ? 3 : 0)
+    @Sendable func change(_ world: inout World) {
+      if step.has(.value) {
+        world.values[site] = object.name
+      } else {
+        world.objects[site, default: []].append(object)
+      }
+    }
     guard step.has(.catchesCancel) else {
-      world.objects[site, default: []].append(object)
+      change(&world)
       return result
     }
     result.catchesCancel = true
-    result.effect = { [self] in self.world.withLock { $0.objects[site, default: []].append(object) }
-    }
+    result.effect = { [self] in self.world.withLock { change(&$0) } }
     return result
   }
 
   /// The engine's own scripts, which end with the functions that they call.
   private func builtIn(_ call: SimulatedFleet.Call, _ world: inout World) -> SimulatedFleet.Result {
     // Nobody else changes the files, so no comparison finds anything.
-    if call.probe != nil { return .init() }
+    if call.probe != nil || call.values["reprise_handover"] != nil { return .init() }
     let script = ModelledFiles.Script(call)
     let path = call.values["reprise_path"] ?? ""
     var (status, isChanged, looks) = (0, false, 0)
-    if let step = Int(path.filter(\.isNumber)).flatMap(world.runbook.step),
+    if let step = Int(path.dropFirst().prefix(while: \.isNumber)).flatMap(world.runbook.step),
       script.writes || script.undoes
     {
-      let site = Site(step: step.id, host: call.host, item: call.values["item"])
+      let site = Site(of: step, call)
       let fails = script.writes && world.count("action \(step.id)") == step.failure.action
       if script.undoes {
         status = world.files.undo(site, call) ? 0 : 1
@@ -153,10 +186,12 @@ final class ModelledHosts: Sendable {
     if status == 0, script.applies, world.files.isDue(call) {
       let steps = world.runbook.blocks.first { $0.contains { $0.id == script.applied } }?
         .filter { $0.id == script.applied || $0.has(.phaseApply) }
-      if steps?.contains(where: { $0.has(.applyNeedsRoot) }) == true, call.user != "root" {
+      if steps?.contains(where: { $0.has(.applyNeedsRoot) }) == true, call.user != "root",
+        !world.hasGrantedRights
+      {
         status = 1
       } else {
-        world.files.apply(steps?.map(\.id) ?? [], call)
+        world.files.apply(steps?.map { Site(of: $0, call) } ?? [], call)
       }
       isChanged = true
     }
@@ -165,5 +200,12 @@ final class ModelledHosts: Sendable {
     }
     world.log.append("\(script) \(path) on \(call.host) as \(call.user ?? "-"): \(status)")
     return .init(status: status, looks: looks)
+  }
+}
+
+extension Site {
+  init(of step: EffectRunbook.Step, _ call: SimulatedFleet.Call) {
+    let host = call.host == "local" && step.has(.rolling) ? call.values["g"] : nil
+    self.init(step: step.id, host: host ?? call.host, item: call.values["item"])
   }
 }
