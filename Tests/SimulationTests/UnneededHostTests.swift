@@ -27,6 +27,24 @@ struct UnneededHostTests {
     #expect(world.log == ["work@db3"])
   }
 
+  @Test func aLimitDefersTheCheckThatAHostOutsideItWouldRepeat() async throws {
+    world.fail("work@db3")
+    let run = try world.simulate(
+      """
+      hosts voters is "db1", "db2"
+      hosts worker is "db3"
+      step quorum on any voters { check `quorum` lasting }
+      step work on worker { run `work` rollback `undo` }
+      """)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .ended(.failed))
+    run.fleet.setReachable("db2", false)
+    world.fail()
+    var options = ResumeOptions()
+    options.only = ["db3"]
+    #expect(try await run.drive(options) == .ended(.succeeded))
+  }
+
   @Test func aStepThatLosesItsAnyReachesTheOtherHosts() async throws {
     func body(_ any: String) -> String {
       "step flush on \(any) db { run `flush` no rollback \"a test\" } step verify { check `ready` }"

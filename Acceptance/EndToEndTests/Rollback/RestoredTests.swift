@@ -122,9 +122,36 @@ struct RestoredTests {
     try await Workplace().expect(
       #"input wanted = true step tune when wanted { write "HERE/conf" { content "new" } apply `false` }"#,
       """
-      ends 1 run work; ends 0 resume --adopt --input wanted=false --yes; grep -A1 'Left half done' said | grep tune
-      ends 0 report work; grep 'Left half done.*tune' said
+      ends 1 run work; ends 0 resume --adopt --input wanted=false --yes; grep -A1 'left half done' said | grep tune
+      ends 0 report work; grep 'left half done.*tune' said
       ends 0 rollback work --yes --dry-run; grep tune said
+      """)
+  }
+
+  @Test func aStepThatIsRemovedAfterItsActionFailedIsNamed() async throws {
+    try await Workplace().expect(
+      #"step look { check `true` } step tune { write "HERE/conf" { content "new" } apply `false` }"#,
+      """
+      ends 1 run work; echo 'runbook work { step look { check `true` } }' > runbooks/work.runbook
+      ends 0 resume --adopt --accept tune --yes; grep -A1 'left half done' said | grep tune
+      """)
+  }
+
+  @Test func aFileThatWasAlreadyRightDoesNotMakeTheRollbackPartial() async throws {
+    try await Workplace().expect(
+      #"step tune { write "HERE/conf" { content "new" } no rollback "it stays" }"#,
+      "printf new > conf; ends 0 run work; ends 0 rollback work --yes; grep 'is rolled back' said")
+  }
+
+  @Test func aNewAnswerThatRetractsAPhaseIsExplained() async throws {
+    try await Workplace().expect(
+      """
+      step question { ask go: bool "Go?" }
+      phase work when go { step a { run `true` rollback `true` } step b { run `false` rollback `true` } }
+      """,
+      """
+      ends 1 run work --answer go=true; sed -i 's/Go?/Go on?/' runbooks/work.runbook
+      ends 1 resume --adopt --rerun question --answer go=false --yes; grep 'does not hold with the new answer' said
       """)
   }
 
@@ -138,7 +165,7 @@ struct RestoredTests {
       ends 0 run work; ends 0 rollback work; [ ! -e first ]
       grep 'is partly rolled back' said; grep 'grant  the role app keeps its login' said
       ends 0 runs --json; grep '"isPartlyRolledBack":true' said
-      ends 0 report work; grep 'the role app keeps its login' said
+      ends 0 report work; grep 'the role app keeps its login' said; grep 'undone only in part' said
       """)
   }
 

@@ -83,6 +83,8 @@ extension Step {
 }
 
 extension TaskState {
+  package var hasRemainder: Bool { !changeLog.remainders.isEmpty }
+
   package func problem(ofTextPrintedBy attempt: AttemptKey) -> String? {
     changeLog.unreadable[attempt]
   }

@@ -1,4 +1,4 @@
-/// Finds the tasks whose action had run without success when a condition came to skip them. After a failure of `tune`,
+/// Finds the tasks whose action had run without success when they were skipped or removed. After a failure of `tune`,
 /// `resume --adopt --input wanted=false` lets this run succeed, although the file is written and not loaded:
 ///
 ///     step tune when wanted { write "/etc/app" { content "new" } apply `reload` }
@@ -11,7 +11,8 @@ package enum DroppedTasks {
   private static func isDropped(_ task: TaskState, _ state: RunState) -> Bool {
     guard task.isTouched, task.undo == .none else { return false }
     switch task.outcome {
-    case .done?, .doneByCheck?, .accepted?, .failed?, .partlyUndone?: return false
+    case .done?, .doneByCheck?, .accepted?, .partlyUndone?: return false
+    case .failed?: if state.index.step(task.id.step) != nil { return false }
     case .satisfied?:
       // Without checks, `unless` is all that says whether the work is done.
       let isFoundDone = state.lastForwardAttempt(of: task)?.end?.verdict == .satisfied

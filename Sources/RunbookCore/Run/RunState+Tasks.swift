@@ -156,7 +156,13 @@ extension RunState {
   /// order, each with the runbook's reason. For the whole run, also those that an adoption has removed.
   package var notUndone: [(step: StepPath, reason: String)] {
     if rollbacks.isEmpty { return [] }
-    let touched = Set(tasks.values.filter { $0.isTouched && isUndone($0.id) }.map(\.id.step))
+    func hasChanged(_ task: TaskState) -> Bool {
+      task.isTouched
+        && task.attempts.contains {
+          attempts[$0].map { $0.mayHaveActed && $0.end?.isUnchanged != true } == true
+        }
+    }
+    let touched = Set(tasks.values.filter { hasChanged($0) && isUndone($0.id) }.map(\.id.step))
     return index.steps.compactMap { step in
       guard touched.contains(step.path), let reason = step.reasonForNoRollback else {
         return nil

@@ -246,7 +246,10 @@ package struct RunState: Sendable {
       index.secretFlow.contains(writer.step, slot.name)
         && slot == self.slot(of: slot.name, by: writer)
     }
-    parts.owner.askAgain(checks: lastingTasks().filter { Participation(of: $0, for: .followUp, in: self) != .deferred }, outputs: outputs)
+    let checks = lastingTasks().filter { id in
+      [id, StandIn(for: id, in: self).task].allSatisfy { Participation(of: $0, for: .followUp, in: self) != .deferred }
+    }
+    parts.owner.askAgain(checks: checks, outputs: outputs)
     parts.owner.addRechecks(of: lastingDiscoveries())
   }
 

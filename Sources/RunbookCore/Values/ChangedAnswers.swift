@@ -48,7 +48,7 @@ extension TaskValues {
           !affected.isDisjoint(with: $0.writers)
         })
       {
-        return "`when \(when.text)` does not hold state.with the new answer; roll the run back"
+        return "`when \(when.text)` does not hold with the new answer; roll the run back"
       }
     }
     return nil

@@ -45,6 +45,8 @@ package struct ReportWords: Sendable {
     var text = state(row.state)
     if row.undo == .leftOut {
       text += self("; not undone: rollback skipped", " ; non défait : retour arrière ignoré")
+    } else if row.hasRemainder, row.undo == .done {
+      text += self(", then undone only in part", ", puis défait en partie seulement")
     } else if let undo = row.undo {
       text +=
         undo == .done || undo == .byCheck

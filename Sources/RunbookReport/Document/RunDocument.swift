@@ -14,6 +14,7 @@ package struct RunDocument: Sendable {
     /// Of the last action; nil where none ran.
     package var exitStatus: Int?
     package var undo: RowState?
+    var hasRemainder: Bool = false
     package var noRollback: String?
     /// Bytes that its actions printed and that are not in the journal.
     package var outputNotKept = 0
@@ -249,7 +250,8 @@ package struct RunDocument: Sendable {
       ended: task?.endedAt, length: task.flatMap { state.length(of: $0, now: now) },
       attempts: task.map(state.attemptCount) ?? 0,
       exitStatus: last?.end?.status,
-      undo: undo, noRollback: step.reasonForNoRollback,
+      undo: undo,
+      hasRemainder: task?.hasRemainder ?? false, noRollback: step.reasonForNoRollback,
       outputNotKept: (task?.attempts ?? []).compactMap { state.attempts[$0] }
         .reduce(0) { $0 + $1.output.skipped + $1.error.skipped },
       isChecked: !step.checks.isEmpty, items: state.items(at: id.instance), isUnchanged: task.map(state.isUnchanged) ?? false)

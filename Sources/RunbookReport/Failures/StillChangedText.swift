@@ -14,7 +14,7 @@ struct StillChangedText {
   var remainders: [Line] {
     list(
       changed.dropped,
-      under: "Left half done, because the step was skipped after its action had run:"
+      under: "Perhaps left half done, because the step was dropped after its action had run:"
     ) { _ in nil }
       + table(
         changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },

@@ -6,7 +6,7 @@ package struct StillChanged: Sendable {
   package let temporary: [TaskID]
   /// The `apply` steps whose files have changed, and that have not run.
   package let unapplied: [TaskID]
-  /// Tasks of a successful run whose action had run without success when a condition came to skip them.
+  /// Tasks of a successful run whose action had run without success when they were skipped or removed.
   package let dropped: [TaskID]
   /// Rollbacks that an operator has skipped.
   package let skipped: [TaskID]
@@ -82,7 +82,7 @@ package struct StillChanged: Sendable {
     [
       (words("Not undone yet", "Pas encore défait"), temporary),
       (words("Not applied yet", "Pas encore appliqué"), unapplied),
-      (words("Left half done", "Laissé à moitié fait"), dropped),
+      (words("Perhaps left half done", "Peut-être laissé à moitié fait"), dropped),
     ].compactMap { label, ids in
       let steps = ReportPage.grouped(ids, by: \.step).map { ids in
         let hosts = ids.compactMap(\.host).withoutRepeats
