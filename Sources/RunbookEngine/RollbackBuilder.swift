@@ -91,11 +91,9 @@ struct RollbackBuilder {
     // An attempt that ran only `apply` has left no note if none was pending, or if another user wrote the file.
     let mayOnlyApply = step.apply != nil && !step.unless.isEmpty
     if mayOnlyApply, pass.apply == .isPostponed { return false }
-    // Or if another run did.
-    let all = (state.tasks[id]?.attempts ?? []).compactMap { state.attempts[$0] }
-    let inherited = zip(all, all.dropFirst()).filter { PendingApply.isFound(by: $0.0, step) }.map(
-      \.1.id)
-    let succeeded = earlier.filter { !inherited.contains($0.id) }.last {
+    let withoutFile =
+      state.tasks[id].map { PendingApply(step, $0, in: state).attemptsWithoutFile } ?? []
+    let succeeded = earlier.filter { !withoutFile.contains($0.id) }.last {
       $0.end?.status == 0 && !(mayOnlyApply && $0.end?.isUnchanged == true)
     }
     return succeeded?.attempt.purpose == .forward

@@ -45,6 +45,57 @@ struct InterruptedChangeTests {
     #expect(order == ["set/conf", "set/apply", "set/conf", "set/apply"])
   }
 
+  /// The leader changes before the `apply` has started, or after it has failed.
+  @Test(arguments: ["wait", "reload"])
+  func anApplyStaysWhereItsFileWasWritten(failing: String) async throws {
+    let (leader, applied) = (Mutex("db1"), Mutex<[String]>([]))
+    let fleet = SimulatedFleet { host, script, _ in
+      let now = leader.withLock { $0 }
+      let name = script.hasSuffix("reprise_apply") ? "reload" : script
+      if name == "reload", now == "db2" { applied.withLock { $0.append(host) } }
+      return .init(status: name == failing && now == "db1" ? 1 : 0, output: now)
+    }
+    let run = try Simulation(
+      """
+      step find { output leader from `leader` lasting }
+      hosts primary in db from output leader
+      phase tune { step conf on primary { write "/conf" { content "new" } } step wait { check `wait` } apply `reload` }
+      """, hosts: 2, fleet: fleet)
+    #expect(try await run.drive() == .ended(.failed))
+    leader.withLock { $0 = "db2" }
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(applied.withLock { $0 } == ["db1"])
+  }
+
+  @Test func aCheckDoesNotStandInForTheApplyOfAnActionInDoubt() async throws {
+    let run = try world.simulate(
+      #"step conf on db { write "/conf" { content "new" } apply `reload` check `healthy` }"#,
+      hosts: 1)
+    try await kill(run, before: "conf") { try await run.drive() }
+    run.fleet.powerCut("db1")
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(
+      world.log.map { $0.hasSuffix("reprise_apply@db1") && !$0.contains("(reprise_write)") } == [
+        true
+      ])
+  }
+
+  @Test func unlessDoesNotSkipTheChecksOfWhatARollbackHasLeft() async throws {
+    let isMade = Mutex(false)
+    let fleet = SimulatedFleet { _, script, _ in
+      if script == "make" { isMade.withLock { $0 = true } }
+      let holds = script == "has" ? isMade.withLock { $0 } : script != "healthy"
+      return .init(status: script.hasPrefix("keep") ? Remainder.status : holds ? 0 : 1)
+    }
+    let run = try Simulation(
+      """
+      on failure rollback
+      step gate on db { run `gate` point of no return "it stays" }
+      step add on db { unless `has` run `make` check `healthy` rollback `keep $reprise_partly` }
+      """, hosts: 1, fleet: fleet)
+    for _ in 1...2 { #expect(try await run.drive() == .ended(.failed)) }
+  }
+
   @Test func anUnlessExpressionDoesNotTurnADoubtIntoAnEmptyOutput() async throws {
     func body(skips: Bool) -> String {
       "input skips = \(skips) step add on db { unless skips run `make` output id check `healthy` rollback `remove $id` }"

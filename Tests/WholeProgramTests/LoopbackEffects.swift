@@ -122,17 +122,12 @@ final class LoopbackEffects: EffectVenue {
     return true
   }
 
-  func lose(_ host: String) throws {
-    engine.lose(server: host == "db1" ? 0 : 1)
-    try put("leader", host == "db1" ? "db2" : "db1")
-  }
+  func lose(_ host: String) { engine.lose(server: host == "db1" ? 0 : 1) }
+  func elect(_ host: String) throws { try put("leader", host) }
 
   func calm() throws { try put("open", "") }
 
   func grantRights() throws { try put("rights", "") }
-
-  /// No power fails here, so an action in doubt has started.
-  func noteDoubt(about step: EffectRunbook.Step, on host: String) {}
 
   func takeLog() -> [String] {
     let lines = text(of: "log").split(separator: "\n").map(String.init)

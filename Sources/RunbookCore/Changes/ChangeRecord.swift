@@ -42,6 +42,10 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var undone: Set<AttemptKey> = []
   /// What rollbacks of the task have left behind. It is still there if the task runs again.
   var remainders: [Remainder.Cause] = []
+  /// How many attempts the task had when it was last found done.
+  var provenAttempts: Int = 0
+  /// The attempts that only ran the `apply` of an action in doubt, whose checks held.
+  var applying: Set<AttemptKey> = []
   /// Why the text that an attempt has printed is no value.
   var unreadable: [AttemptKey: String] = [:]
 
@@ -83,6 +87,12 @@ extension Step {
 }
 
 extension TaskState {
+  /// It has ended well by its own action, checks or `unless`, or by an operator's word. No condition has skipped it.
+  var isProven: Bool {
+    outcome == .satisfied
+      ? lastAnswers.contains { $0.stage == .unless && $0.answer == .holds } : hasSucceeded
+  }
+
   package var hasRemainder: Bool { !changeLog.remainders.isEmpty }
 
   package func problem(ofTextPrintedBy attempt: AttemptKey) -> String? {

@@ -9,18 +9,12 @@ package enum DroppedTasks {
   }
 
   private static func isDropped(_ task: TaskState, _ state: RunState) -> Bool {
-    guard task.isTouched, task.undo == .none else { return false }
-    switch task.outcome {
-    case .done?, .doneByCheck?, .accepted?, .partlyUndone?: return false
-    case .failed?: if state.index.step(task.id.step) != nil { return false }
-    case .satisfied?:
-      // Without checks, `unless` is all that says whether the work is done.
-      let isFoundDone = state.lastForwardAttempt(of: task)?.end?.verdict == .satisfied
-      if isFoundDone, state.index.step(task.id.step)?.checks.isEmpty == true { return false }
-    case nil, .abandoned?: break
-    }
+    // A failure that a successful run still has is that of a removed step, or of a replaced alternative.
+    guard task.isTouched, task.undo == .none, !task.isProven,
+      !task.hasFailed || state.index.step(task.id.step) == nil
+    else { return false }
     // A host that was left behind is named as such.
-    return task.attempts.dropFirst(task.attemptsBeforeRerun).contains {
+    return task.attempts.dropFirst(task.changeLog.provenAttempts).contains {
       state.attempts[$0]?.mayHaveActed == true
     }
       && !state.isUndone(task.id) && !state.namesLeftBehind.contains(task.id.host ?? "")

@@ -16,7 +16,13 @@ package struct PendingApply {
   /// Whether the task's next attempt, or the one in flight, runs `apply` without the action. The host knows whether
   /// a file has really changed.
   package var isAllThatIsLeft: Bool {
-    guard step.apply != nil, !step.unless.isEmpty else { return false }
+    guard step.apply != nil else { return false }
+    if let key = task.attempts.last, state.inFlight.contains(key),
+      task.changeLog.applying.contains(key)
+    {
+      return true
+    }
+    guard !step.unless.isEmpty else { return false }
     let earlier = task.attempts.filter { !state.inFlight.contains($0) }
       .compactMap { state.attempts[$0] }.filter { $0.attempt.purpose == .forward }
     if earlier.last.map({ Self.isFound(by: $0, step) }) == true { return true }
@@ -28,8 +34,15 @@ package struct PendingApply {
       || step.unless.contains { !$0.isAskedOnHost && !state.isFalse($0, task.id, step) }
   }
 
+  /// The attempts that only ran an `apply`, although no attempt of the task need have written a file.
+  package var attemptsWithoutFile: Set<AttemptKey> {
+    let all = task.attempts.compactMap { state.attempts[$0] }
+    return task.changeLog.applying.union(
+      zip(all, all.dropFirst()).filter { Self.isFound(by: $0.0, step) }.map(\.1.id))
+  }
+
   /// Whether `unless` has held in this attempt, and the host has noted an `apply` as pending, perhaps for another run.
-  package static func isFound(by attempt: AttemptState, _ step: Step) -> Bool {
+  private static func isFound(by attempt: AttemptState, _ step: Step) -> Bool {
     attempt.end?.verdict == .satisfied
       && attempt.answers.contains { step.isPendingApplyProbe($0) && !$0.text.isEmpty }
   }

@@ -22,7 +22,9 @@ extension RunState {
   package func isUnchanged(_ task: TaskState) -> Bool {
     task.outcome == .done
       && index.step(task.id.step).map { $0.changesFiles || $0.isApply == true } == true
-      && lastForwardAttempt(of: task)?.end?.isUnchanged == true
+      && lastForwardAttempt(of: task).map {
+        $0.end?.isUnchanged == true && !task.changeLog.applying.contains($0.id)
+      } == true
   }
 
   /// The end of an attempt as it is journaled. A script that has changed nothing ends its exchange, like one that

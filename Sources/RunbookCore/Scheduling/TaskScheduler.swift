@@ -171,18 +171,22 @@ struct TaskScheduler {
   ///     unless `installed`  run `install`  check `healthy`  retry 2
   private func skipAction(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     guard pass.waits, let task = pass.state.tasks[id] else { return pass.end(id, .satisfied) }
-    if PendingApply(step, task, in: pass.state).isAllThatIsLeft {
-      guard pass.state.cancelledBy == nil, !isUndoing else {
-        return pass.end(id, .failed(.cancelled))
-      }
-      return pass.gate.isBarred ? .active : AttemptStarter.start(id, .forward, &pass)
+    if PendingApply(step, task, in: pass.state).isAllThatIsLeft { return applyAlone(id, &pass) }
+    if step.checks.isEmpty || !task.isTouched && !task.hasRemainder {
+      return pass.end(id, .satisfied)
     }
-    if step.checks.isEmpty || !task.isTouched { return pass.end(id, .satisfied) }
     if let failure = pass.absentValues(of: id).failure(of: step) {
       return pass.end(id, .failed(failure))
     }
     pass.record(.roundBegun(id, .outputs))
     return .active
+  }
+
+  private func applyAlone(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    guard pass.state.cancelledBy == nil, !isUndoing else {
+      return pass.end(id, .failed(.cancelled))
+    }
+    return pass.gate.isBarred ? .active : AttemptStarter.start(id, .forward, &pass)
   }
 
   private func poll(
@@ -226,7 +230,9 @@ struct TaskScheduler {
         if let position = step.checks.firstIndex(where: { pass.state.isFalse($0, id, step) }) {
           return fail(id, .check(position), &pass)
         }
-        return pass.end(id, .doneByCheck)
+        // No check shows that the step's `apply` has run. The host knows whether it is still pending.
+        guard step.apply != nil, !isUndoing else { return pass.end(id, .doneByCheck) }
+        return applyAlone(id, &pass)
       case .outputFailed(let output, _):
         let failure: Failure = outputs.failure(at: output, last, task.lastAnswers)
         return isSettling ? fail(id, failure, &pass) : failOutput(id, failure, &pass)

@@ -56,7 +56,9 @@ extension RunState {
 extension TaskValues {
   /// Why the task must not start, if a repeated discovery no longer names its host.
   var departure: String? {
-    guard !state.changedDiscoveries.isEmpty, let host = id.host, !state.owner.isDriftIgnored else {
+    guard !state.changedDiscoveries.isEmpty, let host = id.host, !state.owner.isDriftIgnored,
+      state.index.step(id.step)?.isApply != true
+    else {
       return nil
     }
     for group in state.index.step(id.step)?.group.map(state.lineage) ?? [] {
@@ -94,7 +96,8 @@ enum Retargeting {
     if step.isOnAnyHost == true {
       members = [members.first(where: hosts.contains) ?? members.first].compactMap(\.self)
     }
-    let (known, wanted) = (Set(hosts), Set(members))
+    let written = ApplyHosts(of: step, instance, in: pass.state)?.written ?? []
+    let (known, wanted) = (Set(hosts), Set(members + written))
     let joined = members.filter { !known.contains($0) }
     let left = waiting.filter { !wanted.contains($0) }
     if joined.isEmpty, left.isEmpty { return }

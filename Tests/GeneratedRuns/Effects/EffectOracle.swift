@@ -3,12 +3,14 @@
 
 /// Compares the hosts with what a run says of itself at its end. Of the run it reads only what its closing lines name.
 struct EffectOracle {
-  /// What the operator has done that excuses a step.
+  /// What has happened that excuses a step.
   struct Past {
     /// The input has had the value at which conditions skip their steps.
     var mayHaveSkipped = false
     /// These steps were accepted with an output that may be incomplete, and so may mislead their rollback.
     var vouched: Set<Int> = []
+    /// An attempt of these may never have started. Undoing it is right all the same.
+    var doubted: [TaskID] = []
   }
 
   private let runbook: EffectRunbook
@@ -44,7 +46,9 @@ struct EffectOracle {
   }
 
   private var wrongUndos: [String] {
-    world.wrongUndos.filter { !past.vouched.contains($0.step) }.map {
+    world.wrongUndos.filter {
+      !past.vouched.contains($0.step) && !past.doubted.contains(where: $0.isOf)
+    }.map {
       "on \($0), what no action had made was undone"
     }
   }
@@ -65,17 +69,12 @@ struct EffectOracle {
   }
 
   private func isNamed(_ site: Site) -> Bool {
-    let name = "/s\(site.step)"
-    return changed.irreversible.contains { $0.step.hasSuffix(name) }
-      || changed.tasksNotUndone.contains {
-        $0.step.hasSuffix(name) && $0.host ?? site.host == site.host
-      }
+    changed.irreversible.contains { site.isOf(TaskID($0.step)) }
+      || changed.tasksNotUndone.contains(where: site.isOf)
   }
 
   private func isDropped(_ site: Site) -> Bool {
-    changed.dropped.contains {
-      $0.step.hasSuffix("/s\(site.step)") && $0.host ?? site.host == site.host
-    }
+    changed.dropped.contains(where: site.isOf)
   }
 
   private func remains(at sites: [Site]) -> [String] {
@@ -118,5 +117,11 @@ struct EffectOracle {
       step.isApplied && world.unapplied.contains($0) && !isNamed($0) && !isDropped($0)
     }
     .map { "\($0) is not applied" }
+  }
+}
+
+extension Site {
+  fileprivate func isOf(_ task: TaskID) -> Bool {
+    task.step.hasSuffix("/s\(step)") && task.host ?? host == host
   }
 }

@@ -81,6 +81,7 @@ package struct EffectTrial {
 
   private mutating func move() async throws {
     if lost == nil, choices.chance(1, in: 10) { try lose() }
+    if lost == nil, choices.chance(1, in: 6) { try elect(choices.pick("db2", "db2", "db1")) }
     if choices.chance(1, in: 4) { try await perform(EffectCommand(verb: .cancel)) }
     if isOver { return }
     var command = try resumption(adopting: choices.chance(2, in: 3) ? drawEdit() : nil)
@@ -94,8 +95,14 @@ package struct EffectTrial {
   private mutating func lose() throws {
     let host = choices.pick("db1", "db1", "db2")
     lost = host
-    try venue.lose(host)
+    venue.lose(host)
     report.story.append("\(host) is lost")
+    try elect(host == "db1" ? "db2" : "db1")
+  }
+
+  private mutating func elect(_ host: String) throws {
+    try venue.elect(host)
+    report.story.append("\(host) leads")
   }
 
   private mutating func drawEdit() -> EffectRunbook {
@@ -198,7 +205,6 @@ package struct EffectTrial {
     if killed, choices.chance(1, in: 2) {
       command.killedAfter = Int.random(in: 0...40, using: &choices)
     }
-    noteDoubts()
     guard try await venue.perform(command) else {
       return report.story.append("$ \(command)  # refused")
     }
@@ -215,6 +221,7 @@ package struct EffectTrial {
       try ["$ \(command)"]
       + (venue.takeLog() + ["→ \(state.map(Self.end) ?? "")"]).map { "    " + $0 }
     guard let state, let outcome = state.outcome, outcome.isFinal else { return }
+    past.doubted = state.attempts.values.filter(\.wasInDoubt).map(\.task)
     let oracle = EffectOracle(runbook, try venue.aftermath(), state, past)
     report.outcomes.append(outcome)
     report.findings += outcome == .succeeded ? oracle.afterSuccess : oracle.afterRollback
@@ -229,16 +236,5 @@ package struct EffectTrial {
       separator: "; "
     )
     .replacing(/Runbook\w+\.\w+\./, with: "")
-  }
-
-  private func noteDoubts() {
-    for (id, _) in state?.doubts ?? [] {
-      guard let step = runbook.steps.first(where: { id.step.hasSuffix("/" + $0.name) }) else {
-        continue
-      }
-      for host in id.host.map({ [$0] }) ?? ["local"] + EffectRunbook.hosts {
-        venue.noteDoubt(about: step, on: host)
-      }
-    }
   }
 }

@@ -7,14 +7,13 @@ package protocol EffectVenue {
   func state() async throws -> RunState?
   /// Returns false if the engine refuses the command.
   func perform(_ command: EffectCommand) async throws -> Bool
-  /// The host never answers again, and the other one leads.
-  func lose(_ host: String) throws
+  /// The host never answers again.
+  func lose(_ host: String)
+  func elect(_ host: String) throws
   /// Lets the last step's check hold, and ends all accidents.
   func calm() throws
   /// Lets every user run every `apply`.
   func grantRights() throws
-  /// The step's action may never have started there. Undoing it is right all the same.
-  func noteDoubt(about step: EffectRunbook.Step, on host: String)
   /// What the hosts have executed since the last call.
   func takeLog() throws -> [String]
   func aftermath() throws -> Aftermath

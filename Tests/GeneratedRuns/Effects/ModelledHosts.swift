@@ -59,16 +59,6 @@ final class ModelledHosts: Sendable {
 
   init(_ runbook: EffectRunbook) { world = Mutex(World(runbook: runbook)) }
 
-  /// An attempt in doubt may never have started. Undoing it is right all the same.
-  func noteDoubt(about step: EffectRunbook.Step, on host: String) {
-    world.withLock { world in
-      for item in [nil] + EffectRunbook.items.map(Optional.some) {
-        world.attempted[Site(step: step.id, host: host, item: item), default: []].insert(
-          world.runbook.tag)
-      }
-    }
-  }
-
   func run(_ call: SimulatedFleet.Call) -> SimulatedFleet.Result {
     world.withLock { world in
       if call.script.contains("\n") { return builtIn(call, &world) }

@@ -67,8 +67,9 @@ final class ModelledVenue: EffectVenue {
 
   func lose(_ host: String) {
     simulation.fleet.setReachable(host, false)
-    hosts.world.withLock { $0.leader = host == "db1" ? "db2" : "db1" }
   }
+
+  func elect(_ host: String) { hosts.world.withLock { $0.leader = host } }
 
   func calm() {
     hosts.world.withLock { $0.isOpen = true }
@@ -76,10 +77,6 @@ final class ModelledVenue: EffectVenue {
   }
 
   func grantRights() { hosts.world.withLock { $0.hasGrantedRights = true } }
-
-  func noteDoubt(about step: EffectRunbook.Step, on host: String) {
-    hosts.noteDoubt(about: step, on: host)
-  }
 
   func takeLog() -> [String] {
     hosts.world.withLock { world in

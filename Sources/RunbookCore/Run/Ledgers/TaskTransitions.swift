@@ -5,6 +5,7 @@ extension TaskState {
     rollbackSkippedBy = nil
     switch attempt.purpose {
     case .forward:
+      if case .polling(_, .settling) = phase { changeLog.applying.insert(attempt.key) }
       phase = .inFlight
       self.condition = condition
       isCompared = false
@@ -204,6 +205,7 @@ extension TaskState {
     if isUndoneWell, rollbackSkippedBy == nil {
       (isTouched, changeLog) = (false, ChangeLog(remainders: changeLog.remainders))
     }
+    if isProven, isTouched { changeLog.provenAttempts = attempts.count }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none
