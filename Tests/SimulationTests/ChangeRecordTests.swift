@@ -118,6 +118,37 @@ struct ChangeRecordTests {
     #expect(try await run.rollBack() == .ended(.rolledBack))
   }
 
+  @Test func anOutputSurvivesAnEditThatGivesEachHostItsOwn() async throws {
+    func body(_ place: String) -> String {
+      "step add on \(place) { run `make` output id rollback `remove $id` }"
+    }
+    world.answer("make", "c1")
+    world.fail("remove c1@db1")
+    let run = try world.simulate(body("any db"), hosts: 1)
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .ended(.rollbackFailed))
+    world.fail()
+    try await adopt(body("db"), in: run)
+    #expect(world.log == ["make@db1", "remove c1@db1", "remove c1@db1"])
+  }
+
+  @Test func eachHostOfAnAnyStepIsUndoneWithItsOwnOutput() async throws {
+    func body(_ code: String) -> String {
+      "step add on any db { run `\(code)` output id rollback `remove $id` } step verify { check `healthy` }"
+    }
+    world.answer("make@db1", "c1")
+    world.answer("remake@db2", "c2")
+    world.fail("healthy@local")
+    let run = try world.simulate(body("make"), hosts: 2)
+    _ = try await run.drive()
+    var options = ResumeOptions(
+      review: try await run.review(body("remake"), hosts: ["db1", "db2"], rerun: ["add"]))
+    options.only = ["db2"]
+    _ = try await run.drive(options)
+    _ = try await run.rollBack()
+    #expect(Set(world.log) == ["make@db1", "remake@db2", "remove c1@db1", "remove c2@db2"])
+  }
+
   @Test func aRollbackThatFailsHalfwayContinuesWithWhatIsLeft() async throws {
     let run = try await failed(Self.release("a"))
     try await adopt(Self.release("b"), in: run, rerun: ["unpack"])

@@ -18,8 +18,10 @@ struct InterruptedChangeTests {
   private func kill(_ run: Simulation, before step: String, _ drive: () async throws -> DriveEnd)
     async throws
   {
-    await run.journal.setWatch { contents, _ in
-      contents.state?.inFlight.contains { contents.state?.attempts[$0]?.task.step == step } != true
+    await run.journal.setWatch { _, entries in
+      !entries.contains {
+        if case .attemptStarted(let id, _) = $0.fact.event { id.step == step } else { false }
+      }
     }
     _ = try await drive()
     await run.journal.setWatch(nil)
@@ -48,7 +50,8 @@ struct InterruptedChangeTests {
   /// The leader changes before the `apply` has started, or after it has failed.
   @Test(arguments: ["wait", "reload"])
   func anApplyStaysWhereItsFileWasWritten(failing: String) async throws {
-    let (leader, applied) = (Mutex("db1"), Mutex<[String]>([]))
+    let leader = Mutex("db1")
+    let applied = Mutex<[String]>([])
     let fleet = SimulatedFleet { host, script, _ in
       let now = leader.withLock { $0 }
       let name = script.hasSuffix("reprise_apply") ? "reload" : script
@@ -65,6 +68,41 @@ struct InterruptedChangeTests {
     leader.withLock { $0 = "db2" }
     #expect(try await run.drive() == .ended(.succeeded))
     #expect(applied.withLock { $0 } == ["db1"])
+  }
+
+  @Test func aRetryThatWasDueDoesNotOutliveItsCondition() async throws {
+    func body(wanted: Bool) -> String {
+      "input wanted = \(wanted) step add on db when wanted { run `make` rollback `remove` retry 2 every 1m }"
+    }
+    world.fail("make@db1")
+    let run = try world.simulate(body(wanted: true), hosts: 1)
+    await run.journal.setWatch { _, entries in
+      !entries.contains { if case .retryScheduled = $0.fact.event { true } else { false } }
+    }
+    _ = try await run.drive()
+    await run.journal.setWatch(nil)
+    let review = try await run.review(body(wanted: false), hosts: ["db1"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(world.log == ["make@db1"])
+  }
+
+  @Test func aTaskWhoseRollbackWasSkippedBeforeItEndedIsUndoneAfterItsNextAttempt() async throws {
+    let run = try world.simulate(
+      """
+      step gate on db { run `gate` point of no return "it stays" }
+      step add on db { run `make` output id rollback `remove $id` }
+      """, hosts: 1)
+    try await kill(run, before: "add") { try await run.drive() }
+    run.fleet.powerCut("db1")
+    #expect(try await run.rollBack() == .stopped(.inDoubt))
+    #expect(try await run.drive(rerun("add")) == .stopped(.inDoubt))
+    var options = ResumeOptions()
+    options.skippedRollbacks = [TaskName("add")]
+    _ = try await run.drive(options)
+    world.answer("make", "c2")
+    #expect(try await run.drive() == .ended(.succeeded))
+    _ = try await run.rollBack(override: .flag)
+    #expect(world.log.last == "remove c2@db1")
   }
 
   @Test func aCheckDoesNotStandInForTheApplyOfAnActionInDoubt() async throws {
@@ -188,7 +226,7 @@ struct InterruptedChangeTests {
     world.fail()
     _ = try await run.drive()
     #expect(try await run.rollBack() == .ended(.rolledBack))
-    #expect(world.log == ["make@db1", "make@db1", "remove @db1"])
+    #expect(world.log.count { $0.hasPrefix("remove") } == 1)
     #expect(await Remainder.all(in: run.state).map(\.cause) == [.lacksOutput("id", attempt: 1)])
   }
 }

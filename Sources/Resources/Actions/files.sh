@@ -390,11 +390,10 @@ reprise_is_of_run() {
   esac
   _ago=$((_asked - _at))
   # Allow for the request's delay, which can be seconds on a slow link. Not for creation times: a file that
-  # someone created just before the run resumed must not count as the run's.
-  _late=3000
-  if [ "$1" = W ]; then _late=0; fi
+  # someone created just before the run resumed must not count as the run's. A period that means no always allows for it.
   for _period in $reprise_idle; do
-    _from=${_period%:*}
+    _from=${_period%:*} _late=3000
+    case $1$_from in W!*) ;; W*) _late=0 ;; esac
     if [ "$_ago" -le "$((${_from#!} + _late))" ] && [ "$_ago" -ge "${_period#*:}" ]; then
       [ "$_from" = "${_from#!}" ]
       return

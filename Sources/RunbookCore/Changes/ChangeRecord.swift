@@ -36,7 +36,7 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
 struct ChangeLog: Codable, Hashable, Sendable {
   /// The records of the attempts before the last one, oldest first.
   var earlier: [ChangeRecord] = []
-  /// The record of the last attempt, without its outputs, once the run's values have moved on.
+  /// The record of the last attempt, once the run's values have moved on. It has only those outputs that have moved.
   var pinned: ChangeRecord?
   /// The attempts whose change is undone, while that of others is not.
   var undone: Set<AttemptKey> = []

@@ -49,7 +49,9 @@ struct ChangeRecorder {
     if last.mayHaveActed {
       var record = arguments(of: task.id)
       record.attempts = [last.id]
-      for output in step.outputs { add(output, of: task, to: &record) }
+      for output in step.outputs where record.values[output.name] == nil {
+        add(output, of: task, to: &record)
+      }
       return records + [record]
     }
     // An attempt that `unless` has stopped may still read the outputs of the action before it, if it has its values.
@@ -118,9 +120,38 @@ extension ChangeRecorder {
     for step in after.index.steps where step.keepsRecords {
       recorders[step.path] = ChangeRecorder(step, in: after)
     }
-    return unpinned(in: before) { recorders[new($0).step] != nil }.map { (new($0), $1) }.filter {
-      id, record in
-      after.tasks.contains(id) && recorders[id.step]?.arguments(of: id).isAlike(record) == false
+    let changed = unpinned(in: before) { recorders[new($0).step] != nil }.map { (new($0), $1) }
+      .filter {
+        id, record in
+        after.tasks.contains(id) && recorders[id.step]?.arguments(of: id).isAlike(record) == false
+      }
+    // An output that changes between one value and one for each host is no longer where the run has stored it.
+    let moved = before.index.steps.flatMap { step -> [(TaskID, ChangeRecord)] in
+      let edited = after.index.step(new(step.path))?.outputs ?? []
+      let names = step.outputs.filter { old in
+        edited.contains { $0.name == old.name && $0.isByHost != old.isByHost }
+      }.map(\.name)
+      guard !names.isEmpty else { return [] }
+      let ids = before.tasks.keys.filter { $0.step == step.path && after.tasks.contains(new($0)) }
+      return keeping(names, of: ids, in: before).map { (new($0), $1) }
+    }
+    return changed + moved
+  }
+
+  /// The records of tasks of one step, with own outputs that the state is about to lose.
+  static func keeping(_ names: [String], of ids: [TaskID], in state: RunState) -> [(
+    TaskID, ChangeRecord
+  )] {
+    guard let step = ids.first.flatMap({ state.index.step($0.step) }), step.canBeUndone else {
+      return []
+    }
+    let recorder = ChangeRecorder(step, in: state)
+    return ids.compactMap { state.tasks[$0] }.filter(\.isTouched).map { task in
+      var record = recorder.arguments(of: task.id)
+      for name in names where task.outputsSet.contains(name) && record.values[name] == nil {
+        record.values[name] = state.outputs[state.slot(of: name, by: task.id)]
+      }
+      return (task.id, record)
     }
   }
 }

@@ -113,9 +113,7 @@ package struct RunState: Sendable {
         $0.lastPoll = nil
       }
     case .outputSet(let id, let name, let value):
-      if tasks[id]?.endOrder != nil, outputs[slot(of: name, by: id)] != value, tasks[id]?.outcome == nil {
-        pinChanges(after: id.instance)
-      }
+      pinChanges(before: name, of: id, becomes: value)
       parts.outputLedger.set(slot(of: name, by: id), to: value)
       parts.taskLedger.update(id) { $0.outputsSet.insert(name) }
     case .outputHeld(let id, let name, let check):
@@ -217,6 +215,16 @@ package struct RunState: Sendable {
       ChangeRecorder.unpinned(in: self) {
         index.part(of: $0.step) { $0.canBeUndone } == true && index.follows($0.instance, place)
       })
+  }
+
+  /// A task that runs again replaces its outputs, and so does another host of an `on any` step.
+  private mutating func pinChanges(before name: String, of id: TaskID, becomes value: Value) {
+    let slot = slot(of: name, by: id)
+    guard outputs[slot] != value, tasks[id]?.outcome == nil else { return }
+    let isShared = outputs[slot] != nil && slot.host == nil && id.host != nil
+    let others = isShared ? tasks(inBatch: id.batch).filter { $0.instance == id.instance && $0 != id } : []
+    pin(ChangeRecorder.keeping([name], of: others, in: self))
+    if tasks[id]?.endOrder != nil || !others.isEmpty { pinChanges(after: id.instance) }
   }
 
   private mutating func pin(_ records: [(TaskID, ChangeRecord)]) {

@@ -31,7 +31,10 @@ struct ScopeReopening {
       let isInPlace = task.isTouched && step.changesHost && !isUndone
       if isInPlace { changed.formUnion(ancestry) }
       let runsAgain = isReset(id.instance) ? !isInPlace : isUndone && step.isUndoneAtEnd != true
-      if runsAgain || task.hasFailed { tasks.append(id) }
+      // A task that has not ended runs again in any case, and must not count as undone then.
+      if runsAgain || task.hasFailed || task.outcome == nil && task.isUndoneWell {
+        tasks.append(id)
+      }
     }
     decisions = state.enteredScopes.union(state.leftOutScopes).union(state.steps.keys)
       .union(state.iterations.keys).filter(isReset).subtracting(changed)

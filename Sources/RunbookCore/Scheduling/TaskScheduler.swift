@@ -39,6 +39,13 @@ struct TaskScheduler {
     case .pausing(let until, let failure):
       guard pass.state.cancelledBy == nil else { return pass.end(id, .failed(.cancelled)) }
       guard !isUndoing else { return pass.end(id, .failed(failure)) }
+      // An adoption has reset the step, or a phase around it, so its conditions decide about the next attempt.
+      if pass.state.steps[id.instance]?.hosts.contains(id.target) != true
+        || pass.values(of: id).isInSkippedPhase
+      {
+        pass.reopen(id)
+        return .idle
+      }
       // Ignore `mayStart`: the task has already started, so a failed parallel branch does not
       // stop its retries.
       guard !pass.gate.isBarred else { return .active }

@@ -39,7 +39,7 @@ package struct TaskValues {
   }
 
   /// Whether an adoption has put the task's step into a phase whose `when` is false.
-  private var isInSkippedPhase: Bool {
+  var isInSkippedPhase: Bool {
     guard !state.leftOutScopes.isEmpty, let own = state.index.node(of: id.step) else {
       return false
     }

@@ -31,7 +31,13 @@ extension ValueStatus {
   /// Of an output of the task itself. One that the task's last action may have set is never `absent`.
   init(ofOutput name: String, of id: TaskID, in state: RunState) {
     let task = state.tasks[id]
-    if task?.changedSecrets.contains(name) == true {
+    // An adoption may have moved a secret output, or another host of an `on any` step may have replaced it.
+    lazy var isForgotten =
+      state.index.secretFlow.contains(id.step, name)
+      && state.secretWriters[state.slot(of: name, by: id)] != id
+    if task?.changedSecrets.contains(name) == true
+      || task?.outputsSet.contains(name) == true && isForgotten
+    {
       self = .lost([LostOutput(writer: id, name: name, cause: .changed)])
     } else if task?.outputsSet.contains(name) == true {
       self = .current

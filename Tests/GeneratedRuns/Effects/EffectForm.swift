@@ -42,6 +42,7 @@ package enum EffectForm: CaseIterable, Sendable {
     case .lastingOutput, .freshOutput, .agreedOutput, .cleansUp: [.looks]
     case .defaultOutput, .secretOutput, .ownOutputCheck: [.fetchedOutput]
     case .batchSizes, .parallelBatches, .mayFail, .mayFailShare: [.rolling]
+    case .asks: [.local]
     case .loopContinues: [.items]
     case .after: [.parallel]
     case .catchesCancel: [.slow]
