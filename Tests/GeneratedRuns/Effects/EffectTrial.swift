@@ -131,8 +131,9 @@ package struct EffectTrial {
     for round in 0..<16 where !isOver {
       guard let state else { break }
       if state.isDeadEnd || round >= 10 && round.isMultiple(of: 2) {
-        // A run may be unable to go forward, but only if it has lost something.
-        if !state.isDeadEnd, state.rollbacks.isEmpty, lost == nil { break }
+        // A run may be unable to go forward, but only if it has lost a value or the one host of a step.
+        let hasLostMeans = lost != nil && (state.lacksOnlyLostValues || runbook.has(.onOneHost))
+        if !state.isDeadEnd, state.rollbacks.isEmpty, !hasLostMeans { break }
         try await rollBack(insisting: true)
         continue
       }
