@@ -98,7 +98,8 @@ struct RollbackBuilder {
     }
     return succeeded?.attempt.purpose == .forward
       && !earlier.contains {
-        $0.attempt.purpose == .rollback && ($0.end?.status == nil || $0.wasInDoubt || $0.end?.cancelled == true)
+        $0.attempt.purpose == .rollback
+          && ($0.end?.status == nil || $0.wasInDoubt || $0.end?.cancelled == true)
           && !$0.isStoppedByGuard
       }
   }

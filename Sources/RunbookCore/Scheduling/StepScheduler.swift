@@ -4,10 +4,9 @@ enum StepScheduler {
     _ step: Step, node: Int, batch: [Int], mayStart: Bool, _ pass: inout SchedulingPass
   ) -> Advancement {
     let instance = Instance(step.path, batch: batch)
-    if mayStart {
-      Retargeting.apply(to: step, instance, &pass)
-      ApplyHosts(of: step, instance, in: pass.state)?.join(&pass)
-    }
+    if mayStart { Retargeting.apply(to: step, instance, &pass) }
+    // Also while nothing may start: the step would count as ended, and its block with it.
+    ApplyHosts(of: step, instance, in: pass.state)?.join(&pass)
     if mayStart, step.isOnAnyHost == true, let progress = move(step, node: node, instance, &pass) {
       return progress
     }
