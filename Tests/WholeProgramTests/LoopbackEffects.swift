@@ -46,7 +46,7 @@ final class LoopbackEffects: EffectVenue {
       }
       is() { case $forms in *" $1 "*) ;; *) return 1 ;; esac; }
       count() { echo >> "$1.count"; number=$(wc -l < "$1.count"); }
-      now() { cat "$site.objects" "$site.value" "$site.file" 2> /dev/null | grep -vx start || :; }
+      now() { grep -hsvx start "$site.objects" "$site.value" "$site.file" || :; }
       leader() { cat '\(world)/leader'; }
       opened() { test -e '\(world)/open'; }
       ready() { enter ready "$1"; count "guard$1"; test "$number" != $((2 * sickens)); }
@@ -61,8 +61,8 @@ final class LoopbackEffects: EffectVenue {
         echo "$name"
         test "$number" != "$fails"
       }
-      has() { enter has "$1"; now | grep -q "^${2#any}"; }
-      newest() { enter newest "$1"; now | tail -n 1 | cut -d ' ' -f 1 | grep .; }
+      has() { enter has "$1"; now > "$site.seen"; grep -q "^${2#any}" "$site.seen"; }
+      newest() { enter newest "$1"; awk 'END { if (!NR) exit 1; print $1 }' "$site.objects"; }
       get() { enter get "$1"; cat "$site.value" 2> /dev/null || echo start; }
       put() { enter put "$1"; echo "$2" > "$site.value"; }
       healthy() {
