@@ -67,7 +67,9 @@ extension ExchangeBuilder {
 
   /// When later `run` steps with `no rollback` were at work on the task's host. What changed then is meant to stay.
   private func periodsThatStay(after id: TaskID) -> [ClosedRange<Timestamp>] {
-    guard let own = state.tasks[id].flatMap(state.lastForwardAttempt)?.period else { return [] }
+    guard state.index.step(id.step)?.action?.rollback?.ownChanges == .duringLaterTasksOnHost,
+      let own = state.tasks[id].flatMap(state.lastForwardAttempt)?.period
+    else { return [] }
     let staying = Set(
       state.index.steps.filter { $0.reasonForNoRollback != nil && !$0.changesFiles }.map(\.path))
     if staying.isEmpty { return [] }

@@ -117,7 +117,7 @@ struct NewerWorkTests {
             no rollback "a test"
           }
           step ask { confirm "Does it work?" }
-          step last on all { run `true` rollback `true` }
+          step last on all { run `true` no rollback "a test" }
         """)
       #expect(try await site.reprise("run", "work").status == 75)
       // People come later than a moment after it has stopped.

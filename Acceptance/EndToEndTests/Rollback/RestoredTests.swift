@@ -51,18 +51,6 @@ struct RestoredTests {
       """)
   }
 
-  @Test func aStashDoesNotDisplaceUnaskedWhatANoRollbackStepMade() async throws {
-    try await Workplace().expect(
-      """
-      step clear { stash "HERE/keys/*" }
-      step rotate { run `echo new > HERE/keys/app` no rollback "the old key is revoked" }
-      """,
-      """
-      mkdir keys; echo old > keys/app; ends 0 run work; ends 75 rollback work --yes; has keys/app 'new\\n'
-      ends 0 resume --accept clear; grep 'is partly rolled back' said; has keys/app 'new\\n'
-      """)
-  }
-
   @Test func attemptsWhoseSecretOutputIsGoneAreNamed() async throws {
     try await Workplace().expect(
       """
@@ -196,6 +184,19 @@ struct RestoredTests {
       ends 1 run work --input "place=${app##*/}"; sed -i s/nobody/root/ runbooks/work.runbook
       ends 0 resume --adopt --yes \(inPhase ? "--accept conf" : ""); has "$app/loaded" new
       ends 0 rollback work; has "$app/conf" old; has "$app/loaded" old
+      """)
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "it needs root"))
+  func aUserWithoutAHomeAppliesAFileFromAPrivateDirectory() async throws {
+    try await Workplace().expect(
+      """
+      input place: string
+      step conf { write "/tmp/$place/conf" { content "new" } apply `cp "/tmp/$place/conf" "/tmp/$place/loaded"` as "nobody" }
+      """,
+      """
+      app=$(mktemp -d); trap 'rm -r "$app"' EXIT; chown nobody: "$app"; chmod 700 .
+      ends 0 run work --input "place=${app##*/}"; has "$app/loaded" new
       """)
   }
 

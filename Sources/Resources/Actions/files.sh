@@ -390,10 +390,11 @@ reprise_is_of_run() {
   esac
   _ago=$((_asked - _at))
   # Allow for the request's delay, which can be seconds on a slow link. Not for creation times: a file that
-  # someone created just before the run resumed must not count as the run's. A period that means no always allows for it.
+  # someone created just before the run resumed must not count as the run's.
+  _late=3000
+  if [ "$1" = W ]; then _late=0; fi
   for _period in $reprise_idle; do
-    _from=${_period%:*} _late=3000
-    case $1$_from in W!*) ;; W*) _late=0 ;; esac
+    _from=${_period%:*}
     if [ "$_ago" -le "$((${_from#!} + _late))" ] && [ "$_ago" -ge "${_period#*:}" ]; then
       [ "$_from" = "${_from#!}" ]
       return
@@ -591,8 +592,8 @@ reprise_with() {
 reprise_call() {
   # As part of a condition, the code would run without `set -e`.
   set +e
-  # The user may be unable to reach that directory by its path.
-  (set -e; cd -- "$reprise_start" 2> /dev/null || cd || exit; "$@")
+  # The user may be unable to reach that directory by its path, and may have no home.
+  (set -e; cd -- "$reprise_start" 2> /dev/null || cd 2> /dev/null || cd / || exit; "$@")
   _status=$?
   set -e
   # These statuses are for our own code alone.
