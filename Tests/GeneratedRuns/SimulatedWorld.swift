@@ -50,6 +50,8 @@ package final class SimulatedWorld: Sendable {
     /// For each host, the steps that came before a point of no return that has started.
     fileprivate var protected: [String: Set<String>] = [:]
     fileprivate(set) var started: Set<AttemptKey> = []
+    /// Those that ran only a step's pending `apply`, without its action.
+    fileprivate(set) var onlyApplied: Set<AttemptKey> = []
     /// What was wrong at the moment at which it happened.
     fileprivate(set) var violations: [Violation] = []
   }
@@ -98,6 +100,7 @@ package final class SimulatedWorld: Sendable {
         state.violations.append(Violation(oracle, "\(call.title) on \(call.host) \(text)"))
       }
       if !isIntended { report(.writeAhead, "started before its intent was committed") }
+      if call.function == ":" { state.onlyApplied.insert(call.key) }
       if !state.started.insert(call.key).inserted, !call.isRepeatable {
         report(.startedTwice, "started twice for one attempt, \(call.key)")
       }

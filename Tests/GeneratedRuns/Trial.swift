@@ -251,7 +251,7 @@ package struct Trial: Sendable {
         let one = Series(task: id, purpose: attempt.purpose)
         series[attempt.key] = one
         last[id] = attempt.key
-        guard started.contains(attempt.key) else { break }
+        guard started.contains(attempt.key), !world.now.onlyApplied.contains(attempt.key) else { break }
         let left = allowed[one, default: 1]
         allowed[one] = left - 1
         if left < 1 {
