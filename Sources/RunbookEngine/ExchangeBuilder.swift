@@ -19,7 +19,7 @@ package struct ExchangeBuilder {
     guard attempt.purpose == .forward else { return RollbackBuilder(of: id, self)?.exchange(attempt, now: now) }
     guard let step = state.index.step(id.step) else { return nil }
     let fileGuard = fileGuard(id, step, .forward)
-    var items = probes(.require, step.requires, id, step)
+    var items = ClockProbe.items(before: step, in: state.index) + probes(.require, step.requires, id, step)
     if let task = state.tasks[id], PendingApply(step, task, in: state).isAllThatIsLeft {
       items += [applyAlone(id, step)].compactMap(\.self)
     } else {
@@ -28,7 +28,9 @@ package struct ExchangeBuilder {
     }
     items += checksAndOutputs(id, step)
     var exchange = exchange(attempt.key, items, id, step, attempt: attempt.number)
-    if !fileGuard.isEmpty { exchange.environment["reprise_idle"] = ownPeriods(of: id, now: now) }
+    if !fileGuard.isEmpty {
+      exchange.environment.merge(LaterWork(after: id, in: state, now: now).variables) { $1 }
+    }
     if step.changesFiles || step.isApply == true {
       exchange.environment["reprise_unchanged"] = String(ExchangeEnd.unchangedStatus)
     }
@@ -44,8 +46,8 @@ package struct ExchangeBuilder {
     let items =
       switch purpose {
       case .forward:
-        probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
-          + probes(.check, step.checks, id, step) + outputs(id, step)
+        ClockProbe.items(before: step, in: state.index) + probes(.require, step.requires, id, step)
+          + probes(.unless, step.unless, id, step) + probes(.check, step.checks, id, step) + outputs(id, step)
       case .rollback: probes(.check, step.rollbackChecks, id, step)
       }
     return (items + fileGuard(id, step, purpose) + pendingApplyProbe(id, step)).reduce(0) { sum, item in

@@ -39,7 +39,7 @@ struct RollbackBuilder {
     // Only the action itself hands over to the engine.
     exchange.environment["reprise_handover"] = nil
     if !fileGuard.isEmpty {
-      exchange.environment["reprise_idle"] = present.ownPeriods(of: id, now: now)
+      exchange.environment.merge(LaterWork(after: id, in: present.state, now: now).variables) { $1 }
     }
     if step.rollback == .byAction {
       exchange.environment["reprise_done"] = hasLeftSomething ? "yes" : ""

@@ -133,8 +133,8 @@ struct HostFileTests {
       "files", shell,
       #"""
       _asked=1700000005000 reprise_idle=6000:4000
-      for time in 1700000000.123 1700000000,123 1700000000; do
-        stat() { case $2 in %.3Y) echo "$time" ;; *) echo 1700000000 ;; esac; }
+      for time in 1700000000.123456789 1700000000,123456789 1700000000; do
+        stat() { case $2 in %.9Y) echo "$time" ;; *) echo 1700000000 ;; esac; }
         reprise_is_of_run Y file && echo "$_at"
       done
       """#)

@@ -50,6 +50,16 @@ import Testing
       """#)
   }
 
+  @Test func norDoesItWhereTheHostCanNotNoteThat() async throws {
+    try await Workplace().expect(
+      #"step s { unless `grep -q new HERE/conf` write "HERE/conf" { content "new" } apply `false` }"#,
+      #"""
+      echo old > conf; ends 1 run work; mkdir bin
+      printf '#!/bin/sh\ncase $* in *kept*) exit 1 ;; esac\nexec /bin/mkdir "$@"\n' > bin/mkdir; chmod +x bin/mkdir
+      PATH=$PWD/bin:$PATH; ends 1 run work; grep 'no space for rollback data' said
+      """#)
+  }
+
   /// Either the write itself fails at first, or only its `apply`.
   @Test(arguments: ["test -e ../ready; echo new", "echo new"])
   func aLostBackupFailsTheRollback(_ content: String) async throws {

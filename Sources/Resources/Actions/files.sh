@@ -371,34 +371,44 @@ reprise_read_clock() {
   _asked=$((_asked / 1000000))
 }
 
-# Whether this run may have modified ($1 = Y) or created ($1 = W) the file $2: its time is in one of the
-# periods of reprise_idle, which are FROM:TO in milliseconds before _asked. Those that come first with a `!` mean no.
+# Whether this run may have modified ($1 = Y) or created ($1 = W) the file $2, and may undo that: its time is in one of
+# the periods of reprise_idle, and in none of reprise_staying, when steps with `no rollback` ran.
 reprise_is_of_run() {
-  _at=$(stat -c "%.3$1" -- "$2" 2> /dev/null) || :
+  if [ "$1" = W ] && [ -n "${reprise_staying-}" ] && reprise_read_time Y "$2" && reprise_is_staying; then return 1; fi
+  # Allow for the request's delay, which can be seconds on a slow link. Not for creation times: a file that
+  # someone created just before the run resumed must not count as the run's.
+  _late=0
+  # Not every filesystem knows when a file was made.
+  if [ "$1" = Y ] || ! reprise_read_time W "$2"; then
+    _late=3000
+    reprise_read_time Y "$2" || return 1
+  fi
+  ! reprise_is_staying && reprise_is_within "$reprise_idle" "$_at" "$_late"
+}
+
+# Sets _at to the time $1 of the file $2, in milliseconds. It may be up to _blur later. Fails if it is not known.
+reprise_read_time() {
+  _at=$(stat -c "%.9$1" -- "$2" 2> /dev/null) || :
+  _blur=999
+  case $_at in *[.,]*[1-9]*) _blur=0 ;; esac
   case $_at in
-    *[.,]???) _at=${_at%[.,]*}${_at##*[.,]} ;;
+    *[.,]?????????) _at=${_at%??????} && _at=${_at%[.,]*}${_at##*[.,]} ;;
     # BusyBox has no fractional seconds.
     *) _at=$(stat -c "%$1" -- "$2" 2> /dev/null)000 ;;
   esac
-  case $_at in
-    0* | *[!0-9]*)
-      # Not every filesystem knows when a file was made.
-      if [ "$1" = Y ]; then return 1; fi
-      reprise_is_of_run Y "$2"
-      return
-      ;;
-  esac
-  _ago=$((_asked - _at))
-  # Allow for the request's delay, which can be seconds on a slow link. Not for creation times: a file that
-  # someone created just before the run resumed must not count as the run's.
-  _late=3000
-  if [ "$1" = W ]; then _late=0; fi
-  for _period in $reprise_idle; do
-    _from=${_period%:*}
-    if [ "$_ago" -le "$((${_from#!} + _late))" ] && [ "$_ago" -ge "${_period#*:}" ]; then
-      [ "$_from" = "${_from#!}" ]
-      return
-    fi
+  case $_at in 0* | *[!0-9]*) return 1 ;; esac
+}
+
+reprise_is_staying() { reprise_is_within "${reprise_staying-}" "$((_at + _blur))" 3000; }
+
+# Whether a time from _at to $2 is in one of the periods $1, each FROM:TO. A bound is `@` and the host's time, or else
+# in milliseconds before _asked. Such a period begins $3 earlier.
+reprise_is_within() {
+  for _period in $1; do
+    _from=${_period%:*} _to=${_period#*:}
+    case $_from in @*) _from=${_from#@} ;; *) _from=$((_asked - _from - $3)) ;; esac
+    case $_to in @*) _to=${_to#@} ;; *) _to=$((_asked - _to)) ;; esac
+    if [ "$2" -ge "$_from" ] && [ "$_at" -le "$_to" ]; then return 0; fi
   done
   return 1
 }
@@ -567,10 +577,8 @@ reprise_note_owed() {
 }
 
 # Does for the files of an action what the action would do if it found them right, and says which runs have left their
-# `apply` pending. Never fails: the action, if it runs, reports what is wrong.
-reprise_take_over_apply() {
-  (reprise_with "${reprise_globs-$reprise_path}" reprise_owe_each) || :
-}
+# `apply` pending. Writes nothing, and so can't fail, unless there is one.
+reprise_take_over_apply() { reprise_with "${reprise_globs-$reprise_path}" reprise_owe_each; }
 
 reprise_owe_each() {
   for _owing; do reprise_owe "$_owing"; done

@@ -482,8 +482,8 @@ reprise_displace() {
   done
 }
 
-# Before a rollback: sets changed=1 if a file in the way was created while the run was not active. Files
-# created while it was active are moved aside and kept, without asking.
+# Before a rollback: sets changed=1 if a file in the way was created while the run was not active, or written while
+# a step with `no rollback` ran. Other files are moved aside and kept, without asking.
 reprise_compare_one() {
   [ -e "$place/$number.from" ] || return 0
   here=$(reprise_device "$place")

@@ -44,15 +44,8 @@ package struct PendingApply {
   /// Whether `unless` has held in this attempt, and the host has noted an `apply` as pending, perhaps for another run.
   private static func isFound(by attempt: AttemptState, _ step: Step) -> Bool {
     attempt.end?.verdict == .satisfied
-      && attempt.answers.contains { step.isPendingApplyProbe($0) && !$0.text.isEmpty }
-  }
-}
-
-extension Step {
-  /// The index of the probe that prints something if an `apply` is pending. It counts as a `require`, and always holds.
-  package var pendingApplyPosition: Int { guardPosition + 1 }
-
-  func isPendingApplyProbe(_ answer: ProbeAnswer) -> Bool {
-    answer.stage == .require && answer.index == pendingApplyPosition
+      && attempt.answers.contains {
+        $0.stage == .require && $0.index == step.pendingApplyPosition && !$0.text.isEmpty
+      }
   }
 }
