@@ -35,3 +35,14 @@ class Situation(ServedTest):
         ada.decide(run, "resume")
         run = ada.wait(run, "succeeded")
         self.assertEqual((run["failures"], run["notUndoneYet"]), ([], []))
+
+    def test_a_step_that_is_skipped_after_its_action_failed_is_named(self):
+        place = self.place
+        place.write(
+            "work", "input wanted = true step tune when wanted { run `false` rollback `true` }"
+        )
+        place.reprise("run", "work", status=1)
+        place.reprise("resume", "--adopt", "--input", "wanted=false", "--yes")
+        place.serve()
+        run = place.invite("ada").wait(place.runs()[0], "succeeded")
+        self.assertEqual(run["leftHalfDone"], ["tune"])

@@ -547,7 +547,7 @@ components:
       allOf:
         - $ref: "#/components/schemas/RunSummary"
         - type: object
-          required: [listedName, revision, questions, doubts, failures, notUndoneYet, notAppliedYet, decisions, leftBehind]
+          required: [listedName, revision, questions, doubts, failures, notUndoneYet, notAppliedYet, leftHalfDone, decisions, leftBehind]
           properties:
             listedName: {type: string, description: The runbook's name in `/runbooks`}
             revision: {$ref: "#/components/schemas/Revision"}
@@ -596,6 +596,10 @@ components:
             notAppliedYet:
               type: array
               description: Likewise, the `apply` steps whose files have changed
+              items: {$ref: "#/components/schemas/Task"}
+            leftHalfDone:
+              type: array
+              description: Tasks of a successful run that were skipped or removed after their action had run without success
               items: {$ref: "#/components/schemas/Task"}
             decisions:
               type: array

@@ -28,6 +28,7 @@ struct RunResource: Encodable {
       },
       notUndoneYet: situation.stillChanged.temporary.map(\.description),
       notAppliedYet: situation.stillChanged.unapplied.map(\.description),
+      leftHalfDone: situation.stillChanged.dropped.map(\.description),
       decisions: situation.decisions.filter(reader.mayMake).map(Decision.init),
       leftBehind: situation.leftBehind.map(LeftBehind.init), result: situation.result)
   }
@@ -48,6 +49,7 @@ struct RunResource: Encodable {
     let failures: [Failure]
     let notUndoneYet: [String]
     let notAppliedYet: [String]
+    let leftHalfDone: [String]
     let decisions: [Decision]
     let leftBehind: [LeftBehind]
     let result: StatedResult?
