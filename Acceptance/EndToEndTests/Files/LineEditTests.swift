@@ -48,6 +48,11 @@ struct LineEditTests {
       #"[s]\nid * : b = 2\nid * : r = 3\n"#
     ),
     (#"line "x" matching "^a""#, #"a \\\n  b\nc\n"#, #"x\nc\n"#),
+    (#"no line matching "^b""#, #"a \\\nb \\\nc\n"#, #"a \\\nc\n"#),
+    (#"line "b:" matching "^a:""#, #"["run"]\na:\n  - 80\n"#, #"["run"]\nb:\n  - 80\n"#),
+    (#"line "url: b?x=1" in section "s""#, #"[s]\nurl: a\n"#, #"[s]\nurl: b?x=1\n"#),
+    (#"line "a_b = 2" in section "s""#, #"[s]\nab = 1\n"#, #"[s]\nab = 1\na_b = 2\n"#),
+    (#"line "ftp://b" in section "s""#, #"[s]\nftp://a\n"#, #"[s]\nftp://a\nftp://b\n"#),
   ]
 
   @Test(arguments: ["awk", "busybox"])
@@ -88,6 +93,9 @@ struct LineEditTests {
     ("s", #"line "v = 1" in section "$text""#, "several lines"),
     ("s", #"line "empty = 1" in section "$text""#, "several lines"),
     ("s", #"line "dir = /" in section "$text""#, "several lines"),
+    ("s", #"line "empty = 1" in section "$text" no line "  x[] = 1""#, "several lines"),
+    ("s", #"line "y = 3" in section "$text""#, "below an empty value"),
+    ("s", #"line "max_size:1" in section "$text""#, "another spelling"),
     ("s", #"line "Max-Size = 1" in section "$text""#, "another spelling"),
     ("S", #"no line "max_size" in section "$text""#, "another spelling"),
   ])
@@ -95,7 +103,7 @@ struct LineEditTests {
     async throws
   {
     let file =
-      #"[s]\nk = a\n  x\nv = [\n  1,\n]\nmax_size = 2\nempty =\n  x[] = 1\ndir = C:\\\nflag\n"#
+      #"[s]\nk = a\n  x\nv = [\n  1,\n]\nmax_size = 2\nempty =\n  x[] = 1\n  y = 2\ndir = C:\\\nflag\n"#
     try await Workplace().expect(
       #"input text = "\#(text)" step set { write "HERE/f" { \#(edit) } }"#,
       #"printf '\#(file)' > f; ends 1 run work; grep '\#(reason)' said; has f '\#(file)'"#)
@@ -104,6 +112,10 @@ struct LineEditTests {
   @Test(arguments: [
     ("my.cnf", #"[S]\nmax-size=1\n  skip-x\n"#, #"[S]\nmax_size=2\n  skip-x\n"#),
     ("smb.conf", #"[s]\nMAX_SIZE = 1\n  b = 1\n"#, #"[s]\nmax_size=2\n  b = 1\n"#),
+    ("my.cnf", #"[s]\nmax_size  # why\n"#, #"[s]\nmax_size=2\n"#),
+    ("openssl.cnf", #"[s]\nmax_size=1\n[S]\nmax_size=1\n"#, #"[s]\nmax_size=2\n[S]\nmax_size=1\n"#),
+    ("smb.conf", #"[s]\nmax_size = 1 \\\n0\n"#, #"[s]\nmax_size=2\n"#),
+    ("a.service", #"[s]\na=1 \\\n\n[t]\n"#, #"[s]\na=1 \\\n\nmax_size=2\n\n[t]\n"#),
     ("a.service", #"[s]\nMax_Size=0\nmax_size=1 \\\nb=1\n"#, #"[s]\nMax_Size=0\nmax_size=2\n"#),
   ])
   func theNameOfAFileTellsItsDialect(_ name: String, _ before: String, _ after: String) async throws
@@ -111,6 +123,15 @@ struct LineEditTests {
     try await Workplace().expect(
       #"step set { write "HERE/\#(name)" { line "max_size=2" in section "s" } }"#,
       "printf '\(before)' > \(name); ends 0 run work; has \(name) '\(after)'")
+  }
+
+  @Test func aSubsectionOfGitKeepsItsCase() async throws {
+    try await Workplace().expect(
+      #"step set { write "HERE/gitconfig" { line "remote = new" in section "branch \"fix\"" } }"#,
+      #"""
+      printf '[branch "fix"]\nremote = a\n[branch "Fix"]\nremote = b\n' > gitconfig; ends 0 run work
+      [ "$(git config -f gitconfig branch.fix.remote) $(git config -f gitconfig branch.Fix.remote)" = 'new b' ]
+      """#)
   }
 
   @Test func validationNeitherChangesNorSeesTheOldFiles() async throws {

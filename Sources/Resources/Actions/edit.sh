@@ -27,6 +27,7 @@ reprise_edit() {
     6) echo "the value to change in $_path may have several lines: name the next one too, with \`line\` to keep it or \`no line\` to remove it" ;;
     7) echo "the name of a section for $_path is empty" ;;
     8) echo "$_path has the key in another spelling, which may be the same key: use that spelling, or \`matching\`" ;;
+    9) echo "the key in $_path is indented below an empty value, and may be part of that: use \`matching\`" ;;
     *) echo "$_path can't be read, or a pattern for it is invalid" ;;
   esac >&2
   exit 65
@@ -50,6 +51,8 @@ reprise_find_matches() {
 # In the awk program:
 #   head[n]       the line whose value the line n continues
 #   doubt[n]      the line that continues the value of n in some dialects only
+#   escaped[n]    the line before n ends with a backslash. In a file that may not be INI, nothing else continues a line
+#   nested[n]     the line n is indented below a key without a value
 #   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
 #   dropRest      removes the lines that continue the line n, but for those that an edit sets
@@ -57,21 +60,25 @@ reprise_find_matches() {
 reprise_apply_edits() {
   case $_path in
     */systemd/* | *.service | *.socket | *.timer | *.mount | *.target | *.network) _dialect=systemd ;;
+    */openssl*.cnf | */ssl/*.cnf | */pki/*.cnf) _dialect= ;;
     *.cnf) _dialect=mysql ;;
     */smb.conf | *gitconfig | */.git/config) _dialect=caseless ;;
     *) _dialect= ;;
   esac
-  reprise_edits=$reprise_edits LC_ALL=C awk -v dialect="$_dialect" '
+  case $_path in *.ini | *.cfg) _is_ini=1 ;; *) _is_ini=0 ;; esac
+  reprise_edits=$reprise_edits LC_ALL=C awk -v dialect="$_dialect" -v isIni="$_is_ini" '
     function trim(text) { sub(/^[ \t]+/, "", text); sub(/[ \t]+$/, "", text); return text }
     function hasKey(text) { return index(text, "=") || dialect == "" && text ~ /:[ \t]|:$/ }
     function key(text) {
-      if (!sub(/=.*/, "", text) && dialect == "") sub(/:([ \t].*)?$/, "", text)
+      if (dialect == "" && text ~ /^[ \t]*[-A-Za-z0-9_.]+:[ \t]/) sub(/:.*/, "", text)
+      else if (!sub(/=.*/, "", text) && dialect == "") sub(/:([ \t].*)?$/, "", text)
+      if (dialect == "mysql") sub(/[ \t]#.*/, "", text)
       text = trim(text)
       if (dialect == "mysql") { gsub(/-/, "_", text); sub(/^loose_/, "", text) }
       if (dialect == "caseless") gsub(/[ \t]/, "", text)
       return dialect == "mysql" || dialect == "caseless" ? tolower(text) : text
     }
-    function loosely(text) { gsub(/[-_ \t"]/, "", text); return tolower(text) }
+    function loosely(text) { gsub(/[ \t"]/, "", text); gsub(/-/, "_", text); return tolower(text) }
     function resembles(text, name, before) {
       before = text; sub(/[=:].*/, "", before)
       return text ~ /[=:]/ && (loosely(key(text)) == loosely(name) || loosely(before) == loosely(name))
@@ -81,10 +88,11 @@ reprise_apply_edits() {
       gsub(/\[[^]]*\]/, "", text)
       return hasKey(text) && text !~ /^[ \t]*-/
     }
-    function isIn(name, n) {
-      return dialect == "mysql" || dialect == "caseless" ? tolower(within[n]) == tolower(name) : within[n] == name
+    function folded(name, quote) {
+      quote = index(name "\"", "\"")
+      return dialect == "mysql" || dialect == "caseless" ? tolower(substr(name, 1, quote)) substr(name, quote + 1) : name
     }
-    function covers(e, n) { return section[e] == "" || isIn(section[e], n) && !(n in header) }
+    function covers(e, n) { return section[e] == "" || folded(within[n]) == folded(section[e]) && !(n in header) }
     function isByKey(e) {
       return section[e] != "" && pattern[e] == "" && line[e] != "" && (verb[e] == "set" || !hasKey(line[e]))
     }
@@ -98,7 +106,8 @@ reprise_apply_edits() {
     function join(n, isHeader, isDeeper) {
       isDeeper = indent[n] > indent[owner]
       if (isEscaped) {
-        if (dialect == "systemd" || isDeeper) head[n] = owner
+        escaped[n] = 1
+        if (dialect == "systemd" || dialect == "caseless" || isDeeper) head[n] = owner
         else doubt[owner] = n
       } else if (owner && isDeeper && dialect == "" && within[owner] != "" && hasKey(text[owner])) {
         if (!mayBeKey(text[n], text[owner])) head[n] = owner
@@ -110,24 +119,35 @@ reprise_apply_edits() {
       while (first < n) all = all text[first++]
       return gsub(/[[{]/, "", all) > gsub(/[]}]/, "", all) || gsub(/"/, "", all) % 2
     }
-    function dropRest(n, m) {
-      for (m = n + 1; m <= count && (m in head || text[m] ~ /^[ \t]*([#;].*)?$/); m++) {
+    function isBare(n) { return text[n] ~ /^[ \t]*([#;].*)?$/ }
+    function dropRest(n, isInIni, m) {
+      for (m = n + 1; m <= count && (m in head && (isInIni || m in escaped) || isBare(m)); m++) {
         if (m in head && !(m in wanted) && !(m in taken)) gone[m] = 1
       }
     }
-    function requireOneValue(n) {
-      if (n in doubt && !(doubt[n] in wanted) && !(doubt[n] in taken) && !(doubt[n] in gone)) exit 6
+    function requireOneValue(n, isInIni, m) {
+      if (!(n in doubt) || n in escaped || !isInIni && !(doubt[n] in escaped)) return
+      for (m = doubt[n]; m in gone && m <= count;) {
+        for (m++; m <= count && (m in head || isBare(m)); m++) continue
+        if (m > count || !(m in escaped) && indent[m] <= indent[n]) return
+      }
+      if (!(m in wanted) && !(m in taken)) exit 6
     }
-    function requireOneSpelling(e, n) {
+    function requireOwnKey(e, n) {
+      if (n in nested && isByKey(e) && line[e] !~ /^[ \t]/) exit 9
+    }
+    function requireOneSpelling(e, n, name) {
       if (dialect != "" || !isByKey(e)) return
+      name = key(line[e])
+      if (verb[e] == "set" && !hasKey(line[e]) && line[e] ~ /^[ \t]*[A-Za-z][-A-Za-z0-9_.]*:[^:\057]+$/) sub(/:.*/, "", name)
       for (n = setAt[e] + 1; n <= count; n++) {
         if (n in head || n in header || n in wanted || n in taken || n in gone || text[n] ~ /^[ \t]*[#;]/) continue
-        if (verb[e] == "set" ? !covers(e, n) || !hasKey(line[e]) : tolower(within[n]) != tolower(section[e])) continue
-        if (resembles(text[n], key(line[e])) && (key(text[n]) != key(line[e]) || !covers(e, n))) exit 8
+        if (verb[e] == "set" ? !covers(e, n) || !hasKey(line[e]) && name == key(line[e]) : tolower(within[n]) != tolower(section[e])) continue
+        if (resembles(text[n], name) && (key(text[n]) != key(line[e]) || !covers(e, n))) exit 8
       }
     }
     function indentation(n, m) {
-      for (m = n + 1; m <= count && (m in head || text[m] ~ /^[ \t]*([#;].*)?$/); m++) continue
+      for (m = n + 1; m <= count && (m in head || isBare(m)); m++) continue
       return dialect == "" && m <= count && indent[m] > 0 ? substr(text[n], 1, indent[n]) : ""
     }
     function load(n, name, rest, isHeader) {
@@ -139,9 +159,11 @@ reprise_apply_edits() {
         if (index(text[n], "\001")) exit 3
         ending[n] = n == count ? "" : sub(/\r$/, "", text[n]) ? "\r\n" : "\n"
         match(text[n], /^[ \t]*/); indent[n] = RLENGTH
-        isComment = text[n] ~ /^[ \t]*([#;].*)?$/
+        isComment = isBare(n)
         isHeader = text[n] ~ /^[ \t]*\[.*\][ \t]*([#;].*)?$/
         if (!isComment) join(n, isHeader)
+        if (!isComment && empty && indent[n] > indent[empty]) nested[n] = 1
+        else if (!isComment) empty = dialect == "" && text[n] ~ /[=:][ \t]*$/ ? n : 0
         if (!isComment || text[n] ~ /^[ \t]*$/) isEscaped = text[n] ~ /(^|[^\\])(\\\\)*\\$/
         if (!isComment && !(n in head)) owner = isHeader ? 0 : n
         if (isHeader && !(n in head)) {
@@ -159,15 +181,20 @@ reprise_apply_edits() {
     function set(e, n, new) {
       for (n = count; n > 0 && !fits(e, n); n--) continue
       if (n > 0) {
-        taken[n] = 1; setAt[e] = n
+        requireOwnKey(e, n)
+        taken[n] = e; setAt[e] = n
         new = (isByKey(e) && line[e] !~ /^[ \t]/ ? indentation(n) : "") line[e]
         if (text[n] != new && ending[n] == "") ending[n] = eol
         if (!(n in head) && new !~ /\\$/ && (text[n] != new || isByKey(e) && new !~ /[=:][ \t]*$/)) replaced[n] = text[n] != new
         text[n] = new
       } else if ((section[e], line[e]) in done) return
       else if (section[e] == "") added[count + 1] = added[count + 1] line[e] eol
-      else if (section[e] in last) added[last[section[e]]] = added[last[section[e]]] line[e] eol
-      else {
+      else if (section[e] in last) {
+        n = last[section[e]]
+        # An empty line ends a value whose last line has a backslash.
+        if (added[n] == "" && (dialect == "systemd" || dialect == "caseless") && text[n] ~ /\\$/ && !(n in taken)) added[n] = eol
+        added[n] = added[n] line[e] eol
+      } else {
         if (!(section[e] in fresh)) order[++sections] = section[e]
         fresh[section[e]] = fresh[section[e]] line[e] eol
       }
@@ -193,11 +220,12 @@ reprise_apply_edits() {
       load()
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "set"; n++) if (covers(e, n) && text[n] == line[e]) wanted[n] = 1
       for (e = 1; e <= edits; e++) if (verb[e] == "set") { set(e); done[section[e], line[e]] = 1 }
-      for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "remove"; n++) if (!(n in wanted) && fits(e, n)) gone[n] = e
+      for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "remove"; n++) if (!(n in wanted) && fits(e, n)) { requireOwnKey(e, n); gone[n] = e }
       for (n = 1; n <= count; n++) {
         if (n in head || !(n in gone || n in replaced)) continue
-        if (n in gone || replaced[n]) requireOneValue(n)
-        dropRest(n)
+        isInIni = isIni || section[n in gone ? gone[n] : taken[n]] != ""
+        if (n in gone || replaced[n]) requireOneValue(n, isInIni)
+        dropRest(n, isInIni)
       }
       for (e = 1; e <= edits; e++) requireOneSpelling(e)
       printf "%s", mark
