@@ -35,6 +35,16 @@ struct UnattendedHostTests {
       """)
   }
 
+  @Test func gcKeepsTheBackupOfAFileThatIsBeingApplied() async throws {
+    try await Workplace().expect(
+      #"step conf { write "HERE/conf" { content "new" } apply `cd HERE; touch begun; timeout 60 sh -c 'until [ -e go ]; do sleep 0.1; done'` }"#,
+      """
+      printf old > conf; "$reprise" run work < /dev/null > first 2>&1 & engine=$!
+      timeout 60 sh -c 'until [ -e begun ]; do sleep 0.1; done'; kill -KILL $engine; wait $engine || :
+      ends 0 gc --older-than 0; touch go; ends 0 rollback work --yes; has conf old
+      """)
+  }
+
   @Test(.timeLimit(.minutes(3))) func gcKeepsItsDirectoryUntilItHasEnded() async throws {
     try await Site.run(hosts: 2) { site in
       try site.writeRunbook(

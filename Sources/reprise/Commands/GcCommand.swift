@@ -68,7 +68,7 @@ struct GcCommand: Command {
       let found = try await RemoteState.directories(host)
       let known = await asTheyAreNow(known, found.map(\.path), store)
       let over = found.filter { known[$0.path].map { $0.isOver && $0.owner == nil } ?? false }
-      let running: Set<String> = over.isEmpty ? [] : try await RemoteState.running(host)
+      let running: Set<String> = found.isEmpty ? [] : try await RemoteState.running(host)
       let (ended, busy) = (over.filter { !running.contains($0.path) }, over.filter { running.contains($0.path) })
       let kept = found.filter { entry in !over.contains(entry) && known[entry.path] != nil }
       let foreign = found.filter { known[$0.path] == nil && !$0.path.hasPrefix("gc-") }
