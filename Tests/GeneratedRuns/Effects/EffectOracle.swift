@@ -11,6 +11,10 @@ struct EffectOracle {
     var vouched: Set<Int> = []
     /// An attempt of these may never have started. Undoing it is right all the same.
     var doubted: [TaskID] = []
+    /// The operator has skipped the rollback of these.
+    var skipped: Set<StepPath> = []
+    /// These have had more than one attempt, or one that failed. So an output that their rollback reads may be unknown.
+    var troubled: [TaskID] = []
   }
 
   private let runbook: EffectRunbook
@@ -42,7 +46,25 @@ struct EffectOracle {
   }
 
   var afterRollback: [String] {
-    wrongUndos + runbook.steps.flatMap { remains(at: sites(of: $0)) + notLoaded($0) }
+    wrongUndos + needlessNames
+      + runbook.steps.flatMap { remains(at: sites(of: $0)) + notLoaded($0) }
+  }
+
+  /// Naming a task excuses it, so the run must not name one that it could have undone.
+  private var needlessNames: [String] {
+    func has(_ path: StepPath, _ forms: EffectForm...) -> Bool {
+      runbook.steps.contains { path.hasSuffix("/" + $0.name) && forms.contains(where: $0.has) }
+    }
+    let steps = changed.irreversible.map(\.step).filter { !has($0, .noRollback, .noReturn) }
+    let remainders = changed.remainders.map(\.task).filter {
+      !has($0.step, .partialRollback) && !past.troubled.contains($0)
+    }
+    let skipped = changed.skipped.filter {
+      !past.skipped.contains($0.step) && hosts.contains($0.host ?? hosts[0])
+    }
+    return (steps + (remainders + skipped).map(\.description)).map {
+      "\($0) is named as not undone, for no reason"
+    }
   }
 
   private var wrongUndos: [String] {

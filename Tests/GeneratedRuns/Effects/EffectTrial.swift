@@ -217,12 +217,18 @@ package struct EffectTrial {
       runbook = edited
       if edited.tag == EffectRunbook.skippingTag { past.mayHaveSkipped = true }
     }
+    let skipped = command.options.skippedRollbacks.map(\.description)
+    past.skipped.formUnion(
+      state?.tasks.keys.filter { skipped.contains($0.description) }.map(\.step) ?? [])
     state = try await venue.state()
     report.story +=
       try ["$ \(command)"]
       + (venue.takeLog() + ["→ \(state.map(Self.end) ?? "")"]).map { "    " + $0 }
     guard let state, let outcome = state.outcome, outcome.isFinal else { return }
     past.doubted = state.attempts.values.filter(\.wasInDoubt).map(\.task)
+    past.troubled = state.attempts.values.filter {
+      $0.attempt.purpose == .forward && ($0.attempt.number > 1 || $0.end?.verdict != .complete)
+    }.map(\.task)
     let oracle = EffectOracle(runbook, try venue.aftermath(), state, past)
     report.outcomes.append(outcome)
     report.findings += outcome == .succeeded ? oracle.afterSuccess : oracle.afterRollback

@@ -165,6 +165,7 @@ final class ModelledHosts: Sendable {
       let site = Site(of: step, call)
       let fails = script.writes && world.count("action \(step.id)") == step.failure.action
       if script.undoes {
+        if step.has(.noRollback) || step.has(.noReturn) { world.wrongUndos.insert(site) }
         status = world.files.undo(site, call) ? 0 : 1
       } else if !(fails && step.has(.failsAtOnce)) {
         isChanged = world.files.write(site, call)
