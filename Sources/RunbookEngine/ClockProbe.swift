@@ -7,34 +7,42 @@ import RunbookCore
 ///     step start { run `app-init`  rollback `app-stop` }
 ///     step rotate { run `new-key > /srv/app/key`  no rollback "the old key is revoked" }
 enum ClockProbe {
-  /// Empty unless a step with `no rollback` follows files that may be restored. After a `stash`, the next step is
-  /// timed too, since its files are to be moved aside without asking.
-  static func items(before step: Step, in index: PlanIndex) -> [Exchange.Item] {
-    guard step.changesHost, let position = index.steps.firstIndex(where: { $0.path == step.path })
-    else { return [] }
-    let earlier = index.steps[..<position]
-    let stays = step.reasonForNoRollback != nil
-    guard stays || earlier.last(where: \.changesHost)?.reasonForNoRollback != nil else { return [] }
-    let restorable = earlier.filter { $0.rollback == .byAction }.compactMap(
+  /// Only for a step with `no rollback`, in a plan with files that may be restored. With a `stash`, the host's next
+  /// action is timed too, since its files are to be moved aside without asking.
+  static func items(before id: TaskID, _ step: Step, in state: RunState) -> [Exchange.Item] {
+    let steps = state.index.steps
+    guard step.changesHost, steps.contains(where: { $0.reasonForNoRollback != nil }) else {
+      return []
+    }
+    let restorable = steps.filter { $0.rollback == .byAction }.compactMap(
       \.action?.rollback?.ownChanges)
-    let followsStash = restorable.contains(.whileRunIsActive)
-    guard followsStash || stays && !step.changesFiles && !restorable.isEmpty else { return [] }
+    let hasStash = restorable.contains(.whileRunIsActive)
+    let isNeeded =
+      step.reasonForNoRollback != nil
+      ? !restorable.isEmpty : hasStash && followsStayingAction(id, in: state)
+    guard isNeeded else { return [] }
     let probe = Exchange.Probe(
-      stage: .require, index: step.clockPosition,
-      script: Exchange.Script(text: script(isPatient: followsStash)),
+      stage: .require, index: Survey.clock.rawValue,
+      script: Exchange.Script(text: script(isPatient: hasStash)),
       limit: ExchangeBuilder.defaultLimit)
     return [.probe(probe)]
   }
 
   /// In milliseconds, by the host's clock. No file made before the attempt is newer, and all that it made are.
-  static func start(of attempt: AttemptState, in index: PlanIndex) -> Int? {
-    let position = index.step(attempt.task.step)?.clockPosition
+  static func start(of attempt: AttemptState) -> Int? {
     guard
-      let answer = attempt.answers.first(where: { $0.stage == .require && $0.index == position }),
+      let answer = attempt.answers.first(where: { $0.survey == .clock }),
       let time = Int(String(decoding: answer.text.dropLast(), as: UTF8.self)),
       (1..<1 << 50).contains(time)
     else { return nil }
     return time
+  }
+
+  private static func followsStayingAction(_ id: TaskID, in state: RunState) -> Bool {
+    let previous = state.attempts.values.last {
+      $0.task.target == id.target && $0.end?.status != nil
+    }
+    return previous.flatMap { state.index.step($0.task.step) }?.reasonForNoRollback != nil
   }
 
   /// File times advance in ticks of up to 10 ms, so the script waits for the next one.

@@ -19,7 +19,7 @@ package struct ExchangeBuilder {
     guard attempt.purpose == .forward else { return RollbackBuilder(of: id, self)?.exchange(attempt, now: now) }
     guard let step = state.index.step(id.step) else { return nil }
     let fileGuard = fileGuard(id, step, .forward)
-    var items = ClockProbe.items(before: step, in: state.index) + probes(.require, step.requires, id, step)
+    var items = ClockProbe.items(before: id, step, in: state) + probes(.require, step.requires, id, step)
     if let task = state.tasks[id], PendingApply(step, task, in: state).isAllThatIsLeft {
       items += [applyAlone(id, step)].compactMap(\.self)
     } else {
@@ -30,6 +30,7 @@ package struct ExchangeBuilder {
     var exchange = exchange(attempt.key, items, id, step, attempt: attempt.number)
     if !fileGuard.isEmpty {
       exchange.environment.merge(LaterWork(after: id, in: state, now: now).variables) { $1 }
+      exchange.environment["reprise_foreign"] = endOfOtherUsersAttempt(id, step).map { String(now.milliseconds - $0.milliseconds) }
     }
     if step.changesFiles || step.isApply == true {
       exchange.environment["reprise_unchanged"] = String(ExchangeEnd.unchangedStatus)
@@ -46,7 +47,7 @@ package struct ExchangeBuilder {
     let items =
       switch purpose {
       case .forward:
-        ClockProbe.items(before: step, in: state.index) + probes(.require, step.requires, id, step)
+        ClockProbe.items(before: id, step, in: state) + probes(.require, step.requires, id, step)
           + probes(.unless, step.unless, id, step) + probes(.check, step.checks, id, step) + outputs(id, step)
       case .rollback: probes(.check, step.rollbackChecks, id, step)
       }

@@ -30,9 +30,20 @@ extension ExchangeBuilder {
     return [
       .probe(
         Exchange.Probe(
-          stage: .require, index: step.pendingApplyPosition, script: script,
+          stage: .require, index: Survey.pendingApply.rawValue, script: script,
           limit: Self.defaultLimit))
     ]
+  }
+
+  /// Nil unless the task's file was last written as another user, whose records the present one can't compare it with.
+  func endOfOtherUsersAttempt(_ id: TaskID, _ step: Step) -> Timestamp? {
+    guard step.action?.file != nil,
+      let last = state.tasks[id]?.attempts.compactMap({ state.attempts[$0] })
+        .last(where: { $0.attempt.purpose == .forward && $0.end?.status != nil }),
+      let record = ChangeRecord.all(of: id, in: state).last(where: { $0.attempts.contains(last.id) }
+      )
+    else { return nil }
+    return record.user == state.user(of: id) ? nil : last.endedAt
   }
 
   /// The probe that stops a retry or a rollback from replacing someone else's change, unless a person has chosen that.

@@ -34,19 +34,22 @@ struct LaterWork {
 
   private func ago(_ time: Timestamp) -> String { String(now.milliseconds - time.milliseconds) }
 
-  /// The later actions with `no rollback` on the task's host, oldest first. A written file's history knows of those
-  /// that are file actions.
+  /// The later actions with `no rollback` on the task's host, oldest first, unless the file's history has them.
   private var stayingAttempts: [AttemptState] {
     let paths = Set(
-      state.index.steps.filter { $0.reasonForNoRollback != nil && (isStash || !$0.changesFiles) }
+      state.index.steps.filter { $0.reasonForNoRollback != nil }
         .map(\.path))
-    guard let end, !paths.isEmpty else { return [] }
-    return attempts { paths.contains($0.id.step) && $0.isTouched && $0.id.host == id.host }
-      .filter {
-        $0.attempt.purpose == .forward && ($0.end == nil || $0.end?.status != nil)
-          && self.end(of: $0) > end
-      }
-      .sorted { $0.startedAt < $1.startedAt }
+    // A temporary stash clears the place for such work, and says that the old files come back.
+    let isMeantForThem = isStash && state.index.step(id.step)?.isUndoneAtEnd == true
+    guard let end, !paths.isEmpty, !isMeantForThem else { return [] }
+    return attempts {
+      paths.contains($0.id.step) && $0.isTouched && $0.id.host == id.host && !sharesHistory($0.id)
+    }
+    .filter {
+      $0.attempt.purpose == .forward && ($0.end == nil || $0.end?.status != nil)
+        && self.end(of: $0) > end
+    }
+    .sorted { $0.startedAt < $1.startedAt }
   }
 
   /// By the host's clock where it was read. If there are too many, the oldest become one.
@@ -56,10 +59,10 @@ struct LaterWork {
     return kept.map { attempt in
       let first = attempt.id == kept.first?.id ? staying[0] : attempt
       let from =
-        ClockProbe.start(of: first, in: state.index).map { "@\($0 + 1)" } ?? ago(first.startedAt)
+        ClockProbe.start(of: first).map { "@\($0 + 1)" } ?? ago(first.startedAt)
       let end = end(of: attempt)
       let next = onHost.filter { $0.id != attempt.id && (end...end + 1000).contains($0.startedAt) }
-        .compactMap { ClockProbe.start(of: $0, in: state.index) }.min()
+        .compactMap(ClockProbe.start).min()
       return from + ":" + (next.map { "@\($0)" } ?? ago(end))
     }
   }
@@ -121,12 +124,16 @@ struct LaterWork {
   /// Whether what the other task did to the task's files may be undone with them, although the host has no record of it.
   private func isCovered(_ other: TaskID) -> Bool {
     guard let step = state.index.step(other.step) else { return false }
-    if step.reasonForNoRollback != nil { return false }
-    let sharesHistory =
-      step.action?.file != nil && step.apply == nil
-      && state.index.step(id.step)?.action?.file != nil
-      && id.host == other.host && state.user(of: id) == state.user(of: other)
-    return !sharesHistory && (step.isUndoneAtEnd == true || state.isUndone(other))
+    return step.reasonForNoRollback == nil && !sharesHistory(other)
+      && (step.isUndoneAtEnd == true || state.isUndone(other))
+  }
+
+  /// Whether the host has recorded all that the other task wrote, where this task's user can read it.
+  private func sharesHistory(_ other: TaskID) -> Bool {
+    guard let step = state.index.step(other.step), step.action?.file != nil, step.apply == nil
+    else { return false }
+    return state.index.step(id.step)?.action?.file != nil && id.host == other.host
+      && state.user(of: id) == state.user(of: other)
   }
 
   private func attempts(ofTasks isWanted: (TaskState) -> Bool) -> [AttemptState] {

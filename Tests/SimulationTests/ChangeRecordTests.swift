@@ -48,6 +48,35 @@ struct ChangeRecordTests {
     #expect(await !run.state.hasLeftChanges)
   }
 
+  @Test(arguments: [1, 3])
+  func aStepBetweenTwoChangesIsUndoneBetweenThem(hosts: Int) async throws {
+    func body(_ version: String) -> String {
+      Self.release(version).replacing(
+        "step verify", with: "step link on db { run `link` rollback `unlink` } step verify")
+    }
+    world.fail("healthy@db1")
+    let run = try world.simulate(body("a"), hosts: hosts)
+    _ = try await run.drive()
+    let review = try await run.review(
+      body("b"), hosts: (1...hosts).map { "db\($0)" }, rerun: ["unpack"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(
+      world.log.dropFirst(3 * hosts).map { $0.prefix { $0 != "@" } }
+        == ["remove b", "unlink", "remove a"].flatMap { Array(repeating: $0, count: hosts) })
+  }
+
+  @Test func aRollbackThatIsAddedLaterUndoesEveryAttempt() async throws {
+    func body(_ version: String) -> String {
+      Self.release(version).replacing("rollback `remove $version`", with: #"no rollback "not yet""#)
+    }
+    let run = try await failed(body("a"))
+    try await adopt(body("b"), in: run, rerun: ["unpack"])
+    try await adopt(Self.release("c"), in: run, accept: ["unpack"])
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log == ["make a@db1", "make b@db1", "remove b@db1", "remove a@db1"])
+  }
+
   @Test func aRollbackThatReadsNoChangedValueRunsOnce() async throws {
     let run = try await failed(Self.release("a", rollback: "`stop`"))
     try await adopt(Self.release("b", rollback: "`stop`"), in: run, rerun: ["unpack"])

@@ -18,19 +18,40 @@ struct NoRollbackTests {
       """,
       """
       mkdir keys; echo old > keys/app; ends 0 run work; ends 75 rollback work --yes; has keys/app 'new\\n'
-      ends 0 resume --accept clear; grep 'is partly rolled back' said; has keys/app 'new\\n'
+      ends 0 resume --accept clear; grep 'is partly rolled back' said; grep 'reprise stash' said; has keys/app 'new\\n'
       """)
   }
 
-  @Test func inAFileThatAnotherStepHasMadeThere() async throws {
+  @Test(arguments: [
+    (": > keys/app", "echo new >> keys/app"), ("echo new > next", "mv next keys/app"),
+    ("mkdir keys/app; : > keys/app/key", "echo new > keys/app/key"),
+  ])
+  func inAFileThatAnotherStepHasMade(_ making: String, _ rotating: String) async throws {
     try await Workplace().expect(
       """
       step clear { stash "HERE/keys/*" }
-      step make { run `: > HERE/keys/app` rollback `true` }
-      step rotate { run `echo new >> HERE/keys/app` no rollback "the old key is revoked" }
+      step make { run `cd HERE; \(making)` rollback `true` }
+      step rotate { run `cd HERE; \(rotating)` no rollback "the old key is revoked" }
       """,
-      "mkdir keys; echo old > keys/app; ends 0 run work; ends 75 rollback work; has keys/app 'new\\n'"
-    )
+      "mkdir keys; echo old > keys/app; ends 0 run work; ends 75 rollback work; grep -rx new keys")
+  }
+
+  @Test(arguments: [
+    "run `mv HERE/next HERE/app/conf`", #"upload "../site/" to "HERE/app/""#,
+    #"write "HERE/secret" { content "password\n" } apply `cat HERE/secret >> HERE/app/conf`"#,
+  ])
+  func inAWrittenFile(_ action: String) async throws {
+    try await Workplace().expect(
+      #"""
+      step conf { write "HERE/app/conf" { content "new\n" } }
+      step prepare { run `echo password > HERE/next` rollback `true` }
+      step rotate { \#(action) no rollback "the old password is revoked" }
+      step later { run `true` rollback `true` }
+      """#,
+      """
+      mkdir app site; echo old > app/conf; echo password > site/conf
+      ends 0 run work; ends 75 rollback work; grep -x password app/conf
+      """)
   }
 
   @Test func alsoIfALaterStepHasChangedTheFileAgain() async throws {
@@ -49,9 +70,11 @@ struct NoRollbackTests {
     try await Workplace().expect(
       """
       on failure rollback
+      input extra = false
       step clear { stash "HERE/data/*" }
       step before { run `echo new > HERE/data/one` rollback `true` }
       step notify { run `true` no rollback "a message" }
+      step skipped when extra { run `true` rollback `true` }
       step after { run `echo new > HERE/data/two` rollback `true` }
       step verify { check `false` }
       """,
@@ -72,6 +95,42 @@ struct NoRollbackTests {
       step verify { check `false` }
       """#,
       "echo old > conf; ends 1 run work; has conf 'old\\n'")
+  }
+
+  @Test func norAboutAnEarlierIterationsApply() async throws {
+    try await Workplace().expect(
+      #"""
+      on failure rollback
+      for name in ["a", "b"] {
+        step note { run `true` no rollback "only a log" }
+        step conf { write "HERE/$name" { content "new\n" } apply `test "$(cat HERE/$name)" = old || echo tidied >> HERE/$name` }
+      }
+      step verify { check `false` }
+      """#,
+      "echo old | tee a > b; ends 1 run work; has a 'old\\n'; has b 'old\\n'")
+  }
+
+  @Test func norAtTheEndOfATemporaryStash() async throws {
+    try await Workplace().expect(
+      """
+      step hide { stash "HERE/app/*" rollback at end }
+      step measure { run `echo cold > HERE/app/cache` no rollback "only a benchmark" }
+      """,
+      "mkdir app; echo warm > app/cache; ends 0 run work; has app/cache 'warm\\n'")
+  }
+
+  @Test func theHostsTimeIsNotTakenForAPendingApply() async throws {
+    try await Workplace().expect(
+      #"""
+      step clear { stash "HERE/app/*" }
+      step note { run `true` no rollback "only a log" }
+      step conf { unless `true` write "HERE/conf" { content "new" } apply `true` }
+      step verify { check `test -e HERE/conf` }
+      """#,
+      """
+      ends 1 run work; sed -i 's/unless `true`/require `true` unless `false`/' runbooks/work.runbook
+      ends 0 resume --adopt --rerun conf --yes; has conf new
+      """)
   }
 
   @Test(.enabled(if: geteuid() == 0, "it needs root"))

@@ -3,6 +3,8 @@
 #
 # In:  reprise_idle   the periods in which the step's `apply`, or other steps that are being undone, may have changed
 #                     the file, each as FROM:TO in milliseconds ago; empty if there were none
+#      reprise_staying   those in which steps with `no rollback` ran
+#      reprise_foreign   for a retry: how many milliseconds ago the last attempt ended, if it ran as another user
 #
 # The entry points print what someone else has changed, and then exit with 1.
 
@@ -144,7 +146,17 @@ reprise_recheck_write() {
 }
 
 # Before a further attempt replaces the whole file.
-reprise_recheck_retry() { reprise_guard reprise_compare_retry; }
+reprise_recheck_retry() {
+  if [ -n "${reprise_foreign-}" ]; then reprise_guard reprise_compare_age; else reprise_guard reprise_compare_retry; fi
+}
+
+# Without the other user's records, the file's time has to tell.
+reprise_compare_age() {
+  reprise_read_clock
+  reprise_target
+  [ -f "$_file" ] && reprise_read_time Y "$_file" && [ "$_at" -gt "$((_asked - reprise_foreign))" ] || return 0
+  reprise_is_of_run Y "$_file" || echo "$_path was changed"
+}
 
 reprise_compare_retry() {
   reprise_read_clock

@@ -374,7 +374,10 @@ reprise_read_clock() {
 # Whether this run may have modified ($1 = Y) or created ($1 = W) the file $2, and may undo that: its time is in one of
 # the periods of reprise_idle, and in none of reprise_staying, when steps with `no rollback` ran.
 reprise_is_of_run() {
-  if [ "$1" = W ] && [ -n "${reprise_staying-}" ] && reprise_read_time Y "$2" && reprise_is_staying; then return 1; fi
+  # A rename changes only the time of the inode.
+  for _kind in ${reprise_staying:+Y Z}; do
+    if reprise_read_time "$_kind" "$2" && reprise_is_staying; then return 1; fi
+  done
   # Allow for the request's delay, which can be seconds on a slow link. Not for creation times: a file that
   # someone created just before the run resumed must not count as the run's.
   _late=0
@@ -388,13 +391,16 @@ reprise_is_of_run() {
 
 # Sets _at to the time $1 of the file $2, in milliseconds. It may be up to _blur later. Fails if it is not known.
 reprise_read_time() {
-  _at=$(stat -c "%.9$1" -- "$2" 2> /dev/null) || :
+  reprise_parse_time "$(stat -c "%.9$1" -- "$2" 2> /dev/null)" || reprise_parse_time "$(stat -c "%$1" -- "$2" 2> /dev/null)"
+}
+
+reprise_parse_time() {
   _blur=999
-  case $_at in *[.,]*[1-9]*) _blur=0 ;; esac
-  case $_at in
-    *[.,]?????????) _at=${_at%??????} && _at=${_at%[.,]*}${_at##*[.,]} ;;
+  case $1 in *[.,]*[1-9]*) _blur=0 ;; esac
+  case $1 in
+    *[.,]?????????) _at=${1%??????} && _at=${_at%[.,]*}${_at##*[.,]} ;;
     # BusyBox has no fractional seconds.
-    *) _at=$(stat -c "%$1" -- "$2" 2> /dev/null)000 ;;
+    *) _at=${1}000 ;;
   esac
   case $_at in 0* | *[!0-9]*) return 1 ;; esac
 }
@@ -552,6 +558,7 @@ reprise_owe() {
 reprise_note_owed() {
   _unsynced='' _number=0 _marks=${reprise_owed:+$reprise_owed$_newline}
   set -- "$1" "${2-}" "${reprise_mark-}" "${_kept-}" "${_store-}" "${_key-}"
+  if [ -n "$_marks" ]; then reprise_find_owners_stores "$1"; fi
   while [ -n "$_marks" ]; do
     reprise_mark=${_marks%%"$_newline"*} _marks=${_marks#*"$_newline"}
     _number=$((_number + 1))
@@ -561,8 +568,8 @@ reprise_note_owed() {
       : > "$_note.$_number.$reprise_run"
       _unsynced=$_unsynced$_store/owed$_newline
     fi
-    for _note in "$_note.$_number".*; do
-      if [ ! -e "$_note" ]; then continue; fi
+    for _note in "$_note.$_number".* "$_their_home/owed/$_digest.$_number".* "$_their_spare/owed/$_digest.$_number".*; do
+      if [ ! -e "$_note" ] || ! reprise_is_trusted_note "$_note"; then continue; fi
       reprise_find_kept apply make
       printf '%s\n' "$_note" >> "$_kept/owed"
       _unsynced=$_unsynced$_kept/owed$_newline$_kept$_newline
@@ -574,6 +581,22 @@ reprise_note_owed() {
   done
   reprise_mark=$3 _kept=$4 _store=$5 _key=$6
   reprise_protect_store
+}
+
+# If we are root and the file $1 is another user's, sets _them to that user, and _their_home and _their_spare to their
+# stores. An `apply` that has failed for lack of rights is noted there.
+reprise_find_owners_stores() {
+  _them='' _their_home=/nonexistent _their_spare=/nonexistent
+  [ "$reprise_uid" -eq 0 ] && [ -e "$1" ] && [ ! -O "$1" ] && _them=$(stat -L -c %u -- "$1") || return 0
+  _their_spare=/var/tmp/reprise-kept-$_them
+  _their_home=$(getent passwd "$_them" 2> /dev/null | cut -d : -f 6)/.local/state/reprise/kept-files
+}
+
+# Only who can change a file may have its `apply` run. The name goes into a list of files that root removes.
+reprise_is_trusted_note() {
+  case $1 in "$_their_home"/* | "$_their_spare"/*) ;; *) return 0 ;; esac
+  case ${1##*/} in *[!0-9A-Za-z._=-]*) return 1 ;; esac
+  [ "$(stat -c %u -- "$1")" = "$_them" ]
 }
 
 # Does for the files of an action what the action would do if it found them right, and says which runs have left their

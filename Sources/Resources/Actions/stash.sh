@@ -6,6 +6,7 @@
 #      reprise_done     for a rollback: not empty if the step succeeded, so a stash or note must exist
 #      reprise_idle     the periods in which this run was active after this step, each as FROM:TO in
 #                       milliseconds ago; TO is negative if the run is still active
+#      reprise_staying  those in which steps with `no rollback` ran on this host
 #
 # Attempt M moves the files of pattern N to TO/MARK/N.M and writes their number to TO/MARK/N.M.count.
 # TO/MARK/N.from names the source directory. Within a filesystem, files are renamed. Across filesystems they
@@ -492,11 +493,22 @@ reprise_compare_one() {
     name=${back##*/}
     if [ ! -e "$back" ] && [ ! -L "$back" ]; then continue; fi
     if [ ! -e "$directory/$name" ] && [ ! -L "$directory/$name" ]; then continue; fi
-    if ! reprise_is_of_run W "$directory/$name" && ! reprise_never_left "$back"; then
+    if { ! reprise_is_of_run W "$directory/$name" || reprise_holds_staying "$directory/$name"; } && ! reprise_never_left "$back"; then
       echo "$directory/$name is new"
       changed=1
     fi
   done
+}
+
+# Whether anything below $1 last changed while a step with `no rollback` ran.
+reprise_holds_staying() {
+  [ -n "${reprise_staying-}" ] && [ -d "$1" ] || return 1
+  find "$1" -xdev -exec stat -c %.9Z -- {} + 2> /dev/null | uniq | (
+    while read -r time; do
+      if reprise_parse_time "$time" && reprise_is_staying; then exit 0; fi
+    done
+    exit 1
+  )
 }
 
 reprise_compare_stash() {

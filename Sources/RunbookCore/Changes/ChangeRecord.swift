@@ -6,6 +6,9 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
   package var user: String?
   var action: Action?
   var rollback: Rollback
+  var apply: Code?
+  /// The task's `endOrder` after these attempts, if it has run again since.
+  var endOrder: Int?
   /// By the name under which the step reads them. No secret is among them.
   var values: [String: Value] = [:]
   /// The step's own outputs that were not set, because the action failed. `values` has their defaults.
@@ -24,10 +27,20 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
   /// Whether the action undoes itself.
   var isBuiltIn: Bool { action?.kind.rollback != nil }
 
+  /// Whether an adoption has replaced the action by one whose rollback, if it has any, can't undo this change.
+  func isOrphan(of step: Step) -> Bool {
+    switch (step.rollback, rollback) {
+    case (.code, _), (.refused, _), (.noReturn, _), (_, .notNeeded): false
+    case (.notNeeded, _): action != nil
+    case (.byAction, .refused), (.byAction, .noReturn): !isBuiltIn
+    case (.byAction, .code), (.byAction, .byAction): false
+    }
+  }
+
   /// Whether both stand for the same work, wherever their code is written. An unknown value is like no other.
   func isAlike(_ other: ChangeRecord) -> Bool {
     (user, values, unset) == (other.user, other.values, other.unset) && unknown.isEmpty
-      && other.unknown.isEmpty
+      && other.unknown.isEmpty && (rollback == .notNeeded) == (other.rollback == .notNeeded)
       && isBuiltIn == other.isBuiltIn && (!isBuiltIn || action?.source == other.action?.source)
   }
 }
@@ -42,6 +55,8 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var undone: Set<AttemptKey> = []
   /// What rollbacks of the task have left behind. It is still there if the task runs again.
   var remainders: [Remainder.Cause] = []
+  /// The task's `endOrder` when it was reopened, until its next attempt starts.
+  var lastEnd: Int?
   /// How many attempts the task had when it was last found done.
   var provenAttempts: Int = 0
   /// The attempts that only ran the `apply` of an action in doubt, whose checks held.
@@ -58,8 +73,10 @@ struct ChangeLog: Codable, Hashable, Sendable {
   /// Replaces the records when a further attempt starts.
   mutating func close(_ records: [ChangeRecord]) {
     let standing = records.filter { undone.isDisjoint(with: $0.attempts) }
+    defer { lastEnd = nil }
     (earlier, pinned, undone) = ([], nil, [])
-    for record in standing {
+    for var record in standing {
+      record.endOrder = record.endOrder ?? lastEnd
       if earlier.last?.isAlike(record) == true {
         earlier[earlier.count - 1].attempts += record.attempts
       } else {
@@ -75,8 +92,8 @@ extension AttemptState {
 }
 
 extension Step {
-  /// A file that stays needs its record too: its `apply` has to know who wrote it.
-  var keepsRecords: Bool { canBeUndone || changesFiles }
+  /// A change that is to stay needs its record too: an adoption may give it a rollback.
+  var keepsRecords: Bool { canBeUndone || changesHost }
 
   var canBeUndone: Bool {
     switch rollback {

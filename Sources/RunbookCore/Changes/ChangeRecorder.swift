@@ -27,7 +27,8 @@ struct ChangeRecorder {
   func arguments(of id: TaskID) -> ChangeRecord {
     if let pinned = state.tasks[id]?.changeLog.pinned { return pinned }
     let seen = state.asSeen(by: id) ?? state
-    var record = ChangeRecord(user: seen.user(of: id), action: step.action, rollback: step.rollback)
+    var record = ChangeRecord(
+      user: seen.user(of: id), action: step.action, rollback: step.rollback, apply: step.apply)
     let columns = seen.hostVariables(of: id.host)
     record.values = columns.mapValues(Value.string)
     for name in names {
@@ -91,6 +92,19 @@ extension ChangeRecord {
     else { return [] }
     return ChangeRecorder(step, in: state).records(of: task)
   }
+
+  /// The tasks with a change that no rollback undoes any more, since an adoption has replaced their action.
+  package static func orphaned(in state: RunState) -> [TaskID] {
+    state.tasks { task in
+      guard task.changeLog.hasRecords, task.isTouched, let step = state.index.step(task.id.step),
+        step.rollback == .byAction || step.rollback == .notNeeded && !task.isUndoneWell
+      else { return false }
+      return all(of: task.id, in: state).contains { $0.isOrphan(of: step) }
+    }.map(\.id)
+  }
+
+  package static let reasonForOrphans: String =
+    "the adopted runbook no longer has the action that ran"
 }
 
 extension ChangeRecorder {
@@ -117,7 +131,8 @@ extension ChangeRecorder {
     TaskID, ChangeRecord
   )] {
     var recorders: [StepPath: ChangeRecorder] = [:]
-    for step in after.index.steps where step.keepsRecords {
+    let acting = Set(before.index.steps.filter(\.changesHost).map { new($0.path) })
+    for step in after.index.steps where step.keepsRecords || acting.contains(step.path) {
       recorders[step.path] = ChangeRecorder(step, in: after)
     }
     let changed = unpinned(in: before) { recorders[new($0).step] != nil }.map { (new($0), $1) }

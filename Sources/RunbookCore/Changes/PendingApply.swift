@@ -25,12 +25,15 @@ package struct PendingApply {
     guard !step.unless.isEmpty else { return false }
     let earlier = task.attempts.filter { !state.inFlight.contains($0) }
       .compactMap { state.attempts[$0] }.filter { $0.attempt.purpose == .forward }
-    if earlier.last.map({ Self.isFound(by: $0, step) }) == true { return true }
+    // Once the task has been reopened, perhaps with an edited step, `unless` is asked again.
+    let underway = task.attempts.count(where: state.inFlight.contains)
+    let last = task.attemptsInSeries > underway ? earlier.last : nil
+    if last.map(Self.isFound) == true { return true }
     guard task.isTouched else { return false }
     guard let action = earlier.last(where: { $0.end == nil || $0.end?.status != nil }),
       action.end?.status != 0
     else { return false }
-    return earlier.last?.end?.verdict == .satisfied
+    return last?.end?.verdict == .satisfied
       || step.unless.contains { !$0.isAskedOnHost && !state.isFalse($0, task.id, step) }
   }
 
@@ -38,14 +41,14 @@ package struct PendingApply {
   package var attemptsWithoutFile: Set<AttemptKey> {
     let all = task.attempts.compactMap { state.attempts[$0] }
     return task.changeLog.applying.union(
-      zip(all, all.dropFirst()).filter { Self.isFound(by: $0.0, step) }.map(\.1.id))
+      zip(all, all.dropFirst()).filter { Self.isFound(by: $0.0) }.map(\.1.id))
   }
 
   /// Whether `unless` has held in this attempt, and the host has noted an `apply` as pending, perhaps for another run.
-  private static func isFound(by attempt: AttemptState, _ step: Step) -> Bool {
+  private static func isFound(by attempt: AttemptState) -> Bool {
     attempt.end?.verdict == .satisfied
       && attempt.answers.contains {
-        $0.stage == .require && $0.index == step.pendingApplyPosition && !$0.text.isEmpty
+        $0.survey == .pendingApply && !$0.text.isEmpty
       }
   }
 }

@@ -47,7 +47,8 @@ package struct UndoPlan {
     }
     let table = state.plan.environments[step.environment]
     let user = state.user(of: id)
-    let changes = Self.distinct(records, step, table, as: step.isApply == true ? .some(user) : nil)
+    let changes = Self.distinct(
+      records, step, state.plan, as: step.isApply == true ? .some(user) : nil)
     let undone = isWhole ? [] : task.changeLog.undone
     for change in changes.reversed() where undone.isDisjoint(with: change.record.attempts) {
       add(change, of: changes, table, state)
@@ -60,6 +61,15 @@ package struct UndoPlan {
       repeatApply(from: undone.isEmpty ? 1 : 0, state)
     }
     distinguishPasses()
+  }
+
+  /// If some passes are done, and the task had ended after the change that is next: its `endOrder` then. The tasks that
+  /// have ended since are undone first.
+  static func earlierEnd(of id: TaskID, in state: RunState) -> Int? {
+    guard state.tasks[id]?.changeLog.undone.isEmpty == false,
+      state.index.step(id.step)?.isApply != true
+    else { return nil }
+    return UndoPlan(of: id, in: state).passes.first?.record?.endOrder
   }
 
   private mutating func add(
@@ -114,14 +124,22 @@ package struct UndoPlan {
   ///
   /// - Parameter user: replaces the users of the records.
   private static func distinct(
-    _ records: [ChangeRecord], _ step: Step, _ table: NameTable, as user: String??
+    _ records: [ChangeRecord], _ step: Step, _ plan: Plan, as user: String??
   ) -> [Change] {
+    let table = plan.environments[step.environment]
+    let varying = Set(records.flatMap(\.values.keys)).filter { name in
+      records.contains { $0.values[name] != records[0].values[name] }
+    }
+    let inScripts = StepReads(step, table, isRollback: true).readByScripts(varying, in: plan)
     var changes: [Change] = []
     for (position, var record) in records.enumerated() {
       if let user { record.user = user }
-      guard var change = Change(record, step, table) else { continue }
+      guard var change = Change(record, step, table, alsoReading: inScripts) else { continue }
       change.isNewest = position == records.count - 1
-      if let twin = changes.firstIndex(where: { $0.identity.isAlike(change.identity) }) {
+      if let twin = changes.firstIndex(where: {
+        $0.record.isBuiltIn == record.isBuiltIn && $0.identity.isAlike(change.identity)
+      }) {
+        change.record.endOrder = changes[twin].record.endOrder
         change.record.attempts.insert(contentsOf: changes[twin].record.attempts, at: 0)
         changes[twin] = change
       } else {
@@ -140,11 +158,14 @@ package struct UndoPlan {
     var identity: ChangeRecord
 
     /// Nil if neither the step nor its earlier version can undo the record.
-    init?(_ record: ChangeRecord, _ current: Step, _ table: NameTable) {
+    init?(
+      _ record: ChangeRecord, _ current: Step, _ table: NameTable, alsoReading others: Set<String>
+    ) {
       self.record = record
       step = current
       if record.isBuiltIn {
         (step.action, step.rollback) = (record.action, .byAction)
+        if !current.changesFiles { step.apply = record.apply }
       } else if current.rollback == .byAction {
         (step.action, step.rollback) = (record.action, record.rollback)
       }
@@ -158,7 +179,8 @@ package struct UndoPlan {
       func isRead(_ name: String) -> Bool { reads.mentions(name) || tested.contains(name) }
       identity = ChangeRecord(
         user: record.user, action: reader.action, rollback: step.rollback,
-        values: record.values.filter { isRead($0.key) }, unset: record.unset.filter(isRead),
+        values: record.values.filter { isRead($0.key) || others.contains($0.key) },
+        unset: record.unset.filter(isRead),
         unknown: record.unknown.filter(isRead))
     }
 

@@ -134,7 +134,7 @@ extension Value {
 extension Step {
   /// The answer without the text that `keep nothing` forbids to store or show.
   package func kept(of answer: ProbeAnswer) -> ProbeAnswer {
-    guard keepsNothing ?? false, !isSurvey(answer) else { return answer }
+    guard keepsNothing ?? false, answer.survey == nil else { return answer }
     var answer = answer
     answer.errorText = []
     if answer.stage != .output { answer.text = [] }

@@ -14,17 +14,18 @@ extension ExchangeEnd {
 extension Step {
   /// The position of the probe that a file action adds to the step's requirements.
   package var guardPosition: Int { requires.count }
+}
 
-  /// The position of the probe that prints something if an `apply` is pending.
-  package var pendingApplyPosition: Int { guardPosition + 1 }
+/// A probe that only tells the engine something. It counts as a requirement, at a position that no edit of the step moves.
+package enum Survey: Int, Sendable {
+  /// Prints something if an `apply` is pending.
+  case pendingApply = 9998
+  /// Prints the host's time.
+  case clock = 9999
+}
 
-  /// The position of the probe that prints the host's time.
-  package var clockPosition: Int { guardPosition + 2 }
-
-  /// Whether it is one of the last two. They count as requirements, but only tell the engine something.
-  func isSurvey(_ answer: ProbeAnswer) -> Bool {
-    answer.stage == .require && answer.index > guardPosition
-  }
+extension ProbeAnswer {
+  package var survey: Survey? { stage == .require ? Survey(rawValue: index) : nil }
 }
 
 /// What a run knows about the files of its tasks.
@@ -41,9 +42,7 @@ extension RunState {
   /// The end of an attempt as it is journaled. A script that has changed nothing ends its exchange, like one that
   /// has failed, so the step's checks have yet to run.
   package func end(_ end: ExchangeEnd, of attempt: AttemptState) -> ExchangeEnd {
-    if case .requireFailed(let position) = end.verdict, let step = index.step(attempt.task.step),
-      position > step.guardPosition
-    {
+    if case .requireFailed(let position) = end.verdict, Survey(rawValue: position) != nil {
       // No requirement of the runbook has failed: the host can't run the step's code.
       let complaint = attempt.answers.last?.complaint ?? "the host could not run a script"
       var end = end

@@ -163,7 +163,9 @@ extension RunState {
         }
     }
     let touched = Set(tasks.values.filter { hasChanged($0) && isUndone($0.id) }.map(\.id.step))
+    let orphaned = Set(ChangeRecord.orphaned(in: self).filter(isUndone).map(\.step))
     return index.steps.compactMap { step in
+      if orphaned.contains(step.path) { return (step.path, ChangeRecord.reasonForOrphans) }
       guard touched.contains(step.path), let reason = step.reasonForNoRollback else {
         return nil
       }

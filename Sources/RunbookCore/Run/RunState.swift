@@ -204,7 +204,7 @@ package struct RunState: Sendable {
   private mutating func closeChanges(of id: TaskID) {
     guard let task = tasks[id], task.isTouched || task.changeLog.pinned != nil, let step = index.step(id.step)
     else { return }
-    let hasChange = step.keepsRecords && (task.isTouched || !step.changesHost)
+    let hasChange = task.isTouched || step.canBeUndone && !step.changesHost
     let records = hasChange ? ChangeRecorder(step, in: self).records(of: task) : []
     parts.taskLedger.update(id) { $0.changeLog.close(records) }
   }
@@ -213,7 +213,7 @@ package struct RunState: Sendable {
   private mutating func pinChanges(after place: Instance) {
     pin(
       ChangeRecorder.unpinned(in: self) {
-        index.part(of: $0.step) { $0.canBeUndone } == true && index.follows($0.instance, place)
+        index.part(of: $0.step) { $0.keepsRecords } == true && index.follows($0.instance, place)
       })
   }
 

@@ -1,6 +1,6 @@
 extension RunState {
   /// The tasks to undo, grouped by step, most recently ended first. An `apply` comes after its
-  /// files have been restored.
+  /// files have been restored. A task that has run again is in the place of its next change to undo.
   ///
   /// - Parameter isForecast: include actions that are still running, for which a rollback would wait.
   package func undoOrder(
@@ -10,6 +10,7 @@ extension RunState {
     var ends: [Instance: Int] = [:]
     var groups: [Instance: [TaskID]] = [:]
     var applies: [TaskID: Int] = [:]
+    var earlier: [(place: Double, tasks: [TaskID])] = []
     for id in tasks(in: node, scope) where isWanted(id) {
       guard let task = tasks[id], let step = index.step(id.step),
         !(step.isApply ?? false)
@@ -20,9 +21,14 @@ extension RunState {
       case .notNeeded, .refused, .noReturn: continue
       case .code, .byAction: break
       }
-      groups[id.instance, default: []].append(id)
-      let end = task.endOrder ?? .max
+      var end = task.endOrder ?? .max
       ends[id.instance] = max(ends[id.instance] ?? 0, end)
+      if let earlierEnd = UndoPlan.earlierEnd(of: id, in: self) {
+        end = earlierEnd
+        earlier.append((Double(end), [id]))
+      } else {
+        groups[id.instance, default: []].append(id)
+      }
       for apply in index.applies(after: id) {
         guard let own = index.node(of: apply.step), index.contains(node, own) else {
           continue
@@ -36,10 +42,19 @@ extension RunState {
       groups[apply.instance, default: []].append(apply)
       places[apply.instance] = min(places[apply.instance] ?? .infinity, Double(end) - 0.5)
     }
-    return groups.sorted { a, b in
-      let (first, second) = (places[a.key] ?? 0, places[b.key] ?? 0)
-      return first == second ? a.key.path > b.key.path : first > second
-    }.map { $0.value.sorted { $0.target < $1.target } }
+    let placed = (groups.map { (place: places[$0.key] ?? 0, tasks: $0.value) } + earlier).sorted {
+      a, b in
+      a.place == b.place ? a.tasks[0].step > b.tasks[0].step : a.place > b.place
+    }
+    var order: [[TaskID]] = []
+    for (_, tasks) in placed {
+      if order.last?.first?.instance == tasks[0].instance {
+        order[order.count - 1] += tasks
+      } else {
+        order.append(tasks)
+      }
+    }
+    return order.map { $0.sorted { $0.target < $1.target } }
   }
 
   /// Whether the task's action may be running now.

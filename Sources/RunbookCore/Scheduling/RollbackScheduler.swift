@@ -86,7 +86,9 @@ enum RollbackScheduler {
     for (position, group) in zip(queue.indices, queue) {
       var results: Set<Advancement> = []
       for id in group { results.insert(TaskRollback.advance(id, &pass)) }
-      if let scope, results.contains(.active) {
+      if let scope, results.contains(.active),
+        group.allSatisfy({ UndoPlan.earlierEnd(of: $0, in: pass.state) == nil })
+      {
         pass.state.cache.undoQueues[scope] = queue[position...]
       }
       for progress in [Advancement.active, .failed, .idle] where results.contains(progress) {

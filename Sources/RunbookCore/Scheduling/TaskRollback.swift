@@ -11,7 +11,8 @@ enum TaskRollback {
       let undone = passes[0].record?.attempts
     else { return progress }
     pass.record(.rollbackContinued(id, undone: undone))
-    return advance(id, &pass)
+    // The next pass may have another place in the order.
+    return UndoPlan.earlierEnd(of: id, in: pass.state) == nil ? advance(id, &pass) : .active
   }
 
   private static func advance(_ id: TaskID, _ step: Step, _ pass: inout SchedulingPass)

@@ -2,7 +2,7 @@
 extension RunState {
   /// Whether the task's action may have changed its host.
   package func hasChangedHost(_ task: TaskState) -> Bool {
-    task.isTouched && index.step(task.id.step)?.changesHost ?? true
+    task.isTouched && (task.changeLog.hasRecords || index.step(task.id.step)?.changesHost ?? true)
   }
 
   package var hasTouchedHosts: Bool { tasks.values.contains(where: hasChangedHost) }

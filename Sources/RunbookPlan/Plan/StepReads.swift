@@ -20,6 +20,16 @@ package struct StepReads {
     inStrings.contains(name) || codes.contains { $0.mentions.contains(name) }
   }
 
+  /// Those of the names that the files of a `shell NAME from …` read, if the step's code mentions it.
+  package func readByScripts(_ names: Set<String>, in plan: Plan) -> Set<String> {
+    if names.isEmpty { return [] }
+    var texts = plan.directories(in: table, where: mentions).values.flatMap(\.files).map(\.text)
+    for name in table.shellTexts ?? [] where mentions(name) {
+      if case .literal(.string(let text))? = table.meanings[name] { texts.append(text) }
+    }
+    return names.filter { name in texts.contains { Self.reads(name, in: $0, isShell: true, true) } }
+  }
+
   /// Whether the step reads the name, and has no fallback of its own such as `${name:-none}`.
   package func needs(_ name: String) -> Bool { reads(name, evenWithFallback: false) }
 

@@ -66,6 +66,10 @@ package struct RollbackPreview: Hashable, Sendable {
       let changed = (tasks[step.path] ?? []).filter { $0.isTouched && !$0.isUndoneWell }
       add(.cannotUndo, changed.map(\.id), "the adopted runbook no longer has this step", state)
     }
+    let orphaned = ChangeRecord.orphaned(in: state)
+    for step in orphaned.map(\.step).withoutRepeats {
+      add(.cannotUndo, orphaned.filter { $0.step == step }, ChangeRecord.reasonForOrphans, state)
+    }
     let barrier = state.barrier()
     let protected = state.undoOrder(state.index.root, Instance(""), isForecast: true) {
       !state.isBeyond(barrier, $0.instance)

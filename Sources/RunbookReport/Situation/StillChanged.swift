@@ -32,7 +32,7 @@ package struct StillChanged: Sendable {
     dropped = DroppedTasks.all(in: state)
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
-    remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0.cause, evidence)) }
+    remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0, state, evidence)) }
     survivors = state.survivors
   }
 
@@ -49,8 +49,10 @@ package struct StillChanged: Sendable {
     remainders.map { ($0.step + state.place([$0]), words($1.english, $1.french)) }
   }
 
-  private static func phrase(for cause: Remainder.Cause, _ evidence: RunEvidence?) -> Phrase {
-    switch cause {
+  private static func phrase(for remainder: Remainder, _ state: RunState, _ evidence: RunEvidence?)
+    -> Phrase
+  {
+    switch remainder.cause {
     case .admitted(let key):
       if let said = evidence?.admissions[key]?.joined(separator: "; ") {
         return Phrase(english: said, french: said)
@@ -65,6 +67,13 @@ package struct StillChanged: Sendable {
         french:
           "ce qu'un essai précédent, en échec, a pu modifier : son retour arrière a échoué aussi"
           + said)
+    case .keptAsChanged where state.index.step(remainder.task.step)?.action?.rollback?.list != nil:
+      return Phrase(
+        english:
+          "new files were in the way, so none of those that it moved is back: `reprise stash` says where they are",
+        french:
+          "de nouveaux fichiers occupaient la place, aucun des siens n'a été remis : `reprise stash` dit où ils sont"
+      )
     case .keptAsChanged:
       return Phrase(
         english: "its files had changed since, and were left as they are",

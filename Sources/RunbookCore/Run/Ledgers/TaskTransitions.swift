@@ -205,6 +205,7 @@ extension TaskState {
     if isUndoneWell, rollbackSkippedBy == nil {
       (isTouched, changeLog) = (false, ChangeLog(remainders: changeLog.remainders))
     }
+    if isTouched, outcome != nil, changeLog.lastEnd == nil { changeLog.lastEnd = endOrder }
     if isProven, isTouched { changeLog.provenAttempts = attempts.count }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome

@@ -1,0 +1,89 @@
+import Glibc
+import Testing
+
+@testable import Harness
+
+@Suite("What a step did before it was edited")
+struct EditedStepTests {
+  private static let write =
+    #"write "HERE/conf" { content "new" } apply `cp HERE/conf HERE/loaded`"#
+  private static let run = "run `touch HERE/made` rollback `rm HERE/made`"
+
+  /// The step fails with the action `first`, and again after an adoption has given it `second`.
+  private func expect(_ first: String, _ second: String, _ script: String) async throws {
+    let place = try Workplace()
+    try place.write("second", second.replacing("HERE", with: place.directory) + "\n")
+    try await place.expect(
+      "step change {\n\(first) // the first action\ncheck `false`\n}",
+      """
+      printf old > conf; ends 1 run work
+      sed -i -e '/first action/{r second' -e 'd}' runbooks/work.runbook; ends 1 resume --adopt --yes
+      \(script)
+      """)
+  }
+
+  @Test(arguments: [(write, run), (run, write)])
+  func bothActionsAreUndone(_ first: String, _ second: String) async throws {
+    try await expect(
+      first, second,
+      "[ -e made ]; has loaded new; ends 0 rollback work; grep 'is rolled back' said; [ ! -e made ]; has loaded old"
+    )
+  }
+
+  @Test(arguments: [(write, ""), (#"run `true` no rollback "a test""#, write)])
+  func aChangeThatNothingUndoesIsNamed(_ first: String, _ second: String) async throws {
+    try await expect(
+      first, second,
+      """
+      if grep 'nothing was changed' said; then exit 1; fi
+      ends 0 rollback work --yes; grep 'is partly rolled back' said; grep 'change.*no longer has the action' said
+      """)
+  }
+
+  @Test func aScriptOfTheRollbackGetsEachAttemptsInput() async throws {
+    try await Workplace().expect(
+      """
+      input version: string
+      shell tools from directory "tools"
+      step unpack { run `mkdir "HERE/rel/$version"` check `false` rollback `cd HERE; sh "$tools/undo"` }
+      """,
+      """
+      mkdir rel runbooks/tools; echo 'rmdir "rel/$version"' > runbooks/tools/undo
+      ends 1 run work --input version=v3; ends 1 resume --adopt --input version=v2 --yes
+      ends 0 rollback work; rmdir rel
+      """)
+  }
+
+  private static let asNobody = """
+    input place: string
+    step conf { write "$place/conf" { content "new" } apply `test "$(id -u)" = 0; cp "$place/conf" HERE/loaded` as "nobody" }
+    """
+
+  private static let failsAsNobody = """
+    app=$(mktemp -d); trap 'rm -r "$app"' EXIT; chown nobody: "$app"
+    ends 1 run work --input "place=$app"; sed -i s/nobody/root/ runbooks/work.runbook
+    """
+
+  @Test(.enabled(if: geteuid() == 0, "it needs root"))
+  func aNewRunAsRootAppliesWhatTheFilesOwnerCouldNot() async throws {
+    try await Workplace().expect(
+      Self.asNobody,
+      """
+      \(Self.failsAsNobody)
+      ends 0 run work --input "place=$app"; has loaded new
+      rm loaded; ends 0 run work --input "place=$app"; [ ! -e loaded ]
+      """)
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "it needs root"))
+  func aRetryAsRootAsksAboutAnEditSince() async throws {
+    try await Workplace().expect(
+      Self.asNobody,
+      """
+      \(Self.failsAsNobody)
+      printf mine > "$app/conf"; touch -d '1 minute' "$app/conf"
+      ends 75 resume --adopt --yes; has "$app/conf" mine
+      ends 0 resume --rerun conf; has loaded new
+      """)
+  }
+}
