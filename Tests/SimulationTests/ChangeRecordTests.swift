@@ -60,10 +60,24 @@ struct ChangeRecordTests {
     let review = try await run.review(
       body("b"), hosts: (1...hosts).map { "db\($0)" }, rerun: ["unpack"])
     _ = try await run.drive(ResumeOptions(review: review))
+    let state = await run.state
+    let forecast = state.undoOrder(state.index.root, Instance(""), isForecast: true)
+    #expect(forecast.map(\.[0].step) == ["unpack", "link", "unpack"])
     #expect(try await run.rollBack() == .ended(.rolledBack))
     #expect(
       world.log.dropFirst(3 * hosts).map { $0.prefix { $0 != "@" } }
         == ["remove b", "unlink", "remove a"].flatMap { Array(repeating: $0, count: hosts) })
+  }
+
+  @Test func aStepThatHasOnlyRunAgainIsUndoneAfterAllThatFollowedIt() async throws {
+    func body(_ version: String) -> String {
+      Self.release(version).replacing(
+        "step unpack", with: "step stop on db { run `stop $version` rollback `start` } step unpack")
+    }
+    let run = try await failed(body("a"))
+    try await adopt(body("b"), in: run, rerun: ["stop", "unpack"])
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.dropFirst(4) == ["remove b@db1", "remove a@db1", "start@db1"])
   }
 
   @Test func aRollbackThatIsAddedLaterUndoesEveryAttempt() async throws {

@@ -97,6 +97,18 @@ struct NoRollbackTests {
       "echo old > conf; ends 1 run work; has conf 'old\\n'")
   }
 
+  @Test func norAboutAFileOfWhichItOnlySetTheMode() async throws {
+    try await Workplace().expect(
+      """
+      on failure rollback
+      step clear { stash "HERE/app/*" }
+      step unpack { run `mkdir HERE/app/etc; echo new > HERE/app/etc/conf` rollback `true` }
+      step restrict { run `chmod -R go-r HERE/app` no rollback "only modes" }
+      step verify { check `false` }
+      """,
+      "mkdir -p app/etc; printf old > app/etc/conf; ends 1 run work; has app/etc/conf old")
+  }
+
   @Test func norAboutAnEarlierIterationsApply() async throws {
     try await Workplace().expect(
       #"""

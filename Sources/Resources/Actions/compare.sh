@@ -155,7 +155,10 @@ reprise_compare_age() {
   reprise_read_clock
   reprise_target
   [ -f "$_file" ] && reprise_read_time Y "$_file" && [ "$_at" -gt "$((_asked - reprise_foreign))" ] || return 0
-  reprise_is_of_run Y "$_file" || echo "$_path was changed"
+  reprise_find_key "$reprise_key-0"
+  reprise_read_state "$_file"
+  _now=$_state
+  reprise_is_left_by_run || reprise_is_of_run Y "$_file" || echo "$_path was changed"
 }
 
 reprise_compare_retry() {

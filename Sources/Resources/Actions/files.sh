@@ -374,10 +374,7 @@ reprise_read_clock() {
 # Whether this run may have modified ($1 = Y) or created ($1 = W) the file $2, and may undo that: its time is in one of
 # the periods of reprise_idle, and in none of reprise_staying, when steps with `no rollback` ran.
 reprise_is_of_run() {
-  # A rename changes only the time of the inode.
-  for _kind in ${reprise_staying:+Y Z}; do
-    if reprise_read_time "$_kind" "$2" && reprise_is_staying; then return 1; fi
-  done
+  if [ -n "${reprise_staying-}" ] && reprise_was_put_to_stay "$@"; then return 1; fi
   # Allow for the request's delay, which can be seconds on a slow link. Not for creation times: a file that
   # someone created just before the run resumed must not count as the run's.
   _late=0
@@ -387,6 +384,15 @@ reprise_is_of_run() {
     reprise_read_time Y "$2" || return 1
   fi
   ! reprise_is_staying && reprise_is_within "$reprise_idle" "$_at" "$_late"
+}
+
+# A rename changes only the time of the file's inode, and that of its directory. A chmod changes only the first, and
+# does not make a file that was created ($1 = W) the step's.
+reprise_was_put_to_stay() {
+  if reprise_read_time Y "$2" && reprise_is_staying; then return 0; fi
+  reprise_read_time Z "$2" && reprise_is_staying || return 1
+  _changed_at=$_at
+  [ "$1" = Y ] || { reprise_read_time Y "${2%/*}/." && [ "$_at" -ge "$_changed_at" ]; }
 }
 
 # Sets _at to the time $1 of the file $2, in milliseconds. It may be up to _blur later. Fails if it is not known.

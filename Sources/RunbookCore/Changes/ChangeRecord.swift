@@ -6,6 +6,7 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
   package var user: String?
   var action: Action?
   var rollback: Rollback
+  /// What loads the restored files, if an adoption has left the step without any.
   var apply: Code?
   /// The task's `endOrder` after these attempts, if it has run again since.
   var endOrder: Int?

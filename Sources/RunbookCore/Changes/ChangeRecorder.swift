@@ -28,7 +28,7 @@ struct ChangeRecorder {
     if let pinned = state.tasks[id]?.changeLog.pinned { return pinned }
     let seen = state.asSeen(by: id) ?? state
     var record = ChangeRecord(
-      user: seen.user(of: id), action: step.action, rollback: step.rollback, apply: step.apply)
+      user: seen.user(of: id), action: step.action, rollback: step.rollback, apply: apply)
     let columns = seen.hostVariables(of: id.host)
     record.values = columns.mapValues(Value.string)
     for name in names {
@@ -36,6 +36,14 @@ struct ChangeRecorder {
         .name(name), environment: step.environment, at: id.instance, on: id.host, columns)
     }
     return record
+  }
+
+  /// The step's own `apply` and those of its phases, as one.
+  private var apply: Code? {
+    let phases = (state.index.applies[step.path] ?? []).map { state.index.step($0)?.action?.code }
+    let all = ([step.apply] + phases).compactMap(\.self)
+    guard all.count > 1, all.allSatisfy({ $0.interpreter == nil }) else { return all.first }
+    return Code(text: all.map { "(\n\($0.text)\n)" }.joined(separator: "\n"), origin: all[0].origin)
   }
 
   /// A record for each attempt that may have acted, oldest first.

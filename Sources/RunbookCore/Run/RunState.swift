@@ -142,7 +142,12 @@ package struct RunState: Sendable {
       parts.taskLedger.endRollback(id, outcome, in: index, at: time)
       retireAttempts(of: id)
     case .rollbackContinued(let id, let undone):
-      parts.taskLedger.update(id) { $0.continueRollback(after: undone) }
+      // A rollback that compares its files itself, when its turn comes, needs no further comparison beforehand.
+      let compares = index.step(id.step)?.action?.rollback.map { $0.recheck == nil } ?? false
+      parts.taskLedger.update(id) {
+        $0.continueRollback(after: undone)
+        if compares { $0.isCompared = false }
+      }
     case .rollbackSkipped(let id, let by):
       retireAttempts(of: id)
       parts.taskLedger.update(id) { $0.skipRollback(by: by) }

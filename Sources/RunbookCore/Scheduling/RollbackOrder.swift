@@ -10,7 +10,7 @@ extension RunState {
     var ends: [Instance: Int] = [:]
     var groups: [Instance: [TaskID]] = [:]
     var applies: [TaskID: Int] = [:]
-    var earlier: [(place: Double, tasks: [TaskID])] = []
+    var earlier: [(end: Int, task: TaskID)] = []
     for id in tasks(in: node, scope) where isWanted(id) {
       guard let task = tasks[id], let step = index.step(id.step),
         !(step.isApply ?? false)
@@ -25,9 +25,15 @@ extension RunState {
       ends[id.instance] = max(ends[id.instance] ?? 0, end)
       if let earlierEnd = UndoPlan.earlierEnd(of: id, in: self) {
         end = earlierEnd
-        earlier.append((Double(end), [id]))
+        earlier.append((end, id))
       } else {
         groups[id.instance, default: []].append(id)
+      }
+      if isForecast, task.changeLog.hasRecords {
+        for later in UndoPlan(of: id, in: self).passes.dropFirst().compactMap(\.record?.endOrder) {
+          end = min(end, later)
+          earlier.append((later, id))
+        }
       }
       for apply in index.applies(after: id) {
         guard let own = index.node(of: apply.step), index.contains(node, own) else {
@@ -42,19 +48,45 @@ extension RunState {
       groups[apply.instance, default: []].append(apply)
       places[apply.instance] = min(places[apply.instance] ?? .infinity, Double(end) - 0.5)
     }
-    let placed = (groups.map { (place: places[$0.key] ?? 0, tasks: $0.value) } + earlier).sorted {
-      a, b in
-      a.place == b.place ? a.tasks[0].step > b.tasks[0].step : a.place > b.place
+    let placed = groups.map { (place: places[$0.key] ?? 0, tasks: $0.value) }
+    return Self.sorted(placed + self.placed(earlier, among: placed, ends))
+  }
+
+  /// An earlier change is undone after the tasks that have ended since, but before those that had acted before it and
+  /// have merely run again: it may rest on them.
+  private func placed(
+    _ earlier: [(end: Int, task: TaskID)], among others: [(place: Double, tasks: [TaskID])],
+    _ ends: [Instance: Int]
+  ) -> [(place: Double, tasks: [TaskID])] {
+    if earlier.isEmpty { return [] }
+    let repeated = others.compactMap { group -> (first: Int, place: Double)? in
+      let firsts = group.tasks.filter {
+        tasks[$0]?.changeLog.hasRecords == true && index.step($0.step)?.isApply != true
+      }
+      .compactMap { UndoPlan(of: $0, in: self).passes.first?.record?.endOrder }
+      return firsts.min().map { ($0, group.place) }
     }
+    return earlier.map { end, id in
+      let own = Double(ends[id.instance] ?? .max)
+      let bases = repeated.filter { $0.first < end && $0.place < own }.map { $0.place + 0.25 }
+      // Those in front of one task keep their own order.
+      return (bases.max().map { max(Double(end), $0 + Double(end) / own / 4) } ?? Double(end), [id])
+    }
+  }
+
+  /// Latest first. Neighbours of one step become one group.
+  private static func sorted(_ groups: [(place: Double, tasks: [TaskID])]) -> [[TaskID]] {
     var order: [[TaskID]] = []
-    for (_, tasks) in placed {
+    for (_, tasks) in groups.sorted(by: {
+      $0.place == $1.place ? $0.tasks[0].step > $1.tasks[0].step : $0.place > $1.place
+    }) {
       if order.last?.first?.instance == tasks[0].instance {
         order[order.count - 1] += tasks
       } else {
         order.append(tasks)
       }
     }
-    return order.map { $0.sorted { $0.target < $1.target } }
+    return order.map { Set($0).sorted { $0.target < $1.target } }
   }
 
   /// Whether the task's action may be running now.

@@ -7,8 +7,13 @@ struct StillChangedText {
 
   /// The steps that a rollback did not undo, with the runbook's reasons.
   var notUndone: [Line] {
-    remainders + skipped
-      + table(changed.irreversible, under: "Not undone, as declared in the runbook:")
+    let isDeclared = changed.irreversible.allSatisfy {
+      state.index.step($0.step)?.reasonForNoRollback == $0.reason
+    }
+    return remainders + skipped
+      + table(
+        changed.irreversible,
+        under: isDeclared ? "Not undone, as declared in the runbook:" : "Not undone:")
   }
 
   var remainders: [Line] {
