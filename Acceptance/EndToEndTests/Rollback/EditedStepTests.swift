@@ -40,6 +40,36 @@ struct EditedStepTests {
       """)
   }
 
+  @Test func aPhaseLoadsTheFileOfAStepThatNoLongerWrites() async throws {
+    try await Workplace().expect(
+      """
+      phase set {
+        step conf { write "HERE/conf" { content "new" } }
+        step other { write "HERE/other" { content "same" } }
+        apply `cp HERE/conf HERE/loaded`
+      }
+      step verify { check `false` }
+      """,
+      """
+      printf old > conf; printf same > other; ends 1 run work
+      sed -i 's/step conf {.*/step conf { run `true` rollback `true` }/' runbooks/work.runbook
+      ends 1 resume --adopt --rerun conf --yes; ends 0 rollback work; has loaded old
+      """)
+  }
+
+  /// It also pins the names in the stash, which later versions have to find.
+  @Test func eachDirectoryOfACorrectedStashGetsItsOwnFilesBack() async throws {
+    try await Workplace().expect(
+      #"input name: string step clear { stash "HERE/$name/*" check `false` }"#,
+      #"""
+      mkdir a b; printf 1 > a/conf; printf 2 > b/conf
+      ends 1 run work --input name=a; ends 1 resume --adopt --input name=b --yes
+      second=1-$(printf '1\n%s\n' "$PWD/b" | cksum | tr ' ' -)
+      (cd .reprise-stash/*; has 1.1/conf 1; has 1.from.for "$OLDPWD/a\n"; has "$second.1/conf" 2; has "$second.from" "$OLDPWD/b\n")
+      ends 0 rollback work; has a/conf 1; has b/conf 2; [ ! -e .reprise-stash ]
+      """#)
+  }
+
   @Test func aScriptOfTheRollbackGetsEachAttemptsInput() async throws {
     try await Workplace().expect(
       """
@@ -72,6 +102,21 @@ struct EditedStepTests {
       \(Self.failsAsNobody)
       ends 0 run work --input "place=$app"; has loaded new
       rm loaded; ends 0 run work --input "place=$app"; [ ! -e loaded ]
+      """)
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "it needs root"))
+  func aRerunAsRootDoesNotAskAboutALaterStepsEdit() async throws {
+    try await Workplace().expect(
+      """
+      input place: string
+      step conf { write "$place/conf" { content "new" } as "nobody" }
+      step more { write "$place/conf" { line "more" } as "root" }
+      step verify { check `test -e HERE/healthy` }
+      """,
+      """
+      \(Self.failsAsNobody)
+      touch healthy; ends 0 resume --adopt --rerun conf --yes; has "$app/conf" new
       """)
   }
 

@@ -12,6 +12,7 @@
 # TO/MARK/N.from names the source directory. Within a filesystem, files are renamed. Across filesystems they
 # are copied, compared, synced and only then removed. Files that are in the way of a rollback are moved to
 # TO/MARK/displaced…, not deleted. In a temporary directory, N.M.total counts the entries at every depth.
+# N.from.for is that directory as the pattern spells it. If a corrected pattern has another, N-CHECKSUM replaces N.
 #
 # `directory` and `place` (TO/MARK) are paths for messages and for reading. All changes go through their pinned
 # names `origin` and `stash`, and through `shelf` for TO.
@@ -293,16 +294,28 @@ reprise_never_left() {
 # reprise_each reprise_place|reprise_locate DO: calls DO for each pattern. Only stashing needs the checks of
 # reprise_place, because a refused pattern has moved nothing.
 reprise_each() {
-  number=0
+  position=0
   rest=$reprise_globs$_newline
   while [ -n "$rest" ]; do
     line=${rest%%"$_newline"*}
     rest=${rest#*"$_newline"}
     [ -n "$line" ] || continue
-    number=$((number + 1))
+    position=$((position + 1))
     "$1" "$line"
+    reprise_choose_number
     "$2"
   done
+}
+
+# Sets number to the name under which the stash has the files of this pattern's directory.
+reprise_choose_number() {
+  number=$position spelled=${line%/*}
+  if [ -f "$place/$number.from" ] && [ -f "$place/$number.from.for" ]; then
+    spelled=$(head -c 4097 -- "$place/$number.from.for")
+  fi
+  if [ "$spelled" = "${line%/*}" ] && ! reprise_any_exists "$place/$number"-*.from; then return 0; fi
+  reprise_digest_lines "$position" "${line%/*}"
+  if [ "$spelled" != "${line%/*}" ] || [ -e "$place/$number-$_digest.from" ]; then number=$number-$_digest; fi
 }
 
 reprise_stash_one() {
@@ -329,9 +342,13 @@ reprise_stash_one() {
   rm -f -- "$_kept/nothing"
   reprise_record_directory "$origin"
   reprise_open_stash 077
+  if [ -e "$stash/$number.from" ] && [ "$(cat -- "$stash/$number.from")" != "$directory" ]; then
+    reprise_refuse "an earlier attempt has moved the files of $(cat -- "$stash/$number.from"), not of $directory: roll back first"
+  fi
+  printf '%s\n' "${line%/*}" > "$stash/$number.from.for"
   # Sync the source directory's path before anything moves: it is recorded nowhere else.
   printf '%s\n' "$directory" > "$stash/$number.from.part"
-  reprise_sync "$stash/$number.from.part"
+  reprise_sync "$stash/$number.from.for" "$stash/$number.from.part"
   mv -f -- "$stash/$number.from.part" "$stash/$number.from"
   # Each attempt gets its own directory, so files that an earlier attempt moved stay untouched.
   turn=1
@@ -392,6 +409,7 @@ reprise_unstash_one() {
   if [ -e "$stash/$number.from.part" ]; then rm -f -- "$stash/$number.from.part"; fi
   reprise_find_kept "$line"
   if [ ! -e "$stash/$number.from" ]; then
+    reprise_remove "$stash/$number.from.for"
     if [ -n "${reprise_done-}" ] && [ ! -e "$_kept/nothing" ] && ! reprise_is_undone; then
       reprise_is_lost "$line" "$place has nothing any more of what was moved from $directory"
     fi
@@ -434,7 +452,7 @@ reprise_unstash_one() {
   done
   # Mark this pattern as done: if another pattern fails, the whole rollback runs again.
   reprise_note_nothing "$line"
-  rm -f -- "$stash/$number.from"
+  rm -f -- "$stash/$number.from" "$stash/$number.from.for"
 }
 
 # How many entries the directory $1 has, into found.
@@ -500,10 +518,10 @@ reprise_compare_one() {
   done
 }
 
-# Whether anything below $1 last changed while a step with `no rollback` ran.
+# Whether anything below $1 was last modified while a step with `no rollback` ran.
 reprise_holds_staying() {
   [ -n "${reprise_staying-}" ] && [ -d "$1" ] || return 1
-  find "$1" -xdev -exec stat -c %.9Z -- {} + 2> /dev/null | uniq | (
+  find "$1" -xdev -exec stat -c %.9Y -- {} + 2> /dev/null | uniq | (
     while read -r time; do
       if reprise_parse_time "$time" && reprise_is_staying; then exit 0; fi
     done
