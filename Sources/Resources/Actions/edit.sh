@@ -53,6 +53,7 @@ reprise_find_matches() {
 #   doubt[n]      the line that continues the value of n in some dialects only
 #   escaped[n]    the line before n ends with a backslash. In a file that may not be INI, nothing else continues a line
 #   nested[n]     the line n is indented below a key without a value
+#   added[n]      the new lines after the line n. They begin with an empty one if n ends with a backslash
 #   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
 #   dropRest      removes the lines that continue the line n, but for those that an edit sets
@@ -191,7 +192,6 @@ reprise_apply_edits() {
       else if (section[e] == "") added[count + 1] = added[count + 1] line[e] eol
       else if (section[e] in last) {
         n = last[section[e]]
-        # An empty line ends a value whose last line has a backslash.
         if (added[n] == "" && (dialect == "systemd" || dialect == "caseless") && text[n] ~ /\\$/ && !(n in taken)) added[n] = eol
         added[n] = added[n] line[e] eol
       } else {
