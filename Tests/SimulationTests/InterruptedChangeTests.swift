@@ -33,6 +33,48 @@ struct InterruptedChangeTests {
     return options
   }
 
+  @Test func aHostThatIsAddedDuringARollbackGetsTheStepsThatStay() async throws {
+    let body = """
+      on failure rollback
+      step migrate on db { run `migrate` point of no return "a test" }
+      step serve on db { run `serve` check `healthy` rollback `slow stop` }
+      """
+    let (world, run) = try await Simulation.killed {
+      let world = ChangingWorld()
+      world.fail("healthy@db1")
+      return (world, try world.simulate(body, hosts: 1))
+    } after: {
+      if case .rollbackStarted = $0 { true } else { false }
+    }
+    world.fail()
+    let review = try await run.review(body, hosts: ["db1", "db2"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.failed))
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log.filter { $0.hasSuffix("@db2") } == ["migrate@db2", "serve@db2"])
+  }
+
+  /// A doubt on db2 holds the rollback back.
+  @Test func aFailureIsNamedIfItsStepIsSkippedBeforeItsRollbackBegins() async throws {
+    func body(_ isWanted: Bool) -> String {
+      """
+      input wanted = \(isWanted)
+      phase set { on failure rollback step tune on db when wanted { run `tune` rollback `reset` } }
+      """
+    }
+    let run = try world.simulate(body(true), hosts: 2)
+    let (failed, doubted) = (TaskID("set/tune", host: "db1"), TaskID("set/tune", host: "db2"))
+    try await kill(run, before: "set/tune") { try await run.drive() }
+    run.fleet.powerCut("db2")
+    world.fail("tune@db1")
+    _ = try await run.drive()
+    #expect(await run.state.doubts.map(\.task) == [doubted])
+    let review = try await run.review(body(false), hosts: ["db1", "db2"], rerun: ["tune@db2"])
+    var options = rerun("tune@db2")
+    options.review = review
+    #expect(try await run.drive(options) == .ended(.succeeded))
+    #expect(await DroppedTasks.all(in: run.state).contains(failed))
+  }
+
   @Test func aFileIsNotWrittenWhileItsApplyIsUnderway() async throws {
     func body(_ text: String) -> String {
       #"phase set { step conf on db { write "/conf" { content "\#(text)" } } apply `reload` }"#

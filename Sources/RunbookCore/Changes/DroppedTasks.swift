@@ -9,9 +9,11 @@ package enum DroppedTasks {
   }
 
   private static func isDropped(_ task: TaskState, _ state: RunState) -> Bool {
-    // A failure that a successful run still has is that of a removed step, or of a replaced alternative.
+    // A failure that a successful run still has is that of a removed or skipped step, or of a replaced alternative.
+    let isPassedOver =
+      state.index.step(task.id.step) == nil || state.steps[task.id.instance]?.isLeftOut != false
     guard task.isTouched, task.undo == .none, !task.isProven,
-      !task.hasFailed || state.index.step(task.id.step) == nil
+      !task.hasFailed || isPassedOver
     else { return false }
     // A host that was left behind is named as such.
     return task.attempts.dropFirst(task.changeLog.provenAttempts).contains {
