@@ -19,7 +19,7 @@ struct MemoryTests {
       """)
     let process = try site.start(["run", "print\(megabytes)"])
     var peak = 0
-    let hasEnded = await waitUntil(.seconds(240)) {
+    let hasEnded = await waitUntil(.seconds(80)) {
       peak = max(peak, ProcessTable.peakKiB(of: process.pid))
       return !process.isRunning
     }
@@ -34,7 +34,7 @@ struct MemoryTests {
     return peak
   }
 
-  @Test(.timeLimit(.minutes(6)))
+  @Test(.timeLimit(.minutes(3)))
   func doesNotGrowWithTheOutput() async throws {
     try await Site.run(hosts: 8) { site in
       let little = try await peak(1, of: site)
