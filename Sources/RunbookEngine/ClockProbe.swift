@@ -10,22 +10,24 @@ enum ClockProbe {
   /// Only for a step with `no rollback`, in a plan with files that may be restored. With a `stash`, the host's next
   /// action is timed too, since its files are to be moved aside without asking.
   static func items(before id: TaskID, _ step: Step, in state: RunState) -> [Exchange.Item] {
-    let steps = state.index.steps
-    guard step.changesHost, steps.contains(where: { $0.reasonForNoRollback != nil }) else {
-      return []
-    }
-    let restorable = steps.filter { $0.rollback == .byAction }.compactMap(
-      \.action?.rollback?.ownChanges)
-    let hasStash = restorable.contains(.whileRunIsActive)
-    let isNeeded =
-      step.reasonForNoRollback != nil
-      ? !restorable.isEmpty : hasStash && followsStayingAction(id, in: state)
-    guard isNeeded else { return [] }
+    guard mayPrecede(step, in: state.index),
+      step.reasonForNoRollback != nil || followsStayingAction(id, in: state)
+    else { return [] }
+    let hasStash = restorable(in: state.index).contains(.whileRunIsActive)
     let probe = Exchange.Probe(
       stage: .require, index: Survey.clock.rawValue,
       script: Exchange.Script(text: script(isPatient: hasStash)),
       limit: ExchangeBuilder.defaultLimit)
     return [.probe(probe)]
+  }
+
+  /// Whether any attempt of the step can have the probe.
+  static func mayPrecede(_ step: Step, in index: PlanIndex) -> Bool {
+    guard step.changesHost, index.steps.contains(where: { $0.reasonForNoRollback != nil }) else {
+      return false
+    }
+    let files = restorable(in: index)
+    return step.reasonForNoRollback != nil ? !files.isEmpty : files.contains(.whileRunIsActive)
   }
 
   /// In milliseconds, by the host's clock. No file made before the attempt is newer, and all that it made are.
@@ -36,6 +38,10 @@ enum ClockProbe {
       (1..<1 << 50).contains(time)
     else { return nil }
     return time
+  }
+
+  private static func restorable(in index: PlanIndex) -> [BuiltInRollback.OwnChanges] {
+    index.steps.filter { $0.rollback == .byAction }.compactMap(\.action?.rollback?.ownChanges)
   }
 
   private static func followsStayingAction(_ id: TaskID, in state: RunState) -> Bool {

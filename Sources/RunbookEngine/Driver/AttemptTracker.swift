@@ -401,7 +401,7 @@ final class AttemptTracker {
     let questions =
       step.requires.count + step.unless.count + step.checks.count + step.outputs.count
       + step.rollbackChecks.count + (step.changesFiles ? 1 : 0)
-      + (step.changesHost ? 1 : 0)
+      + (ClockProbe.mayPrecede(step, in: run.state.index) ? 1 : 0)
     return attempt.answers.count + statusReport.answers.count > 2 * questions
   }
 }
