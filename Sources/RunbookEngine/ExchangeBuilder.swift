@@ -43,7 +43,7 @@ package struct ExchangeBuilder {
 
   /// The sum of the time limits of an attempt's probes, in milliseconds.
   func limitOfQuestions(of id: TaskID, _ purpose: Attempt.Purpose) -> Int {
-    guard let step = state.index.step(id.step) else { return 0 }
+    guard let step = state.step(of: id, purpose) else { return 0 }
     let items =
       switch purpose {
       case .forward:

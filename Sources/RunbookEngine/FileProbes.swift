@@ -23,8 +23,7 @@ extension ExchangeBuilder {
   /// An action takes over the `apply` that an earlier run has left pending for its files. This probe does that for an
   /// action which `unless` may skip.
   func pendingApplyProbe(_ id: TaskID, _ step: Step) -> [Exchange.Item] {
-    guard step.changesFiles, step.unless.contains(where: \.isAskedOnHost),
-      step.apply != nil || !state.applies(after: id).isEmpty
+    guard step.mayAskForPendingApply, step.apply != nil || !state.applies(after: id).isEmpty
     else { return [] }
     let script = ActionScript.takingOverApply
     return [

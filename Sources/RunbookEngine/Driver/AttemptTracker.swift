@@ -191,8 +191,8 @@ final class AttemptTracker {
   /// That does not matter for built-in actions and `apply`, which are safe to repeat.
   private func leavesDoubt(_ end: ExchangeEnd, of key: AttemptKey) -> Bool {
     guard end.hasCaughtCancel, !end.timedOut, end.survivors.isEmpty, !overdue.contains(key),
-      let attempt = run.state.attempts[key], let step = run.state.index.step(attempt.task.step),
-      step.isApply != true
+      let attempt = run.state.attempts[key],
+      let step = run.state.step(of: attempt.task, attempt.attempt.purpose), step.isApply != true
     else { return false }
     switch (attempt.attempt.purpose, step.action, step.rollback) {
     case (.forward, .run?, _), (.rollback, _, .code): return true
@@ -396,12 +396,9 @@ final class AttemptTracker {
   /// A probe is answered at most twice: once more if a new wrapper replaces a killed one.
   private func hasTooManyAnswers(_ key: AttemptKey, _ statusReport: StatusReport) -> Bool {
     guard !statusReport.answers.isEmpty, let attempt = run.state.attempts[key],
-      let step = run.state.index.step(attempt.task.step)
+      let step = run.state.step(of: attempt.task, attempt.attempt.purpose)
     else { return false }
-    let questions =
-      step.requires.count + step.unless.count + step.checks.count + step.outputs.count
-      + step.rollbackChecks.count + (step.changesFiles ? 1 : 0)
-      + (ClockProbe.mayPrecede(step, in: run.state.index) ? 1 : 0)
+    let questions = step.mostProbes(attempt.attempt.purpose, in: run.state.index)
     return attempt.answers.count + statusReport.answers.count > 2 * questions
   }
 }

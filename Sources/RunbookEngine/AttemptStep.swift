@@ -1,0 +1,26 @@
+import RunbookCore
+
+extension RunState {
+  /// The step as the task's present attempt runs it. A rollback may undo an action that an adoption has since replaced.
+  func step(of id: TaskID, _ purpose: Attempt.Purpose) -> Step? {
+    switch purpose {
+    case .forward: index.step(id.step)
+    case .rollback: UndoPlan(of: id, in: self).passes.first?.step ?? index.step(id.step)
+    }
+  }
+}
+
+extension Step {
+  var mayAskForPendingApply: Bool { changesFiles && unless.contains(where: \.isAskedOnHost) }
+
+  /// The runbook's probes and the engine's own.
+  func mostProbes(_ purpose: Attempt.Purpose, in index: PlanIndex) -> Int {
+    let fileGuard = changesFiles ? 1 : 0
+    switch purpose {
+    case .rollback: return fileGuard + rollbackChecks.count
+    case .forward:
+      let surveys = [mayAskForPendingApply, ClockProbe.mayPrecede(self, in: index)].count { $0 }
+      return fileGuard + surveys + requires.count + unless.count + checks.count + outputs.count
+    }
+  }
+}
