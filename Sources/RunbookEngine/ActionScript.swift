@@ -47,7 +47,7 @@ extension ExchangeBuilder {
     if !owed.isEmpty { values["reprise_owed"] = owed.joined(separator: "\n") }
     if let code = step.apply ?? (step.isApply ?? false ? step.action?.code : nil) {
       values["reprise_mark"] = state.mark(of: id)
-      if code.interpreter != nil { values["reprise_code"] = code.text }
+      if code.interpreter != nil { values["reprise_code"] = text(of: code, step) }
     }
     return values
   }
@@ -65,7 +65,10 @@ extension ExchangeBuilder {
         text: { state.text($0, for: id, environment: step.environment) },
         mentionsSecret: { !script($0, id, step).secrets.isEmpty },
         transferred: localPath(of: id).flatMap { state.files[state.fileSlot(of: id, path: $0)] }))
-    values["reprise_validate"] = step.validate?.text
+    values["reprise_validate"] = step.validate.map { $0.interpreter == nil ? $0.text : text(of: $0, step) }
+    if case .builtIn(_, _, .code(let code)?)? = action.script, code.interpreter != nil {
+      values["reprise_content"] = text(of: code, step)
+    }
     if action.handover != nil { values["reprise_handover"] = action.name }
     if action.rollback != nil {
       values["reprise_mark"] = state.mark(of: id)

@@ -19,9 +19,6 @@ struct RebootAction: ActionKind {
       code == nil ? "reprise_reboot" : "reprise_reboot_by_command",
       library: [Resource.handover], content: code.map(Action.Content.code))
   }
-  func values(_ context: ActionContext) -> [String: String] {
-    code?.interpreter == nil ? [:] : ["reprise_content": code?.text ?? ""]
-  }
   var handover: Handover? { .reboot(within: within ?? Self.defaultLimit) }
   func forecast(_ text: (Template) -> String) -> String? { line }
   var rollback: BuiltInRollback? { nil }

@@ -23,10 +23,7 @@ struct WriteAction: ActionKind {
   func values(_ context: ActionContext) -> [String: String] {
     let hasSecret = code.map(context.mentionsSecret) ?? false
     var values = destination.values(context, restriction: hasSecret ? "o-rwx" : "")
-    switch content {
-    case .text(let template): values["reprise_content"] = context.text(template)
-    case .code(let code): values["reprise_content"] = code.interpreter == nil ? nil : code.text
-    }
+    if case .text(let template) = content { values["reprise_content"] = context.text(template) }
     return values
   }
 
