@@ -21,7 +21,9 @@ final class ChangingWorld: Sendable {
   var log: [String] { facts.withLock { $0.log } }
 
   /// Makes these actions and probes fail from now on, and all others succeed.
-  func fail(_ scripts: String...) { facts.withLock { $0.failing = Set(scripts) } }
+  func fail(_ scripts: String...) { fail(scripts) }
+
+  func fail(_ scripts: [String]) { facts.withLock { $0.failing = Set(scripts) } }
 
   /// Sets what a probe prints: `SCRIPT` for all hosts, or `SCRIPT@HOST`.
   func answer(_ probe: String, _ text: String) { facts.withLock { $0.answers[probe] = text } }

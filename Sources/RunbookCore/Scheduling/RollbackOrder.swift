@@ -10,7 +10,7 @@ extension RunState {
     var ends: [Instance: Int] = [:]
     var groups: [Instance: [TaskID]] = [:]
     var applies: [TaskID: Int] = [:]
-    var earlier: [(end: Int, task: TaskID)] = []
+    var earlier: [EarlierChange] = []
     for id in tasks(in: node, scope) where isWanted(id) {
       guard let task = tasks[id], let step = index.step(id.step),
         !(step.isApply ?? false)
@@ -21,18 +21,20 @@ extension RunState {
       case .notNeeded, .refused, .noReturn: continue
       case .code, .byAction: break
       }
-      var end = task.endOrder ?? .max
-      ends[id.instance] = max(ends[id.instance] ?? 0, end)
-      if let earlierEnd = UndoPlan.earlierEnd(of: id, in: self) {
+      let lastEnd = task.endOrder ?? .max
+      let beforeIdleAttempt = endBeforeIdleAttempt(of: task, step)
+      var end = beforeIdleAttempt ?? lastEnd
+      if beforeIdleAttempt == nil { ends[id.instance] = max(ends[id.instance] ?? 0, end) }
+      if let earlierEnd = beforeIdleAttempt ?? UndoPlan.earlierEnd(of: id, in: self) {
         end = earlierEnd
-        earlier.append((end, id))
+        earlier.append(EarlierChange(task: id, end: end, lastEnd: lastEnd))
       } else {
         groups[id.instance, default: []].append(id)
       }
       if isForecast, task.changeLog.hasRecords {
         for later in UndoPlan(of: id, in: self).passes.dropFirst().compactMap(\.record?.endOrder) {
           end = min(end, later)
-          earlier.append((later, id))
+          earlier.append(EarlierChange(task: id, end: later, lastEnd: lastEnd))
         }
       }
       for apply in index.applies(after: id) {
@@ -42,40 +44,55 @@ extension RunState {
         applies[apply] = min(applies[apply] ?? .max, end)
       }
     }
-    // The 0.5 sorts an `apply` right after the last of its files to be restored, before any older step.
-    var places = ends.mapValues { Double($0) }
+    var places = ends.mapValues { UndoPlace(end: $0) }
     for (apply, end) in applies {
       groups[apply.instance, default: []].append(apply)
-      places[apply.instance] = min(places[apply.instance] ?? .infinity, Double(end) - 0.5)
+      let place = UndoPlace(end: end, side: .behind)
+      places[apply.instance] = min(places[apply.instance] ?? place, place)
     }
-    let placed = groups.map { (place: places[$0.key] ?? 0, tasks: $0.value) }
+    let placed = groups.map { (place: places[$0.key] ?? UndoPlace(end: 0), tasks: $0.value) }
     return Self.sorted(placed + self.placed(earlier, among: placed, ends))
+  }
+
+  /// A change that was not made by its task's last attempt.
+  private struct EarlierChange {
+    var task: TaskID
+    var end: Int
+    var lastEnd: Int
+  }
+
+  /// If the task's last attempt has not acted, for example because of `unless`: its `endOrder` after its next change to undo.
+  private func endBeforeIdleAttempt(of task: TaskState, _ step: Step) -> Int? {
+    guard !task.changeLog.earlier.isEmpty, step.changesHost,
+      lastForwardAttempt(of: task)?.mayHaveActed == false
+    else { return nil }
+    return UndoPlan(of: task.id, in: self).passes.first?.record?.endOrder
   }
 
   /// An earlier change is undone after the tasks that have ended since, but before those that had acted before it and
   /// have merely run again: it may rest on them.
   private func placed(
-    _ earlier: [(end: Int, task: TaskID)], among others: [(place: Double, tasks: [TaskID])],
+    _ earlier: [EarlierChange], among others: [(place: UndoPlace, tasks: [TaskID])],
     _ ends: [Instance: Int]
-  ) -> [(place: Double, tasks: [TaskID])] {
+  ) -> [(place: UndoPlace, tasks: [TaskID])] {
     if earlier.isEmpty { return [] }
-    let repeated = others.compactMap { group -> (first: Int, place: Double)? in
+    let repeated = others.compactMap { group -> (first: Int, last: Int)? in
       let firsts = group.tasks.filter {
         tasks[$0]?.changeLog.hasRecords == true && index.step($0.step)?.isApply != true
       }
       .compactMap { UndoPlan(of: $0, in: self).passes.first?.record?.endOrder }
-      return firsts.min().map { ($0, group.place) }
+      return firsts.min().map { ($0, group.place.end) }
     }
-    return earlier.map { end, id in
-      let own = Double(ends[id.instance] ?? .max)
-      let bases = repeated.filter { $0.first < end && $0.place < own }.map { $0.place + 0.25 }
-      // Those in front of one task keep their own order.
-      return (bases.max().map { max(Double(end), $0 + Double(end) / own / 4) } ?? Double(end), [id])
+    return earlier.map { change in
+      let own = max(ends[change.task.instance] ?? 0, change.lastEnd)
+      let bases = repeated.filter { $0.first < change.end && $0.last < own }
+        .map { UndoPlace(end: $0.last, side: .ahead(change.end)) }
+      return (bases.reduce(UndoPlace(end: change.end), max), [change.task])
     }
   }
 
   /// Latest first. Neighbours of one step become one group.
-  private static func sorted(_ groups: [(place: Double, tasks: [TaskID])]) -> [[TaskID]] {
+  private static func sorted(_ groups: [(place: UndoPlace, tasks: [TaskID])]) -> [[TaskID]] {
     var order: [[TaskID]] = []
     for (_, tasks) in groups.sorted(by: {
       $0.place == $1.place ? $0.tasks[0].step > $1.tasks[0].step : $0.place > $1.place
@@ -119,5 +136,24 @@ extension RunState {
       guard let step = index.node(of: id.step) else { return false }
       return index.contains(node, step)
     }
+  }
+}
+
+/// A position in the order of a rollback: the greatest is undone first.
+private struct UndoPlace: Comparable {
+  enum Side: Comparable {
+    /// An `apply` follows the last of its files to be restored, before any older step.
+    case behind
+    case at
+    /// Those ahead of one task are in the order of their own ends.
+    case ahead(Int)
+  }
+
+  /// The `endOrder` of a task.
+  var end: Int
+  var side: Side = .at
+
+  static func < (left: Self, right: Self) -> Bool {
+    (left.end, left.side) < (right.end, right.side)
   }
 }
