@@ -50,6 +50,8 @@ package final class SimulatedWorld: Sendable {
     /// For each host, the steps that came before a point of no return that has started.
     fileprivate var protected: [String: Set<String>] = [:]
     fileprivate(set) var started: Set<AttemptKey> = []
+    /// How often a script that only reads was started again for one attempt.
+    fileprivate(set) var restarts: [AttemptKey: Int] = [:]
     /// Those that ran only a step's pending `apply`, without its action.
     fileprivate(set) var onlyApplied: Set<AttemptKey> = []
     /// What was wrong at the moment at which it happened.
@@ -101,8 +103,9 @@ package final class SimulatedWorld: Sendable {
       }
       if !isIntended { report(.writeAhead, "started before its intent was committed") }
       if call.function == ":" { state.onlyApplied.insert(call.key) }
-      if !state.started.insert(call.key).inserted, !call.isRepeatable {
-        report(.startedTwice, "started twice for one attempt, \(call.key)")
+      if !state.started.insert(call.key).inserted {
+        state.restarts[call.key, default: 0] += 1
+        if !call.isRepeatable { report(.startedTwice, "started twice for one attempt, \(call.key)") }
       }
       if wantsLock, call.host != "local" {
         if !state.locked.contains(call.host) { report(.locks, "started without the run's lock") }

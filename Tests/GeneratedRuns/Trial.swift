@@ -187,7 +187,7 @@ package struct Trial: Sendable {
     let facts = await journal.facts
     violations += world.now.violations
     violations += judge(facts, world, fleet)
-    violations += try await outputViolations(state, journal)
+    violations += try await outputViolations(state, journal, world)
     violations += leftovers(outcome, world)
     if outcome == .rolledBack { violations += previewViolations(facts, simulation, world) }
     if outcome != nil { violations += lockViolations(world) }
@@ -307,9 +307,10 @@ package struct Trial: Sendable {
   }
 
   private func outputViolations(
-    _ state: RunState, _ journal: MemoryJournal
+    _ state: RunState, _ journal: MemoryJournal, _ world: SimulatedWorld
   ) async throws -> [Violation] {
     var violations: [Violation] = []
+    let restarts = world.now.restarts
     for (key, attempt) in state.attempts {
       guard let end = attempt.end, end.status != nil, !attempt.mayLackOutput else { continue }
       let name = attempt.task.step.split(separator: "/").last.map(String.init) ?? ""
@@ -317,7 +318,9 @@ package struct Trial: Sendable {
       let kept = String(
         decoding: try await journal.output(of: key, .output, limit: 1 << 20), as: UTF8.self)
       if Self.isLostReboot(attempt, state), kept.isEmpty { continue }
-      if kept != printed {
+      // The output of an earlier start is kept if it was collected before the host lost it.
+      let starts = 1...restarts[key, default: 0] + 1
+      if !starts.contains(where: { kept == String(repeating: printed, count: $0) }) {
         violations.append(
           Violation(.output, "\(attempt.task) printed «\(printed)», kept «\(kept)»"))
       }
