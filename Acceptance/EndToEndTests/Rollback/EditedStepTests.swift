@@ -37,6 +37,8 @@ struct EditedStepTests {
       """
       if grep 'nothing was changed' said; then exit 1; fi
       ends 0 rollback work --yes; grep 'is partly rolled back' said; grep 'change.*no longer has the action' said
+      ends 0 report work; grep 'change.*no longer has the action' said
+      if grep 'as declared' said; then exit 1; fi
       """)
   }
 
@@ -55,6 +57,25 @@ struct EditedStepTests {
       sed -i 's/step conf {.*/step conf { run `true` rollback `true` }/' runbooks/work.runbook
       ends 1 resume --adopt --rerun conf --yes; ends 0 rollback work; has loaded old
       """)
+  }
+
+  @Test func everyApplyLoadsTheFileOfAStepThatNoLongerWrites() async throws {
+    try await Workplace().expect(
+      """
+      shell `copy() { cp HERE/conf "HERE/$1"; }`
+      phase set {
+        step conf { write "HERE/conf" { content "new" } apply file "own.sh" }
+        step other { write "HERE/other" { content "same" } }
+        apply `copy second`
+      }
+      step verify { check `false` }
+      """,
+      #"""
+      printf '#!/bin/bash\nnames=(first); copy "${names[0]}" # it'"'"'s bash\n' > runbooks/own.sh
+      printf old > conf; printf same > other; ends 1 run work; has first new; has second new
+      sed -i 's/step conf {.*/step conf { run `true` rollback `true` }/' runbooks/work.runbook
+      ends 1 resume --adopt --rerun conf --yes; ends 0 rollback work; has first old; has second old
+      """#)
   }
 
   /// It also pins the names in the stash, which later versions have to find.

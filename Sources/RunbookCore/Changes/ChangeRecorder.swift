@@ -42,8 +42,25 @@ struct ChangeRecorder {
   private var apply: Code? {
     let phases = (state.index.applies[step.path] ?? []).map { state.index.step($0)?.action?.code }
     let all = ([step.apply] + phases).compactMap(\.self)
-    guard all.count > 1, all.allSatisfy({ $0.interpreter == nil }) else { return all.first }
-    return Code(text: all.map { "(\n\($0.text)\n)" }.joined(separator: "\n"), origin: all[0].origin)
+    guard all.count > 1 else { return all.first }
+    return Code(text: all.map(subshell).joined(separator: "\n"), origin: all[0].origin)
+  }
+
+  /// Shell code that runs `code` under its own interpreter.
+  private func subshell(_ code: Code) -> String {
+    guard let interpreter = code.interpreter else { return "(\n\(code.text)\n)" }
+    let shell = code.isShell ? state.plan.environments[step.environment].shell : ""
+    let text = (shell.isEmpty ? "" : shell + "\n") + code.text
+    let quoted = text.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined()
+    return #"""
+      (
+      _code=$(mktemp)
+      trap 'rm -f -- "$_code"' EXIT
+      trap 'exit 143' HUP TERM
+      printf '%s\n' '\#(quoted)' > "$_code"
+      \#(interpreter) "$_code"
+      )
+      """#
   }
 
   /// A record for each attempt that may have acted, oldest first.
@@ -103,12 +120,14 @@ extension ChangeRecord {
 
   /// The tasks with a change that no rollback undoes any more, since an adoption has replaced their action.
   package static func orphaned(in state: RunState) -> [TaskID] {
-    state.tasks { task in
-      guard task.changeLog.hasRecords, task.isTouched, let step = state.index.step(task.id.step),
-        step.rollback == .byAction || step.rollback == .notNeeded && !task.isUndoneWell
-      else { return false }
-      return all(of: task.id, in: state).contains { $0.isOrphan(of: step) }
-    }.map(\.id)
+    state.tasks { isOrphaned($0, in: state) }.map(\.id)
+  }
+
+  package static func isOrphaned(_ task: TaskState, in state: RunState) -> Bool {
+    guard task.changeLog.hasRecords, task.isTouched, let step = state.index.step(task.id.step),
+      step.rollback == .byAction || step.rollback == .notNeeded && !task.isUndoneWell
+    else { return false }
+    return all(of: task.id, in: state).contains { $0.isOrphan(of: step) }
   }
 
   package static let reasonForOrphans: String =

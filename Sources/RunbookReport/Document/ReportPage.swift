@@ -83,10 +83,11 @@ struct ReportPage {
       blocks.append(.paragraph(words("Not needed", "Non nécessaire") + words.colon + " " + names))
     }
     if !kept.isEmpty {
-      blocks.append(
-        .paragraph(
-          words("Not undone, as declared in the runbook", "Non défait, comme le dit le runbook")
-            + words.colon))
+      let heading =
+        document.rows.contains { $0.noRollback == ChangeRecord.reasonForOrphans }
+        ? words("Not undone", "Non défait")
+        : words("Not undone, as declared in the runbook", "Non défait, comme le dit le runbook")
+      blocks.append(.paragraph(heading + words.colon))
       blocks.append(.items(kept))
     }
     add(

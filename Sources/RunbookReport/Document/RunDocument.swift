@@ -245,13 +245,15 @@ package struct RunDocument: Sendable {
     case .ended? where task?.rollbackSkippedBy != nil: undo = .leftOut
     case .ended(let outcome)?: undo = self.rowState(outcome, task?.undoAnswers ?? [])
     }
+    let isOrphaned = task.map { ChangeRecord.isOrphaned($0, in: state) } ?? false
     return TaskRow(
       task: id, title: step.title, state: rowState, started: task?.startedAt,
       ended: task?.endedAt, length: task.flatMap { state.length(of: $0, now: now) },
       attempts: task.map(state.attemptCount) ?? 0,
       exitStatus: last?.end?.status,
       undo: undo,
-      hasRemainder: task?.hasRemainder ?? false, noRollback: step.reasonForNoRollback,
+      hasRemainder: task?.hasRemainder ?? false,
+      noRollback: isOrphaned ? ChangeRecord.reasonForOrphans : step.reasonForNoRollback,
       outputNotKept: (task?.attempts ?? []).compactMap { state.attempts[$0] }
         .reduce(0) { $0 + $1.output.skipped + $1.error.skipped },
       isChecked: !step.checks.isEmpty, items: state.items(at: id.instance), isUnchanged: task.map(state.isUnchanged) ?? false)
