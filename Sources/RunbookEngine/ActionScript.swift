@@ -12,8 +12,7 @@ extension ExchangeBuilder {
     own.readsInput = purpose == .forward && action.transfer != nil
     if purpose == .forward, let code = step.validate {
       let body = script(code, id, step)
-      own.text =
-        ActionScript.function("validating", body, code: "reprise_validate") + "\n" + own.text
+      own.text = ActionScript.function("validating", body) + "\n" + own.text
       own.provide(for: body)
     }
     return step.apply.map { own.applied(by: script($0, id, step)) } ?? own
@@ -28,8 +27,7 @@ extension ExchangeBuilder {
       case .code(let code)?:
         let body = script(code, id, step)
         let pipefail = code.isShell && Pipefail.suits(body.text)
-        own.text += ActionScript.function(
-          "content", body, code: "reprise_content", pipefail: pipefail)
+        own.text += ActionScript.function("content", body, pipefail: pipefail)
         own.provide(for: body)
       case .text?: own.text += #"content() { printf '%s' "$reprise_content"; }"#
       case nil: break
@@ -45,10 +43,7 @@ extension ExchangeBuilder {
     var owed = state.applies(after: id).map(state.mark)
     if step.apply != nil { owed.append(state.mark(of: id)) }
     if !owed.isEmpty { values["reprise_owed"] = owed.joined(separator: "\n") }
-    if let code = step.apply ?? (step.isApply ?? false ? step.action?.code : nil) {
-      values["reprise_mark"] = state.mark(of: id)
-      if code.interpreter != nil { values["reprise_code"] = text(of: code, step) }
-    }
+    if step.apply != nil || step.isApply == true { values["reprise_mark"] = state.mark(of: id) }
     return values
   }
 
@@ -65,10 +60,7 @@ extension ExchangeBuilder {
         text: { state.text($0, for: id, environment: step.environment) },
         mentionsSecret: { !script($0, id, step).secrets.isEmpty },
         transferred: localPath(of: id).flatMap { state.files[state.fileSlot(of: id, path: $0)] }))
-    values["reprise_validate"] = step.validate.map { $0.interpreter == nil ? $0.text : text(of: $0, step) }
-    if case .builtIn(_, _, .code(let code)?)? = action.script, code.interpreter != nil {
-      values["reprise_content"] = text(of: code, step)
-    }
+    if step.validate != nil { values["reprise_validate"] = "yes" }
     if action.handover != nil { values["reprise_handover"] = action.name }
     if action.rollback != nil {
       values["reprise_mark"] = state.mark(of: id)
@@ -89,23 +81,24 @@ extension ExchangeBuilder {
 /// The engine's own scripts. They are real shell files, so that shellcheck and the tests read the same code that
 /// hosts run.
 enum ActionScript {
-  /// Wraps runbook code in a shell function. Code with its own interpreter is read from `variable`.
+  /// Wraps runbook code in a shell function.
   ///
   /// - Parameter pipefail: sets that option if the host's shell has it.
   fileprivate static func function(
-    _ name: String, _ script: Exchange.Script, code variable: String, pipefail: Bool = false
+    _ name: String, _ script: Exchange.Script, pipefail: Bool = false
   ) -> String {
     guard let interpreter = script.interpreter else {
       let option = pipefail ? " if (set -o pipefail) 2> /dev/null; then set -o pipefail; fi" : ""
       return "\(name)() (\(option)\n\(script.text)\n)"
     }
     let option = pipefail ? "$(\(interpreter) -o pipefail -c 'echo -o pipefail' 2> /dev/null) " : ""
+    let quoted = script.text.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined()
     return """
       \(name)() (
         _code=$(mktemp)
         trap 'rm -f -- "$_code"' EXIT
         trap 'exit 143' HUP TERM
-        printf '%s\\n' "$\(variable)" > "$_code"
+        printf '%s\\n' '\(quoted)' > "$_code"
         \(interpreter) \(option)"$_code" "$@"
       )
       """
@@ -152,7 +145,7 @@ extension Exchange.Script {
   func applied(by code: Exchange.Script) -> Exchange.Script {
     var script = self
     let end = text.lastIndex(of: "\n").map { text.index(after: $0) } ?? text.startIndex
-    let function = ActionScript.function("applying", code, code: "reprise_code")
+    let function = ActionScript.function("applying", code)
     script.text = text[..<end] + "(\(text[end...]))\n\(function)\nreprise_apply"
     script.provide(for: code)
     return script

@@ -371,11 +371,7 @@ extension Exchange {
       total > Self.mostValues
         || environment.values.contains(where: { $0.utf8.count > Self.longestValue })
     else { return }
-    // Code with its own interpreter is itself passed in a variable.
-    let codes =
-      scripts.map(\.text)
-      + ["reprise_content", "reprise_code", "reprise_validate"].compactMap { environment[$0] }
-    let words = codes.reduce(into: Set<String>()) { $0.formUnion(SecretFlow.words(of: $1)) }
+    let words = scripts.reduce(into: Set<String>()) { $0.formUnion(SecretFlow.words(of: $1.text)) }
     for (name, value) in environment.sorted(by: { $0.value.utf8.count > $1.value.utf8.count }) {
       let length = value.utf8.count
       guard length > Self.longestValue || total > Self.mostValues else { return }

@@ -9,13 +9,16 @@ struct FileCodeTests {
     func code(_ name: String) -> String { name == clause ? #"file "own.sh""# : "`greet`" }
     try await Workplace().expect(
       """
-      shell `greet() { echo hello; echo hello >> HERE/calls; }`
+      shell `greet() { echo hello; echo 'hello' >> HERE/calls; }`
+      shell first from file "large.sh"
+      shell second from file "larger.sh"
       step conf {
         write "HERE/conf" { content \(code("content")) validate \(code("validate")) }
         apply \(code("apply"))
       }
       """,
       #"""
+      for name in large larger; do printf '%s() { : %070000d; }\n' $name 0 > runbooks/$name.sh; done
       printf '#!/bin/bash\ngreet\n' > runbooks/own.sh
       ends 0 run work; has conf 'hello\n'; has calls 'hello\nhello\nhello\n'
       """#)
