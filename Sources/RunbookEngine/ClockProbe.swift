@@ -22,7 +22,7 @@ enum ClockProbe {
   }
 
   /// Whether any attempt of the step can have the probe.
-  static func mayPrecede(_ step: Step, in index: PlanIndex) -> Bool {
+  private static func mayPrecede(_ step: Step, in index: PlanIndex) -> Bool {
     guard step.changesHost, index.steps.contains(where: { $0.reasonForNoRollback != nil }) else {
       return false
     }

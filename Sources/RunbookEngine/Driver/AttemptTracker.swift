@@ -398,7 +398,7 @@ final class AttemptTracker {
     guard !statusReport.answers.isEmpty, let attempt = run.state.attempts[key],
       let step = run.state.step(of: attempt.task, attempt.attempt.purpose)
     else { return false }
-    let questions = step.mostProbes(attempt.attempt.purpose, in: run.state.index)
+    let questions = step.mostProbes(attempt.attempt.purpose)
     return attempt.answers.count + statusReport.answers.count > 2 * questions
   }
 }
