@@ -105,6 +105,36 @@ struct ChangeRecordTests {
         == ["rm", "unlink", "rmdir"].flatMap { Array(repeating: $0, count: hosts) })
   }
 
+  @Test(arguments: [
+    (["unless have"], ["base"]), (["stop`"], ["stop"]), (["stop`", "mkdir`"], ["stop", "base"]),
+    (["stop`", "unless have"], ["stop", "base"]),
+  ])
+  func aRerunWithoutADistinctChangeKeepsTheOrder(edits: [String], rerun: [String]) async throws {
+    var body = """
+      input have = false
+      step stop on db { run `stop` rollback `start` }
+      step base on db { unless have run `mkdir` rollback `rmdir` }
+      step link on db { run `link` rollback `unlink` }
+      step verify on db { check `healthy` }
+      """
+    let run = try await failed(body)
+    for edit in edits {
+      body.replace(
+        edit, with: edit.replacing("have", with: "not have").replacing("`", with: " -f`"))
+    }
+    try await adopt(body, in: run, rerun: rerun)
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.suffix(3) == ["unlink@db1", "rmdir@db1", "start@db1"])
+  }
+
+  @Test func aRetriedStepIsUndoneBeforeTheStepThatWasAddedForIt() async throws {
+    let body = "step link on db { run `link` rollback `unlink` check `healthy` }"
+    let run = try await failed(body)
+    try await adopt("step base on db { run `mkdir` rollback `rmdir` }\n" + body, in: run)
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log == ["link@db1", "mkdir@db1", "link@db1", "unlink@db1", "rmdir@db1"])
+  }
+
   @Test func aRollbackThatIsAddedLaterUndoesEveryAttempt() async throws {
     func body(_ version: String) -> String {
       Self.release(version).replacing("rollback `remove $version`", with: #"no rollback "not yet""#)

@@ -78,6 +78,73 @@ struct EditedStepTests {
       """#)
   }
 
+  @Test(arguments: [
+    ("s/step cert {.*/step cert { run `true` rollback `true` }/", "cert", "has loaded oldold"),
+    (
+      "s/step \\(key\\|cert\\) {.*/step \\1 { run `true` rollback `true` }/; /apply/d",
+      "key --rerun cert --accept apply",
+      "grep 'is partly rolled back' said; grep 'cert.*restored but not loaded' said"
+    ),
+  ])
+  func aPhaseLoadsAllItsFilesAtOnceOrNamesThem(_ edit: String, _ rerun: String, _ check: String)
+    async throws
+  {
+    try await Workplace().expect(
+      """
+      phase tls {
+        step key { write "HERE/key" { content "new" } }
+        step cert { write "HERE/cert" { content "new" } }
+        apply `cd HERE; cmp key cert; cat key cert > loaded`
+      }
+      step verify { check `false` }
+      """,
+      """
+      printf old > key; printf old > cert; ends 1 run work
+      sed -i '\(edit)' runbooks/work.runbook
+      ends 1 resume --adopt --rerun \(rerun) --yes
+      ends 0 rollback work --yes; has key old; has cert old; \(check)
+      """)
+  }
+
+  @Test func aPhaseLoadsTheFileOfAPartWithItsOwnValues() async throws {
+    let place = try Workplace()
+    try place.write(
+      "runbooks/parts/conf.runbook",
+      """
+      part conf(service) {
+        step conf { write "\(place.directory)/conf" { content "$service" } }
+      }
+      """)
+    try await place.expect(
+      """
+      input service = "proxy"
+      phase set {
+        use conf(service: "app")
+        step other { write "HERE/other" { content "same" } }
+        apply `cp HERE/conf "HERE/loaded-$service"`
+      }
+      step verify { check `false` }
+      """,
+      """
+      printf old > conf; printf same > other; ends 1 run work
+      sed -i 's/step conf {.*/step conf { run `echo "$service"` rollback `true` }/' runbooks/parts/conf.runbook
+      ends 1 resume --adopt --rerun conf/conf --yes; ends 0 rollback work; has loaded-proxy old; [ ! -e loaded-app ]
+      """)
+  }
+
+  @Test func anAttemptKeepsItsClockProbeWhenAnotherStepIsEdited() async throws {
+    try await Workplace().expect(
+      """
+      step slow { run `kill -9 "$(cat HERE/pid)"; touch HERE/made` no rollback "it stays" }
+      step conf { write "HERE/conf" { content "new" } }
+      """,
+      """
+      sh -c 'echo $$ > pid; exec "$0" run work' "$reprise" || :
+      sed -i 's/step conf {.*/step conf { run `true` rollback `true` }/' runbooks/work.runbook
+      ends 0 resume --adopt --yes; [ -e made ]
+      """)
+  }
+
   /// It also pins the names in the stash, which later versions have to find.
   @Test func eachDirectoryOfACorrectedStashGetsItsOwnFilesBack() async throws {
     try await Workplace().expect(

@@ -12,6 +12,12 @@ package struct ApplyTrigger {
       return
     }
     let paths = state.index.applies.filter { $0.value.contains(id.step) }.keys
+    writers = Self.tasks(of: Set(paths), before: id, in: state)
+  }
+
+  private static func tasks(of paths: Set<StepPath>, before id: TaskID, in state: RunState)
+    -> [TaskState]
+  {
     let isFlat = paths.allSatisfy {
       state.index.node(of: $0).map(state.index.batchDepth) == id.batch.count
     }
@@ -19,7 +25,16 @@ package struct ApplyTrigger {
       isFlat
       ? paths.map { TaskID($0, on: id.target, batch: id.batch) }
       : state.tasks(inBatch: id.batch).filter { $0.target == id.target && paths.contains($0.step) }
-    writers = ids.compactMap { state.tasks[$0] }
+    return ids.compactMap { state.tasks[$0] }
+  }
+
+  /// The tasks of the phase that wrote files before an adoption replaced their action.
+  private var formerWriters: [TaskState] {
+    guard state.isUndone(id), state.index.step(id.step)?.isApply == true else { return [] }
+    let paths = state.index.steps.filter {
+      !$0.changesFiles && state.index.applies(around: $0.path).contains(id.step)
+    }.map(\.path)
+    return Self.tasks(of: Set(paths), before: id, in: state).filter(\.changeLog.hasFileRecords)
   }
 
   /// Whether no file action has been on the host. After some adoptions only the host can tell.
@@ -31,7 +46,7 @@ package struct ApplyTrigger {
   /// Whether another user has changed a file since the `apply` last succeeded. The host's note of that is in the
   /// other user's directory, where the `apply` does not look.
   package var isDueToAnotherUser: Bool {
-    let edited = writers.filter(\.changeLog.hasRecords)
+    let edited = writers.filter(\.changeLog.hasRecords) + formerWriters
     if edited.isEmpty { return false }
     let user = state.user(of: id)
     let applied =

@@ -6,8 +6,10 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
   package var user: String?
   var action: Action?
   var rollback: Rollback
-  /// What loads the restored files, if an adoption has left the step without any.
+  /// The step's own. It loads the restored files if an adoption has left the step without any.
   var apply: Code?
+  /// The first line of each `apply` of a phase that the action has triggered.
+  var phaseApplies: [StepPath: String]?
   /// The task's `endOrder` after these attempts, if it has run again since.
   var endOrder: Int?
   /// By the name under which the step reads them. No secret is among them.
@@ -38,6 +40,15 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
     }
   }
 
+  /// The `apply`s that would load the restored files, but that an adoption has removed along with the step's action.
+  func lostApplies(of step: Step, in state: RunState) -> [String] {
+    guard let phaseApplies, !step.changesFiles,
+      phaseApplies.count > state.index.applies(around: step.path).count,
+      attempts.contains(where: { state.attempts[$0]?.end?.isUnchanged != true })
+    else { return [] }
+    return phaseApplies.filter { state.index.step($0.key)?.isApply != true }.values.sorted()
+  }
+
   /// Whether both stand for the same work, wherever their code is written. An unknown value is like no other.
   func isAlike(_ other: ChangeRecord) -> Bool {
     (user, values, unset) == (other.user, other.values, other.unset) && unknown.isEmpty
@@ -66,6 +77,11 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var unreadable: [AttemptKey: String] = [:]
 
   var hasRecords: Bool { pinned != nil || !earlier.isEmpty }
+
+  /// Whether a change was made to files, whatever the step's action is now.
+  var hasFileRecords: Bool {
+    pinned?.action?.changesFiles == true || earlier.contains { $0.action?.changesFiles == true }
+  }
 
   mutating func leave(_ causes: [Remainder.Cause]) {
     remainders += causes.filter { !remainders.contains($0) }

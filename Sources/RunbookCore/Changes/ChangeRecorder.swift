@@ -28,7 +28,8 @@ struct ChangeRecorder {
     if let pinned = state.tasks[id]?.changeLog.pinned { return pinned }
     let seen = state.asSeen(by: id) ?? state
     var record = ChangeRecord(
-      user: seen.user(of: id), action: step.action, rollback: step.rollback, apply: apply)
+      user: seen.user(of: id), action: step.action, rollback: step.rollback, apply: step.apply,
+      phaseApplies: phaseApplies)
     let columns = seen.hostVariables(of: id.host)
     record.values = columns.mapValues(Value.string)
     for name in names {
@@ -38,29 +39,10 @@ struct ChangeRecorder {
     return record
   }
 
-  /// The step's own `apply` and those of its phases, as one.
-  private var apply: Code? {
-    let phases = (state.index.applies[step.path] ?? []).map { state.index.step($0)?.action?.code }
-    let all = ([step.apply] + phases).compactMap(\.self)
-    guard all.count > 1 else { return all.first }
-    return Code(text: all.map(subshell).joined(separator: "\n"), origin: all[0].origin)
-  }
-
-  /// Shell code that runs `code` under its own interpreter.
-  private func subshell(_ code: Code) -> String {
-    guard let interpreter = code.interpreter else { return "(\n\(code.text)\n)" }
-    let shell = code.isShell ? state.plan.environments[step.environment].shell : ""
-    let text = (shell.isEmpty ? "" : shell + "\n") + code.text
-    let quoted = text.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined()
-    return #"""
-      (
-      _code=$(mktemp)
-      trap 'rm -f -- "$_code"' EXIT
-      trap 'exit 143' HUP TERM
-      printf '%s\n' '\#(quoted)' > "$_code"
-      \#(interpreter) "$_code"
-      )
-      """#
+  private var phaseApplies: [StepPath: String]? {
+    state.index.applies[step.path]?.reduce(into: [:]) {
+      $0[$1] = state.index.step($1)?.action?.code?.firstLine
+    }
   }
 
   /// A record for each attempt that may have acted, oldest first.
@@ -142,7 +124,7 @@ extension ChangeRecorder {
     let open = state.tasks { task in
       (task.isTouched || state.mayBeActing(task) || task.hasSucceeded)
         // The `apply` of its phase may be still to come after a file is restored.
-        && (!task.isUndoneWell || state.index.applies[task.id.step] != nil)
+        && (!task.isUndoneWell || !state.applies(after: task.id).isEmpty)
         && task.changeLog.pinned == nil && isMeant(task.id)
     }
     return Dictionary(grouping: open, by: \.id.step).flatMap {

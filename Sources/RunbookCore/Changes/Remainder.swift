@@ -9,6 +9,8 @@ package struct Remainder: Hashable, Sendable {
     case lacksOutput(String, attempt: Int)
     /// Someone has changed the task's files since, and an operator has chosen to leave them.
     case keptAsChanged
+    /// The files are restored, but the `apply` with this first line is no longer in the runbook.
+    case notApplied(String)
   }
 
   /// `$reprise_partly`. It has this meaning only for built-in actions, and for code that names the variable.
@@ -21,7 +23,7 @@ package struct Remainder: Hashable, Sendable {
   package var attempt: AttemptKey? {
     switch cause {
     case .admitted(let key), .failedToo(let key): key
-    case .lacksOutput, .keptAsChanged: nil
+    case .lacksOutput, .keptAsChanged, .notApplied: nil
     }
   }
 
@@ -42,8 +44,14 @@ package struct Remainder: Hashable, Sendable {
       causes.append(state.attempts[key]?.end?.status == status ? .admitted(key) : .failedToo(key))
     }
     guard task.changeLog.hasRecords else { return causes }
+    let plan = UndoPlan(of: id, in: state)
+    if task.undo != .inDoubt(.changed), let step = state.index.step(id.step),
+      let record = plan.passes.first?.record
+    {
+      causes += record.lostApplies(of: step, in: state).map(Cause.notApplied)
+    }
     return causes
-      + UndoPlan(of: id, in: state).lacking.map { record, output in
+      + plan.lacking.map { record, output in
         .lacksOutput(
           output, attempt: record.attempts.first.flatMap { state.attempts[$0] }?.attempt.number ?? 1
         )

@@ -585,5 +585,7 @@ extension RunState {
   var unknownOutputs: Set<OutputSlot> { storage.parts.outputLedger.unknown }
   package var changedDiscoveries: Set<StepPath> { storage.parts.outputLedger.changedDiscoveries }
 
-  package func applies(after id: TaskID) -> [TaskID] { index.applies(after: id) }
+  package func applies(after id: TaskID) -> [TaskID] {
+    storage.parts.taskLedger.applies(after: id, in: index)
+  }
 }

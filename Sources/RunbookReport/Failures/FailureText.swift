@@ -136,7 +136,9 @@ package struct FailureText {
   }
 
   private func action(_ failure: TaskFailure) -> [Line] {
-    let (task, step) = (failure.task, failure.step)
+    let task = failure.task
+    let undone = failure.isRollback ? UndoPlan(of: task.id, in: state).passes.first?.step : nil
+    let step = undone ?? failure.step
     var text = step.action?.line ?? ""
     var origin = step.action?.code?.origin ?? step.origin
     if failure.isRollback, case .code(let code, _) = step.rollback {

@@ -78,6 +78,11 @@ package struct StillChanged: Sendable {
       return Phrase(
         english: "its files had changed since, and were left as they are",
         french: "ses fichiers avaient changé depuis, et ont été laissés tels quels")
+    case .notApplied(let code):
+      return Phrase(
+        english: "its files are restored but not loaded: the runbook no longer has apply `\(code)`",
+        french: "ses fichiers sont restaurés mais pas chargés : le runbook n'a plus apply `\(code)`"
+      )
     case .lacksOutput(let name, let attempt):
       return Phrase(
         english: "whatever attempt \(attempt) changed: its `\(name)` is not known",

@@ -98,9 +98,15 @@ struct TaskLedger: Codable, Sendable {
       $0.undoneAt = time
     }
     // This file was restored after `apply` had run for the other restored files: run `apply` again.
-    for apply in index.applies(after: id) {
+    for apply in applies(after: id, in: index) {
       if case .ended? = tasks[apply]?.undo { update(apply) { $0.undo = .none } }
     }
+  }
+
+  /// Unlike the plan alone, this knows of the files that a task wrote before an adoption replaced its action.
+  func applies(after id: TaskID, in index: PlanIndex) -> [TaskID] {
+    guard tasks[id]?.changeLog.hasFileRecords == true else { return index.applies(after: id) }
+    return index.tasks(of: index.applies(around: id.step), after: id)
   }
 
   /// Resets a task so that it runs again, along with the `apply` tasks that it triggers.
@@ -190,7 +196,22 @@ struct OpenWork: Codable, Hashable, Sendable {
 extension PlanIndex {
   /// The `apply` tasks that a task's file changes trigger on its host.
   package func applies(after id: TaskID) -> [TaskID] {
-    (applies[id.step] ?? []).map { path in
+    tasks(of: applies[id.step] ?? [], after: id)
+  }
+
+  /// The `apply` steps of the phases around a step, whatever its action.
+  func applies(around path: StepPath) -> [StepPath] {
+    guard let own = node(of: path) else { return [] }
+    return sequence(first: own) { self[$0].parent }.compactMap { block in
+      guard let last = self[block].children.last, last != own,
+        case .step(let step) = self[last].kind, step.isApply == true
+      else { return nil }
+      return step.path
+    }
+  }
+
+  fileprivate func tasks(of applies: [StepPath], after id: TaskID) -> [TaskID] {
+    applies.map { path in
       let depth = node(of: path).map(batchDepth) ?? 0
       return TaskID(path, on: id.target, batch: Array(id.batch.prefix(depth)))
     }
