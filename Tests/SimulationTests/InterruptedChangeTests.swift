@@ -112,6 +112,33 @@ struct InterruptedChangeTests {
     #expect(applied.withLock { $0 } == ["db1"])
   }
 
+  @Test func anUncheckedChangeOnTheFormerLeaderIsNamed() async throws {
+    world.answer("leader", "db1")
+    world.fail("has@db1", "healthy@db1")
+    let run = try world.simulate(
+      """
+      step find { output leader from `leader` lasting }
+      hosts primary in db from output leader
+      step add on primary { unless `has` run `make` check `healthy` rollback `remove` retry 3 every 1m }
+      """, hosts: 2)
+    let retries = Mutex(0)
+    await run.journal.setWatch { [world] _, entries in
+      guard
+        entries.contains(where: { if case .retryScheduled = $0.fact.event { true } else { false } })
+      else { return true }
+      world.fail("healthy@db1")
+      return retries.withLock {
+        $0 += 1
+        return $0 < 2
+      }
+    }
+    _ = try await run.drive()
+    await run.journal.setWatch(nil)
+    world.answer("leader", "db2")
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(await DroppedTasks.all(in: run.state).map(\.name) == ["add@db1"])
+  }
+
   @Test func aRetryThatWasDueDoesNotOutliveItsCondition() async throws {
     func body(wanted: Bool) -> String {
       "input wanted = \(wanted) step add on db when wanted { run `make` rollback `remove` retry 2 every 1m }"

@@ -110,6 +110,8 @@ package struct RunState: Sendable {
     case .retryScheduled(let id, let at, let failure):
       parts.taskLedger.update(id) {
         $0.phase = .pausing(until: at, after: failure)
+        // An attempt that has failed proves nothing, even if its `unless` held.
+        $0.lastAnswers.removeAll { $0.stage == .unless && $0.answer == .holds }
         $0.lastPoll = nil
       }
     case .outputSet(let id, let name, let value):
