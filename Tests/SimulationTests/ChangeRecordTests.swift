@@ -80,61 +80,6 @@ struct ChangeRecordTests {
     #expect(world.log.dropFirst(4) == ["remove b@db1", "remove a@db1", "start@db1"])
   }
 
-  @Test(arguments: [["base"], ["base", "link"], ["link", "base"]], [1, 3])
-  func aStepThatUnlessSkipsOnARerunKeepsItsPlace(skipped: [String], hosts: Int) async throws {
-    var body = """
-      step base on db { unless `has-base` run `mkdir` rollback `rmdir` }
-      step link on db { unless `has-link` run `link` rollback `unlink` }
-      step last on db { run `touch` rollback `rm` }
-      step verify on db { check `healthy` }
-      """
-    let names = (1...hosts).map { "db\($0)" }
-    world.fail(["healthy@db1"] + names.flatMap { ["has-base@\($0)", "has-link@\($0)"] })
-    let run = try world.simulate(body, hosts: hosts)
-    _ = try await run.drive()
-    world.fail("healthy@db1")
-    for step in skipped {
-      body.replace("has-\(step)", with: "has \(step)")
-      let review = try await run.review(body, hosts: names, rerun: [step])
-      _ = try await run.drive(ResumeOptions(review: review))
-      #expect(world.probes.contains("has \(step)@db1"))
-    }
-    #expect(try await run.rollBack() == .ended(.rolledBack))
-    #expect(
-      world.log.dropFirst(3 * hosts).map { $0.prefix { $0 != "@" } }
-        == ["rm", "unlink", "rmdir"].flatMap { Array(repeating: $0, count: hosts) })
-  }
-
-  @Test(arguments: [
-    (["unless have"], ["base"]), (["stop`"], ["stop"]), (["stop`", "mkdir`"], ["stop", "base"]),
-    (["stop`", "unless have"], ["stop", "base"]),
-  ])
-  func aRerunWithoutADistinctChangeKeepsTheOrder(edits: [String], rerun: [String]) async throws {
-    var body = """
-      input have = false
-      step stop on db { run `stop` rollback `start` }
-      step base on db { unless have run `mkdir` rollback `rmdir` }
-      step link on db { run `link` rollback `unlink` }
-      step verify on db { check `healthy` }
-      """
-    let run = try await failed(body)
-    for edit in edits {
-      body.replace(
-        edit, with: edit.replacing("have", with: "not have").replacing("`", with: " -f`"))
-    }
-    try await adopt(body, in: run, rerun: rerun)
-    #expect(try await run.rollBack() == .ended(.rolledBack))
-    #expect(world.log.suffix(3) == ["unlink@db1", "rmdir@db1", "start@db1"])
-  }
-
-  @Test func aRetriedStepIsUndoneBeforeTheStepThatWasAddedForIt() async throws {
-    let body = "step link on db { run `link` rollback `unlink` check `healthy` }"
-    let run = try await failed(body)
-    try await adopt("step base on db { run `mkdir` rollback `rmdir` }\n" + body, in: run)
-    #expect(try await run.rollBack() == .ended(.rolledBack))
-    #expect(world.log == ["link@db1", "mkdir@db1", "link@db1", "unlink@db1", "rmdir@db1"])
-  }
-
   @Test func aRollbackThatIsAddedLaterUndoesEveryAttempt() async throws {
     func body(_ version: String) -> String {
       Self.release(version).replacing("rollback `remove $version`", with: #"no rollback "not yet""#)

@@ -81,6 +81,10 @@ struct EditedStepTests {
   @Test(arguments: [
     ("s/step cert {.*/step cert { run `true` rollback `true` }/", "cert", "has loaded oldold"),
     (
+      "/step cert/d; s/^phase tls/step cert { run `true` rollback `true` }\\n&/", "cert",
+      "grep 'is partly rolled back' said; grep 'cert.*restored but not loaded' said"
+    ),
+    (
       "s/step \\(key\\|cert\\) {.*/step \\1 { run `true` rollback `true` }/; /apply/d",
       "key --rerun cert --accept apply",
       "grep 'is partly rolled back' said; grep 'cert.*restored but not loaded' said"

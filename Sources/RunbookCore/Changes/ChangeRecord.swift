@@ -12,6 +12,8 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
   var phaseApplies: [StepPath: String]?
   /// The task's `endOrder` after these attempts, if it has run again since.
   var endOrder: Int?
+  /// The same, for the first time that the task had succeeded with this change.
+  var firstSuccess: Int?
   /// By the name under which the step reads them. No secret is among them.
   var values: [String: Value] = [:]
   /// The step's own outputs that were not set, because the action failed. `values` has their defaults.
@@ -40,13 +42,16 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
     }
   }
 
-  /// The `apply`s that would load the restored files, but that an adoption has removed along with the step's action.
+  /// The `apply`s that would load the restored files, but that the step has lost along with its action.
   func lostApplies(of step: Step, in state: RunState) -> [String] {
     guard let phaseApplies, !step.changesFiles,
-      phaseApplies.count > state.index.applies(around: step.path).count,
       attempts.contains(where: { state.attempts[$0]?.end?.isUnchanged != true })
     else { return [] }
-    return phaseApplies.filter { state.index.step($0.key)?.isApply != true }.values.sorted()
+    let present = state.index.applies(around: step.path)
+    // One with another path may be the same, in a phase that was renamed.
+    let codes = present.map { state.index.step($0)?.action?.code?.firstLine }
+    return phaseApplies.filter { !present.contains($0.key) && !codes.contains($0.value) }.values
+      .sorted()
   }
 
   /// Whether both stand for the same work, wherever their code is written. An unknown value is like no other.
@@ -69,6 +74,8 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var remainders: [Remainder.Cause] = []
   /// The task's `endOrder` when it was reopened, until its next attempt starts.
   var lastEnd: Int?
+  /// The same, if it had succeeded.
+  var lastSuccess: Int?
   /// How many attempts the task had when it was last found done.
   var provenAttempts: Int = 0
   /// The attempts that only ran the `apply` of an action in doubt, whose checks held.
@@ -89,13 +96,18 @@ struct ChangeLog: Codable, Hashable, Sendable {
 
   /// Replaces the records when a further attempt starts.
   mutating func close(_ records: [ChangeRecord]) {
+    var records = records
+    if let newest = records.indices.last, records[newest].firstSuccess == nil {
+      records[newest].firstSuccess = lastSuccess
+    }
     let standing = records.filter { undone.isDisjoint(with: $0.attempts) }
-    defer { lastEnd = nil }
+    defer { (lastEnd, lastSuccess) = (nil, nil) }
     (earlier, pinned, undone) = ([], nil, [])
     for var record in standing {
       record.endOrder = record.endOrder ?? lastEnd
       if earlier.last?.isAlike(record) == true {
         earlier[earlier.count - 1].attempts += record.attempts
+        earlier[earlier.count - 1].firstSuccess = earlier.last?.firstSuccess ?? record.firstSuccess
       } else {
         earlier.append(record)
       }

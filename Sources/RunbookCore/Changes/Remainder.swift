@@ -9,7 +9,7 @@ package struct Remainder: Hashable, Sendable {
     case lacksOutput(String, attempt: Int)
     /// Someone has changed the task's files since, and an operator has chosen to leave them.
     case keptAsChanged
-    /// The files are restored, but the `apply` with this first line is no longer in the runbook.
+    /// The files are restored, but the `apply` with this first line no longer follows the step.
     case notApplied(String)
   }
 

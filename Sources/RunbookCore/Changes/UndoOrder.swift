@@ -1,98 +1,90 @@
 /// Puts changes in the order of a rollback: the most recently ended first, but each after those that rest on it.
 ///
-/// A change rests on another if its step follows the other's in the runbook, and it was made later. So a step that
-/// creates a directory is undone after the step that fills it, even if the former has run again since.
+/// A change rests on another if its step follows the other's in the runbook, and it ended after the other had
+/// succeeded. So a step that creates a directory is undone after the step that fills it, even if it has run again since.
 struct UndoOrder {
+  /// The changes of one step on its hosts. The numbers are `endOrder`s.
   private struct Change {
-    var tasks: [TaskID]
-    /// The `endOrder` with which it was first made.
-    var first: Int
-    var place: Place
-    var applies: [TaskID]
-  }
+    var tasks: [(id: TaskID, standsSince: Int)] = []
+    var end: Int = 0
 
-  /// The greatest is undone first.
-  private struct Place: Comparable {
-    /// The `endOrder` of a task.
-    var end: Int
-    /// How many changes with this `end` must be undone before.
-    var depth: Int = 0
-    /// An `apply` follows the last of its files, before any other step.
-    var isApply: Bool = false
-
-    static func < (left: Self, right: Self) -> Bool {
-      if left.end != right.end { return left.end < right.end }
-      return left.depth == right.depth ? left.isApply && !right.isApply : left.depth > right.depth
-    }
+    var instance: Instance { tasks[0].id.instance }
   }
 
   private var latest: [Instance: Change] = [:]
   private var earlier: [Change] = []
+  private var applies: [TaskID: [TaskID]] = [:]
 
-  /// Adds a task's newest change. Those of one step are undone together.
+  /// Adds a task's newest change.
   ///
-  /// - Parameter last: later than `first` if the task has run again without a distinct change.
-  mutating func addLatest(_ id: TaskID, first: Int, last: Int, applies: [TaskID]) {
-    var change =
-      latest.removeValue(forKey: id.instance)
-      ?? Change(tasks: [], first: first, place: Place(end: last), applies: [])
-    change.tasks.append(id)
-    change.first = min(change.first, first)
-    change.place.end = max(change.place.end, last)
-    change.applies += applies
+  /// - Parameter standsSince: less than `end` if the task had succeeded, and has run again without a distinct change.
+  mutating func addLatest(_ id: TaskID, standsSince: Int, end: Int) {
+    var change = latest.removeValue(forKey: id.instance) ?? Change()
+    change.tasks.append((id, standsSince))
+    change.end = max(change.end, end)
     latest[id.instance] = change
   }
 
-  mutating func addEarlier(_ id: TaskID, end: Int, applies: [TaskID]) {
-    earlier.append(Change(tasks: [id], first: end, place: Place(end: end), applies: applies))
+  mutating func addEarlier(_ id: TaskID, end: Int) {
+    earlier.append(Change(tasks: [(id, end)], end: end))
   }
 
-  /// Neighbours of one step become one group.
+  mutating func add(applies: [TaskID], after id: TaskID) {
+    if !applies.isEmpty { self.applies[id] = applies }
+  }
+
+  /// Neighbours of one step are one group.
   func groups(in index: PlanIndex) -> [[TaskID]] {
-    let changes = placed(in: index)
-    let all = (changes + Self.applies(after: changes)).sorted {
-      $0.place == $1.place ? $0.tasks[0].step > $1.tasks[0].step : $0.place > $1.place
-    }
     var groups: [[TaskID]] = []
-    for change in all {
-      if groups.last?.first?.instance == change.tasks[0].instance {
-        groups[groups.count - 1] += change.tasks
+    for tasks in withApplies(ordered(in: index)) {
+      if groups.last?.first?.instance == tasks[0].instance {
+        groups[groups.count - 1] += tasks
       } else {
-        groups.append(change.tasks)
+        groups.append(tasks)
       }
     }
     return groups.map { Set($0).sorted { $0.target < $1.target } }
   }
 
-  /// Moves each change behind those that rest on it. They were first made later, so they have their places by then.
-  private func placed(in index: PlanIndex) -> [Change] {
-    var placed: [Change] = []
-    for var change in (latest.values + earlier).sorted(by: { $0.first > $1.first }) {
-      for other in placed.reversed() {
-        guard other.first <= change.place.end else { break }
-        guard other.first > change.first, other.place <= change.place,
-          index.follows(other.tasks[0].instance, change.tasks[0].instance)
-        else { continue }
-        change.place = Place(end: other.place.end, depth: other.place.depth + 1)
-      }
-      placed.append(change)
+  private func ordered(in index: PlanIndex) -> [[TaskID]] {
+    let changes = (latest.values + earlier).sorted {
+      ($0.end, $0.instance.path) > ($1.end, $1.instance.path)
     }
-    return placed
+    var isTaken = [Bool](repeating: false, count: changes.count)
+    var order: [[TaskID]] = []
+    func take(_ position: Int) {
+      if isTaken[position] { return }
+      isTaken[position] = true
+      var waiting = changes[position].tasks.sorted { $0.standsSince > $1.standsSince }[...]
+      for other in changes.indices.dropFirst(position + 1) {
+        guard let oldest = waiting.last, oldest.standsSince < changes[other].end else { break }
+        guard !isTaken[other], index.follows(changes[other].instance, oldest.id.instance) else {
+          continue
+        }
+        let newer = waiting.prefix { $0.standsSince > changes[other].end }
+        if !newer.isEmpty { order.append(newer.map(\.id)) }
+        waiting.removeFirst(newer.count)
+        take(other)
+      }
+      order.append(waiting.map(\.id))
+    }
+    changes.indices.forEach(take)
+    return order
   }
 
-  private static func applies(after changes: [Change]) -> [Change] {
-    var applies: [Instance: Change] = [:]
-    for change in changes {
-      let place = Place(end: change.place.end, depth: change.place.depth, isApply: true)
-      for id in change.applies {
-        var apply =
-          applies.removeValue(forKey: id.instance)
-          ?? Change(tasks: [], first: place.end, place: place, applies: [])
-        apply.tasks.append(id)
-        apply.place = min(apply.place, place)
-        applies[id.instance] = apply
+  /// An `apply` follows the last of its files, before any other step.
+  private func withApplies(_ order: [[TaskID]]) -> [[TaskID]] {
+    var groups: [Instance: [TaskID]] = [:]
+    var positions: [Instance: Int] = [:]
+    for (position, tasks) in order.enumerated() {
+      for apply in tasks.flatMap({ applies[$0] ?? [] }) {
+        groups[apply.instance, default: []].append(apply)
+        positions[apply.instance] = position
       }
     }
-    return Array(applies.values)
+    let due = Dictionary(grouping: groups.values) { positions[$0[0].instance] }
+    return order.enumerated().flatMap { position, tasks in
+      [tasks] + (due[position] ?? []).sorted { $0[0].step > $1[0].step }
+    }
   }
 }

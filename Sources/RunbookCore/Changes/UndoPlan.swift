@@ -140,6 +140,7 @@ package struct UndoPlan {
         $0.record.isBuiltIn == record.isBuiltIn && $0.identity.isAlike(change.identity)
       }) {
         change.record.endOrder = changes[twin].record.endOrder
+        change.record.firstSuccess = changes[twin].record.firstSuccess ?? record.firstSuccess
         change.record.attempts.insert(contentsOf: changes[twin].record.attempts, at: 0)
         changes[twin] = change
       } else {

@@ -18,17 +18,18 @@ extension RunState {
       let applies = applies(after: id).filter {
         index.node(of: $0.step).map { index.contains(node, $0) } ?? false
       }
+      order.add(applies: applies, after: id)
       let passes = task.changeLog.hasRecords ? UndoPlan(of: id, in: self).passes : []
       if let end = UndoPlan.earlierEnd(of: id, in: self) {
-        order.addEarlier(id, end: end, applies: applies)
+        order.addEarlier(id, end: end)
       } else {
-        let last = task.endOrder ?? .max
-        let first = passes.first?.record?.endOrder ?? task.changeLog.lastEnd ?? last
-        order.addLatest(id, first: first, last: last, applies: applies)
+        let end = task.endOrder ?? .max
+        let success = passes.first?.record?.firstSuccess ?? task.changeLog.lastSuccess
+        order.addLatest(id, standsSince: success ?? end, end: end)
       }
       guard isForecast else { continue }
       for end in passes.dropFirst().compactMap(\.record?.endOrder) {
-        order.addEarlier(id, end: end, applies: applies)
+        order.addEarlier(id, end: end)
       }
     }
     return order.groups(in: index)

@@ -80,8 +80,8 @@ package struct StillChanged: Sendable {
         french: "ses fichiers avaient changé depuis, et ont été laissés tels quels")
     case .notApplied(let code):
       return Phrase(
-        english: "its files are restored but not loaded: the runbook no longer has apply `\(code)`",
-        french: "ses fichiers sont restaurés mais pas chargés : le runbook n'a plus apply `\(code)`"
+        english: "its files are restored but not loaded: the step no longer triggers `\(code)`",
+        french: "ses fichiers sont restaurés mais pas chargés : l'étape ne déclenche plus `\(code)`"
       )
     case .lacksOutput(let name, let attempt):
       return Phrase(

@@ -206,6 +206,7 @@ extension TaskState {
       (isTouched, changeLog) = (false, ChangeLog(remainders: changeLog.remainders))
     }
     if isTouched, outcome != nil, changeLog.lastEnd == nil { changeLog.lastEnd = endOrder }
+    if isTouched, isProven, changeLog.lastSuccess == nil { changeLog.lastSuccess = endOrder }
     if isProven, isTouched { changeLog.provenAttempts = attempts.count }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome

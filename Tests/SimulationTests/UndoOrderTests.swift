@@ -1,0 +1,127 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+
+@Suite("A change is undone after those that rest on it")
+struct UndoOrderTests {
+  private let world = ChangingWorld()
+
+  @Test(arguments: [["base"], ["base", "link"], ["link", "base"]], [1, 3])
+  func aStepThatUnlessSkipsOnARerunKeepsItsPlace(skipped: [String], hosts: Int) async throws {
+    var body = """
+      step base on db { unless `has-base` run `mkdir` rollback `rmdir` }
+      step link on db { unless `has-link` run `link` rollback `unlink` }
+      step last on db { run `touch` rollback `rm` }
+      step verify on db { check `healthy` }
+      """
+    let names = (1...hosts).map { "db\($0)" }
+    world.fail(["healthy@db1"] + names.flatMap { ["has-base@\($0)", "has-link@\($0)"] })
+    let run = try world.simulate(body, hosts: hosts)
+    _ = try await run.drive()
+    world.fail("healthy@db1")
+    for step in skipped {
+      body.replace("has-\(step)", with: "has \(step)")
+      let review = try await run.review(body, hosts: names, rerun: [step])
+      _ = try await run.drive(ResumeOptions(review: review))
+      #expect(world.probes.contains("has \(step)@db1"))
+    }
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(
+      world.log.dropFirst(3 * hosts).map { $0.prefix { $0 != "@" } }
+        == ["rm", "unlink", "rmdir"].flatMap { Array(repeating: $0, count: hosts) })
+  }
+
+  @Test(arguments: [
+    (["unless have"], ["base"]), (["stop`"], ["stop"]), (["stop`", "mkdir`"], ["stop", "base"]),
+    (["stop`", "unless have"], ["stop", "base"]),
+  ])
+  func aRerunWithoutADistinctChangeKeepsTheOrder(edits: [String], rerun: [String]) async throws {
+    var body = """
+      input have = false
+      step stop on db { run `stop` rollback `start` }
+      step base on db { unless have run `mkdir` rollback `rmdir` }
+      step link on db { run `link` rollback `unlink` }
+      step verify on db { check `healthy` }
+      """
+    world.fail("healthy@db1")
+    let run = try world.simulate(body, hosts: 1)
+    _ = try await run.drive()
+    for edit in edits {
+      body.replace(
+        edit, with: edit.replacing("have", with: "not have").replacing("`", with: " -f`"))
+    }
+    let review = try await run.review(body, hosts: ["db1"], rerun: rerun)
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.suffix(3) == ["unlink@db1", "rmdir@db1", "start@db1"])
+  }
+
+  /// The steps of the first runbook and of the adopted one, where `+` marks an edit; and the order of the rollback.
+  @Test(arguments: [
+    ("link last", "base link+ last", "last link base"),
+    ("link base last", "base+ link+ last", "last link base"),
+    ("base link last", "base+ link last+", "last link base"),
+  ])
+  func aRerunIsUndoneBeforeTheStepsThatItFollows(first: String, second: String, order: String)
+    async throws
+  {
+    func body(_ names: String) -> String {
+      names.split(separator: " ").map { word in
+        let name = word.replacing("+", with: "")
+        return "step \(name) on db { run `make \(word)` rollback `\(name)` }\n"
+      }.joined() + "step verify on db { check `healthy` }"
+    }
+    world.fail("healthy@db1")
+    let run = try world.simulate(body(first), hosts: 1)
+    _ = try await run.drive()
+    let edited = second.split(separator: " ").filter { $0.hasSuffix("+") }.map {
+      String($0.dropLast())
+    }
+    let review = try await run.review(body(second), hosts: ["db1"], rerun: edited)
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.suffix(3) == order.split(separator: " ").map { "\($0)@db1" })
+  }
+
+  @Test(arguments: [1, 2])
+  func nothingRestsOnAnAttemptThatFailed(hosts: Int) async throws {
+    world.fail("add a@db1", "healthy@db1")
+    let run = try world.simulate(
+      """
+      for n in ["a", "b"] { on failure continue step add on db { run `add $n` rollback `drop $n` } }
+      step verify on db { check `healthy` }
+      """, hosts: hosts)
+    _ = try await run.drive()
+    world.fail("healthy@db1")
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    func log(_ host: String) -> [String] {
+      world.log.filter { $0.hasSuffix(host) }.map { String($0.dropLast(4)) }
+    }
+    #expect(log("db1") == ["add a", "add b", "add a", "drop a", "drop b"])
+    #expect(log("db2") == (hosts == 1 ? [] : ["add a", "add b", "drop b", "drop a"]))
+  }
+
+  @Test func aTemporaryChangeThatIsMadeAgainOutlastsTheRerun() async throws {
+    func body(_ action: String) -> String {
+      """
+      phase deploy {
+        step drain on db { run `drain` rollback at end `undrain` }
+        step swap on db { run `\(action)` rollback `unswap` }
+      }
+      step other on db { run `make` rollback `drop` }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.fail("healthy@db1", "broken@db1")
+    let run = try world.simulate(body("swap"), hosts: 1)
+    _ = try await run.drive()
+    let review = try await run.review(body("broken"), hosts: ["db1"], rerun: ["swap"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.suffix(4) == ["broken@db1", "drop@db1", "unswap@db1", "undrain@db1"])
+  }
+}
