@@ -148,17 +148,27 @@ package struct EffectTrial {
       var command = try resumption(
         adopting: round > 0 && edited.text != runbook.text ? edited : nil)
       command.agrees = true
-      // A secret output that can't be read again keeps its rollback from starting.
-      command.options.skippedRollbacks += state.tasks { task in
-        guard round > 2, case .ended(.failed(.notStarted)) = task.undo else { return false }
-        return runbook.steps.contains {
-          $0.has(.secretOutput) && task.id.step.hasSuffix("/" + $0.name)
-        }
-      }.map { TaskName($0.id.description) }
+      command.options.skippedRollbacks += state.tasks { round > 2 && cannotBeUndone($0, in: state) }
+        .map { TaskName($0.id.description) }
       command.options.ignoresDrift = round > 3
       try await perform(command)
     }
     if !isOver { report.findings.append("the run does not end") }
+  }
+
+  private func cannotBeUndone(_ task: TaskState, in state: RunState) -> Bool {
+    guard let step = runbook.steps.first(where: { task.id.step.hasSuffix("/" + $0.name) }) else {
+      return false
+    }
+    switch task.undo {
+    // A secret output that can't be read again keeps its rollback from starting.
+    case .ended(.failed(.notStarted)): return step.has(.secretOutput)
+    // Checks have settled an attempt that made nothing, so its output names what another user had made.
+    case .ended(.failed(.check)):
+      return step.makesItsOwnName && task.outcome == .doneByCheck
+        && ChangeRecord.all(of: task.id, in: state).contains { $0.user != step.user }
+    default: return false
+    }
   }
 
   /// A task in doubt runs again, or stays as it is if its rollback lacks a value. The operator vouches for it only
