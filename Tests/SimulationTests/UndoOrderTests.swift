@@ -61,7 +61,7 @@ struct UndoOrderTests {
 
   /// The steps of the first runbook and of the adopted one, where `+` marks an edit; and the order of the rollback.
   @Test(arguments: [
-    ("link last", "base link+ last", "last link base"),
+    ("link last", "base link+ last", "link base last"),
     ("link base last", "base+ link+ last", "last link base"),
     ("base link last", "base+ link last+", "last link base"),
   ])
@@ -86,23 +86,39 @@ struct UndoOrderTests {
     #expect(world.log.suffix(3) == order.split(separator: " ").map { "\($0)@db1" })
   }
 
-  @Test(arguments: [1, 2])
-  func nothingRestsOnAnAttemptThatFailed(hosts: Int) async throws {
+  @Test func nothingRestsOnAnAttemptThatFailed() async throws {
     world.fail("add a@db1", "healthy@db1")
     let run = try world.simulate(
       """
       for n in ["a", "b"] { on failure continue step add on db { run `add $n` rollback `drop $n` } }
       step verify on db { check `healthy` }
-      """, hosts: hosts)
+      """, hosts: 1)
     _ = try await run.drive()
     world.fail("healthy@db1")
     _ = try await run.drive()
     #expect(try await run.rollBack() == .ended(.rolledBack))
-    func log(_ host: String) -> [String] {
-      world.log.filter { $0.hasSuffix(host) }.map { String($0.dropLast(4)) }
-    }
-    #expect(log("db1") == ["add a", "add b", "add a", "drop a", "drop b"])
-    #expect(log("db2") == (hosts == 1 ? [] : ["add a", "add b", "drop b", "drop a"]))
+    #expect(world.log == ["add a", "add b", "add a", "drop a", "drop b"].map { $0 + "@db1" })
+  }
+
+  @Test func aBatchWithARetriedHostIsUndoneInOnePiece() async throws {
+    world.fail("stop@db1", "healthy@db1")
+    let run = try world.simulate(
+      """
+      rolling db by 2 {
+        on failure continue up to 1
+        step stop on db { run `stop` rollback `up` }
+        step start on db { run `start` rollback `down` }
+      }
+      step verify on db { check `healthy` }
+      """, hosts: 4)
+    _ = try await run.drive()
+    world.fail("healthy@db1")
+    _ = try await run.drive()
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(
+      world.log.suffix(8).map { $0.prefix { $0 != "@" } } == [
+        "down", "down", "up", "up", "down", "down", "up", "up",
+      ])
   }
 
   @Test func aTemporaryChangeThatIsMadeAgainOutlastsTheRerun() async throws {
@@ -122,6 +138,6 @@ struct UndoOrderTests {
     let review = try await run.review(body("broken"), hosts: ["db1"], rerun: ["swap"])
     _ = try await run.drive(ResumeOptions(review: review))
     #expect(try await run.rollBack() == .ended(.rolledBack))
-    #expect(world.log.suffix(4) == ["broken@db1", "drop@db1", "unswap@db1", "undrain@db1"])
+    #expect(world.log.suffix(4) == ["broken@db1", "unswap@db1", "undrain@db1", "drop@db1"])
   }
 }

@@ -1,14 +1,15 @@
-/// Puts changes in the order of a rollback: the most recently ended first, but each after those that rest on it.
+/// Puts changes in the order of a rollback: the most recently ended first.
 ///
-/// A change rests on another if its step follows the other's in the runbook, and it ended after the other had
-/// succeeded. So a step that creates a directory is undone after the step that fills it, even if it has run again since.
+/// A step that has merely run again waits for the steps that follow it in the runbook and rest on its first success.
+/// So a directory is removed after the files in it. No step is moved ahead of a change that was first made after it.
 struct UndoOrder {
   /// The changes of one step on its hosts. The numbers are `endOrder`s.
   private struct Change {
-    var tasks: [(id: TaskID, standsSince: Int)] = []
+    var tasks: [TaskID] = []
+    var standsSince: Int = 0
     var end: Int = 0
 
-    var instance: Instance { tasks[0].id.instance }
+    var instance: Instance { tasks[0].instance }
   }
 
   private var latest: [Instance: Change] = [:]
@@ -20,13 +21,14 @@ struct UndoOrder {
   /// - Parameter standsSince: less than `end` if the task had succeeded, and has run again without a distinct change.
   mutating func addLatest(_ id: TaskID, standsSince: Int, end: Int) {
     var change = latest.removeValue(forKey: id.instance) ?? Change()
-    change.tasks.append((id, standsSince))
+    change.tasks.append(id)
+    change.standsSince = max(change.standsSince, standsSince)
     change.end = max(change.end, end)
     latest[id.instance] = change
   }
 
   mutating func addEarlier(_ id: TaskID, end: Int) {
-    earlier.append(Change(tasks: [(id, end)], end: end))
+    earlier.append(Change(tasks: [id], standsSince: end, end: end))
   }
 
   mutating func add(applies: [TaskID], after id: TaskID) {
@@ -52,23 +54,30 @@ struct UndoOrder {
     }
     var isTaken = [Bool](repeating: false, count: changes.count)
     var order: [[TaskID]] = []
-    func take(_ position: Int) {
+    // `floor` is the greatest `standsSince` among the changes that have been passed over.
+    func take(_ position: Int, floor: Int) {
       if isTaken[position] { return }
       isTaken[position] = true
-      var waiting = changes[position].tasks.sorted { $0.standsSince > $1.standsSince }[...]
+      let change = changes[position]
+      var floor = max(floor, change.standsSince)
       for other in changes.indices.dropFirst(position + 1) {
-        guard let oldest = waiting.last, oldest.standsSince < changes[other].end else { break }
-        guard !isTaken[other], index.follows(changes[other].instance, oldest.id.instance) else {
+        guard floor < changes[other].end else { break }
+        if isTaken[other] { continue }
+        guard index.follows(changes[other].instance, change.instance) else {
+          floor = max(floor, changes[other].standsSince)
           continue
         }
-        let newer = waiting.prefix { $0.standsSince > changes[other].end }
-        if !newer.isEmpty { order.append(newer.map(\.id)) }
-        waiting.removeFirst(newer.count)
-        take(other)
+        // A step stays with the follower that is undone by now, or a batch would be down during the next one.
+        if let last = order.last?.first?.instance, index.follows(last, change.instance),
+          index.follows(changes[other].instance, last)
+        {
+          break
+        }
+        take(other, floor: floor)
       }
-      order.append(waiting.map(\.id))
+      order.append(change.tasks)
     }
-    changes.indices.forEach(take)
+    for position in changes.indices { take(position, floor: 0) }
     return order
   }
 
