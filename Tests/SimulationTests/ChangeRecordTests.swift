@@ -213,6 +213,36 @@ struct ChangeRecordTests {
     #expect(world.log.dropFirst(2) == ["remove c2@db1", "remove c1@db1"])
   }
 
+  @Test func aFailedActionDoesNotGetTheOutputOfAnAttemptThatFoundItsWorkDone() async throws {
+    func body(_ guarded: String) -> String {
+      """
+      step start on db { unless `\(guarded)` run `start` output id = "none" from `newest` rollback `remove $id` }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.answer("newest", "theirs")
+    let run = try await failed(body("any"))
+    world.fail("ours@db1", "start@db1")
+    try await adopt(body("ours"), in: run, rerun: ["start"])
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log == ["start@db1", "remove none@db1"])
+  }
+
+  @Test(arguments: 1...12)
+  func anEditDuringTheRollbackLeavesTheEarlierChangeDue(killedAfter events: Int) async throws {
+    let run = try await failed(Self.release("a"))
+    try await adopt(Self.release("b"), in: run, rerun: ["unpack"])
+    await run.journal.crash(at: run.journal.facts.count + events)
+    _ = try await run.rollBack()
+    await run.journal.crash(at: nil)
+    let review = try await run.review(Self.release("a"), hosts: ["db1"], accept: ["unpack"])
+    if await run.state.outcome != .rolledBack {
+      _ = try await run.drive(ResumeOptions(review: review.problems.isEmpty ? review : nil))
+    }
+    if await run.state.outcome != .rolledBack { _ = try await run.rollBack() }
+    #expect(world.log.dropFirst(2) == ["remove b@db1", "remove a@db1"])
+  }
+
   @Test func aFailedAttemptWithoutItsOutputIsNamed() async throws {
     world.fail("start@db1")
     world.answer("start", "c2")

@@ -8,8 +8,8 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
   var rollback: Rollback
   /// The step's own. It loads the restored files if an adoption has left the step without any.
   var apply: Code?
-  /// The first line of each `apply` of a phase that the action has triggered.
-  var phaseApplies: [StepPath: String]?
+  /// Each `apply` of a phase that the action has triggered.
+  var phaseApplies: [StepPath: Code]?
   /// The task's `endOrder` after these attempts, if it has run again since.
   var endOrder: Int?
   /// The same, for the first time that the task had succeeded with this change.
@@ -49,9 +49,9 @@ package struct ChangeRecord: Codable, Hashable, Sendable {
     else { return [] }
     let present = state.index.applies(around: step.path)
     // One with another path may be the same, in a phase that was renamed.
-    let codes = present.map { state.index.step($0)?.action?.code?.firstLine }
-    return phaseApplies.filter { !present.contains($0.key) && !codes.contains($0.value) }.values
-      .sorted()
+    let codes = present.map { state.index.step($0)?.action?.code?.text }
+    return phaseApplies.filter { !present.contains($0.key) && !codes.contains($0.value.text) }
+      .map(\.value.firstLine).sorted()
   }
 
   /// Whether both stand for the same work, wherever their code is written. An unknown value is like no other.
@@ -82,8 +82,10 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var applying: Set<AttemptKey> = []
   /// Why the text that an attempt has printed is no value.
   var unreadable: [AttemptKey: String] = [:]
+  /// The run had values for the task's outputs before its last attempt. They must not stand in for that attempt's.
+  var hasOlderOutputs: Bool = false
 
-  var hasRecords: Bool { pinned != nil || !earlier.isEmpty }
+  var hasRecords: Bool { pinned != nil || !earlier.isEmpty || hasOlderOutputs }
 
   /// Whether a change was made to files, whatever the step's action is now.
   var hasFileRecords: Bool {

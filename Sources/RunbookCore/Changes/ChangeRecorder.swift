@@ -39,9 +39,9 @@ struct ChangeRecorder {
     return record
   }
 
-  private var phaseApplies: [StepPath: String]? {
+  private var phaseApplies: [StepPath: Code]? {
     state.index.applies[step.path]?.reduce(into: [:]) {
-      $0[$1] = state.index.step($1)?.action?.code?.firstLine
+      $0[$1] = state.index.step($1)?.action?.code
     }
   }
 
@@ -123,8 +123,9 @@ extension ChangeRecorder {
   )] {
     let open = state.tasks { task in
       (task.isTouched || state.mayBeActing(task) || task.hasSucceeded)
-        // The `apply` of its phase may be still to come after a file is restored.
-        && (!task.isUndoneWell || !state.applies(after: task.id).isEmpty)
+        // Earlier changes, or the `apply` of its phase, may be still to come.
+        && (!task.isUndoneWell || !task.changeLog.earlier.isEmpty
+          || !state.applies(after: task.id).isEmpty)
         && task.changeLog.pinned == nil && isMeant(task.id)
     }
     return Dictionary(grouping: open, by: \.id.step).flatMap {

@@ -87,7 +87,13 @@ package struct RunState: Sendable {
     case .compared(let id, _, let answers):
       parts.taskLedger.update(id) { $0.compared(answers) }
     case .attemptStarted(let id, let attempt):
-      if attempt.purpose == .forward { closeChanges(of: id) }
+      if attempt.purpose == .forward {
+        closeChanges(of: id)
+        let own = index.part(of: id.step) { $0.canBeUndone && $0.changesHost ? $0.outputs : nil } ?? []
+        if own.contains(where: { outputs[slot(of: $0.name, by: id)] != nil }) {
+          parts.taskLedger.update(id) { $0.changeLog.hasOlderOutputs = true }
+        }
+      }
       parts.attemptLedger.start(attempt, of: id, on: parts.hostLedger.hosts[id.target], at: time)
       let condition = index.part(of: id.step) { $0.condition }
       parts.taskLedger.update(id) { $0.start(attempt, where: condition, at: time) }
