@@ -109,7 +109,10 @@ struct EffectOracle {
     let leavesTrace =
       step.isIdle == step.has(.atEnd) && !(step.isIdle && step.has(.partialRollback))
     guard leavesTrace, !(isConditional && past.mayHaveSkipped) else { return [] }
-    let traces = step.isIdle ? world.tidied : world.changed
+    // The check of such a rollback holds in any case, and so settles a doubt although nothing was tidied.
+    let traces =
+      step.isIdle
+      ? world.tidied.union(all.filter { past.doubted.contains(where: $0.isOf) }) : world.changed
     let sites = all.filter { !step.has(.onOneHost) || $0.host == "db2" }
     guard step.isChosen else {
       return sites.filter { !traces.contains($0) }.map { "\($0) lacks its change" }
