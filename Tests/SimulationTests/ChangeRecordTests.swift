@@ -228,6 +228,23 @@ struct ChangeRecordTests {
     #expect(world.log == ["start@db1", "remove none@db1"])
   }
 
+  @Test func aFailedActionDoesNotGetTheOutputOfTheHostThatTookOver() async throws {
+    world.answer("leader", "db1")
+    world.answer("newest", "c2")
+    world.fail("start@db1")
+    let run = try world.simulate(
+      """
+      step find { output leader from `leader` lasting }
+      hosts primary in db from output leader
+      step start on any primary { run `start` output id = "none" from `newest` rollback `remove $id` }
+      """, hosts: 2)
+    _ = try await run.drive()
+    world.answer("leader", "db2")
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.dropFirst(2).sorted() == ["remove c2@db2", "remove none@db1"])
+  }
+
   @Test(arguments: 1...12)
   func anEditDuringTheRollbackLeavesTheEarlierChangeDue(killedAfter events: Int) async throws {
     let run = try await failed(Self.release("a"))

@@ -139,6 +139,33 @@ struct InterruptedChangeTests {
     #expect(await DroppedTasks.all(in: run.state).map(\.name) == ["add@db1"])
   }
 
+  @Test func whatARollbackHasLeftIsNamedIfItsStepIsThenSkipped() async throws {
+    func body(wanted: Bool) -> String {
+      """
+      input wanted = \(wanted)
+      step gate on db { run `gate` point of no return "it stays" }
+      phase work {
+        on failure rollback
+        step add on db when wanted { run `make` output id rollback `remove $id` check `healthy` retry 2 every 1m }
+      }
+      """
+    }
+    world.fail("make@db1")
+    world.answer("make", "c2")
+    let run = try world.simulate(body(wanted: true), hosts: 1)
+    await run.journal.setWatch { [world] _, entries in
+      if entries.contains(where: { if case .retryScheduled = $0.fact.event { true } else { false } }
+      ) {
+        world.fail("healthy@db1")
+      }
+      return true
+    }
+    _ = try await run.drive()
+    let review = try await run.review(body(wanted: false), hosts: ["db1"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
+    #expect(await DroppedTasks.all(in: run.state).map(\.name) == ["work/add@db1"])
+  }
+
   @Test func aRetryThatWasDueDoesNotOutliveItsCondition() async throws {
     func body(wanted: Bool) -> String {
       "input wanted = \(wanted) step add on db when wanted { run `make` rollback `remove` retry 2 every 1m }"

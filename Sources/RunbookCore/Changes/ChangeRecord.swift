@@ -82,10 +82,10 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var applying: Set<AttemptKey> = []
   /// Why the text that an attempt has printed is no value.
   var unreadable: [AttemptKey: String] = [:]
-  /// The run had values for the task's outputs before its last attempt. They must not stand in for that attempt's.
-  var hasOlderOutputs: Bool = false
+  /// The run's values of the task's outputs may be from an older attempt, or from another host of an `on any` step.
+  var sharesOutputs: Bool = false
 
-  var hasRecords: Bool { pinned != nil || !earlier.isEmpty || hasOlderOutputs }
+  var hasRecords: Bool { pinned != nil || !earlier.isEmpty || sharesOutputs }
 
   /// Whether a change was made to files, whatever the step's action is now.
   var hasFileRecords: Bool {

@@ -89,10 +89,11 @@ package struct RunState: Sendable {
     case .attemptStarted(let id, let attempt):
       if attempt.purpose == .forward {
         closeChanges(of: id)
-        let own = index.part(of: id.step) { $0.canBeUndone && $0.changesHost ? $0.outputs : nil } ?? []
-        if own.contains(where: { outputs[slot(of: $0.name, by: id)] != nil }) {
-          parts.taskLedger.update(id) { $0.changeLog.hasOlderOutputs = true }
+        let shares = index.part(of: id.step) { step in
+          step.canBeUndone && step.changesHost
+            && step.outputs.contains { step.isOnAnyHost == true || outputs[slot(of: $0.name, by: id)] != nil }
         }
+        if shares == true { parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true } }
       }
       parts.attemptLedger.start(attempt, of: id, on: parts.hostLedger.hosts[id.target], at: time)
       let condition = index.part(of: id.step) { $0.condition }
