@@ -306,6 +306,22 @@ struct InterruptedChangeTests {
     return run
   }
 
+  /// Had the second reading failed, the engine would have asked for ever.
+  @Test func aSecretOutputIsNotReadAgainWhenAHostIsLeftBehind() async throws {
+    var run = try world.simulate(
+      """
+      secret token from env "TOKEN"
+      hosts g dispensable where role == "db"
+      step add on any g { run `make` output id from `read $token` rollback `remove $id` }
+      step patch on g { run `patch` no rollback "a test" }
+      """, hosts: 2)
+    run.secrets = Token()
+    world.answer("read ", "an id")
+    run.fleet.setReachable("db2", false)
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.probes == ["read @db1"])
+  }
+
   @Test func aSecretOutputIsReadAgainForARollbackThatHasBegun() async throws {
     let run = try withSecretOutput()
     _ = try await run.drive()

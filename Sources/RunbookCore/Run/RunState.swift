@@ -265,7 +265,7 @@ package struct RunState: Sendable {
 
   private mutating func askAgain() {
     let outputs = secretWriters.filter { slot, writer in
-      index.secretFlow.contains(writer.step, slot.name)
+      index.secretFlow.contains(writer.step, slot.name) && !owner.heldOutputs.contains(slot)
         && slot == self.slot(of: slot.name, by: writer)
     }
     let checks = lastingTasks().filter { id in
