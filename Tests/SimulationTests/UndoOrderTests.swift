@@ -64,6 +64,7 @@ struct UndoOrderTests {
     ("link last", "base link+ last", "link base last"),
     ("link base last", "base+ link+ last", "last link base"),
     ("base link last", "base+ link last+", "last link base"),
+    ("base fails last", "base+ fails+ last", "last fails base"),
   ])
   func aRerunIsUndoneBeforeTheStepsThatItFollows(first: String, second: String, order: String)
     async throws
@@ -74,7 +75,7 @@ struct UndoOrderTests {
         return "step \(name) on db { run `make \(word)` rollback `\(name)` }\n"
       }.joined() + "step verify on db { check `healthy` }"
     }
-    world.fail("healthy@db1")
+    world.fail("healthy@db1", "make fails+@db1")
     let run = try world.simulate(body(first), hosts: 1)
     _ = try await run.drive()
     let edited = second.split(separator: " ").filter { $0.hasSuffix("+") }.map {

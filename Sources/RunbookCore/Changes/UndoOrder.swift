@@ -8,6 +8,7 @@ struct UndoOrder {
     var tasks: [TaskID] = []
     var standsSince: Int = 0
     var end: Int = 0
+    var hasFailed: Bool = false
 
     var instance: Instance { tasks[0].instance }
   }
@@ -19,11 +20,12 @@ struct UndoOrder {
   /// Adds a task's newest change.
   ///
   /// - Parameter standsSince: less than `end` if the task had succeeded, and has run again without a distinct change.
-  mutating func addLatest(_ id: TaskID, standsSince: Int, end: Int) {
+  mutating func addLatest(_ id: TaskID, standsSince: Int, end: Int, hasFailed: Bool) {
     var change = latest.removeValue(forKey: id.instance) ?? Change()
     change.tasks.append(id)
     change.standsSince = max(change.standsSince, standsSince)
     change.end = max(change.end, end)
+    change.hasFailed = change.hasFailed || hasFailed
     latest[id.instance] = change
   }
 
@@ -67,6 +69,8 @@ struct UndoOrder {
           floor = max(floor, changes[other].standsSince)
           continue
         }
+        // A host on which a rerun has failed may be down, so it does not wait for other batches.
+        if change.hasFailed, changes[other].instance.batch != change.instance.batch { break }
         // A step stays with the follower that is undone by now, or a batch would be down during the next one.
         if let last = order.last?.first?.instance, index.follows(last, change.instance),
           index.follows(changes[other].instance, last)

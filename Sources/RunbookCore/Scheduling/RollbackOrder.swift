@@ -25,7 +25,7 @@ extension RunState {
       } else {
         let end = task.endOrder ?? .max
         let success = passes.first?.record?.firstSuccess ?? task.changeLog.lastSuccess
-        order.addLatest(id, standsSince: task.hasFailed ? end : success ?? end, end: end)
+        order.addLatest(id, standsSince: success ?? end, end: end, hasFailed: task.hasFailed)
       }
       guard isForecast else { continue }
       for end in passes.dropFirst().compactMap(\.record?.endOrder) {
