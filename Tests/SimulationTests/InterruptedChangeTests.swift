@@ -163,7 +163,8 @@ struct InterruptedChangeTests {
     _ = try await run.drive()
     let review = try await run.review(body(wanted: false), hosts: ["db1"])
     #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
-    #expect(await DroppedTasks.all(in: run.state).map(\.name) == ["work/add@db1"])
+    #expect(await Remainder.all(in: run.state).map(\.task.name) == ["work/add@db1"])
+    #expect(await DroppedTasks.all(in: run.state).isEmpty)
   }
 
   @Test func aRetryThatWasDueDoesNotOutliveItsCondition() async throws {

@@ -12,7 +12,7 @@ package enum DroppedTasks {
     // A failure that a successful run still has is that of a removed or skipped step, or of a replaced alternative.
     let isPassedOver =
       state.index.step(task.id.step) == nil || state.steps[task.id.instance]?.isLeftOut != false
-    guard task.isTouched || task.hasRemainder, task.undo == .none, !task.isProven,
+    guard task.isTouched, task.undo == .none, !task.isProven,
       !task.hasFailed || isPassedOver
     else { return false }
     // A host that was left behind is named as such.

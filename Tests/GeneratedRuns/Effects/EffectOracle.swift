@@ -22,6 +22,8 @@ struct EffectOracle {
   private let changed: StillChanged
   private let hosts: [String]
   private let past: Past
+  /// Named for what a rollback has left, and not run since.
+  private let leftOver: [TaskID]
 
   init(_ runbook: EffectRunbook, _ world: Aftermath, _ state: RunState, _ past: Past) {
     let situation = RunSituation(asJournaled: state)
@@ -29,6 +31,7 @@ struct EffectOracle {
     self.world = world
     self.past = past
     changed = situation.stillChanged
+    leftOver = changed.remainders.map(\.task).filter { state.tasks[$0]?.isTouched == false }
     hosts = EffectRunbook.hosts.filter { host in !situation.leftBehind.contains { $0.name == host }
     }
   }
@@ -96,7 +99,7 @@ struct EffectOracle {
   }
 
   private func isDropped(_ site: Site) -> Bool {
-    changed.dropped.contains(where: site.isOf)
+    (changed.dropped + leftOver).contains(where: site.isOf)
   }
 
   private func remains(at sites: [Site]) -> [String] {

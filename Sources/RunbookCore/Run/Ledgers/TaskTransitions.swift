@@ -207,7 +207,7 @@ extension TaskState {
     }
     if isTouched, outcome != nil, changeLog.lastEnd == nil { changeLog.lastEnd = endOrder }
     if isTouched, isProven, changeLog.lastSuccess == nil { changeLog.lastSuccess = endOrder }
-    if isProven, isTouched || hasRemainder { changeLog.provenAttempts = attempts.count }
+    if isProven, isTouched { changeLog.provenAttempts = attempts.count }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none
