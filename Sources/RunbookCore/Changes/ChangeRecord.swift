@@ -82,7 +82,7 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var applying: Set<AttemptKey> = []
   /// Why the text that an attempt has printed is no value.
   var unreadable: [AttemptKey: String] = [:]
-  /// The run's values of the task's outputs may be from an older attempt, or from another host of an `on any` step.
+  /// The run's values of the task's outputs may be those of an older attempt, another `on any` host or another alternative.
   var sharesOutputs: Bool = false
 
   var hasRecords: Bool { pinned != nil || !earlier.isEmpty || sharesOutputs }
@@ -90,6 +90,19 @@ struct ChangeLog: Codable, Hashable, Sendable {
   /// Whether a change was made to files, whatever the step's action is now.
   var hasFileRecords: Bool {
     pinned?.action?.changesFiles == true || earlier.contains { $0.action?.changesFiles == true }
+  }
+
+  /// The value of `sharesOutputs` for an attempt that is about to start.
+  static func sharesOutputs(of id: TaskID, in state: RunState) -> Bool {
+    state.index.part(of: id.step) { step in
+      step.canBeUndone && step.changesHost
+        && step.outputs.contains { output in
+          let slot = state.slot(of: output.name, by: id)
+          let writers = state.outputReference(output.name, environment: step.environment)?.writers
+          return step.isOnAnyHost == true || writers?.count ?? 0 > 1 || state.outputs[slot] != nil
+            || state.secretWriters[slot] != nil
+        }
+    } == true
   }
 
   mutating func leave(_ causes: [Remainder.Cause]) {

@@ -89,11 +89,9 @@ package struct RunState: Sendable {
     case .attemptStarted(let id, let attempt):
       if attempt.purpose == .forward {
         closeChanges(of: id)
-        let shares = index.part(of: id.step) { step in
-          step.canBeUndone && step.changesHost
-            && step.outputs.contains { step.isOnAnyHost == true || outputs[slot(of: $0.name, by: id)] != nil }
+        if ChangeLog.sharesOutputs(of: id, in: self) {
+          parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true }
         }
-        if shares == true { parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true } }
       }
       parts.attemptLedger.start(attempt, of: id, on: parts.hostLedger.hosts[id.target], at: time)
       let condition = index.part(of: id.step) { $0.condition }

@@ -35,7 +35,13 @@ extension ValueStatus {
     lazy var isForgotten =
       state.index.secretFlow.contains(id.step, name)
       && state.secretWriters[state.slot(of: name, by: id)] != id
-    if task?.changedSecrets.contains(name) == true
+    // A new owner reloads a secret output for masking, even if the action has run again since and failed.
+    if let task, task.changeLog.sharesOutputs, !task.hasSucceeded,
+      let last = state.lastForwardAttempt(of: task), last.end?.verdict == .actionFailed,
+      last.end?.status != 0, !last.wasInDoubt, state.index.secretFlow.contains(id.step, name)
+    {
+      self = .absent(.output(name, "it has no value"))
+    } else if task?.changedSecrets.contains(name) == true
       || task?.outputsSet.contains(name) == true && isForgotten
     {
       self = .lost([LostOutput(writer: id, name: name, cause: .changed)])

@@ -80,6 +80,8 @@ extension RunState {
   package func slots(
     of reading: SecretFlow.Reading, for id: TaskID
   ) -> [(host: String?, slot: OutputSlot)] {
+    // The action that is being undone has failed, so any value is that of another attempt.
+    if undoing?.unset.contains(reading.name) == true { return [] }
     let reference = reading.reference
     let hosts: [String?] =
       !reference.isByHost

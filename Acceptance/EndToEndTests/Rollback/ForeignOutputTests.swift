@@ -1,0 +1,39 @@
+import Testing
+
+@testable import Harness
+
+@Suite("The rollback of a failed action gets no output that another action has set")
+struct ForeignOutputTests {
+  @Test func notThatOfAnEarlierAlternative() async throws {
+    try await Workplace().expect(
+      """
+      first of {
+        phase x {
+          step a { run `echo made` output id = "none" rollback `echo "a $id" >> HERE/log` }
+          step verify { check `false` }
+        }
+        phase y { step b { run `false` output id = "none" rollback `echo "b $id" >> HERE/log` } }
+      }
+      """,
+      #"ends 1 run work; ends 0 rollback work; has log 'a made\nb none\n'"#)
+  }
+
+  @Test func notTheSecretOneThatASkippedAttemptHasRead() async throws {
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      step add {
+        unless `true`
+        run `false`
+        output id = "none" from `: "$token"; echo somebody-elses`
+        rollback `echo "$id" >> HERE/log`
+      }
+      step verify { check `false` }
+      """,
+      #"""
+      export TOKEN='a long token'; ends 1 run work
+      sed -i 's/unless `true`/unless `false`/' runbooks/work.runbook
+      ends 1 resume --adopt --rerun add --yes; ends 0 rollback work; has log 'none\n'
+      """#)
+  }
+}
