@@ -18,6 +18,25 @@ struct ForeignOutputTests {
       #"ends 1 run work; ends 0 rollback work; has log 'a made\nb none\n'"#)
   }
 
+  @Test func butTheSecretOneThatALaterAttemptHasFoundOfItsWork() async throws {
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      input wanted = "a"
+      step add {
+        unless `test -e HERE/made`
+        run `touch HERE/made; false`
+        output id from `: "$token"; echo its-own-id`
+        rollback `echo "$id" >> HERE/log`
+      }
+      step verify { check `test -z "$wanted"` }
+      """,
+      #"""
+      export TOKEN='a long token'; ends 1 run work; ends 1 resume --adopt --input wanted=b --yes
+      ends 0 rollback work; has log 'its-own-id\n'
+      """#)
+  }
+
   @Test func notTheSecretOneThatASkippedAttemptHasRead() async throws {
     try await Workplace().expect(
       """

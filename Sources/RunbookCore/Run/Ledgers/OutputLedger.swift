@@ -80,8 +80,12 @@ extension RunState {
   package func slots(
     of reading: SecretFlow.Reading, for id: TaskID
   ) -> [(host: String?, slot: OutputSlot)] {
-    // The action that is being undone has failed, so any value is that of another attempt.
-    if undoing?.unset.contains(reading.name) == true { return [] }
+    // The action that is being undone has failed, and no attempt has read a value since: any is another action's.
+    if undoing?.unset.contains(reading.name) == true,
+      case .absent = ValueStatus(ofOutput: reading.name, of: id, in: self)
+    {
+      return []
+    }
     let reference = reading.reference
     let hosts: [String?] =
       !reference.isByHost
