@@ -18,6 +18,48 @@ struct ForeignOutputTests {
       #"ends 1 run work; ends 0 rollback work; has log 'a made\nb none\n'"#)
   }
 
+  @Test func butTheDefaultOfAnotherAlternative() async throws {
+    try await Workplace().expect(
+      """
+      first of {
+        phase x { step a { run `false` output id rollback `echo "a $id" >> HERE/log` } }
+        phase y { step b { run `echo made` output id = "none" rollback `echo "b $id" >> HERE/log` } }
+      }
+      """,
+      #"ends 0 run work; has log 'a none\n'"#)
+  }
+
+  @Test func itsOwnSecretOutputBeatsAFallbackInTheCode() async throws {
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      step add { run `true` output id from `: "$token"; echo its-own-id` rollback `echo "${id:-none}" > HERE/log` }
+      step verify { check `false` }
+      """,
+      #"export TOKEN='a long token'; ends 1 run work; ends 0 rollback work; has log 'its-own-id\n'"#
+    )
+  }
+
+  @Test func theSecretOutputOfAnUndoneAlternativeBlocksNothing() async throws {
+    func step(_ name: String, _ action: String) -> String {
+      #"step \#(name) { run `\#(action)` output id = "none" from `: "$token"; echo secret-of-\#(name)` rollback `echo "$id" >> HERE/log` }"#
+    }
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      step gate { run `true` point of no return "it stays" }
+      phase work {
+        on failure rollback
+        first of { phase x { \(step("a", "test -e HERE/second")) } phase y { \(step("b", "true")) } }
+        step verify { check `false` }
+      }
+      """,
+      #"""
+      export TOKEN='a long token'; ends 1 run work --yes; touch second; ends 1 resume --yes
+      has log 'none\nsecret-of-b\nsecret-of-a\n'
+      """#)
+  }
+
   @Test func butTheSecretOneThatALaterAttemptHasFoundOfItsWork() async throws {
     try await Workplace().expect(
       """

@@ -85,7 +85,10 @@ struct ChangeRecorder {
       if record.values[name] == nil { record.unknown.insert(name) }
     case .stale, .lost: record.unknown.insert(name)
     case .absent:
-      record.values[name] = output.defaultValue
+      // Another alternative may declare the default.
+      record.values[name] =
+        output.defaultValue
+        ?? state.outputReference(name, environment: step.environment)?.defaultValue
       record.unset.insert(name)
     }
   }

@@ -81,7 +81,10 @@ extension TaskValues {
       let writers = state.tasks(inBatch: batch).filter {
         $0.step == path && state.tasks.contains($0)
       }
-      if writers.isEmpty { continue }
+      let isReset = writers.allSatisfy {
+        state.tasks[$0]?.phase == .toCome && state.tasks[$0]?.isTouched == false
+      }
+      if writers.isEmpty || isReset && path != reference.writers.first { continue }
       return writers.flatMap { writer in
         switch ValueStatus(ofOutput: reference.name, of: writer, in: state) {
         case .lost(let outputs): outputs

@@ -89,6 +89,7 @@ package struct SecretFlow: Sendable {
         forEachMention(in: code, of: nil, step.environment) {
           if case .output(let reading) = $0,
             reading.reference.defaultValue != nil || own.contains(reading.name)
+              || code.text.contains("${" + reading.name)
           {
             found.insert(reading)
           }
