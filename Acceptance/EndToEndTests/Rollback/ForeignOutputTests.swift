@@ -79,6 +79,23 @@ struct ForeignOutputTests {
       """#)
   }
 
+  @Test func butTheSecretOneThatARetryHasReadBeforeItsCheckFailed() async throws {
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      step add {
+        unless `test -e HERE/made`
+        run `touch HERE/made; false`
+        output id = "none" from `: "$token"; echo its-own-id`
+        check `false`
+        rollback `echo "$id" >> HERE/log`
+        retry 2 every 100ms
+        on failure rollback
+      }
+      """,
+      #"export TOKEN='a long token'; ends 1 run work; has log 'its-own-id\n'"#)
+  }
+
   @Test func notTheSecretOneThatASkippedAttemptHasRead() async throws {
     try await Workplace().expect(
       """

@@ -80,8 +80,9 @@ extension RunState {
   package func slots(
     of reading: SecretFlow.Reading, for id: TaskID
   ) -> [(host: String?, slot: OutputSlot)] {
-    // The action that is being undone has failed, and no attempt has read a value since: any is another action's.
-    if undoing?.unset.contains(reading.name) == true,
+    // The action that is being undone has failed, and no attempt has followed: any value is another action's.
+    if undoing?.unset.contains(reading.name) == true, let task = tasks[id],
+      lastForwardAttempt(of: task)?.mayHaveActed == true,
       case .absent = ValueStatus(ofOutput: reading.name, of: id, in: self)
     {
       return []
