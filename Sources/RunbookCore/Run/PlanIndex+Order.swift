@@ -16,6 +16,12 @@ extension PlanIndex {
     return result
   }
 
+  /// The batches and items that contain the place, outermost first.
+  func iterations(around place: Instance) -> [Instance] {
+    let all = ancestry(of: place)
+    return zip(all, all.dropFirst()).filter { $0.batch != $1.batch }.map(\.1)
+  }
+
   func encloses(_ scope: Instance, _ place: Instance) -> Bool {
     guard let outer = node(named: scope.path), let inner = node(named: place.path) else {
       return false

@@ -11,6 +11,7 @@ extension RunState {
       guard let task = tasks[id], let step = index.step(id.step),
         !(step.isApply ?? false)
       else { continue }
+      if task.hasFailed { order.addStop(at: id.instance, end: task.endOrder ?? .max) }
       let onlyUndoes = step.action == nil && task.hasSucceeded
       guard task.isTouched || onlyUndoes || isForecast && mayBeActing(task), step.canBeUndone else {
         continue
@@ -19,20 +20,24 @@ extension RunState {
         index.node(of: $0.step).map { index.contains(node, $0) } ?? false
       }
       order.add(applies: applies, after: id)
-      let passes = task.changeLog.hasRecords ? UndoPlan(of: id, in: self).passes : []
-      if let end = UndoPlan.earlierEnd(of: id, in: self) {
-        order.addEarlier(id, end: end)
-      } else {
-        let end = task.endOrder ?? .max
-        let success = passes.first?.record?.firstSuccess ?? task.changeLog.lastSuccess
-        order.addLatest(id, standsSince: success ?? end, end: end, hasFailed: task.hasFailed)
-      }
-      guard isForecast else { continue }
-      for end in passes.dropFirst().compactMap(\.record?.endOrder) {
-        order.addEarlier(id, end: end)
+      let next = UndoPlan.earlierEnd(of: id, in: self)
+      order.add(id, history(of: task, next: next)) { end in
+        end == next || isForecast && end ?? .max < next ?? .max
       }
     }
     return order.groups(in: index)
+  }
+
+  /// - Parameter next: the end of the earlier change that is to be undone next, if the newest is undone.
+  private func history(of task: TaskState, next: Int?) -> UndoOrder.History {
+    let passes =
+      task.changeLog.hasRecords ? UndoPlan(of: task.id, in: self, isWhole: true).passes : []
+    let end = task.endOrder ?? .max
+    return UndoOrder.History(
+      standsSince: passes.first?.record?.firstSuccess ?? task.changeLog.lastSuccess ?? end,
+      end: end,
+      earlierEnds: Set((passes.dropFirst().map(\.record?.endOrder) + [next]).compactMap(\.self)),
+      isDue: task.phase == .toCome && task.isTouched)
   }
 
   /// Whether the task's action may be running now.
