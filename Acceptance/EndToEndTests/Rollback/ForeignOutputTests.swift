@@ -40,6 +40,18 @@ struct ForeignOutputTests {
     )
   }
 
+  @Test func alsoAFallbackInAFunction() async throws {
+    try await Workplace().expect(
+      """
+      secret token from env "TOKEN"
+      shell `remove() { echo "${id:-none}" > HERE/log; }`
+      step add { run `true` output id from `: "$token"; echo its-own-id` rollback `remove` }
+      step verify { check `false` }
+      """,
+      #"export TOKEN='a long token'; ends 1 run work; ends 0 rollback work; has log 'its-own-id\n'"#
+    )
+  }
+
   @Test func theSecretOutputOfAnUndoneAlternativeBlocksNothing() async throws {
     func step(_ name: String, _ action: String) -> String {
       #"step \#(name) { run `\#(action)` output id = "none" from `: "$token"; echo secret-of-\#(name)` rollback `echo "$id" >> HERE/log` }"#

@@ -89,7 +89,8 @@ package struct SecretFlow: Sendable {
         forEachMention(in: code, of: nil, step.environment) {
           if case .output(let reading) = $0,
             reading.reference.defaultValue != nil || own.contains(reading.name)
-              || code.text.contains("${" + reading.name)
+              || StepReads(code, plan.environments[step.environment])
+                .reads(reading.name, evenWithFallback: true)
           {
             found.insert(reading)
           }

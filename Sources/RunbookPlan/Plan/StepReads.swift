@@ -15,6 +15,11 @@ package struct StepReads {
     codes = (isRollback ? step.rollbackCodes : step.codes).map { ($0, Mentions(in: $0, table)) }
   }
 
+  /// What one piece of code reads.
+  init(_ code: Code, _ table: NameTable) {
+    (self.table, inStrings, codes) = (table, [], [(code, Mentions(in: code, table))])
+  }
+
   /// Whether the step may read the name.
   package func mentions(_ name: String) -> Bool {
     inStrings.contains(name) || codes.contains { $0.mentions.contains(name) }
