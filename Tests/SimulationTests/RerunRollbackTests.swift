@@ -13,14 +13,17 @@ struct RerunRollbackTests {
     var rerun: [String]
     var correctsVersion: Bool
     var addsStep: Bool
+    var drains: Bool
     var failure: String?
 
     var testDescription: String {
-      "\(loop ?? "no loop"), \(rerun), corrected \(correctsVersion), added \(addsStep), \(failure ?? "no failure")"
+      "\(loop ?? "no loop"), \(rerun), corrected \(correctsVersion), added \(addsStep), drains \(drains), \(failure ?? "no failure")"
     }
 
+    var hasItems: Bool { loop?.hasPrefix("for") == true }
+
     func body(isEdited: Bool) -> String {
-      let unit = loop?.hasPrefix("for") == true ? "$n" : "$host"
+      let unit = hasItems ? "$n" : "$host"
       func step(_ name: String, _ undo: String, _ value: String = "-") -> String {
         let edit = isEdited && rerun.contains(name) ? "again" : "once"
         return
@@ -28,6 +31,8 @@ struct RerunRollbackTests {
       }
       let steps =
         (isEdited && addsStep ? step("prepare", "unprepare") : "")
+        + (drains
+          ? "step drain on db { run `drain \(unit) -` rollback at end `undrain \(unit) -` }\n" : "")
         + step("fetch", "unfetch", "$version") + step("stop", "up")
         + step("swap", "unswap", "$version")
         + "step probe on db { check `probe \(unit) - \(isEdited ? "again" : "once")` }\n"
@@ -61,18 +66,18 @@ struct RerunRollbackTests {
     loop in
     [
       ["fetch", "stop", "swap", "start"], ["stop", "swap", "start"], ["stop", "swap"],
-      ["swap", "start"], ["swap"],
+      ["swap", "start"], ["swap"], ["fetch", "stop", "start"],
     ].flatMap { rerun in
       let failures = (rerun.suffix(3) + ["probe"]).flatMap { step in
         (loop == nil ? ["db1"] : ["db1", "db2"]).map { Optional("\(step) \($0)") }
       }
-      // With a new step, a `stop` that is repeated without its `start` is undone by time.
-      let edits =
-        [(false, false), (true, false)]
-        + (rerun == ["stop", "swap"] ? [] : [(false, true), (true, true)])
-      return edits.flatMap { corrects, adds in
+      // After a newer change, a `stop` that is repeated without its `start` is undone by time.
+      let edits = rerun == ["stop", "swap"] ? 0..<2 : 0..<6
+      return edits.flatMap { edit in
         ([nil] + failures).map {
-          Story(loop: loop, rerun: rerun, correctsVersion: corrects, addsStep: adds, failure: $0)
+          Story(
+            loop: loop, rerun: rerun, correctsVersion: edit % 2 == 1, addsStep: edit / 2 == 1,
+            drains: edit / 2 == 2, failure: $0)
         }
       }
     }
@@ -80,7 +85,7 @@ struct RerunRollbackTests {
 
   /// `make soak` takes all.
   private static let sample = stories.enumerated()
-    .filter { RehearsedRunbook.isSoak || $0.offset % 11 == 0 }.map(\.element)
+    .filter { RehearsedRunbook.isSoak || $0.offset % 17 == 0 }.map(\.element)
 
   @Test(arguments: sample)
   func andTakesNoFurtherServiceDownMeanwhile(_ story: Story) async throws {
@@ -93,7 +98,7 @@ struct RerunRollbackTests {
       ["-", "v2", "v3"].flatMap { value in hosts.map { "\(failure) \(value) again@\($0)" } }
     }
     world.fail(failing + ["healthy@db1"])
-    let kept = ["fetch"].filter { story.correctsVersion && !story.rerun.contains($0) }
+    let kept = ["fetch", "swap"].filter { story.correctsVersion && !story.rerun.contains($0) }
     let review = try await run.review(
       story.body(isEdited: true), hosts: hosts, rerun: story.rerun + ["probe"], accept: kept)
     _ = try await run.drive(ResumeOptions(review: review))
@@ -110,7 +115,10 @@ struct RerunRollbackTests {
         services[words[1], default: Service()].take(words[0], words[2])
       }
       let down = services.values.count { $0.running == nil }
-      if position < forward { allowed = max(1, down) }
+      // An item that has broken off waits for the items after it.
+      if position < forward {
+        allowed = max(1, down) + (story.hasItems && story.failure != nil ? 1 : 0)
+      }
       try #require(down <= allowed, "\(world.log[forward...position])")
     }
     #expect(

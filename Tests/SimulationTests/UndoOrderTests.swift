@@ -87,6 +87,56 @@ struct UndoOrderTests {
     #expect(world.log.suffix(3) == order.split(separator: " ").map { "\($0)@db1" })
   }
 
+  @Test func aCorrectedChangeIsUndoneBeforeTheStepsThatRanEarlier() async throws {
+    func body(_ file: String) -> String {
+      """
+      input file = "\(file)"
+      step a on db { run `edit $file` rollback `restore $file` }
+      step dir on db { run `mkdir $file` rollback `rmdir` }
+      step b on db { run `edit conf` rollback `restore b` }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.fail("healthy@db1")
+    let run = try world.simulate(body("wrong"), hosts: 1)
+    _ = try await run.drive()
+    let review = try await run.review(body("conf"), hosts: ["db1"], rerun: ["a", "dir"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(
+      world.log.suffix(4)
+        == ["rmdir", "restore conf", "restore b", "restore wrong"].map { $0 + "@db1" })
+  }
+
+  @Test(arguments: [
+    (#"for n in ["a", "b"]"#, 1, "unmigrate unprepare@db1 unbackup@db1 unprepare@db1 unbackup@db1"),
+    ("rolling db by 1", 2, "unmigrate unprepare@db1 unbackup@db1 unprepare@db2 unbackup@db2"),
+  ])
+  func aRerunThatBreaksOffWaitsForTheStepsAfterItsLoop(loop: String, hosts: Int, order: String)
+    async throws
+  {
+    func body(_ action: String) -> String {
+      """
+      \(loop) {
+        step backup on db { run `backup` rollback `unbackup` }
+        step prepare on db { run `\(action)` rollback `unprepare` }
+      }
+      step migrate on any db { run `migrate` rollback `unmigrate` }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.fail("healthy@db1", "broken@db1")
+    let run = try world.simulate(body("prepare"), hosts: hosts)
+    _ = try await run.drive()
+    let review = try await run.review(
+      body("broken"), hosts: (1...hosts).map { "db\($0)" }, rerun: ["prepare"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(
+      world.log.suffix(5).joined(separator: " ").replacing(/unmigrate@\w+/, with: "unmigrate")
+        == order)
+  }
+
   @Test func nothingRestsOnAnAttemptThatFailed() async throws {
     world.fail("add a@db1", "healthy@db1")
     let run = try world.simulate(

@@ -92,6 +92,11 @@ struct ChangeLog: Codable, Hashable, Sendable {
     pinned?.action?.changesFiles == true || earlier.contains { $0.action?.changesFiles == true }
   }
 
+  /// Some changes are undone, and one of the others may be to files.
+  var isAmidFiles: Bool {
+    !undone.isEmpty && (pinned?.isBuiltIn == true || earlier.contains(where: \.isBuiltIn))
+  }
+
   /// The value of `sharesOutputs` for an attempt that is about to start.
   static func sharesOutputs(of id: TaskID, in state: RunState) -> Bool {
     state.index.part(of: id.step) { step in

@@ -16,10 +16,24 @@ extension PlanIndex {
     return result
   }
 
-  /// The batches and items that contain the place, outermost first.
-  func iterations(around place: Instance) -> [Instance] {
+  /// The batches of a `rolling` that contain the place, outermost first.
+  func batches(around place: Instance) -> [Instance] {
     let all = ancestry(of: place)
-    return zip(all, all.dropFirst()).filter { $0.batch != $1.batch }.map(\.1)
+    return zip(all, all.dropFirst()).filter { whole, part in
+      whole.batch != part.batch
+        && node(named: part.path).map { self[$0].loop?.items == nil } == true
+    }.map(\.1)
+  }
+
+  /// No place with a lower rank follows this one. It is cheap to compare, and the same throughout a `parallel`.
+  func rank(of place: Instance) -> [Int] {
+    var rank: [Int] = []
+    for block in ancestry(of: place) {
+      guard let id = node(named: block.path) else { break }
+      rank += [id, block.batch.last ?? 0]
+      if case .parallel = self[id].kind { break }
+    }
+    return rank
   }
 
   func encloses(_ scope: Instance, _ place: Instance) -> Bool {

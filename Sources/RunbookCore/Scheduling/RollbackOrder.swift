@@ -1,11 +1,17 @@
 extension RunState {
-  /// The tasks to undo, grouped by step, in their `UndoOrder`. A task is in the place of its next change to undo.
+  /// The tasks to undo, grouped by step, in their `UndoOrder`. A task is in the place of each change that is left.
   ///
   /// - Parameter isForecast: include actions that are still running, for which a rollback would wait.
   package func undoOrder(
     _ node: Int, _ scope: Instance, isForecast: Bool = false,
     where isWanted: (TaskID) -> Bool = { _ in true }
   ) -> [[TaskID]] {
+    undoTurns(node, scope, isForecast: isForecast, where: isWanted).map { $0.map(\.task) }
+  }
+
+  func undoTurns(
+    _ node: Int, _ scope: Instance, isForecast: Bool = false, where isWanted: (TaskID) -> Bool
+  ) -> [[UndoTurn]] {
     var order = UndoOrder()
     for id in tasks(in: node, scope) where isWanted(id) {
       guard let task = tasks[id], let step = index.step(id.step),
@@ -20,16 +26,13 @@ extension RunState {
         index.node(of: $0.step).map { index.contains(node, $0) } ?? false
       }
       order.add(applies: applies, after: id)
-      let next = UndoPlan.earlierEnd(of: id, in: self)
-      order.add(id, history(of: task, next: next)) { end in
-        end == next || isForecast && end ?? .max < next ?? .max
-      }
+      order.add(id, history(of: task))
     }
     return order.groups(in: index)
   }
 
-  /// - Parameter next: the end of the earlier change that is to be undone next, if the newest is undone.
-  private func history(of task: TaskState, next: Int?) -> UndoOrder.History {
+  private func history(of task: TaskState) -> UndoOrder.History {
+    let next = UndoPlan.earlierEnd(of: task.id, in: self)
     let passes =
       task.changeLog.hasRecords ? UndoPlan(of: task.id, in: self, isWhole: true).passes : []
     let end = task.endOrder ?? .max
@@ -37,7 +40,7 @@ extension RunState {
       standsSince: passes.first?.record?.firstSuccess ?? task.changeLog.lastSuccess ?? end,
       end: end,
       earlierEnds: Set((passes.dropFirst().map(\.record?.endOrder) + [next]).compactMap(\.self)),
-      isDue: task.phase == .toCome && task.isTouched)
+      next: next ?? .max, isDue: task.phase == .toCome && task.isTouched)
   }
 
   /// Whether the task's action may be running now.
@@ -52,7 +55,7 @@ extension RunState {
       isBeyond(barrier, $0.instance) || tasks[$0]?.undo != TaskState.RollbackProgress.none
         || index.step($0.step)?.isUndoneAtEnd == true
     }
-    return order.joined().filter { id in
+    return Array(order.joined()).withoutRepeats.filter { id in
       switch tasks[id]?.undo ?? .none {
       case .ended(let outcome): !outcome.isGood
       case .inDoubt, .settling: true

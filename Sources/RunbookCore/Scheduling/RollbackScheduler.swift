@@ -12,8 +12,10 @@ enum RollbackScheduler {
     let begun = pass.state.tasks(in: node, scope).filter { pass.state.tasks[$0]?.phase != .toCome }
     if waitsForLimit(begun, pass.state) { return .idle }
     if settle(node, scope, &pass) == .active { return .active }
-    let progress = undo(pass.state.permittedUndoOrder(node, scope), of: scope, &pass)
-    if progress == .ended, let point = pass.state.barrier(for: scope).last {
+    let barrier = pass.state.barrier(for: scope)
+    let order = pass.state.undoTurns(node, scope) { pass.state.isBeyond(barrier, $0.instance) }
+    let progress = undo(order, of: scope, &pass)
+    if progress == .ended, let point = barrier.last {
       pass.record(.rollbackHalted(scope, at: point.path))
       return .failed
     }
@@ -29,29 +31,30 @@ enum RollbackScheduler {
   static func leave(
     _ node: PlanIndex.Node, _ instance: Instance, mayStart: Bool, _ pass: inout SchedulingPass
   ) -> Advancement {
-    let order = pass.state.undoOrder(node.id, instance) { node.undoneAtEnd.contains($0.step) }
+    let order = pass.state.undoTurns(node.id, instance) { node.undoneAtEnd.contains($0.step) }
       .map { group in
-        group.filter { id in
-          pass.state.tasks[id].map { $0.undo != .none } ?? false
-            || !pass.state.isUnfinished(instance, on: id.host)
+        group.filter { turn in
+          pass.state.tasks[turn.task].map { $0.undo != .none } ?? false
+            || !pass.state.isUnfinished(instance, on: turn.task.host)
         }
       }
-    let isOver = order.joined().allSatisfy { id in
+    let ids = order.joined().map(\.task)
+    let isOver = ids.allSatisfy { id in
       if case .ended? = pass.state.tasks[id]?.undo { true } else { false }
     }
     // Keep following rollbacks that have started, even if nothing new may start.
-    let hasBegun = order.joined().contains { pass.state.tasks[$0]?.isBeingUndone ?? false }
+    let hasBegun = ids.contains { pass.state.tasks[$0]?.isBeingUndone ?? false }
     guard isOver || hasBegun || mayStart && !pass.gate.isHeld else { return .idle }
     // A failed rollback on one host does not block the rollback on the others.
     func hasDroppedOut(_ id: TaskID) -> Bool {
       pass.state.tasks[id]?.isUndoneBadly ?? false && pass.state.isUnfinished(instance, on: id.host)
     }
-    let others = order.map { $0.filter { !hasDroppedOut($0) } }
+    let others = order.map { $0.filter { !hasDroppedOut($0.task) } }
     let progress = undo(others, &pass)
-    if progress == .failed, others.joined().contains(where: hasDroppedOut) {
+    if progress == .failed, others.joined().map(\.task).contains(where: hasDroppedOut) {
       return leave(node, instance, mayStart: mayStart, &pass)
     }
-    return progress == .ended && order.joined().contains(where: hasDroppedOut) ? .failed : progress
+    return progress == .ended && ids.contains(where: hasDroppedOut) ? .failed : progress
   }
 
   /// Whether `resume --limit` defers any task that is still to be undone. If so, the whole rollback waits.
@@ -65,13 +68,14 @@ enum RollbackScheduler {
 
   /// Undoes groups of tasks one after the other; stops at the first that fails.
   private static func undo(
-    _ order: [[TaskID]], of scope: Instance? = nil, _ pass: inout SchedulingPass
+    _ order: [[UndoTurn]], of scope: Instance? = nil, _ pass: inout SchedulingPass
   ) -> Advancement {
-    if waitsForLimit(order.joined(), pass.state) { return .idle }
-    let compared = compare(order, &pass)
+    let ids = order.joined().map(\.task).withoutRepeats
+    if waitsForLimit(ids, pass.state) { return .idle }
+    let compared = compare(ids, &pass)
     guard compared == .ended else {
       // Keep following rollbacks that an earlier owner started.
-      for id in order.joined() where pass.state.tasks[id]?.isBeingUndone ?? false {
+      for id in ids where pass.state.tasks[id]?.isBeingUndone ?? false {
         _ = TaskRollback.advance(id, &pass)
       }
       return compared
@@ -81,13 +85,17 @@ enum RollbackScheduler {
 
   /// - Parameter scope: the scope for which to remember the groups that are left.
   private static func advance(
-    _ queue: ArraySlice<[TaskID]>, of scope: Instance?, _ pass: inout SchedulingPass
+    _ queue: ArraySlice<[UndoTurn]>, of scope: Instance?, _ pass: inout SchedulingPass
   ) -> Advancement {
     for (position, group) in zip(queue.indices, queue) {
       var results: Set<Advancement> = []
-      for id in group { results.insert(TaskRollback.advance(id, &pass)) }
+      for turn in group where UndoPlan.earlierEnd(of: turn.task, in: pass.state) ?? .max >= turn.end
+      {
+        results.insert(TaskRollback.advance(turn.task, &pass))
+      }
+      // The full scan compares the files of a change that has become a task's next.
       if let scope, results.contains(.active),
-        group.allSatisfy({ UndoPlan.earlierEnd(of: $0, in: pass.state) == nil })
+        !group.contains(where: { pass.state.tasks[$0.task]?.changeLog.isAmidFiles == true })
       {
         pass.state.cache.undoQueues[scope] = queue[position...]
       }
@@ -130,9 +138,9 @@ enum RollbackScheduler {
   }
 
   /// Before anything is undone, checks for all file actions whether someone has changed their files since.
-  private static func compare(_ order: [[TaskID]], _ pass: inout SchedulingPass) -> Advancement {
+  private static func compare(_ ids: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
     var progress = Advancement.ended
-    for id in order.joined() {
+    for id in ids {
       guard let task = pass.state.tasks[id], task.undo == .none || task.undo == .inDoubt(.changed),
         task.changeLog.hasRecords
           ? UndoPlan(of: id, in: pass.state).passes.first?.step.rollback == .byAction

@@ -19,7 +19,7 @@ struct ScheduleCache: Sendable {
   /// Counts how often the whole cache was discarded.
   private(set) var generation: Int = 0
   /// The groups of tasks that each rollback in progress has left, in order.
-  var undoQueues: [Instance: ArraySlice<[TaskID]>] = [:]
+  var undoQueues: [Instance: ArraySlice<[UndoTurn]>] = [:]
 
   mutating func invalidate(after event: Event, in index: PlanIndex) {
     if !event.keepsUndoOrder { undoQueues = [:] }

@@ -16,10 +16,3 @@ extension RunState {
     return all.isEmpty ? "" : " " + Words.list(all.withoutRepeats.map(ItemText.label), most: 4)
   }
 }
-
-extension Array where Element: Hashable {
-  var withoutRepeats: [Element] {
-    var seen: Set<Element> = []
-    return filter { seen.insert($0).inserted }
-  }
-}

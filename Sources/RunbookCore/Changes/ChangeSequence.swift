@@ -1,0 +1,95 @@
+/// Puts changes in the order of a rollback: the most recently ended first.
+///
+/// A step that has merely run again waits for the steps that follow it in the runbook and rest on its first success.
+/// So a directory is removed after the files in it, and a service is started after its old files are back.
+struct ChangeSequence {
+  /// The newest changes of one step on its hosts, or an earlier change on one host. The numbers are `endOrder`s.
+  struct Change {
+    var instance: Instance
+    var turns: [UndoTurn] = []
+    var standsSince: Int = 0
+    var end: Int = 0
+    /// The step's first and last change; the last is `.max` if it is to run again.
+    var first: Int = 0
+    var last: Int = 0
+  }
+
+  /// Where and when work has broken off.
+  struct Stop {
+    var place: Instance
+    var end: Int
+  }
+
+  private(set) var order: [[UndoTurn]] = []
+  private let index: PlanIndex
+  private let changes: [Change]
+  private var isTaken: [Bool]
+  private lazy var ranks: [[Int]] = changes.map { [index] in index.rank(of: $0.instance) }
+  private lazy var positionsByBatch: [[Int]: [Int]] = Dictionary(grouping: changes.indices) {
+    [changes] in changes[$0].instance.batch
+  }
+
+  init(_ unsorted: [Change], stops: [Stop], in index: PlanIndex) {
+    self.index = index
+    changes = unsorted.sorted { ($0.end, $0.instance.path) > ($1.end, $1.instance.path) }
+    isTaken = Array(repeating: false, count: changes.count)
+    for position in changes.indices where !isTaken[position] {
+      let batch = brokenBatch(around: changes[position], stops)
+      take(position, aheadOfBatchesAfter: batch)
+      guard let batch else { continue }
+      for rest in changes.indices[position...] where index.encloses(batch, changes[rest].instance) {
+        take(rest, aheadOfBatchesAfter: batch)
+      }
+    }
+  }
+
+  /// The batch of a `rolling` in which work has broken off, at or after the rerun of this change. Its hosts may be down,
+  /// so it is undone before the other batches. The items of a `for` share their hosts, and keep their order.
+  private func brokenBatch(around change: Change, _ stops: [Stop]) -> Instance? {
+    guard change.standsSince < change.end else { return nil }
+    return index.batches(around: change.instance).last { batch in
+      stops.contains {
+        $0.end >= change.end && $0.place.batch.starts(with: batch.batch)
+          && index.encloses(batch, $0.place)
+      }
+    }
+  }
+
+  private mutating func take(_ position: Int, aheadOfBatchesAfter batch: Instance?) {
+    if isTaken[position] { return }
+    isTaken[position] = true
+    let change = changes[position]
+    for other in changes.indices.dropFirst(position + 1) {
+      guard change.standsSince < changes[other].end else { break }
+      if isTaken[other] || ranks[other].lexicographicallyPrecedes(ranks[position]) { continue }
+      let place = changes[other].instance
+      if let batch, isInAnotherBatch(place, than: batch) { continue }
+      if index.follows(place, change.instance), !isCovered(other) {
+        take(other, aheadOfBatchesAfter: batch)
+      }
+    }
+    order.append(change.turns)
+  }
+
+  private func isInAnotherBatch(_ place: Instance, than batch: Instance) -> Bool {
+    !index.encloses(batch, place)
+      && index.encloses(Instance(batch.path, batch: batch.batch.dropLast()), place)
+  }
+
+  /// Whether a newer change must be undone first, because it may have saved what this one had made. That is not so once
+  /// this step, or one after it in its iteration, was to be repeated on top of the newer change.
+  private mutating func isCovered(_ position: Int) -> Bool {
+    let change = changes[position]
+    let neighbours = positionsByBatch[change.instance.batch] ?? []
+    return changes.indices[..<position].contains { newer in
+      let made = changes[newer].standsSince
+      guard !isTaken[newer], made > change.last,
+        zip(changes[newer].instance.batch, change.instance.batch).allSatisfy(==)
+      else { return false }
+      return !neighbours.contains {
+        changes[$0].first < made && made < changes[$0].last
+          && index.follows(changes[$0].instance, change.instance)
+      }
+    }
+  }
+}
