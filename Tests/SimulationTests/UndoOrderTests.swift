@@ -137,6 +137,29 @@ struct UndoOrderTests {
         == order)
   }
 
+  @Test(arguments: ["a", "b"])
+  func anItemThatWasNotReachedAgainStaysBehindACorrectedOne(failing: String) async throws {
+    func body(_ version: String) -> String {
+      """
+      input v = "\(version)"
+      for n in ["a", "b", "c"] {
+        step conf on db { run `add $n $v` rollback `drop $n $v` }
+        step reload on db { run `reload $n $v` rollback `reload` }
+      }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.fail("healthy@db1", "reload \(failing) v2@db1")
+    let run = try world.simulate(body("v1"), hosts: 1)
+    _ = try await run.drive()
+    let review = try await run.review(body("v2"), hosts: ["db1"], rerun: ["conf", "reload"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    let added = world.log.filter { $0.hasPrefix("add") }.map { $0.dropFirst(4) }
+    #expect(added.contains("\(failing) v2@db1"))
+    #expect(world.log.filter { $0.hasPrefix("drop") }.map { $0.dropFirst(5) } == added.reversed())
+  }
+
   @Test func nothingRestsOnAnAttemptThatFailed() async throws {
     world.fail("add a@db1", "healthy@db1")
     let run = try world.simulate(

@@ -9,9 +9,16 @@ struct ChangeSequence {
     var turns: [UndoTurn] = []
     var standsSince: Int = 0
     var end: Int = 0
-    /// The step's first and last change; the last is `.max` if it is to run again.
+    /// The step's first and last change.
     var first: Int = 0
     var last: Int = 0
+    /// The step is to run again, and has not started yet.
+    var isDue: Bool = false
+
+    /// Whether no loop has the two in different iterations.
+    func isBeside(_ other: Change) -> Bool {
+      zip(instance.batch, other.instance.batch).allSatisfy(==)
+    }
   }
 
   /// Where and when work has broken off.
@@ -59,12 +66,18 @@ struct ChangeSequence {
     if isTaken[position] { return }
     isTaken[position] = true
     let change = changes[position]
+    var hasLeftOne = false
     for other in changes.indices.dropFirst(position + 1) {
       guard change.standsSince < changes[other].end else { break }
       if isTaken[other] || ranks[other].lexicographicallyPrecedes(ranks[position]) { continue }
       let place = changes[other].instance
       if let batch, isInAnotherBatch(place, than: batch) { continue }
-      if index.follows(place, change.instance), !isCovered(other) {
+      guard index.follows(place, change.instance) else { continue }
+      // Other iterations stay behind a follower that stays, since it may need them.
+      let isBeside = change.isBeside(changes[other])
+      if hasLeftOne && !isBeside || isCovered(other, isBeside: isBeside) {
+        hasLeftOne = true
+      } else {
         take(other, aheadOfBatchesAfter: batch)
       }
     }
@@ -77,19 +90,30 @@ struct ChangeSequence {
   }
 
   /// Whether a newer change must be undone first, because it may have saved what this one had made. That is not so once
-  /// this step, or one after it in its iteration, was to be repeated on top of the newer change.
-  private mutating func isCovered(_ position: Int) -> Bool {
+  /// this step, or one after it in its iteration, has been repeated on top of the newer change.
+  ///
+  /// - Parameter isBeside: the step that waits is in the same iteration. Then only the changes of that iteration count,
+  ///   and it is enough that a step is due.
+  private mutating func isCovered(_ position: Int, isBeside: Bool) -> Bool {
     let change = changes[position]
     let neighbours = positionsByBatch[change.instance.batch] ?? []
     return changes.indices[..<position].contains { newer in
       let made = changes[newer].standsSince
-      guard !isTaken[newer], made > change.last,
-        zip(changes[newer].instance.batch, change.instance.batch).allSatisfy(==)
+      func isRepeated(_ step: Change) -> Bool {
+        step.first < made && (made <= step.last || isBeside && step.isDue)
+      }
+      guard !isTaken[newer], made > change.end, !isRepeated(change),
+        changes[newer].isBeside(change) || !isBeside && sharesHosts(changes[newer], change)
       else { return false }
       return !neighbours.contains {
-        changes[$0].first < made && made < changes[$0].last
-          && index.follows(changes[$0].instance, change.instance)
+        isRepeated(changes[$0]) && index.follows(changes[$0].instance, change.instance)
       }
     }
+  }
+
+  /// False for different batches of one `rolling`.
+  private func sharesHosts(_ one: Change, _ other: Change) -> Bool {
+    zip(index.batches(around: one.instance), index.batches(around: other.instance))
+      .allSatisfy { $0.path != $1.path || $0.batch.last == $1.batch.last }
   }
 }

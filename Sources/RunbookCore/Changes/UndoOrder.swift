@@ -32,18 +32,18 @@ struct UndoOrder {
       end <= history.next ? [UndoTurn(task: id, end: end)] : []
     }
     let first = min(history.standsSince, history.earlierEnds.min() ?? .max)
-    let last = history.isDue ? .max : history.end
     var change = latest.removeValue(forKey: id.instance) ?? .init(instance: id.instance)
     change.turns += turns(.max)
     change.standsSince = max(change.standsSince, history.standsSince)
     change.end = max(change.end, history.end)
     change.first = max(change.first, first)
-    change.last = max(change.last, last)
+    change.last = change.end
+    change.isDue = change.isDue || history.isDue
     latest[id.instance] = change
     earlier += history.earlierEnds.map { end in
       .init(
         instance: id.instance, turns: turns(end), standsSince: end, end: end, first: first,
-        last: last)
+        last: history.end, isDue: history.isDue)
     }
     if history.isDue { addStop(at: id.instance, end: .max) }
   }
