@@ -137,14 +137,42 @@ struct UndoOrderTests {
         == order)
   }
 
-  @Test(arguments: ["a", "b"])
-  func anItemThatWasNotReachedAgainStaysBehindACorrectedOne(failing: String) async throws {
+  @Test func aStepOnThisMachineIsUndoneNewestFirstAcrossBatches() async throws {
+    func body(_ added: String, _ action: String) -> String {
+      """
+      rolling db by 1 { \(added) step reload on db { run `\(action)` rollback `unload` } }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.fail("healthy@db1")
+    let run = try world.simulate(body("", "reload"), hosts: 2)
+    _ = try await run.drive()
+    let review = try await run.review(
+      body("step register { run `add $db` rollback `drop $db` }", "reload -f"),
+      hosts: ["db1", "db2"],
+      rerun: ["reload@db1"], accept: ["reload@db2"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(logged("add").count == 2)
+    #expect(logged("drop") == logged("add").reversed())
+  }
+
+  private func logged(_ verb: String) -> [Substring] {
+    world.log.filter { $0.hasPrefix(verb) }.map { $0.dropFirst(verb.count + 1) }
+  }
+
+  @Test(arguments: ["a", "b"], [false, true])
+  func anItemThatWasNotReachedAgainStaysBehindACorrectedOne(failing: String, isRolling: Bool)
+    async throws
+  {
     func body(_ version: String) -> String {
       """
       input v = "\(version)"
       for n in ["a", "b", "c"] {
-        step conf on db { run `add $n $v` rollback `drop $n $v` }
-        step reload on db { run `reload $n $v` rollback `reload` }
+        \(isRolling ? "rolling db by 1" : "phase all") {
+          step conf on db { run `add $n $v` rollback `drop $n $v` }
+          step reload on db { run `reload $n $v` rollback `reload` }
+        }
       }
       step verify on db { check `healthy` }
       """
@@ -155,9 +183,8 @@ struct UndoOrderTests {
     let review = try await run.review(body("v2"), hosts: ["db1"], rerun: ["conf", "reload"])
     _ = try await run.drive(ResumeOptions(review: review))
     #expect(try await run.rollBack() == .ended(.rolledBack))
-    let added = world.log.filter { $0.hasPrefix("add") }.map { $0.dropFirst(4) }
-    #expect(added.contains("\(failing) v2@db1"))
-    #expect(world.log.filter { $0.hasPrefix("drop") }.map { $0.dropFirst(5) } == added.reversed())
+    #expect(logged("add").contains("\(failing) v2@db1"))
+    #expect(logged("drop") == logged("add").reversed())
   }
 
   @Test func nothingRestsOnAnAttemptThatFailed() async throws {

@@ -6,6 +6,7 @@ struct ChangeSequence {
   /// The newest changes of one step on its hosts, or an earlier change on one host. The numbers are `endOrder`s.
   struct Change {
     var instance: Instance
+    var targets: Set<Target> = []
     var turns: [UndoTurn] = []
     var standsSince: Int = 0
     var end: Int = 0
@@ -42,10 +43,15 @@ struct ChangeSequence {
     isTaken = Array(repeating: false, count: changes.count)
     for position in changes.indices where !isTaken[position] {
       let batch = brokenBatch(around: changes[position], stops)
-      take(position, aheadOfBatchesAfter: batch)
+      take(position, brokenBatch: batch)
       guard let batch else { continue }
-      for rest in changes.indices[position...] where index.encloses(batch, changes[rest].instance) {
-        take(rest, aheadOfBatchesAfter: batch)
+      for rest in changes.indices[position...] where !isTaken[rest] {
+        let place = changes[rest].instance
+        if index.encloses(batch, place) {
+          take(rest, brokenBatch: batch)
+        } else if !isInAnotherBatch(place, than: batch), index.follows(place, batch) {
+          break
+        }
       }
     }
   }
@@ -62,7 +68,7 @@ struct ChangeSequence {
     }
   }
 
-  private mutating func take(_ position: Int, aheadOfBatchesAfter batch: Instance?) {
+  private mutating func take(_ position: Int, brokenBatch batch: Instance?) {
     if isTaken[position] { return }
     isTaken[position] = true
     let change = changes[position]
@@ -78,7 +84,7 @@ struct ChangeSequence {
       if hasLeftOne && !isBeside || isCovered(other, isBeside: isBeside) {
         hasLeftOne = true
       } else {
-        take(other, aheadOfBatchesAfter: batch)
+        take(other, brokenBatch: batch)
       }
     }
     order.append(change.turns)
@@ -103,17 +109,12 @@ struct ChangeSequence {
         step.first < made && (made <= step.last || isBeside && step.isDue)
       }
       guard !isTaken[newer], made > change.end, !isRepeated(change),
-        changes[newer].isBeside(change) || !isBeside && sharesHosts(changes[newer], change)
+        changes[newer].isBeside(change)
+          || !isBeside && !changes[newer].targets.isDisjoint(with: change.targets)
       else { return false }
       return !neighbours.contains {
         isRepeated(changes[$0]) && index.follows(changes[$0].instance, change.instance)
       }
     }
-  }
-
-  /// False for different batches of one `rolling`.
-  private func sharesHosts(_ one: Change, _ other: Change) -> Bool {
-    zip(index.batches(around: one.instance), index.batches(around: other.instance))
-      .allSatisfy { $0.path != $1.path || $0.batch.last == $1.batch.last }
   }
 }

@@ -33,6 +33,7 @@ struct UndoOrder {
     }
     let first = min(history.standsSince, history.earlierEnds.min() ?? .max)
     var change = latest.removeValue(forKey: id.instance) ?? .init(instance: id.instance)
+    change.targets.insert(id.target)
     change.turns += turns(.max)
     change.standsSince = max(change.standsSince, history.standsSince)
     change.end = max(change.end, history.end)
@@ -42,7 +43,8 @@ struct UndoOrder {
     latest[id.instance] = change
     earlier += history.earlierEnds.map { end in
       .init(
-        instance: id.instance, turns: turns(end), standsSince: end, end: end, first: first,
+        instance: id.instance, targets: [id.target], turns: turns(end), standsSince: end, end: end,
+        first: first,
         last: history.end, isDue: history.isDue)
     }
     if history.isDue { addStop(at: id.instance, end: .max) }
