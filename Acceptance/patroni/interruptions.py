@@ -6,6 +6,7 @@ import signal
 import subprocess
 import tempfile
 import threading
+from pathlib import Path
 
 from lab_cluster import actions
 
@@ -27,6 +28,9 @@ class InterruptedRun:
         while True:
             before = len(self.events)
             status, errors = self.drive(arguments, crash_after=before + allowance)
+            if not self.events and status == -signal.SIGKILL:
+                # The kill came with the first commit, before anything was printed.
+                self.events = self.cluster.events(Path(arguments[1]).stem)
             assert self.events, errors
             run = self.events[0]["run"]
             self.events = self.cluster.events(run)
