@@ -157,6 +157,30 @@ struct UndoOrderTests {
     #expect(logged("drop") == logged("add").reversed())
   }
 
+  @Test func aBrokenBatchIsUpBeforeTheNextGoesDownThoughAStepFollowsTheLoop() async throws {
+    func body(_ version: String) -> String {
+      """
+      input v = "\(version)"
+      rolling db by 1 {
+        step stop on db { run `stop` rollback `up` }
+        step swap on db { run `swap $v` rollback `unswap $v` }
+        step start on db { run `start $v` rollback `down` }
+      }
+      step announce on any db { run `announce` rollback `retract` }
+      step verify on db { check `healthy` }
+      """
+    }
+    world.fail("healthy@db1", "start v2@db1")
+    let run = try world.simulate(body("v1"), hosts: 2)
+    _ = try await run.drive()
+    let review = try await run.review(body("v2"), hosts: ["db1", "db2"], rerun: ["swap", "start"])
+    _ = try await run.drive(ResumeOptions(review: review))
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(
+      world.log.filter { $0.hasPrefix("up") || $0.hasPrefix("down") }
+        == ["down@db1", "up@db1", "down@db2", "up@db2"])
+  }
+
   private func logged(_ verb: String) -> [Substring] {
     world.log.filter { $0.hasPrefix(verb) }.map { $0.dropFirst(verb.count + 1) }
   }

@@ -50,7 +50,9 @@ struct ChangeSequence {
         if index.encloses(batch, place) {
           take(rest, brokenBatch: batch)
         } else if !isInAnotherBatch(place, than: batch), index.follows(place, batch) {
-          break
+          // The steps after the loop come first. The later items of a `for` around it keep their place.
+          guard changes[rest].isBeside(changes[position]) else { break }
+          take(rest, brokenBatch: nil)
         }
       }
     }
