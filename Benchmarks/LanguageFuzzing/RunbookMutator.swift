@@ -13,7 +13,7 @@ package struct RunbookMutator {
     "retry", "timeout", "as", "if interrupted rerun", "content", "mode", "owner", "where", "is",
     "in", "from", "env", "file", "key", "command", "prompt", "when", "after", "by", "for", "within",
     "every", "lasting", "else", "says", "tcp", "http", "up to", "to", "and", "or", "not", "true",
-    "any", "agreed", "not secret", "in parallel", "50%",
+    "any", "agreed", "not secret", "in parallel", "50%", "shell is \"bash\"", "login",
     "false", "stop", "continue", "continue up to", "section", "summary", "language", "{", "}", "(",
     ")", ",",
     ":", "=", "==",

@@ -26,7 +26,7 @@ extension ExchangeBuilder {
       switch content {
       case .code(let code)?:
         let body = script(code, id, step)
-        let pipefail = code.isShell && Pipefail.suits(body.text)
+        let pipefail = code.isShell && code.interpreter?.hasSuffix("pipefail") != true && Pipefail.suits(body.text)
         own.text += ActionScript.function("content", body, pipefail: pipefail)
         own.provide(for: body)
       case .text?: own.text += #"content() { printf '%s' "$reprise_content"; }"#

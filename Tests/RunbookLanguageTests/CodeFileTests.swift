@@ -79,7 +79,7 @@ import Testing
   func aLibraryForAnotherShellIsOneWarning(_ library: String, _ caller: String, _ count: Int) {
     let result = compile(
       #"shell from file "lib.sh" step s { require file "a" check file "a" }"#,
-      ["lib.sh": "#!/bin/\(library)\nup() { true; }", "a": "#!/bin/\(caller)\nup"])
+      ["lib.sh": "#!/bin/\(library)\nup() { true; }", "a": "#!/bin/\(caller) -e\nup"])
     #expect(result.plan != nil && result.diagnostics.count == count)
   }
 

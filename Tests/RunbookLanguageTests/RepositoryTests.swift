@@ -21,7 +21,7 @@ import Testing
   }
 
   /// Each with the directory whose site and parts it uses.
-  private static let files = ["", "examples/"].flatMap { home in
+  private static let files = ["", "examples/", "patroni/"].flatMap { home in
     ["", "parts/"].flatMap { folder in names(home + folder).map { (home, home + folder + $0) } }
   }
 

@@ -97,8 +97,8 @@ clone_fits() {
 room_for() {
   reserve=$1
   shift
-  needed=$(du -sk "$@" | awk '{ sum += $1 } END { print sum + 0 }')
-  free=$(df -Pk "$(stash_ancestor)" | awk 'NR == 2 { print $4 }')
+  needed=$(du -sk "$@" | awk '{ sum += $1 } END { print sum + 0 }') || true
+  free=$(df -Pk "$(stash_ancestor)" | awk 'NR == 2 { print $4 }') || true
   echo "$((free / 1024)) Mio libres, $((needed / 1024)) Mio à mettre de côté, $((reserve / 1024)) Mio de réserve"
   test "$free" -gt "$((needed + reserve))"
 }

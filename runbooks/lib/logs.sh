@@ -5,7 +5,7 @@
 current_log() {
   started=$(docker container inspect -f '{{.State.StartedAt}}' patroni 2>/dev/null) ||
     { echo "pas de container"; return 0; }
-  docker logs --since "$started" --tail 5000 patroni 2>&1 | without_noise
+  docker logs --since "$started" --tail 5000 patroni 2>&1 | without_noise || true
 }
 # Drops the tracebacks that HAProxy causes by closing its health checks early.
 without_noise() {

@@ -4,13 +4,17 @@ import RunbookSystem
 extension ShellReview {
   /// Checks the code of each file once, with the local shells and shellcheck. Skips the files of
   /// `content from file`: they are not runbooks, and their backticks hold no code.
-  package static func localDiagnostics(of sources: [SourceFile]) -> [Diagnostic] {
+  ///
+  /// - Parameter shell: of code without a `#!` line. Needed if the sources are those of several runbooks.
+  package static func localDiagnostics(of sources: [SourceFile], shell: String? = nil)
+    -> [Diagnostic]
+  {
     var names: Set<String> = []
     let (found, unchecked) = diagnostics(
       of: sources.filter {
         ($0.isScript || $0.name.hasSuffix(".runbook") || Path.name(of: $0.name) == "-")
           && names.insert($0.name).inserted
-      }
+      }, shell: shell ?? Self.shell(of: sources)
     ) { (program, arguments, input) in
       let words = ["LC_ALL=C.UTF-8", program] + arguments
       do throws(Program.Failure) {

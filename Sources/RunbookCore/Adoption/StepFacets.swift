@@ -79,6 +79,7 @@ struct StepFacets {
       })
     add("timeout", step.timeout.map { $0.duration })
     add("as", step.user?.source)
+    add("shell is", step.codes.first { !$0.text.hasPrefix("#!") }?.interpreter)
     if step.keepsNothing ?? false { add("keep", "nothing") }
     if step.rerunIfInterrupted { add("if interrupted", "rerun") }
     if step.onFailure != .stop { add("on failure", step.onFailure.rawValue) }

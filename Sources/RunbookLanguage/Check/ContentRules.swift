@@ -21,7 +21,7 @@ struct ContentRules: FilePass {
   }
 
   func checkPipelines(in code: Code, at range: SourceRange) {
-    guard code.isShell, !code.text.contains("o pipefail") else { return }
+    guard code.isShell, !ShellRules(scope: scope).hasPipefail(code) else { return }
     let shell = ShellCode(code.text, wantsCommands: true)
     let called = shell.commands.compactMap { library.reach[$0.name]?.pipeline }.first
     guard !shell.pipelines.isEmpty || called != nil else { return }

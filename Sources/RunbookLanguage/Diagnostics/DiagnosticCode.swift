@@ -72,6 +72,9 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case contentPipeline = "R325"
   case badLine = "R326"
   case idleValidation = "R327"
+  case actionPipeline = "R340"
+  case lostErrexit = "R341"
+  case bashSyntax = "R342"
   case askForm = "R380"
   case lastingOutput = "R381"
   case badList = "R360"
@@ -366,7 +369,26 @@ extension DiagnosticCode {
     `grep x missing | sed …` prints nothing and exits with 0, so `write` would install an empty \
     file. Reprise sets `pipefail` for content, but some shells (dash on Debian 12) lack it, and \
     it stays off if a reader such as `head` or `grep -q` may exit early. Capture the first \
-    command's output in a variable, or use `#!/bin/bash` with `set -eo pipefail`.
+    command's output in a variable, or declare `shell is "bash"`.
+    """,
+    .actionPipeline:
+      """
+    A pipeline has the status of its last command, so `pg_dump | gzip` succeeds with an empty \
+    backup. `shell is "bash"`, in the runbook or in site.runbook, makes it fail. Under `sh`, \
+    write the output to a file or a variable first. If the failure does not matter, say so: \
+    `{ command || true; } | …`, or `|| true` after the whole pipeline.
+    """,
+    .lostErrexit:
+      """
+    Code without a `#!` line stops at the first command that fails. With one, it runs as that \
+    line says, and only its last command decides. Add `set -eu`, or remove the line and declare \
+    `shell is "bash"`. `set +e` says that the code checks each status itself.
+    """,
+    .bashSyntax:
+      """
+    On Debian, Ubuntu and Alpine, `sh` is not bash. There `[[` is a missing command, which an \
+    `if` takes for a no, and `&>` starts a background job. Declare `shell is "bash"` in the \
+    runbook or in site.runbook, or write the code for `sh`.
     """,
     .badLine:
       """
@@ -444,9 +466,9 @@ extension DiagnosticCode {
     """,
     .shellSyntax:
       """
-    `reprise check` parses all shell code, without running it, with `sh` or the shell in its \
-    `#!` line, if that is installed. A typo in rollback code would otherwise show up only when \
-    the rollback is needed.
+    `reprise check` parses all shell code, without running it, with the shell that will run it, \
+    if that is installed. A typo in rollback code would otherwise show up only when the rollback \
+    is needed.
     """,
     .shellcheck:
       """
@@ -461,8 +483,8 @@ extension DiagnosticCode {
     """,
     .localPath:
       """
-    The destination of a `download` must differ for each host, and can't depend on values found \
-    during the run: a compromised host could use them to replace your files.
+    The destination of a `download` must differ for each host, and can't depend on what a host \
+    has printed, even through a local step: a compromised host could use that to replace your files.
     """,
     .badList:
       """

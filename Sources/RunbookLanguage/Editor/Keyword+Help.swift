@@ -26,8 +26,8 @@ extension Keyword {
       )
     case .shell:
       (
-        "shell CODE | [NAME] from file \"F\" | NAME from directory \"D\"",
-        "Functions available to all shell code in the file. With NAME, a variable with the text of F, or with the path of a copy of D on the host."
+        "shell CODE | [NAME] from file \"F\" | NAME from directory \"D\" | is \"bash\" [login]",
+        "Functions available to all shell code in the file. With NAME, a variable with the text of F, or with the path of a copy of D on the host. With `is`, the shell of all code without a `#!` line: `bash -euo pipefail`."
       )
     case .lock:
       ("lock \"TEXT\" [on GROUP] [yielding]", "Held for the whole run.")

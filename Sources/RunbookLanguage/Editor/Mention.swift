@@ -120,7 +120,7 @@ struct MentionFinder {
       take(code)
       if let path = code.path?.literal { libraries.append(path) }
     case .shellText(_, let path, _): takeFile(path)
-    case .shellDirectory: break
+    case .shellDirectory, .shellSetting: break
     case .lock(let lock):
       take(lock.text)
       read(lock.group)

@@ -71,7 +71,7 @@ struct ActionLowering: FilePass {
     var content = Action.Content.text(Template(text: ""))
     switch write.content {
     case .code(let code)?:
-      let lowered = codeLowering.lower(code, .init(role: .action, group: context.group))
+      let lowered = codeLowering.lower(code, .init(role: .text, group: context.group))
       if !code.isDamaged { ContentRules(scope: scope).checkPipelines(in: lowered, at: code.range) }
       content = .code(lowered)
     case .text(let text)?: content = .text(valueLowering.template(text, context))

@@ -15,7 +15,8 @@ struct CodeLowering: FilePass {
   }
 
   private func lowerText(_ syntax: CodeSyntax, _ context: CodeContext) -> Code {
-    let (interpreter, isShell) = ShellCode.interpreter(of: syntax.text)
+    let (named, isShell) = ShellCode.interpreter(of: syntax.text)
+    let interpreter = named ?? (context.role == .secret ? nil : compilation.shell.interpreter)
     let code = Code(
       text: syntax.text, interpreter: interpreter, isShell: isShell,
       origin: origin(syntax.range))
@@ -23,11 +24,13 @@ struct CodeLowering: FilePass {
     if let late = ShellCode.lateInterpreter(of: syntax.text) {
       let start = guardRules.mark(late, in: syntax).start
       report(
-        .fenceLine, "this `#!` is not on the first line, so `sh` would run the code",
+        .fenceLine,
+        "this `#!` is not on the first line, so `\(compilation.shell.program)` would run the code",
         SourceRange(start, start + 2), help: "remove the whitespace before it")
     }
     if context.role == .secret {
       variableRules.checkAlone(code, syntax)
+      if isShell { ShellRules(scope: scope).check(code, ShellCode(code.text), syntax, .secret) }
       return code
     }
     if context.role != .shell { checkDialect(of: syntax) }
@@ -40,8 +43,9 @@ struct CodeLowering: FilePass {
       }
     }
     let wantsCommands = !library.reach.isEmpty && context.role != .shell
-    guard isShell, wantsCommands || ShellCode.needsScan(syntax.text) else { return code }
-    let shell = ShellCode(syntax.text, wantsCommands: wantsCommands)
+    guard isShell else { return code }
+    let shell = ShellCode(syntax.text, wantsCommands: wantsCommands || named != nil)
+    ShellRules(scope: scope).check(code, shell, syntax, context.role)
     variableRules.checkReads(shell, syntax, context)
     guardRules.checkGuard(shell, syntax, context.role)
     if wantsCommands { guardRules.checkCalls(shell, syntax, context) }
@@ -78,11 +82,16 @@ struct CodeLowering: FilePass {
 
   /// A library runs in the shell of the code that it is prepended to, whatever its own `#!` line says.
   private func checkDialect(of code: CodeSyntax) {
-    for (shell, place) in library.takeDialects(otherThan: ShellCode.shell(of: code.text)) {
+    let usual = compilation.shell.program
+    for (shell, place) in library.takeDialects(otherThan: ShellCode.shell(of: code.text, or: usual))
+    {
       loader.report(
         Diagnostic(
           .fenceLine, "this file is written for \(shell), but another shell will run it", at: place,
-          help: "write it for `#!/bin/sh`, or start all shell code with `#!/usr/bin/env \(shell)`",
+          help: "write it for `#!/bin/sh`, or "
+            + (shell == "bash" && usual != shell
+              ? "declare `shell is \"bash\"`"
+              : "start all shell code with `#!/usr/bin/env \(shell)`"),
           notes: [.init(text: "it is prepended here", place: Place(scope.file, code.range))],
           severity: .warning))
     }
@@ -99,7 +108,7 @@ struct CodeLowering: FilePass {
     for word in unused { _ = symbols.use(word) }
     guard takesSecret else { return }
     switch role {
-    case .action: compilation.secretOutputs.noteSecret()
+    case .action, .text: compilation.secretOutputs.noteSecret()
     case .shell: library.noteSecret()
     case .check, .openGuard, .secret: break
     }
@@ -111,6 +120,8 @@ struct CodeContext {
   enum Role {
     /// The exit status means success or failure.
     case action
+    /// Like `action`, but it runs for what it prints: an output, or the content of a file.
+    case text
     /// A check that fails safe: a wrong "does not hold" starts nothing.
     case check
     /// `unless`, or under `not`: a wrong "does not hold" would let the action run.

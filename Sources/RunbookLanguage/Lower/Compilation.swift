@@ -11,11 +11,13 @@ final class Compilation {
   let builder: PlanBuilder
   let usage: DeclarationUsage = DeclarationUsage()
   let secretOutputs: SecretOutputRules
+  let shell: ShellSetting
 
   init(_ loader: FileLoader, site: LoadedFile?, main: LoadedFile) {
     self.loader = loader
     self.site = site
     self.main = main
+    shell = ShellSetting([main.tree, site?.tree])
     builder = PlanBuilder(main)
     secretOutputs = SecretOutputRules(loader)
   }

@@ -8,6 +8,7 @@ struct DeclarationLowering: FilePass {
   func lowerAll() {
     declarer.declareAll()
     let declarations = scope.loaded.tree.body.declarations
+    shellLowering.checkSettings(in: declarations)
     shellLowering.checkInheritedTexts()
     for case .shellText(let name, let path, _) in declarations {
       shellLowering.addText(name, from: path)
@@ -35,7 +36,7 @@ struct DeclarationLowering: FilePass {
       case .lock(let lock): lower(lock)
       case .report(let syntax): lower(syntax)
       case .notify(let address, let keyword): notify(address, keyword)
-      case .input, .shell, .shellText, .shellDirectory: break
+      case .input, .shell, .shellText, .shellDirectory, .shellSetting: break
       }
     }
   }

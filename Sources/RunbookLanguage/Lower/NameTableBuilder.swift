@@ -11,7 +11,8 @@ struct NameTableBuilder: FilePass {
 
   /// The name table of the current file: every value, and the groups and secrets it uses.
   private func nameTable() -> NameTable {
-    var table = NameTable(shell: library.text)
+    let parts = [compilation.shell.preamble ?? "", library.text].filter { !$0.isEmpty }
+    var table = NameTable(shell: parts.joined(separator: "\n"))
     table.meanings.reserveCapacity(symbols.values.count)
     for (name, symbol) in symbols.values {
       switch symbol.kind {
@@ -23,7 +24,7 @@ struct NameTableBuilder: FilePass {
       }
     }
     if !library.directories.isEmpty { table.shellDirectories = library.directories }
-    if library.text.isEmpty { return table }
+    if table.shell.isEmpty { return table }
     var callers: [String: [String]] = [:]
     for name in library.directories.keys { callers[name] = library.callers(of: name) }
     for (name, meaning) in table.meanings {

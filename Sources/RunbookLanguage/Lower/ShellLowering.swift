@@ -47,6 +47,40 @@ struct ShellLowering: FilePass {
     }
   }
 
+  func checkSettings(in declarations: [DeclarationSyntax]) {
+    var first: SourceRange?
+    for case .shellSetting(let setting) in declarations {
+      if scope.loaded.tree.kind == .part {
+        report(
+          .misplacedForm, "a part runs in the shell of the runbook that uses it", setting.keyword,
+          help: "move `shell is` to the runbook or to site.runbook")
+      } else if let first {
+        report(
+          .repeatedForm, "`shell is` appears twice in this file", setting.keyword,
+          help: "keep one of them",
+          notes: [.init(text: "the first one", place: Place(scope.file, first))])
+      } else {
+        checkName(of: setting)
+      }
+      first = first ?? setting.keyword
+    }
+  }
+
+  private func checkName(of setting: ShellSettingSyntax) {
+    guard let name = valueLowering.plainText(setting.name), name != "?", name != "bash" else {
+      return
+    }
+    if name != "sh" {
+      report(
+        .outOfRange, "`shell is` takes \"bash\" or \"sh\"", setting.name.range,
+        help: "for another interpreter, start the code with a `#!` line")
+    } else if let login = setting.login {
+      report(
+        .outOfRange, "only bash can be a login shell", login,
+        help: "write `shell is \"bash\" login`")
+    }
+  }
+
   /// Reports names of this file that a variable of the site would overwrite in all shell code.
   func checkInheritedTexts() {
     for name in library.variables {
@@ -119,6 +153,7 @@ struct ShellLowering: FilePass {
     }
     let facts = ShellFunction(
       negation: first(shell.negations), pipeline: first(shell.pipelines),
+      hidingPipe: first(shell.hidingPipes),
       host: host.map {
         .init(
           function: function.name, place: Place(scope.file, variableRules.range(of: $0, in: code)))

@@ -98,7 +98,7 @@ struct StepLowering: FilePass {
     let type = output.type ?? output.defaultValue?.value.type ?? .string
     if !output.isUntyped { declarer.checkDefault(output.defaultValue, type) }
     let source = output.source.map {
-      codeLowering.lower($0, CodeContext(role: .action, group: context.group))
+      codeLowering.lower($0, CodeContext(role: .text, group: context.group))
     }
     if output.source == nil, !step.isDamaged { stepRules.checkSource(of: output, step) }
     compilation.secretOutputs.add(

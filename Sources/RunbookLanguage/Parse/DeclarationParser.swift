@@ -201,11 +201,12 @@ struct DeclarationParser: Grammar {
     return hosts
   }
 
-  /// `shell CODE`, `shell [NAME] from file "PATH"` or `shell NAME from directory "PATH"`
+  /// `shell CODE`, `shell [NAME] from file "PATH"`, `shell NAME from directory "PATH"` or `shell is "NAME"`
   func shell() -> DeclarationSyntax? {
     let keyword = current.range
     advance()
     let isNamed = current.kind == .word && cursor.isWord("from", next)
+    if !isNamed, cursor.isWord("is") { return shellSetting(keyword) }
     guard isNamed || cursor.isWord("from") else {
       return codeParser.requiredCode("code").map { .shell($0, keyword) }
     }
@@ -225,6 +226,15 @@ struct DeclarationParser: Grammar {
     else { return nil }
     if let name { return .shellText(name, path: path, keyword: keyword) }
     return .shell(CodeSyntax(text: "", range: path.range, path: path), keyword)
+  }
+
+  private func shellSetting(_ keyword: SourceRange) -> DeclarationSyntax? {
+    advance()
+    guard let name = stringParser.requiredString("the name of a shell") else { return nil }
+    var setting = ShellSettingSyntax(keyword: keyword, name: name)
+    var options = FormOptions("login")
+    while let option = optionParser.option(&options) { setting.login = option.range }
+    return .shellSetting(setting)
   }
 
   func lock() -> LockSyntax? {

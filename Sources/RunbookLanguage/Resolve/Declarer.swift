@@ -12,7 +12,8 @@ struct Declarer: FilePass {
       case .input(let input): declare(input)
       case .secret(let secret): declare(secret)
       case .hosts(let hosts): declare(hosts)
-      case .inventory, .shell, .shellText, .shellDirectory, .lock, .report, .notify: break
+      case .inventory, .shell, .shellText, .shellDirectory, .shellSetting, .lock, .report, .notify:
+        break
       }
     }
     for (hosts, chain) in scope.loaded.outline.found { declare(hosts, at: chain) }

@@ -19,6 +19,9 @@ final class ShellLibrary {
   private(set) var takesSecret: Bool = false
   /// The files whose `#!` line names a richer shell than `sh`, until `takeDialects` returns them.
   private var dialects: [(shell: String, place: Place)] = []
+  typealias BashUse = (name: String, place: Place)
+  /// The first construct that needs bash, until `takeBashUse` returns it.
+  private var bashUse: BashUse?
   /// The functions that `takeColumns` has already visited.
   private var visited: Set<String> = []
 
@@ -26,6 +29,7 @@ final class ShellLibrary {
     guard let site else { return }
     text = site.text
     dialects = site.dialects
+    bashUse = site.bashUse
     textNames = site.textNames
     directories = site.directories
     assigned = site.assigned
@@ -76,6 +80,13 @@ final class ShellLibrary {
     guard !dialects.isEmpty, let shell = shell() else { return [] }
     defer { dialects.removeAll { $0.shell != shell } }
     return dialects.filter { $0.shell != shell }
+  }
+
+  func note(_ use: BashUse) { bashUse = bashUse ?? use }
+
+  func takeBashUse() -> BashUse? {
+    defer { bashUse = nil }
+    return bashUse
   }
 
   /// Computes `reach`, once all functions are defined.

@@ -17,6 +17,10 @@ package struct ShellCode: Sendable {
   var negations: [Int] = []
   /// `|` between commands.
   var pipelines: [Int] = []
+  /// Those `|` at which `pipefail` would stop the code: the command before can fail, and the status counts.
+  var hidingPipes: [Int] = []
+  /// The first construct that needs bash.
+  var bashSyntax: BashSyntax?
   /// Whether `eval`, `source` or `.` may set any name.
   var setsAnything = false
   /// The functions that it declares, inner ones before those around them.
@@ -30,6 +34,8 @@ package struct ShellCode: Sendable {
     /// Whether it is outside all functions and substitutions, so that it runs and prints with the
     /// code itself.
     var isOutside: Bool
+    /// Whether its failure can stop the code: it is in no condition, and in no argument of another command.
+    var isJudged: Bool
   }
 
   struct Function: Sendable {
@@ -43,13 +49,6 @@ package struct ShellCode: Sendable {
     scanner.wantsCommands = wantsCommands
     scanner.run()
     self = scanner.found
-  }
-
-  /// Whether the code needs a scan. Without `$`, `!` or `|` it reads no variable and hides no exit status.
-  static func needsScan(_ text: String) -> Bool {
-    text.hasByte {
-      $0 == UInt8(ascii: "$") || $0 == UInt8(ascii: "!") || $0 == UInt8(ascii: "|")
-    }
   }
 
   init() {}

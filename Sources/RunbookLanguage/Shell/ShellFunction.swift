@@ -19,6 +19,8 @@ struct ShellFunction: Sendable {
   var negation: Finding?
   /// Where its body has a pipeline.
   var pipeline: Finding?
+  /// Where its body has a pipeline that can hide a failure.
+  var hidingPipe: Finding?
   /// Where its body reads `$host` or `$host_…`.
   var host: Finding?
   /// The columns of the host that its body reads, each once.
@@ -36,7 +38,9 @@ struct ShellFunction: Sendable {
       }
     }
     var reach = functions
-    let aspects: [WritableKeyPath<ShellFunction, Finding?>] = [\.negation, \.pipeline, \.host]
+    let aspects: [WritableKeyPath<ShellFunction, Finding?>] = [
+      \.negation, \.pipeline, \.hidingPipe, \.host,
+    ]
     for aspect in aspects {
       // Breadth first, so that the nearest finding is reported.
       var waiting = functions.keys.filter { functions[$0]?[keyPath: aspect] != nil }.sorted()

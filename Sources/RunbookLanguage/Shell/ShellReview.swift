@@ -17,6 +17,8 @@ package struct ShellReview {
   }
 
   private let run: Run
+  /// The shell of code without a `#!` line.
+  private let usual: String
   /// Names of groups: their values are lists, which are split on purpose.
   private var lists: Set<String> = []
   private var diagnostics = DiagnosticList()
@@ -26,10 +28,10 @@ package struct ShellReview {
   ///
   /// - Returns: also the number of bytes that shellcheck skipped because there was too much code.
   package static func diagnostics(
-    of files: [SourceFile], run: Run
+    of files: [SourceFile], shell usual: String, run: Run
   ) -> (found: [Diagnostic], unchecked: Int) {
     withoutActuallyEscaping(run) { run in
-      var review = ShellReview(run: run)
+      var review = ShellReview(run: run, usual: usual)
       for (shell, pieces) in review.pieces(of: files).sorted(by: { $0.key < $1.key }) {
         review.parse(pieces, shell)
       }
@@ -37,7 +39,16 @@ package struct ShellReview {
     }
   }
 
-  private init(run: @escaping Run) { self.run = run }
+  /// The shell that `shell is` selects for the sources of one runbook, which comes first.
+  package static func shell(of sources: [SourceFile]) -> String {
+    let files = sources.prefix(1) + sources.dropFirst().filter(\.isSite).prefix(1)
+    return ShellSetting(files.map { Parser.parse($0, isSite: $0.isSite).0 }).program
+  }
+
+  private init(run: @escaping Run, usual: String) {
+    self.run = run
+    self.usual = usual
+  }
 
   /// Groups the code by shell name. The directory in a `#!` line is ignored: the local shell is used.
   private mutating func pieces(of files: [SourceFile]) -> [String: [Piece]] {
@@ -46,7 +57,7 @@ package struct ShellReview {
     for file in files {
       if file.isScript {
         let code = CodeText.code(ofScript: file)
-        guard let shell = ShellCode.shell(of: code.text) else { continue }
+        guard let shell = ShellCode.shell(of: code.text, or: usual) else { continue }
         pieces[shell, default: []].append(Piece(text: code.text, places: [(file, code.range)]))
         continue
       }
@@ -60,7 +71,10 @@ package struct ShellReview {
         }
         guard token.kind == .code || token.kind == .fence, !token.isDamaged else { continue }
         let text = CodeText.text(file, token)
-        guard let shell = ShellCode.shell(of: text) else { continue }
+        let isOfSecret =
+          index > 1 && file.text(tokens[index - 2].range) == "from"
+          && file.text(tokens[index - 1].range) == "command"
+        guard let shell = ShellCode.shell(of: text, or: isOfSecret ? "sh" : usual) else { continue }
         if let place = known[shell]?[text] {
           pieces[shell]?[place].places.append((file, token.range))
         } else {
@@ -253,12 +267,12 @@ package struct ShellReview {
 }
 
 extension ShellCode {
-  /// The name of the shell that runs the code: what its `#!` line names, else `sh`; nil for a program
+  /// The name of the shell that runs the code: what its `#!` line names, else `usual`; nil for a program
   /// that is no shell.
-  static func shell(of text: String) -> String? {
+  static func shell(of text: String, or usual: String = "sh") -> String? {
     let (command, isShell) = interpreter(of: text)
     guard isShell else { return nil }
-    let words = (command ?? "sh").split { $0 == " " || $0 == "/" }.map(String.init)
+    let words = (command ?? usual).split { $0 == " " || $0 == "/" }.map(String.init)
     return words.first(where: shells.contains)
   }
 }

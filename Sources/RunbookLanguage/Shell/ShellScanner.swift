@@ -31,6 +31,12 @@ struct ShellScanner {
   var isInBackticks = false
   /// Inside the condition of an `if` or a loop, where `!` only selects a branch.
   private var isInCondition = false
+  /// Inside a substitution whose exit status the shell discards.
+  private var isDiscarded = false
+  private var isJudged: Bool { !isInCondition && !isDiscarded }
+  /// Tells whether a group ends like `{ command || true; }`.
+  private var lastCommand: String?
+  var triesPipefail = false
 
   /// Hand-written code is never nested deeper. At this depth the scanner skips the rest.
   static let depthLimit = 40
@@ -52,6 +58,7 @@ struct ShellScanner {
     var isCommand = true
     var builtin: ShellBuiltin?
     var isInBrackets = false
+    var stage = PipelineStage()
   }
 
   mutating func commands(until end: End) {
@@ -60,11 +67,11 @@ struct ShellScanner {
       return
     }
     depth += 1
-    let outer = isInCondition
-    isInCondition = false
+    let outer = (isInCondition, isDiscarded)
+    (isInCondition, isDiscarded) = (false, !isJudged)
     defer {
       depth -= 1
-      isInCondition = outer
+      (isInCondition, isDiscarded) = outer
     }
     var position = Position()
     while let byte = peek() {
@@ -73,7 +80,8 @@ struct ShellScanner {
       case 0x0A:
         index += 1
         readHereDocuments()
-        if !position.isInBrackets { position = Position() }
+        let followsBar = position.isCommand && position.stage.isFed
+        if !position.isInBrackets, !followsBar { position = Position() }
       case UInt8(ascii: "\\") where peek(1) == 0x0A: index += 2
       case UInt8(ascii: "#"): skip { $0 != 0x0A }
       case UInt8(ascii: "`") where end == .backtick:
@@ -99,6 +107,7 @@ struct ShellScanner {
         {
           return
         }
+        if byte == UInt8(ascii: "&"), peek(1) == UInt8(ascii: ">") { noteBash("`&>`", at: index) }
         index += 1
         if !position.isInBrackets { position = Position() }
       case UInt8(ascii: "|"): bar(&position)
@@ -114,13 +123,27 @@ struct ShellScanner {
       index += 1
     } else if peek(1) == UInt8(ascii: "|") {
       index += 2
+      if let start = position.stage.start, ignoresFailure {
+        while let last = found.hidingPipes.last, last >= start { found.hidingPipes.removeLast() }
+      }
       position = Position()
     } else {
       found.pipelines.append(index)
+      if position.stage.start == nil { position.stage.start = index }
+      if isJudged, position.stage.canFail { found.hidingPipes.append(index) }
       index += 1
-      if peek() == UInt8(ascii: "&") { index += 1 }
-      position = Position()
+      if peek() == UInt8(ascii: "&") {
+        noteBash("`|&`", at: index - 1)
+        index += 1
+      }
+      position = Position(stage: position.stage.next)
     }
+  }
+
+  /// After `||`: whether `true` or `:` follows.
+  private var ignoresFailure: Bool {
+    let word = bytes[index..<limit].drop { $0 <= 0x20 }.prefix { !endsWord($0) }
+    return word.elementsEqual("true".utf8) || word.elementsEqual(":".utf8)
   }
 
   /// `(` of a subshell, of a function or of arithmetic.
@@ -128,8 +151,10 @@ struct ShellScanner {
     let function = announced
     announced = nil
     if peek(1) == UInt8(ascii: "("), position.isCommand {
+      let start = index
       index += 2
       arithmetic(isValue: false)
+      if bytes[..<index].suffix(2).elementsEqual("))".utf8) { noteBash("`((…))`", at: start) }
     } else {
       index += 1
       // Outside command position, `(` starts an array.
@@ -148,12 +173,18 @@ struct ShellScanner {
   /// Scans one word and updates `position` for the next. Returns true if the word ends the command list.
   private mutating func word(_ position: inout Position, until end: End) -> Bool {
     let start = index
+    if position.stage.start == nil { position.stage.start = start }
     if position.isCommand, let name = assignmentName() {
       found.assigned.append(name)
+      if peek() == UInt8(ascii: "(") { noteBash("an array", at: start) }
+      if bytes[index - 2] == UInt8(ascii: "+") { noteBash("`+=`", at: index - 2) }
       assignedValue()
       return false
     }
+    let wasDiscarded = isDiscarded
+    isDiscarded = true
     let text = scanWord()
+    isDiscarded = wasDiscarded
     if index == start { index += 1 }
     if let name = descriptor(text) { found.assigned.append(name) }
     if position.isInBrackets {
@@ -161,9 +192,11 @@ struct ShellScanner {
       return false
     }
     guard position.isCommand else {
+      noteBash(argument: text, of: position.stage.command, at: start)
       argument(text, from: start, &position)
       return false
     }
+    noteBash(command: text, at: start)
     switch text {
     case "!":
       if !isInCondition { found.negations.append(start) }
@@ -180,6 +213,7 @@ struct ShellScanner {
     case "}":
       closeBrace()
       position = Position(isCommand: false)
+      if ["true", ":"].contains(lastCommand) { position.stage.command = lastCommand }
     case "for", "select":
       skipBlanks()
       if peek() == UInt8(ascii: "(") { return false }
@@ -203,8 +237,10 @@ struct ShellScanner {
   }
 
   private mutating func command(_ text: String?, from start: Int, _ position: inout Position) {
+    position.stage.command = text
+    lastCommand = text
     guard let text else {
-      position = Position(isCommand: false)
+      position = Position(isCommand: false, stage: position.stage)
       return
     }
     if isFollowedByParentheses {
@@ -215,9 +251,9 @@ struct ShellScanner {
     if text == "eval" || text == "source" || text == "." { found.setsAnything = true }
     if wantsCommands {
       let isOutside = enclosures == 0 && openFunctions.isEmpty && announced == nil
-      found.commands.append(.init(name: text, offset: start, isOutside: isOutside))
+      found.commands.append(.init(name: text, offset: start, isOutside: isOutside, isJudged: isJudged))
     }
-    position = Position(isCommand: false, builtin: ShellBuiltin(text))
+    position = Position(isCommand: false, builtin: ShellBuiltin(text), stage: position.stage)
   }
 
   /// An argument may name a variable that its command sets.
@@ -355,12 +391,14 @@ extension ShellScanner {
     index += 1
     if isInBrackets { return }
     if peek() == UInt8(ascii: "(") {
+      noteBash("process substitution", at: index - 1)
       index += 1
       return enclosedCommands(until: .parenthesis)
     }
     if sign == UInt8(ascii: "<"), peek() == UInt8(ascii: "<") {
       index += 1
       if peek() == UInt8(ascii: "<") {
+        noteBash("`<<<`", at: index - 2)
         index += 1
       } else {
         return hereDocument()
@@ -454,6 +492,9 @@ extension ShellScanner {
       case UInt8(ascii: "\\"):
         isPlain = false
         index = min(index + 2, limit)
+      case UInt8(ascii: "{"):
+        noteBraceExpansion()
+        index += 1
       default: index += 1
       }
     }
@@ -516,13 +557,16 @@ extension ShellScanner {
       }
     case _ where reference.isBraced: braces(reference, from: start, isQuoted: isQuoted)
     case UInt8(ascii: "'") where !isQuoted:
+      noteBash("`$'…'`", at: start)
       index += 1
       while let next = peek(), next != UInt8(ascii: "'") {
         index = min(index + (next == UInt8(ascii: "\\") ? 2 : 1), limit)
       }
       index = min(index + 1, limit)
     case _ where !reference.name.isEmpty:
-      found.reads.append(.init(name: takeName(of: reference), offset: start))
+      let name = takeName(of: reference)
+      noteBash(variable: name, at: start)
+      found.reads.append(.init(name: name, offset: start))
     case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "@"), UInt8(ascii: "*"),
       UInt8(ascii: "#"), UInt8(ascii: "?"), UInt8(ascii: "-"), UInt8(ascii: "$"),
       UInt8(ascii: "!"):
@@ -552,6 +596,7 @@ extension ShellScanner {
     depth += 1
     defer { depth -= 1 }
     let name = takeName(of: reference)
+    noteBashExpansion(of: name, at: start)
     let before = found.reads.count
     var set: String?
     if !name.isEmpty {
@@ -561,7 +606,9 @@ extension ShellScanner {
       case UInt8(ascii: "="): found.assigned.append(name)
       case UInt8(ascii: "+"): set = name
       case UInt8(ascii: "-"), UInt8(ascii: "?"): break
-      default: found.reads.append(.init(name: name, offset: start))
+      default:
+        noteBash(variable: name, at: start)
+        found.reads.append(.init(name: name, offset: start))
       }
     }
     while let byte = peek(), byte != UInt8(ascii: "}") {

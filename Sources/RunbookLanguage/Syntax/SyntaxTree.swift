@@ -158,6 +158,7 @@ indirect enum DeclarationSyntax: Sendable {
   case shellText(Name, path: StringSyntax, keyword: SourceRange)
   /// `shell NAME from directory "PATH"`
   case shellDirectory(Name, path: StringSyntax, keyword: SourceRange)
+  case shellSetting(ShellSettingSyntax)
   case lock(LockSyntax)
   case report(ReportSyntax)
   case notify(StringSyntax, keyword: SourceRange)
@@ -171,11 +172,19 @@ indirect enum DeclarationSyntax: Sendable {
     case .hosts(let hosts): hosts.keyword
     case .shell(_, let keyword), .shellText(_, _, let keyword), .shellDirectory(_, _, let keyword):
       keyword
+    case .shellSetting(let setting): setting.keyword
     case .lock(let lock): lock.keyword
     case .report(let report): report.keyword
     case .notify(_, let keyword): keyword
     }
   }
+}
+
+/// `shell is "NAME" [login]`
+struct ShellSettingSyntax: Sendable {
+  var keyword: SourceRange
+  var name: StringSyntax
+  var login: SourceRange?
 }
 
 struct InventorySyntax: Sendable {

@@ -41,7 +41,7 @@ struct CheckText {
   /// unit, pg_isready 2. Nil if the check gave an answer, or is not a one-line command.
   private static func translation(_ check: Check, _ answer: ProbeAnswer) -> String? {
     guard answer.answer == .cannotTell, !answer.timedOut, (2...125).contains(answer.status),
-      case .code(let code, _) = check.subject, code.isShell, code.interpreter == nil,
+      case .code(let code, _) = check.subject, code.isShell,
       !code.text.contains("\n"), !code.text.contains("exit ")
     else { return nil }
     let keyword: String

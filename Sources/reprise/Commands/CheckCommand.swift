@@ -51,14 +51,21 @@ struct CheckCommand: Command {
       let (directory, file) = try RunbookDirectory.find(name, in: place.directory)
       compiled.append((file, try directory.compile(file)))
     }
-    var review = ShellReview.localDiagnostics(of: compiled.flatMap(\.result.sources))
-    var open: Set<Origin?> = []
-    for (file, result) in compiled {
+    let shells = compiled.map { ShellReview.shell(of: $0.result.sources) }
+    var reviews: [String: [Diagnostic]] = [:]
+    for (shell, members) in Dictionary(grouping: zip(shells, compiled), by: \.0) {
+      reviews[shell] = ShellReview.localDiagnostics(of: members.flatMap(\.1.result.sources), shell: shell)
+    }
+    var shown: [Origin: Set<String>] = [:]
+    for (shell, (file, result)) in zip(shells, compiled) {
       let files = Set(result.sources.map(\.name))
-      for warning in Binder.openInputs(of: result) where open.insert(warning.origin).inserted { review.append(warning) }
-      let ofCode = review.filter { $0.origin.map { files.contains($0.file) } ?? false }
-      // Repeat a part's errors for every runbook that uses it, but show each warning only once.
-      review.removeAll { !$0.isError && $0.origin.map { files.contains($0.file) } ?? false }
+      let ofCode = (reviews[shell, default: []] + Binder.openInputs(of: result)).filter { found in
+        guard let origin = found.origin, files.contains(origin.file),
+          !found.repeats(result.diagnostics)
+        else { return false }
+        // Repeat a part's errors for every runbook that uses it, but show each warning only once.
+        return found.isError || shown[origin, default: []].insert(found.summary).inserted
+      }
       let diagnostics =
         result.diagnostics + ofCode
         + (try inventoryMistakes(result) { path, reason in
@@ -130,5 +137,13 @@ struct CheckCommand: Command {
         ("line", diagnostic.origin?.line), ("column", diagnostic.origin?.column),
         ("help", diagnostic.help))
     }
+  }
+}
+
+extension Diagnostic {
+  /// Whether shellcheck reports bash syntax on a line for which the compiler already does.
+  fileprivate func repeats(_ compiled: [Diagnostic]) -> Bool {
+    code == .shellcheck && help?.hasPrefix("shellcheck SC3") == true
+      && compiled.contains { $0.code == .bashSyntax && $0.origin?.place == origin?.place }
   }
 }

@@ -51,7 +51,7 @@ create_successor() {
     printf 'Content-Type: application/json\r\nContent-Length: %s\r\n\r\n%s' "${#request}" "$request"
     # Docker may cancel a request whose connection is half closed.
     for _ in $(seq 100); do if has_twin new; then break; else sleep 0.2; fi; done
-  } | docker system dial-stdio)
+  } | docker system dial-stdio) || true
   has_twin new || { printf 'Docker did not create the container:\n%s\n' "$response" >&2; return 1; }
 }
 

@@ -8,7 +8,7 @@ planned() { filter "$1" sed -n "s/^$2	//p"; }
 fact() {
   printf '%s ' "$1"
   shift
-  "$@" | base64 -w 0
+  "$@" | base64 -w 0 || true
   echo
 }
 
@@ -19,10 +19,10 @@ started_by() { filter "$(unit_property ExecStart "$1")" sed -n 's/.*argv\[\]=\([
 
 # etcd_file PID: etcd's configuration file, or else the last file of variables that its unit reads.
 etcd_file() (
-  words=$(cat "/proc/$1/cmdline" "/proc/$1/environ" | tr '\0' '\n')
+  words=$(cat "/proc/$1/cmdline" "/proc/$1/environ" | tr '\0' '\n') || true
   named=$(filter "$words" sed -En '/^--?config-file$/{n;p;}; s/^(--?config-file|ETCD_CONFIG_FILE)=//p')
-  test -n "$named" || named=$(unit_property EnvironmentFiles etcd.service | sed 's/ (ignore_errors.*//' | tac)
-  filter "$named" xargs -d '\n' -I FILE find FILE -maxdepth 0 2>/dev/null | head -n 1
+  test -n "$named" || named=$(unit_property EnvironmentFiles etcd.service | sed 's/ (ignore_errors.*//' | tac) || true
+  filter "$named" xargs -d '\n' -I FILE find FILE -maxdepth 0 2>/dev/null | head -n 1 || true
 )
 
 # What the programs can't see as Patroni's user.

@@ -138,7 +138,7 @@ install_kit() {
     printf 'Content-Type: application/json\r\nContent-Length: %s\r\n\r\n%s' "${#request}" "$request"
     # Docker may cancel a request whose connection is half closed.
     for _ in $(seq 100); do if has_container "$container" --all; then break; else sleep 0.2; fi; done
-  } | docker system dial-stdio
+  } | docker system dial-stdio || true
   has_container "$container" --all
 }
 

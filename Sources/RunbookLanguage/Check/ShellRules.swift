@@ -1,0 +1,99 @@
+import RunbookPlan
+
+/// Warns about shell code whose failure can go unnoticed in the shell that runs it.
+struct ShellRules: FilePass {
+  let scope: FileScope
+
+  func check(_ code: Code, _ shell: ShellCode, _ syntax: CodeSyntax, _ role: CodeContext.Role) {
+    checkDialect(of: code, shell, syntax, role)
+    guard role != .shell, role != .secret else { return }
+    checkErrexit(in: code, shell, syntax)
+    if role == .action { checkPipelines(in: code, shell, syntax) }
+  }
+
+  private func checkDialect(
+    of code: Code, _ shell: ShellCode, _ syntax: CodeSyntax, _ role: CodeContext.Role
+  ) {
+    let own: ShellLibrary.BashUse? = shell.bashSyntax.map { ($0.name, place($0.offset, syntax)) }
+    let named: String? = ShellCode.shell(of: code.text)
+    if role == .shell {
+      // A library runs in the shell of other code. One that names bash has a warning of its own.
+      if let own, named == "sh" { library.note(own) }
+      return
+    }
+    let isDefault: Bool = !code.text.hasPrefix("#!")
+    guard isDefault ? code.interpreter == nil : named == "sh" || named == "dash" else { return }
+    let remedy: String =
+      role == .secret
+      ? "a secret's command always runs in `/bin/sh`; call `bash -c` in it"
+      : isDefault ? Self.declaration : "name bash in the `#!` line"
+    for use in [own, role == .secret ? nil : library.takeBashUse()].compactMap(\.self) {
+      warn(
+        .bashSyntax, "\(use.name) needs bash, but `sh` runs this code", at: use.place,
+        help: "write it for `sh`, or " + remedy)
+    }
+  }
+
+  private func checkErrexit(in code: Code, _ shell: ShellCode, _ syntax: CodeSyntax) {
+    guard code.text.hasPrefix("#!"), let interpreter = code.interpreter else { return }
+    // The status of a single command is that of the code.
+    let goesOn: Bool =
+      shell.commands.count > 1
+      || shell.commands.contains { $0.name == "done" || library.functions[$0.name] != nil }
+    guard goesOn, !Self.namesErrexit(interpreter[...]), !Self.setsErrexit(code.text),
+      !Self.setsErrexit(library.text)
+    else { return }
+    let start: Int = guardRules.mark(0, in: syntax).start
+    warn(
+      .lostErrexit, "with this `#!` line, the code continues after a command has failed",
+      at: Place(scope.file, SourceRange(start, start + 2)),
+      help: "add `set -eu` below it, or `set +e` if the code checks each status itself")
+  }
+
+  private static func setsErrexit(_ text: String) -> Bool {
+    text.split { $0 == "\n" || $0 == ";" }.contains { command in
+      command.drop(while: \.isWhitespace).hasPrefix("set ") && namesErrexit(command)
+    }
+  }
+
+  /// Turning the option off counts too: the author has thought of it.
+  private static func namesErrexit(_ command: Substring) -> Bool {
+    command.split(whereSeparator: \.isWhitespace).contains { word in
+      word == "errexit"
+        || (word.first == "-" || word.first == "+") && word.dropFirst().allSatisfy(\.isLetter)
+          && word.contains("e")
+    }
+  }
+
+  private func checkPipelines(in code: Code, _ shell: ShellCode, _ syntax: CodeSyntax) {
+    let called: ShellFunction.Finding? = shell.commands.lazy.filter(\.isJudged)
+      .compactMap { library.reach[$0.name]?.hidingPipe }.first
+    let own: Place? = shell.hidingPipes.first.map { place($0, syntax) }
+    guard own != nil || called != nil, !hasPipefail(code) else { return }
+    warn(
+      .actionPipeline, "this action succeeds even if a command before the `|` fails",
+      at: own ?? Place(scope.file, syntax.range),
+      help: "capture that command's output first, `x=$(command …)`, or "
+        + (code.interpreter == nil ? Self.declaration : "use bash with `set -o pipefail`"),
+      notes: own != nil
+        ? [] : called.map { [.init(text: "the pipeline is here", place: $0.place)] } ?? [])
+  }
+
+  func hasPipefail(_ code: Code) -> Bool {
+    [code.interpreter ?? "", code.text, library.text].contains { $0.contains("o pipefail") }
+  }
+
+  private static let declaration: String = "declare `shell is \"bash\"`"
+
+  private func place(_ offset: Int, _ syntax: CodeSyntax) -> Place {
+    Place(scope.file, guardRules.mark(offset, in: syntax))
+  }
+
+  private func warn(
+    _ code: DiagnosticCode, _ summary: String, at place: Place, help: String,
+    notes: [Diagnostic.Note] = []
+  ) {
+    loader.report(
+      Diagnostic(code, summary, at: place, help: help, notes: notes, severity: .warning))
+  }
+}

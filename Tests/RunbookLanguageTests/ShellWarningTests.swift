@@ -1,0 +1,115 @@
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookLanguage
+
+/// Code that can fail unnoticed gets a warning, and `shell is` removes its cause.
+@Suite struct ShellWarningTests {
+  private func codes(_ body: String, site: String = "", part: String = "") -> [DiagnosticCode] {
+    Compiler.compile(
+      file: SourceFile(name: "r.runbook", text: "runbook r {\n\(body)\n}"),
+      site: SourceFile(name: "site.runbook", text: site),
+      parts: { _ in SourceFile(name: "parts/p.runbook", text: "part p {\n\(part)\n}") },
+      texts: { SourceFile(name: $0, text: "dump | gzip\n") }
+    ).diagnostics.map(\.code)
+  }
+
+  private func running(_ code: String) -> String {
+    "step s { run ```\n\(code)\n```\nno rollback \"a test\" }"
+  }
+
+  private let bash: String = #"shell is "bash""#
+
+  @Test(arguments: [
+    "step s { run `dump | gzip` rollback `true` }",
+    "step s { run `true` rollback `zcat old | load` }",
+    #"step s { run file "dump.sh" rollback `true` }"#,
+    #"step s { write "/a" { content "" } apply `render | load` }"#,
+    #"phase p { step s { write "/a" { content "" } } apply `render | load` }"#,
+    #"step s { write "/a" { content "" validate `lint "$1" | tee log` } }"#,
+    #"hosts h is "h" step s on h { reboot `kexec | logger` }"#,
+    "shell `inner() { dump | gzip; }; outer() { inner; }` step s { run `outer` rollback `true` }",
+    "step s { run `size=$(dump | wc -c)` rollback `true` }",
+    "step s { run `echo sql | psql | tail` rollback `true` }",
+    "step s { run `{ echo; dump; } | gzip || exit 3` rollback `true` }",
+    "step s { run `dump | gzip; ls | wc || true` rollback `true` }",
+  ])
+  func aPipelineCanHideAFailure(_ body: String) {
+    #expect(codes(body) == [.actionPipeline])
+    #expect(codes(bash + body) == [])
+    #expect(codes(body, site: bash + " login") == [])
+    #expect(codes(#"shell is "sh" "# + body, site: bash) == [.actionPipeline])
+  }
+
+  @Test(arguments: [
+    "echo a | load", "printf a |\n  sed s/a/b/ |\n  load", "dump | gzip || true",
+    "{ dump || true; } | gzip",
+    "if dump | grep -q a; then stop; fi", #"echo "$(dump | wc -c)""#, "a || b", "echo 'a | b'",
+    "case a in a|b) stop ;; esac", "#!/bin/bash\nset -eo pipefail\ndump | gzip",
+    "if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi\ndump | gzip",
+    "#!/bin/bash -e\na\nb", "#!/bin/sh\nset -o errexit\na\nb", "#!/bin/sh\nset +e\na\nb",
+    "#!/bin/bash\n[[ -e a ]]", "#!/usr/bin/env python3\na | b\nc[1:]",
+    #"echo "${HOME:-/} ${HOME%/*} ${#HOME} $((1 + 2)) [[ <<< {a,b}""#,
+    "find . -exec rm {} + 2>&1", "docker inspect -f {{.Id}} a", "( (a); b )",
+  ])
+  func soundCodeIsLeftAlone(_ code: String) {
+    #expect(codes(running(code)) == [])
+  }
+
+  @Test(arguments: [
+    "#!/bin/bash\na\nb", "#!/usr/bin/env bash\nset -u\na; b",
+    "#!/bin/sh -x\nfor i in 1 2; do a; done",
+  ])
+  func anInterpreterLineLosesErrexit(_ code: String) {
+    #expect(codes(running(code)) == [.lostErrexit])
+    #expect(codes(running(code), site: bash) == [.lostErrexit])
+  }
+
+  @Test func anInterpreterLineLosesPipefail() {
+    #expect(codes(running("#!/bin/bash -e\ndump | gzip"), site: bash) == [.actionPipeline])
+  }
+
+  @Test(arguments: [
+    "if [[ -e a ]]; then b; fi", "a &> log", "cat <<< a", "diff <(a) b", "source ./env", "a=(1 2)",
+    "a=1; a+=2", "echo ${HOME//a/b}", "echo ${HOME:1}", "echo ${HOME^^}", "rm a.{b,c}",
+    "for i in {1..3}; do a; done", "[ a == b ]", "echo $'a'", "((1 > 2))", "echo $RANDOM",
+    "function f { a; }", "set -o pipefail", "echo -e a", "echo a |& b",
+  ])
+  func bashSyntaxNeedsBash(_ code: String) {
+    #expect(codes(running(code)) == [.bashSyntax])
+    #expect(codes(running(code), site: bash) == [])
+    #expect(codes(running("#!/bin/sh -e\n" + code), site: bash) == [.bashSyntax])
+  }
+
+  @Test func aFunctionHasTheShellOfItsCaller() {
+    let library: String = "shell `has() { [[ -e $1 ]]; }`\n"
+    #expect(codes(running("has a"), site: library) == [.bashSyntax])
+    #expect(codes(bash + running("has a"), site: library) == [])
+    #expect(codes(running("#!/bin/bash -e\nhas a"), site: library) == [])
+  }
+
+  @Test func aPartHasTheShellOfItsRunbook() {
+    #expect(codes("use p", part: running("dump | gzip")) == [.actionPipeline])
+    #expect(codes(bash + " use p", part: running("dump | gzip")) == [])
+    #expect(codes("use p", part: bash + running("true")) == [.misplacedForm])
+  }
+
+  @Test func aSecretsCommandStaysInSh() {
+    let secret: String = "secret word from command `source ./env`\n"
+    #expect(codes(secret + running(#"login "$word""#), site: bash) == [.bashSyntax])
+  }
+
+  @Test(arguments: [
+    (#"shell is "fish""#, [DiagnosticCode.outOfRange]), (#"shell is "sh" login"#, [.outOfRange]),
+    (#"shell is "bash" shell is "sh""#, [.repeatedForm]),
+    (#"shell is from file "a.txt" shell login from file "b.txt""#, []),
+  ])
+  func theDeclarationIsChecked(_ declaration: String, _ expected: [DiagnosticCode]) {
+    #expect(codes(declaration + "\n" + running("true")) == expected)
+  }
+
+  @Test func theDeclarationIsFormatted() {
+    let file: SourceFile = SourceFile(name: "site.runbook", text: "shell  is\n\"bash\"   login")
+    #expect(Formatter.format(file).text == "shell is \"bash\" login\n")
+  }
+}
