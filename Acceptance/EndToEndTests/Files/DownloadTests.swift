@@ -72,6 +72,22 @@ struct DownloadTests {
     }
   }
 
+  @Test(arguments: [("monday", "runbooks/got/monday/h1\n"), ("..", "")])
+  func aLocalOutputNamesTheFileButStaysInTheDirectory(_ day: String, _ files: String) async throws {
+    try await Site.run(hosts: 1) { site in
+      try site.write("marks/f", "rows\n")
+      try site.writeRunbook(
+        "work",
+        """
+        step now { output day from `echo \(day)` }
+        step copy on all { download "$marks/f" to "got/$day/$host" }
+        """)
+      let run = try await site.reprise("run", "work")
+      #expect(run.status == (files.isEmpty ? 1 : 0), "\(run.bothStreams)")
+      #expect(try site.shell("find runbooks -name h1") == files)
+    }
+  }
+
   @Test(arguments: [
     #"download "$marks/f" to "got/$host/$host_dir/../f""#,
     #"upload "got/$host_dir/f" to "$marks/g""#,

@@ -130,14 +130,15 @@ extension RunState {
       })
     let isRooted = path.pieces.first == .name("host") && id.host?.utf8.first == UInt8(ascii: "/")
     guard isRooted || climbs(path) > climbs(neutral) else { return nil }
-    return "a name from the inventory or a host leads out of the local directory: "
+    return "a name from the inventory or an output leads out of the local directory: "
       + text(path, for: id, environment: step.environment)
   }
 
   private func isForeign(_ name: String, for id: TaskID, _ step: Step) -> Bool {
     func isFromHost(_ names: [String], _ environment: Int) -> Bool {
       outputs(named: Set(names), in: environment).contains {
-        $0.writers.contains { index.step($0)?.group != nil }
+        // Local code can pass on a host's text, for example from a file that the run has downloaded.
+        step.action?.transfer == nil || $0.writers.contains { index.step($0)?.group != nil }
       }
     }
     if hostVariables(of: id.host)[name] != nil || isFromHost([name], step.environment) {

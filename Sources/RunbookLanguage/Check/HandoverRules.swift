@@ -19,31 +19,24 @@ struct HandoverRules: FilePass {
     if case .download(_, let local, _) = action { checkDestination(local, of: step) }
   }
 
-  private func mayComeFromHost(_ meaning: NameTable.Meaning) -> Bool {
-    switch meaning {
-    case .literal, .input, .secret: return false
-    case .group, .output: return true
-    case .joined(let pieces): return pieces.contains(where: mayComeFromHost)
-    case .item(let variable):
-      for case .items(let source) in position.loops where source.variable == variable {
-        guard case .name(let list) = source.list else { return false }
-        return symbols.values[list]?.meaning.isKnownBeforeRun != true
-      }
-      return true
-    }
-  }
-
   private func checkDestination(_ path: StringSyntax, of step: StepSyntax) {
     var namesHost = false
     for piece in path.pieces {
       guard case .name(let name) = piece.content else { continue }
       if name == "host" { namesHost = true }
       // Unknown names and secrets are reported with the string.
-      if let meaning = symbols.values[name]?.meaning, mayComeFromHost(meaning) {
-        report(
-          .localPath, "`$\(name)` could let a host choose a path on this machine", piece.range,
-          help: "build the path from inputs, `$host` and `$reprise_run`")
-      }
+      guard let meaning = symbols.values[name]?.meaning,
+        let doubt = HostInfluence(scope: scope).doubt(about: meaning)
+      else { continue }
+      let problem: String =
+        switch doubt {
+        case .host: "could let a host choose a path on this machine"
+        case .outerLoop: "depends on a loop in another file, whose items a host might choose"
+        case .laterStep: "is not set before this step"
+        }
+      report(
+        .localPath, "`$\(name)` \(problem)", piece.range,
+        help: "build the path from inputs, `$host` and `$reprise_run`")
     }
     guard !namesHost, !step.isOnAnyHost, let group = step.group,
       case .group(let symbol)? = symbols.values[group.text]?.kind, !symbol.isOneByName

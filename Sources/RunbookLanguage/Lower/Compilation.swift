@@ -12,6 +12,8 @@ final class Compilation {
   let usage: DeclarationUsage = DeclarationUsage()
   let secretOutputs: SecretOutputRules
   let shell: ShellSetting
+  /// An entry for each step with outputs that is lowered so far. `HostInfluence` keeps it.
+  var outputDoubts: [StepPath: HostInfluence.Doubt?] = [:]
 
   init(_ loader: FileLoader, site: LoadedFile?, main: LoadedFile) {
     self.loader = loader

@@ -65,6 +65,7 @@ struct StepLowering: FilePass {
     step.apply = syntax.apply.map {
       codeLowering.lower($0.code, .init(role: .action, group: group))
     }
+    HostInfluence(scope: scope).note(step)
     return step
   }
 
