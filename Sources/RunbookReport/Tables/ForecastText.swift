@@ -40,7 +40,14 @@ package struct ForecastText {
       steps[steps.count - 1].lines += self.lines(group)
       steps[steps.count - 1].rows += group
     }
-    let whole: [Line] = steps.flatMap(\.lines)
+    var listed: Set<StepPath> = []
+    for (position, step) in steps.enumerated() where step.rows.contains(where: showsCode) {
+      let isFirst = listed.insert(step.instance.path).inserted
+      let code = index.step(step.instance.path).map(ForecastCode.pieces) ?? []
+      steps[position].lines += code.flatMap { $0.lines(!isFirst ? .reminder : isFull ? .whole : .short) }
+    }
+    let shared: [Line] = isFull ? ForecastCode.shared(in: plan).flatMap { $0.lines(.whole) } : []
+    let whole: [Line] = steps.flatMap(\.lines) + (shared.isEmpty ? [] : [Line("  (shared code)", .strong)] + shared)
     guard !isFull, ForecastOutline.isNeeded(for: whole, index) else { return before + whole + after + [summary] }
     return before + ForecastOutline(steps: steps, index: index).lines + after + [summary]
       + [Line("--full shows each step.", .quiet)]
@@ -62,7 +69,15 @@ package struct ForecastText {
   }
 
   /// One object for each task; see `docs/json.md`.
-  package var json: [String] { rows.map(json) }
+  package var json: [String] {
+    var listed: Set<StepPath> = []
+    return rows.enumerated().map { position, row in
+      let isFirst = row.verdict != .leftOut && listed.insert(row.task.step).inserted
+      return json(
+        row, code: isFirst ? index.step(row.task.step).map(ForecastCode.pieces) ?? [] : [],
+        shared: isFull && position == 0 ? ForecastCode.shared(in: plan) : [])
+    }
+  }
 
   /// The rows, grouped by step and verdict.
   private var groups: [[ForecastRow]] {
@@ -139,6 +154,11 @@ package struct ForecastText {
     if let said = said(row) { lines.append(CheckText.line("found", said)) }
     if let remedy = remedy(row) { lines.append(CheckText.line("do", remedy)) }
     return lines
+  }
+
+  /// A read-only step can have a rollback. `--full` lists all that a change on a host could still bring to run.
+  private func showsCode(_ row: ForecastRow) -> Bool {
+    isFull ? row.verdict != .leftOut : showsAction(row) || row.verdict == .holds
   }
 
   private func showsAction(_ row: ForecastRow) -> Bool {
@@ -313,7 +333,7 @@ package struct ForecastText {
     }
   }
 
-  private func json(_ row: ForecastRow) -> String {
+  private func json(_ row: ForecastRow, code: [ForecastCode], shared: [ForecastCode]) -> String {
     JSONWriter.text {
       $0.name(row.task)
       $0.fields(("items", row.items.unlessEmpty))
@@ -339,6 +359,7 @@ package struct ForecastText {
           ("owner", change.owner == change.oldOwner ? nil : change.owner),
           ("difference", change.lines.map { $0 + "\n" }.joined()))
       }
+      $0.fields(("code", code.unlessEmpty), ("sharedCode", shared.unlessEmpty))
     }
   }
 }

@@ -24,7 +24,7 @@ struct PlanCommand: Command {
       """)
 
   @Flag(help: "One JSON object per task (\(Documents.json)).") var json = false
-  @Flag(help: "Show each step of a long runbook, and complete diffs.") var full = false
+  @Flag(help: "Show each step of a long runbook, all code, and complete diffs.") var full = false
   /// For `reprise mcp`.
   @Flag(help: .hidden) var onlyAllowed = false
   /// For `reprise serve`: the first line of the output is the `PreviewDigest`.
