@@ -63,8 +63,8 @@ RUN_OPTIMIZED := swift run -c release -debug-info-format none -Xswiftc -enable-t
 fuzz-host:
 	$(RUN_OPTIMIZED) fuzz-host
 
-# Generated runbooks in a simulated fleet: 100,000 each that are interrupted, under which the world changes, and that are
-# judged by their effects.
+# Generated runbooks in a simulated fleet: 100,000 each that are interrupted, under which the world changes, that are
+# judged by their effects, and whose guards an operator tries.
 # RUNS='changes 5000 1' takes a part: the kind, how many, and the first seed.
 soak-runs:
 	$(RUN_OPTIMIZED) soak-runs $(RUNS)

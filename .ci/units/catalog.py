@@ -154,7 +154,7 @@ def command_units() -> Iterator[Unit]:
 
     yield make("fuzz-host", "fuzz-host")
     for first in range(1, SEEDS, SEEDS_PER_UNIT):
-        for generator in ("interruptions", "changes", "effects"):
+        for generator in ("interruptions", "changes", "effects", "guards"):
             name = f"soak-runs/{generator}/{first}-{first + SEEDS_PER_UNIT - 1}"
             yield make(name, "soak-runs", f"RUNS={generator} {SEEDS_PER_UNIT} {first}")
     # It replaces .build/reprise, which may be the program of the other units.

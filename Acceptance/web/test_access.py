@@ -6,7 +6,7 @@ import re
 from urllib.parse import urlencode
 
 import yaml
-from served import ROOT, ServedTest
+from served import ROOT, ServedTest, free_port
 
 CALLERS = ("none", "expired", "read-only", "limited", "other origin", "writer")
 # The status for each of them. "Limited" may use another runbook of the same plain name. "Other origin"
@@ -54,6 +54,8 @@ ROUTES = {
     **{("GET", f"/api/v1/runs/RUN{path}"): READ for path in ["", *RESOURCES]},
     # The writer gets as far as the check of the revision.
     **{("POST", f"/api/v1/runs/RUN/{name}"): write(409) for name in DECISIONS},
+    ("POST", "/run/RUN/diff"): write(200),
+    ("POST", "/api/v1/runs/RUN/diff"): write(200),
     ("POST", "/api/v1/plans"): write(200),
     ("POST", "/api/v1/alertmanager?runbook=work"): write(204),
     ("POST", "/api/v1/runs"): write(201),
@@ -69,6 +71,8 @@ def roles_for(method, route):
         return {"start"}
     if name == "inputs":
         return set()
+    if name == "diff":
+        return {"start", "approve"}
     if name not in DECISIONS or method == "GET" and route.startswith("/api/"):
         return set(ROLES)
     if name == "answer":
@@ -93,6 +97,59 @@ def request_body(path, secret):
 
 
 class Access(ServedTest):
+    def test_limits_and_corrections_against_every_role(self):
+        place = self.place
+        (place.runbooks / "hosts.ini").write_text(
+            "".join(f"{name} ansible_host=127.0.0.1 ansible_port={free_port()}\n" for name in ("web", "db"))
+        )
+        place.write(
+            "purge",
+            """inventory "hosts.ini" hosts db is "db" hosts web is "web"
+            step go on db { confirm "Go?" by "dba" }
+            step purge { run `echo "$reprise_run" >> purged` no rollback "a test" }
+            step look on web when false { check `true` }""",
+        )
+        place.write(
+            "pay",
+            """input amount = 5
+            step go { confirm "Pay?" }
+            step gate { check `test -e open` }
+            step pay { run `echo "$amount" > paid` no rollback "a test" }""",
+        )
+        place.reprise("run", "pay", "--yes", status=1)
+        (place.runbooks / "open").touch()
+        inputs = f"/run/{place.runs()[0]['run']}/inputs"
+        place.serve()
+        limited = {"runbook": "purge", "limit": "web"}
+        # The status of a limited start, of one that overrides the guard, and of a correction after an approval.
+        table = {
+            "view": (403, 403, 403),
+            "start": (409, 403, 403),
+            "approve,operate": (403, 403, 403),
+            "start,approve,operate": (409, 403, 403),
+            "force": (403, 403, 403),
+            "start,force": (409, 201, 303),
+        }
+        for number, (roles, (plain, overriding, correcting)) in enumerate(table.items()):
+            guest = place.invite(f"guest{number}", f"--role={roles}")
+            with self.subTest(roles=roles):
+                guest.api("/runs", limited, plain)
+                alert = guest.send(
+                    "POST",
+                    "/api/v1/alertmanager?runbook=purge&limit=web",
+                    json.dumps({"groupKey": "g", "alerts": [{"status": "firing", "startsAt": "2026-01-01T00:00:00Z"}]}),
+                )
+                self.assertEqual(alert.status, plain)
+                self.assertFalse((place.runbooks / "purged").exists())
+                started = guest.api("/runs", {**limited, "override": ["skipped-guard"]}, overriding)
+                fields = {"input-amount": "90000"}
+                seen = re.search(r'name="seen" value="([^"]+)"', guest.submit(inputs, **fields).text)
+                self.assertEqual(guest.submit(inputs, do="resume", seen=seen[1] if seen else "", **fields).status, correcting)
+        guest.wait(started, "succeeded")
+        self.assertEqual((place.runbooks / "purged").read_text(), started["run"] + "\n")
+        guest.wait({"run": inputs.split("/")[2]}, lambda run: run["questions"])
+        self.assertFalse((place.runbooks / "paid").exists())
+
     def test_every_route_against_every_caller(self):
         place = self.place
         for name in ("work", "team/work", "private/work"):

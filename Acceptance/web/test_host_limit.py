@@ -32,7 +32,12 @@ class HostLimit(ServedTest):
         self.assertEqual(self.place.runs(), [])
         self.assertFalse(self.purged.exists())
 
-    def test_the_role_force_may_set_it(self):
+    def test_the_role_force_may_override_it_by_name(self):
         lead = self.place.invite("lead", "--role=start,force")
-        lead.wait(lead.api("/runs", self.request, 201), "succeeded")
+        self.assertIn("skipped-guard", lead.api("/runs", self.request, 409)["message"])
+        self.assertIn('name="override"', lead.submit("/start/purge", do="plan", limit="web-1").text)
+        self.assertFalse(self.purged.exists())
+        request = {**self.request, "override": ["skipped-guard"]}
+        run = lead.wait(lead.api("/runs", request, 201), "succeeded")
+        self.assertEqual(run["skippedByLimit"], ["go"])
         self.assertTrue(self.purged.exists())

@@ -44,6 +44,7 @@ package struct AdoptionReview: Sendable {
     var binding = binding
     // Keep hosts that already have tasks, even if the edited inventory lacks them.
     let met = Set(state.tasks.keys.compactMap(\.host)).union(state.abandonedHosts.keys)
+      .union(state.pinnedSites.values.compactMap(\.name))
     binding.hosts += state.binding.hosts.filter { host in
       met.contains(host.name) && binding.host(host.name) == nil
     }
@@ -69,6 +70,7 @@ package struct AdoptionReview: Sendable {
     problems += edit.scopesBuiltUpon.map(AdoptionProblem.builtUpon)
     problems += edit.returningHosts.map(AdoptionProblem.hostReturns)
     checkTemporaryChanges()
+    checkDelegates()
     checkLocks()
     checkRollbacks()
     checkBatches()
@@ -272,6 +274,16 @@ package struct AdoptionReview: Sendable {
     }
   }
 
+  /// A step that has run is followed and undone where it ran.
+  private mutating func checkDelegates() {
+    let new = RunState(plan: adoption.plan, binding: adoption.binding)
+    guard !new.index.delegates.isEmpty || !state.pinnedSites.isEmpty else { return }
+    for step in Set(state.attempts.values.map(\.task.step)).sorted()
+    where new.index.step(newName(of: step)) != nil && new.delegate(of: newName(of: step)) != state.pinnedSites[step] {
+      problems.append(.redelegated(step))
+    }
+  }
+
   private mutating func checkLocks() {
     let new = RunState(plan: adoption.plan, binding: adoption.binding)
     let hosts = [state, new].map { $0.hostsWithLocks.filter { state.abandonedHosts[$0] == nil } }
@@ -345,6 +357,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case loop(String)
   /// A step with results is in other loops, or has changed between this machine and hosts.
   case moved(StepPath)
+  /// A step that has run would be delegated to another host, or to none.
+  case redelegated(StepPath)
   /// A step whose `rollback at end` is still to come has moved into a block that may be skipped.
   case neverUndone(StepPath)
   /// A step has been renamed to the name of one that an earlier adoption removed.

@@ -46,7 +46,7 @@ enum ClockProbe {
 
   private static func followsStayingAction(_ id: TaskID, in state: RunState) -> Bool {
     let previous = state.attempts.values.last {
-      $0.task.target == id.target && $0.end?.status != nil
+      state.site(of: $0.task) == id.target && $0.end?.status != nil
     }
     return previous.flatMap { state.index.step($0.task.step) }?.reasonForNoRollback != nil
   }

@@ -43,7 +43,8 @@ struct LaterWork {
     let isMeantForThem = isStash && state.index.step(id.step)?.isUndoneAtEnd == true
     guard let end, !paths.isEmpty, !isMeantForThem else { return [] }
     return attempts {
-      paths.contains($0.id.step) && $0.isTouched && $0.id.host == id.host && !sharesHistory($0.id)
+      paths.contains($0.id.step) && $0.isTouched && state.site(of: $0.id) == id.target
+        && !sharesHistory($0.id)
     }
     .filter {
       $0.attempt.purpose == .forward && ($0.end == nil || $0.end?.status != nil)
@@ -55,7 +56,7 @@ struct LaterWork {
   /// By the host's clock where it was read. If there are too many, the oldest become one.
   private func periods(of staying: [AttemptState]) -> [String] {
     let kept = staying.suffix(Self.mostPeriods)
-    let onHost = isStash && !kept.isEmpty ? attempts { $0.id.host == id.host } : []
+    let onHost = isStash && !kept.isEmpty ? attempts { state.site(of: $0.id) == id.target } : []
     return kept.map { attempt in
       let first = attempt.id == kept.first?.id ? staying[0] : attempt
       let from =
@@ -107,7 +108,7 @@ struct LaterWork {
   private var coveredAttempts: [AttemptState] {
     guard let end else { return applyingAttempts }
     let later = attempts {
-      $0.id != id && $0.isTouched && ($0.id.host == id.host || $0.id.host == nil)
+      $0.id != id && $0.isTouched && (state.site(of: $0.id) == id.target || $0.id.host == nil)
         && isCovered($0.id)
     }.filter { $0.endedAt ?? end > end }
     return applyingAttempts

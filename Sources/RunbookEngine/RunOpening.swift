@@ -37,25 +37,29 @@ package struct RunOpening: Sendable {
   }
 
   /// Starts a new run, or queues it for a standby.
+  ///
+  /// - Parameter previewed: the checksums of the local files that the run's preview has shown.
   package init(
     beginning description: RunDescription, plan: Plan, binding: Binding, isQueued: Bool = false,
-    by opener: Opener
+    overrides: Set<Safeguard> = [], previewed: [String: String] = [:], by opener: Opener
   ) {
     self.init(
       beginning: description, in: RunState(plan: plan, binding: binding), isQueued: isQueued,
-      by: opener)
+      overrides: overrides, previewed: previewed, by: opener)
   }
 
   /// - Parameter state: a state to which no event has been applied.
   package init(
     beginning description: RunDescription, in state: RunState, isQueued: Bool = false,
-    by opener: Opener
+    overrides: Set<Safeguard> = [], previewed: [String: String] = [:], by opener: Opener
   ) {
     self.state = state
     facts = []
     record(.runStarted(description), opener)
     takeOver(opener)
     for feature in state.plan.features { record(.featureUsed(feature), opener) }
+    override(overrides, opener)
+    if !previewed.isEmpty { record(.filesRead(previewed, .preview), opener) }
     if isQueued { record(.ownerLeft(.queued), opener) } else { takeLocks(opener) }
   }
 
@@ -109,7 +113,7 @@ package struct RunOpening: Sendable {
       id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
       // Its host was left behind, or the adopted runbook has dropped it.
       let isDropped = self.state.tasks[id].map { $0.outcome == .abandoned && !$0.isBeingUndone } ?? false
-      if isDropped || Participation(of: id.target, in: self.state).isLeftBehind { continue }
+      if isDropped || self.state.isLeftBehind(id) { continue }
       // The host did not answer, so the action may still be running. Request its status before any rerun.
       if decision == .rerun, let task = self.state.tasks[id],
         task.undo == .inFlight || task.undo == .none && task.phase == .inFlight
@@ -120,6 +124,7 @@ package struct RunOpening: Sendable {
     }
     // Before the failures are reopened: they tell what the operator has seen.
     if resumeOptions.ignoresDrift { record(.driftIgnored(by: opener.operator), opener) }
+    override(resumeOptions.overrides, opener)
     var looks: Set<TaskID> = []
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {
       looks.formUnion(self.state.looks(after: id))
@@ -154,6 +159,12 @@ package struct RunOpening: Sendable {
         epoch: opener.epoch, process: opener.process, operator: opener.operator, only: only,
         isStandby: opener.isStandby), opener
     )
+  }
+
+  private mutating func override(_ safeguards: Set<Safeguard>, _ opener: Opener) {
+    for safeguard in Safeguard.allCases.filter(safeguards.contains) {
+      record(.overridden(safeguard, by: opener.operator), opener)
+    }
   }
 
   private mutating func takeLocks(_ opener: Opener) {
@@ -223,6 +234,7 @@ package struct ResumeOptions: Sendable {
   /// A name to approve that matches no `confirm` step, or several.
   package var unclear: (name: String, steps: [StepPath])?
   package var ignoresDrift = false
+  package var overrides: Set<Safeguard> = []
   /// `--limit`: nothing starts on other hosts.
   package var only: [String]?
   /// The hosts to leave behind.
@@ -233,6 +245,10 @@ package struct ResumeOptions: Sendable {
   package var review: AdoptionReview?
 
   package init() {}
+
+  package func ignores(_ safeguard: Safeguard) -> Bool {
+    overrides.contains(safeguard) || ignoresDrift && Safeguard.drift.contains(safeguard)
+  }
 }
 
 /// Why a run cannot be resumed as asked.
@@ -317,7 +333,7 @@ extension RunOpening {
   /// - Throws: if the run is already rolled back. Nothing is changed then.
   package init(
     rollingBack state: RunState, override: NoReturnOverride? = nil, without: [String] = [],
-    by opener: Opener
+    overrides: Set<Safeguard> = [], by opener: Opener
   ) throws(EndedProblem) {
     if state.rollbacks[Instance("")] == .succeeded || state.outcome == .rolledBack {
       throw EndedProblem(outcome: .rolledBack)
@@ -330,6 +346,7 @@ extension RunOpening {
       record(.rollbackStarted(Instance("")), opener)
     }
     for event in state.abandoning(without, by: opener.operator) { record(event, opener) }
+    self.override(overrides, opener)
     guard let override, !self.state.barrier().isEmpty else { return }
     let file: String? = if case .file(let path) = override { path } else { nil }
     record(.noReturnOverridden(by: opener.operator, file: file), opener)

@@ -26,20 +26,21 @@ package struct Program {
 
   /// - Parameters:
   ///   - input: the program's standard input.
+  ///   - environment: added to our own.
   ///   - seconds: the timeout, after which its process group is killed.
   ///   - isCancelled: polled while the program runs; true kills it like the timeout.
   package static func run(
-    _ program: String, _ arguments: [String], input: [UInt8] = [], seconds: Int = 10,
-    isCancelled: () -> Bool = { false }
+    _ program: String, _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:],
+    seconds: Int = 10, isCancelled: () -> Bool = { false }
   ) throws(Failure) -> Program {
     try run(
-      program, arguments, input: input, by: Deadline(after: .seconds(seconds)),
+      program, arguments, input: input, environment: environment, by: Deadline(after: .seconds(seconds)),
       isCancelled: isCancelled)
   }
 
   package static func run(
-    _ program: String, _ arguments: [String], input: [UInt8] = [], by deadline: Deadline,
-    isCancelled: () -> Bool = { false }
+    _ program: String, _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:],
+    by deadline: Deadline, isCancelled: () -> Bool = { false }
   ) throws(Failure) -> Program {
     let file = input.isEmpty ? nil : unnamedFile(input)
     if file == nil, !input.isEmpty { throw .reason(systemMessage()) }
@@ -53,7 +54,7 @@ package struct Program {
     defer { close(errors.first) }
 
     let spawned = ChildProcess.spawn(
-      program, arguments, input: file, output: output.second, errors: errors.second)
+      program, arguments, input: file, output: output.second, errors: errors.second, environment: environment)
     close(output.second)
     close(errors.second)
     let child: ChildProcess

@@ -41,7 +41,7 @@ struct Reprise: ParsableCommand {
     ),
     (
       "Look before you run",
-      [ListCommand.self, PlanCommand.self, HostsCommand.self, GraphCommand.self]
+      [ListCommand.self, PlanCommand.self, DiffCommand.self, HostsCommand.self, GraphCommand.self]
     ),
     (
       "Write runbooks",

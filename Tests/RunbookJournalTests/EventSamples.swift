@@ -69,6 +69,10 @@ enum EventSamples {
     case .scopeReopened: "scopeReopened"
     case .noReturnOverridden: "noReturnOverridden"
     case .driftIgnored: "driftIgnored"
+    case .overridden: "overridden"
+    case .filesRead: "filesRead"
+    case .waitEnded: "waitEnded"
+    case .approvalLapsed: "approvalLapsed"
     case .adopted: "adopted"
     case .locksTaken: "locksTaken"
     case .hostLocked: "hostLocked"
@@ -78,7 +82,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 62
+  static let caseCount = 66
 
   private static let runs: [Event] =
     [
@@ -231,6 +235,8 @@ enum EventSamples {
     .answered(local, name: "n", value: .int(3), by: "root"),
     .rediscovered(task, name: "leader", value: .string("db-2")),
     .roundBegun(task, .checks),
+    .overridden(.lastingCheck, by: "root"), .waitEnded, .approvalLapsed(task),
+    .filesRead(["/srv/a": "00ff", "/srv/b/": ""], .approval), .filesRead([:], .upload),
     .questionAsked(task, until: Timestamp(milliseconds: 1_700_000_000_000)),
     .refreshed(task, values: ["state": .string("paused"), "lag": .int(3)]),
     .rollbackHalted(instance, at: "upgrade"), .scopeReopened(instance),

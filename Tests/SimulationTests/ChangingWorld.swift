@@ -60,8 +60,12 @@ final class ChangingWorld: Sendable {
 }
 
 extension ResumeOptions {
-  init(without: [String] = [], approving: [StepPath] = [], review: AdoptionReview? = nil) {
+  init(
+    without: [String] = [], approving: [StepPath] = [], review: AdoptionReview? = nil,
+    overriding: Set<Safeguard> = []
+  ) {
     self.init()
+    overrides = overriding
     self.without = without
     approved = approving
     self.review = review

@@ -13,4 +13,21 @@ struct GeneratedEffectTests {
       #expect(!report.outcomes.isEmpty)
     }
   }
+
+  @Test func passTheirGuards() async throws {
+    var actions = 0
+    for seed in Sample.of(UInt64(0)..<400, 60, for: "guards") {
+      let report = try await GuardTrial.run(seed: seed)
+      #expect(report.findings.isEmpty, "make soak-runs RUNS='guards 1 \(seed)'\n\(report)")
+      actions += report.actions
+    }
+    #expect(actions > 20)
+  }
+
+  @Test(arguments: GuardTrial.Cheat.allCases)
+  func theOracleOfGuardsFindsAnOperatorWho(_ cheat: GuardTrial.Cheat) async throws {
+    for seed in UInt64(0)..<200
+    where try await !GuardTrial.run(seed: seed, cheat: cheat).findings.isEmpty { return }
+    Issue.record("no finding")
+  }
 }

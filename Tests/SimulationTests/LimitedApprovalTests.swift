@@ -12,7 +12,7 @@ struct LimitedApprovalTests {
   private func skipped(_ body: String) throws -> StepPath? {
     let runbook = try TestRunbook("hosts last is \"db3\" \(body) step end on last { check `c` }")
     let binding = runbook.binding.limited(to: ["db1"])
-    return LimitedApprovals(runbook.plan, binding).firstSkipped?.question
+    return LimitedApprovals(RunState(plan: runbook.plan, binding: binding)).firstAtRisk?.guard
   }
 
   @Test(arguments: [

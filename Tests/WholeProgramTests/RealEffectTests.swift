@@ -9,7 +9,7 @@ struct RealEffectTests {
   func leaveTheFilesAsTheySay() async throws {
     try await LoopbackSSHD.run(count: 2, options: .init(hostKeyTypes: ["ed25519"])) { servers in
       for seed in Sample.of(1...100 as ClosedRange<UInt64>, 3, for: "real effects") {
-        let runbook = EffectRunbook(seed: seed, without: [.reboots])
+        let runbook = EffectRunbook(seed: seed, without: [.reboots, .delegated])
         let venue = try LoopbackEffects(runbook, on: servers)
         let report = try await EffectTrial.run(runbook, seed: seed, at: venue)
         try await venue.restore()

@@ -41,6 +41,21 @@ struct ExampleTests {
   }
 
   @Test(.timeLimit(.minutes(5)))
+  func aServerUnderMaintenanceGetsNoRequests() async throws {
+    let machines = try #require(Machines.current)
+    func served() throws -> [String] {
+      let mark = "/health?" + UUID().uuidString
+      try machines.on("lb-01", "for _ in 1 2 3 4; do curl -fs '\(machines.address("lb-01"))\(mark)'; done")
+      return try machines.onWeb("grep -cF '\(mark)' /var/log/nginx/access.log || true")
+    }
+    let asked = try await machines.site.reprise("run", "maintenance", "--limit", "web-02")
+    #expect(asked.status == 75 && !asked.errorText.contains("warning"), "\(asked.text) \(asked.errorText)")
+    #expect(try served() == ["4\n", "0\n"])
+    #expect(try await machines.reprise("resume", "maintenance", ["--approve", "work"]).status == 0)
+    #expect(try served() == ["2\n", "2\n"])
+  }
+
+  @Test(.timeLimit(.minutes(5)))
   func aCertificateIsRotatedAndComesBack() async throws {
     let machines = try #require(Machines.current)
     try machines.site.shell(

@@ -260,6 +260,15 @@ paths:
               schema: {type: string, format: binary}
         4XX: *error
         5XX: *error
+  /runs/{run}/diff:
+    parameters: *run
+    post:
+      operationId: diff
+      summary: The file changes that the run has yet to make, as `reprise diff --json`; nothing changes
+      responses:
+        "200": {$ref: "#/components/responses/Verdicts"}
+        4XX: *error
+        5XX: *error
   /runs/{run}/answer:
     parameters: *run
     post:
@@ -321,6 +330,12 @@ paths:
               additionalProperties: false
               properties:
                 seen: {$ref: "#/components/schemas/Revision"}
+                override:
+                  type: array
+                  minItems: 1
+                  description: As `reprise resume --override`; needs the role `force`
+                  items:
+                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard]
                 ignoreDrift: {type: boolean, description: As `reprise resume --ignore-drift`}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
                 without: {$ref: "#/components/schemas/Without"}
@@ -352,6 +367,12 @@ paths:
               properties:
                 seen: {$ref: "#/components/schemas/Revision"}
                 pastPointOfNoReturn: {type: boolean}
+                override:
+                  type: array
+                  minItems: 1
+                  description: As `reprise rollback --override`; needs the role `force`
+                  items:
+                    enum: [reinstalled-host, rollback-lock, lost-copy, later-runs]
                 without: {$ref: "#/components/schemas/Without"}
       responses: *decided
   /runs/{run}/accept:
@@ -402,6 +423,7 @@ components:
                 additionalProperties:
                   anyOf: [{type: string}, {type: number}, {type: boolean}]
               limit: {$ref: "#/components/schemas/Limit"}
+              override: {$ref: "#/components/schemas/StartOverride"}
     Start:
       required: true
       content:
@@ -414,6 +436,7 @@ components:
               runbook: *runbook
               inputs: *inputs
               limit: {$ref: "#/components/schemas/Limit"}
+              override: {$ref: "#/components/schemas/StartOverride"}
               digest: {$ref: "#/components/schemas/Digest"}
     Seen:
       required: true
@@ -468,7 +491,7 @@ components:
       description: |
         400 `invalidRequest`, `invalidFilter`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
         409 `stale`, `notAvailable`, `notAsked`, `invalidValue`, `invalidInput`, `invalidRunbook`, `keyReused`,
-        `lockHeld`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
+        `lockHeld`, `laterRuns`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
       content:
         application/json:
           schema:
@@ -486,6 +509,11 @@ components:
       minItems: 1
       items: {type: string}
       description: Hosts of the run to leave behind, as with `--without`. The run never contacts them again.
+    StartOverride:
+      type: array
+      minItems: 1
+      items: {enum: [skipped-guard]}
+      description: As `reprise run --override`; needs the role `force`
     Digest:
       type: string
       pattern: "^[0-9a-f]{32}$"
@@ -563,6 +591,26 @@ components:
                   type: {type: string, description: "`confirm`, or the type of the value that is asked for"}
                   mayAnswer: {type: boolean}
                   deadline: {type: string, format: date-time, description: "With a `timeout`: when it stops accepting answers"}
+            proposal:
+              type: object
+              description: What a yes approves, while a question is open
+              required: [inputs, hosts, skippedSteps, files, edits, authors]
+              properties:
+                inputs: {type: object, additionalProperties: {type: string}, description: Credentials are masked}
+                hosts: &names {type: array, items: {type: string}}
+                skippedSteps: *names
+                files:
+                  type: array
+                  description: The local files that are still to be uploaded
+                  items:
+                    type: object
+                    required: [path]
+                    properties:
+                      path: {type: string}
+                      sha256: {type: string, description: Omitted if the file does not exist yet}
+                edits: {type: array, items: {type: string}, description: "What has changed since the start, and who did it"}
+                authors: {type: array, items: {type: string}, description: Those who can't answer a question `by another`}
+            skippedByLimit: {type: array, items: {type: string}, description: The steps that the limit leaves without hosts}
             doubts:
               type: array
               items:
@@ -612,6 +660,7 @@ components:
                     type: string
                     enum: [stop, cancel, resume, rollback, close, accept, rerun, skip-rollback]
                   task: {$ref: "#/components/schemas/Task"}
+                  override: {type: array, items: {type: string}, description: "The safeguards in the way. Post this without `ignoreDrift`, which overrides more."}
                   ignoreDrift: {type: boolean}
                   allHosts: {type: boolean}
                   pastPointOfNoReturn: {type: boolean}

@@ -88,6 +88,10 @@ package struct ErrorText {
       return text(
         "run \(run) has crossed the point of no return at \(step), and the edited runbook removes or moves it",
         "keep it; only `reprise rollback --past-point-of-no-return` overrides it")
+    case .redelegated(let step):
+      return text(
+        "\(step) has run, and the edit changes the host that runs it",
+        "leave it on that host, or give the edited step a new name")
     case .moved(let step):
       return text(
         "\(step) has run, and the edited runbook moves it to another loop or kind of host",
@@ -106,7 +110,8 @@ package struct ErrorText {
     case .hostReplaced(let host):
       return text(
         "\(host) is another machine now: it has nothing of run \(run), whose steps would count as done there",
-        "give the new machine a new name in the inventory, and add `--without \(Commands.quoted(host))`")
+        "give the new machine a new name in the inventory, and add `--without \(Commands.quoted(host))`. "
+          + "If it has what those steps did, add `--override \(Safeguard.replacedHost.rawValue)` instead")
     case .hostReturns(let host):
       return text(
         "run \(run) has passed the batch of \(host) without it, and the inventory lists it again",
@@ -227,7 +232,7 @@ package struct ErrorText {
       return text(
         "run \(run) was copied and continues in \(place)",
         "resume it or roll it back there: `\(there.resume(run))`. If that copy is lost: "
-          + "`\(commands.resume(run, " --ignore-drift"))`, or `rollback` or `close` with --copy-is-lost"
+          + "`\(commands.resume(run, Safeguard.flag([.lostCopy])))`, or `rollback` or `close` with --copy-is-lost"
       )
     case .superseded(let run, _):
       return text(
@@ -242,7 +247,7 @@ package struct ErrorText {
         "\(host) has nothing left of run \(run): this journal is an older copy of a run that has "
           + "ended, or \(host) was reinstalled",
         "use the newest copy of the state directory; nothing was started. If that host was reinstalled "
-          + "or its state removed, continue with `\(commands.resume(run, " --ignore-drift"))`"
+          + "or its state removed, continue with `\(commands.resume(run, Safeguard.flag([.reinstalledHost])))`"
           + (host == Words.host(.local)
             ? ""
             : ". If it is another machine, it lacks the steps so far: "

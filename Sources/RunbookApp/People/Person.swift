@@ -46,6 +46,16 @@ package struct Person: CustomStringConvertible, Sendable {
   /// `reprise standby` started this process: no person is there.
   package static let isStandby = Terminal.environment(Reservation.variable) != nil
 
+  /// An editor is not "another", which can be enforced only if the editor's name is known.
+  ///
+  /// - Parameter plan: the one that the run is to adopt.
+  package func mayEdit(_ state: RunState, to plan: Plan? = nil) throws(CommandError) {
+    guard !isKnown, state.plan.asksAnother || plan?.asksAnother == true, state.rollbacks[Instance("")] != .underway
+    else { return }
+    throw .usage(
+      "\(state.plan.name) must be approved by someone other than its editors, so you must identify yourself", help: Self.help)
+  }
+
   /// `root@install-01`
   package var description: String { name + "@" + machine }
 

@@ -7,14 +7,18 @@ import RunbookSystem
 package struct PreviewDigest: Hashable, Sendable, CustomStringConvertible {
   package let description: String
 
-  package init(of plan: Plan, _ binding: Binding) async throws(CommandError) {
-    let files = LocalFileReading()
-    var uploads: [String: String] = [:]
+  /// The checksums of the files that the runbook uploads. One that is missing may be made by an earlier step.
+  package static func uploads(of plan: Plan, _ binding: Binding) async -> [String: String] {
     let directory = Path.absolute(Path.directory(of: plan.origin.file))
-    for path in RunState(plan: plan, binding: binding).uploadedPaths(from: directory) {
-      // A file that is missing may be made by an earlier step.
-      uploads[path] = try? await files.digest(of: path).sha256
-    }
+    let paths = RunState(plan: plan, binding: binding).uploadedPaths(from: directory)
+    return await LocalFileReading().checksums(of: paths).filter { !$1.isEmpty }
+  }
+
+  package init(of plan: Plan, _ binding: Binding) async throws(CommandError) {
+    try self.init(of: plan, binding, uploads: await Self.uploads(of: plan, binding))
+  }
+
+  package init(of plan: Plan, _ binding: Binding, uploads: [String: String]) throws(CommandError) {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
     do {

@@ -26,6 +26,8 @@ import RunbookSystem
     case expired
     case notApprover
     case lacks(Role)
+    /// The rollback needs the override `later-runs`. These are the ids of the runs, if the guest may see them.
+    case laterRuns([String])
     case invalidValue(String)
     /// The answer would lead a path out of its directory, or change the host of an address.
     case forbiddenPath(String)
@@ -63,17 +65,28 @@ import RunbookSystem
 
   /// - Parameter seen: the run's `Revision` when the person decided; nil accepts any.
   package func decide(
-    _ decision: RunDecision, on id: String, seen: String?, by guest: Invitations.Guest
+    _ decision: RunDecision, overriding overrides: [Safeguard] = [], on id: String, seen: String?,
+    by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
-    let (run, state) = try await load(id, seen: seen, for: guest, roles: [Role(for: decision)])
-    guard decision.applies(to: run, state) else { throw Refusal.notAvailable }
+    let roles: [Role] = [Role(for: decision)] + (overrides.isEmpty ? [] : [.force])
+    let (run, state) = try await load(id, seen: seen, for: guest, roles: roles)
+    guard decision.applies(to: run, state),
+      Set(overrides).isSubset(of: Safeguard.overridable(by: decision.name))
+    else { throw Refusal.notAvailable }
+    if decision.name == "rollback", !overrides.contains(.laterRuns),
+      case let later = try await LaterRun.all(after: state, in: store), !later.isEmpty
+    {
+      throw Refusal.laterRuns(
+        later.filter { guest.rights.has(.view, for: $0.listedName) }.map(\.summary.id))
+    }
     if let host = Set(decision.hostsToLeave).subtracting(state.hostNames).min() {
       throw Refusal.noSuchHost(host)
     }
     if seen?.stillHolds(for: decision, state) == false { throw Refusal.changed }
     guard run.owner != nil else {
-      try await launcher.takeOver(run, decision.arguments(for: state), as: person)
+      try await launcher.takeOver(
+        run, decision.arguments(for: state) + overrides.map(\.argument), as: person)
       return .recorded
     }
     let request = OwnerRequest(
@@ -132,6 +145,17 @@ import RunbookSystem
       if answer.isYes, answer.resumes { try await resume(id, after: state, by: person) }
       return .recorded
     }
+  }
+
+  /// Runs `reprise diff`, for a guest who may approve or start the run. Nothing is changed.
+  package func differences(of id: String, asJSON: Bool, for guest: Invitations.Guest) async throws
+    -> Program
+  {
+    let state = try await store.state(of: id)
+    guard !guest.rights.roles(on: state).isDisjoint(with: [.approve, .start]) else {
+      throw Refusal.lacks(.approve)
+    }
+    return try await launcher.differences(of: state.runID, asJSON: asJSON, for: guest.name)
   }
 
   /// What other inputs would change of a stopped run. Nothing is changed.

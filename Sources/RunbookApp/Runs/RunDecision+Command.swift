@@ -43,3 +43,17 @@ extension RunDecision {
     }
   }
 }
+
+extension Safeguard {
+  var argument: String { "--override=" + rawValue }
+
+  /// Those that the command of this name takes.
+  package static func overridable(by command: String) -> [Safeguard] {
+    switch command {
+    case "run": [.skippedGuard]
+    case "resume": allCases.filter { $0 != .laterRuns }
+    case "rollback": [.reinstalledHost, .rollbackLock, .lostCopy, .laterRuns]
+    default: []
+    }
+  }
+}

@@ -107,16 +107,21 @@ import RunbookSystem
   }
 
   package func request(
-    for name: String, inputs given: [String: String], limit: String?, by guest: Invitations.Guest
+    for name: String, inputs given: [String: String], limit: String?,
+    overriding overrides: [Safeguard] = [],
+    by guest: Invitations.Guest
   ) throws -> Request {
     let inputs = try inputs(of: name, for: guest)
+    guard overrides.isEmpty || guest.rights.has(.force, for: name) else {
+      throw Refusal(kind: .forbidden, reason: Role.force.lack)
+    }
     let passed = try inputs.admit(given)
     if limit?.utf8.contains(0) == true {
       throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
     }
     func words(_ shown: (String) -> String) -> [String] {
       [name] + passed.sorted { $0.key < $1.key }.map { "--input=\($0.key)=\(shown($0.value))" }
-        + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? [])
+        + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? []) + overrides.map(\.argument)
     }
     let mask = CredentialMask(
       inputs.plan, Binding(hosts: [], groups: [:], inputs: passed.mapValues(Value.string)))
@@ -130,30 +135,42 @@ import RunbookSystem
 
   /// Runs `reprise plan`, with colours or as JSON.
   package func forecast(_ request: Request, asJSON: Bool) async throws -> Preview {
-    guard previews < Self.mostPreviews else {
-      throw Refusal(kind: .busy, reason: "\(Self.mostPreviews) previews are already running.")
-    }
-    // A preview runs checks on the hosts, and leaves no run.
-    if let problem = previewLog.append(request.record) {
-      throw Refusal(reason: "The preview can't be recorded: \(problem)")
-    }
-    previews += 1
-    defer { previews -= 1 }
-    let command =
-      ["LC_ALL=C.UTF-8", executable, "plan", asJSON ? "--json" : "--color=always"]
-      + ["--with-digest"] + arguments(request) + location.stateFlags
-    var program = try await blocking { () -> Result<Program, Refusal> in
-      do throws(Program.Failure) {
-        return .success(try Program.run("env", command, seconds: 120))
-      } catch {
-        if case .reason(let reason) = error { return .failure(Refusal(reason: reason)) }
-        return .failure(Refusal(reason: "`reprise plan` did not finish within two minutes."))
-      }
-    }.get()
+    var program = try await preview(
+      ["plan", "--with-digest"] + arguments(request), asJSON: asJSON, record: request.record)
     let line = program.output.prefix { $0 != UInt8(ascii: "\n") }
     let digest = PreviewDigest(argument: String(decoding: line, as: UTF8.self))
     if digest != nil { program.output = Array(program.output.dropFirst(line.count + 1)) }
     return Preview(program: program, digest: digest)
+  }
+
+  func differences(of run: String, asJSON: Bool, for person: String) async throws -> Program {
+    let record = [person, "compared", run].map(Commands.quoted).joined(separator: " ")
+    return try await preview(["diff", run] + hostFlags, asJSON: asJSON, record: record)
+  }
+
+  private func preview(_ arguments: [String], asJSON: Bool, record: String) async throws -> Program
+  {
+    guard previews < Self.mostPreviews else {
+      throw Refusal(kind: .busy, reason: "\(Self.mostPreviews) previews are already running.")
+    }
+    // A preview runs checks on the hosts, and leaves no run.
+    if let problem = previewLog.append(record) {
+      throw Refusal(reason: "The preview can't be recorded: \(problem)")
+    }
+    previews += 1
+    defer { previews -= 1 }
+    let (program, words) = (executable, arguments + [asJSON ? "--json" : "--color=always"])
+    // Not arguments, which every user of the machine can read.
+    let environment = [StateLocation.stateVariable: location.state, "LC_ALL": "C.UTF-8"]
+    return try await blocking { () -> Result<Program, Refusal> in
+      do throws(Program.Failure) {
+        return .success(try Program.run(program, words, environment: environment, seconds: 120))
+      } catch {
+        if case .reason(let reason) = error { return .failure(Refusal(reason: reason)) }
+        return .failure(
+          Refusal(reason: "`reprise \(arguments[0])` did not finish within two minutes."))
+      }
+    }.get()
   }
 
   /// Starts a run, unless this person's key already has.

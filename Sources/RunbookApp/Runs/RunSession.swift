@@ -31,11 +31,12 @@ package struct RunSession {
   ///   - isQueued: whether the run is left to a standby.
   ///   - listedName: the runbook's name in `reprise list`.
   ///   - key: only one run can start with this key.
+  ///   - previewed: the checksums of the local files that its preview has shown.
   package static func begin(
     _ store: any RunStore, plan: Plan, sources: [String: String], binding: Binding,
     inventory: String? = nil, limit: [String] = [], connection: [String] = [],
     place: String? = nil, isQueued: Bool = false, listedName: String? = nil, key: StartKey? = nil,
-    options: DriveOptions
+    overrides: Set<Safeguard> = [], previewed: [String: String] = [:], options: DriveOptions
   ) async throws(JournalError) -> RunSession {
     let id = if let key { try await key.newRunID(in: store) } else { try await store.newRunID() }
     let description = RunDescription(
@@ -50,7 +51,7 @@ package struct RunSession {
       RunSource(description: description, plan: plan, sources: sources, binding: binding))
     let opening = RunOpening(
       beginning: description, plan: plan, binding: binding, isQueued: isQueued,
-      by: opener(1, after: nil))
+      overrides: overrides, previewed: previewed, by: opener(1, after: nil))
     return RunSession(
       store: store, journal: journal, before: RunState(plan: plan, binding: binding), eventCount: 0,
       opening: opening, options: options)
@@ -65,7 +66,7 @@ package struct RunSession {
     options: DriveOptions
   ) async throws(JournalError) -> Result<RunSession, ResumeProblem> {
     try await takeOver(
-      run, in: store, options: options, copyIsLost: { resumeOptions($0).ignoresDrift },
+      run, in: store, options: options, copyIsLost: { resumeOptions($0).ignores(.lostCopy) },
       { (state, opener) throws(ResumeProblem) in
         if state.isRollbackHalted, let override = state.fileOverride,
           let rollback = try? RunOpening(
@@ -97,7 +98,7 @@ package struct RunSession {
   ///   copy is lost.
   package static func end(
     _ run: String, as ending: Ending, in store: any RunStore, copyIsLost: Bool = false,
-    override: NoReturnOverride? = nil, without: [String] = [],
+    override: NoReturnOverride? = nil, without: [String] = [], overrides: Set<Safeguard> = [],
     options: DriveOptions
   ) async throws(JournalError) -> RunSession? {
     let isLost: (RunState) -> Bool = { _ in copyIsLost }
@@ -107,7 +108,7 @@ package struct RunSession {
       switch ending {
       case .cancelled: try RunOpening(cancelling: state, by: opener)
       case .undone:
-        try RunOpening(rollingBack: state, override: override, without: without, by: opener)
+        try RunOpening(rollingBack: state, override: override, without: without, overrides: overrides, by: opener)
       case .closed: try RunOpening(closing: state, by: opener)
       }
     }

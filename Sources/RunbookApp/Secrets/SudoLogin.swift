@@ -70,7 +70,7 @@ package enum SudoLogin {
       state.attempts.values.filter {
         $0.isInFlight && state.users(of: $0.task).contains { $0 != nil }
       }
-      .map(\.task.target))
+      .map { state.site(of: $0.task) })
   }
 
   @MainActor private static func ask() throws(SecretProblem) -> [UInt8] {

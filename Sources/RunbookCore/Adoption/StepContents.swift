@@ -15,7 +15,8 @@ struct StepContents {
   /// environments by their content, since their identifiers depend on the step's position.
   private static let ignored: [ObjectIdentifier: Set<String>] = [
     ObjectIdentifier(Step.self): [
-      "path", "name", "title", "documentation", "group", "environment", "userEnvironment",
+      "path", "name", "title", "documentation", "group", "delegate", "environment",
+      "userEnvironment",
     ],
     ObjectIdentifier(Check.self): ["text", "remedy"],
     ObjectIdentifier(Code.self): ["file"],

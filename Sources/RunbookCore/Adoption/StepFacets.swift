@@ -51,6 +51,7 @@ struct StepFacets {
       if let text { facets.append(Facet(name, text)) }
     }
     add("on", step.group.map { (step.isOnAnyHost == true ? "any " : "") + text(of: $0) })
+    add("delegated to", step.delegate.map { text(of: $0) })
     add("where", step.condition.map(\.text))
     facets += loops(around: step)
     add("when", step.when.map(\.text))

@@ -27,13 +27,13 @@ struct UndoOrder {
   private var stops: [ChangeSequence.Stop] = []
   private var applies: [TaskID: [TaskID]] = [:]
 
-  mutating func add(_ id: TaskID, _ history: History) {
+  mutating func add(_ id: TaskID, on site: Target, _ history: History) {
     func turns(_ end: Int) -> [UndoTurn] {
       end <= history.next ? [UndoTurn(task: id, end: end)] : []
     }
     let first = min(history.standsSince, history.earlierEnds.min() ?? .max)
     var change = latest.removeValue(forKey: id.instance) ?? .init(instance: id.instance)
-    change.targets.insert(id.target)
+    change.targets.formUnion([id.target, site])
     change.turns += turns(.max)
     change.standsSince = max(change.standsSince, history.standsSince)
     change.end = max(change.end, history.end)
@@ -43,7 +43,8 @@ struct UndoOrder {
     latest[id.instance] = change
     earlier += history.earlierEnds.map { end in
       .init(
-        instance: id.instance, targets: [id.target], turns: turns(end), standsSince: end, end: end,
+        instance: id.instance, targets: [id.target, site], turns: turns(end), standsSince: end,
+        end: end,
         first: first,
         last: history.end, isDue: history.isDue)
     }

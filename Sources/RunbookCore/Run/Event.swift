@@ -119,7 +119,16 @@ package enum Event: Hashable, Sendable {
   case taskReopened(TaskID, by: String)
   /// A skipped step or scope has its condition evaluated again, since retried tasks may change the result.
   case conditionReopened(Instance)
+  /// `--ignore-drift`: overrides all of `Safeguard.drift`.
   case driftIgnored(by: String)
+  case overridden(Safeguard, by: String)
+  /// The SHA-256 of local files that the run has yet to upload, by path; empty for a file that can't be read. Only
+  /// those that are new or have changed are listed.
+  case filesRead([String: String], FileReading)
+  /// The owner has waited for a person, so what it knew before may no longer hold.
+  case waitEnded
+  /// The proposal has changed since the task's question was answered. It is asked again, without the step's checks.
+  case approvalLapsed(TaskID)
   case answered(TaskID, name: String, value: Value, by: String)
   /// - Parameter file: the `overridden by` file that existed; nil if the operator gave the flag.
   case noReturnOverridden(by: String, file: String? = nil)
@@ -312,6 +321,16 @@ package indirect enum Failure: Codable, Hashable, Sendable {
   case cancelled
   /// A question's `timeout` has passed.
   case unanswered
+}
+
+/// For what the engine has read the files of `upload` steps. The raw values are stored in the journal.
+package enum FileReading: String, Codable, Hashable, Sendable {
+  /// All of them, as the preview from which the run starts has shown them.
+  case preview
+  /// All of them, before a question or after a wait.
+  case approval
+  /// One, to upload it.
+  case upload
 }
 
 /// The raw values are stored in the journal.

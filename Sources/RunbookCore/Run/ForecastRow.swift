@@ -60,6 +60,8 @@ package struct ForecastRow: Hashable, Sendable {
     case output(String, StepPath)
     /// The run would stop earlier, at the given step.
     case blocked(StepPath)
+    /// The task needs something that only the run can tell, once it gets there.
+    case notReached
     /// The task runs only if the earlier alternatives fail.
     case alternative
     /// The file's content needs this secret, which can't be read on this machine.

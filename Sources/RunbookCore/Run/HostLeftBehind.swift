@@ -19,7 +19,7 @@ package struct HostLeftBehind: Hashable, Sendable {
     self.by = by
     keepsLock = state.unreleasedHosts.contains(name)
     for task in state.tasks.values {
-      guard task.id.host == name else {
+      guard state.involves(task.id, name) else {
         if task.outcome == .abandoned, !task.isTouched,
           !Participation(of: task.id.target, in: state).isLeftBehind,
           state.batchHosts(of: task.id)?.contains(name) == true

@@ -81,11 +81,12 @@ extension Binding {
   /// A copy restricted to these hosts.
   package func limited(to only: Set<String>) -> Binding {
     var binding = self
-    binding.hosts = hosts.filter { only.contains($0.name) }
+    binding.hosts = hosts.filter { only.contains($0.name) || delegates?.contains($0.name) == true }
     binding.groups = groups.mapValues { $0.filter(only.contains) }
     let lost = groups.mapValues { $0.filter { !only.contains($0) } }.filter { !$0.value.isEmpty }
     guard !lost.isEmpty else { return binding }
     binding.lost = lost
+    binding.outside = hosts.filter { !only.contains($0.name) }
     let addresses = Dictionary(hosts.map { ($0.name, $0.address) }) { first, _ in first }
     binding.everyone = groups.mapValues { names in
       names.map { Host(name: $0, address: addresses[$0] ?? "") }

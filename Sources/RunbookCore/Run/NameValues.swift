@@ -13,7 +13,7 @@ extension RunState {
         let reference = outputReference(
           String(name.dropLast("_by_host".count)), environment: environment)
       {
-        return .string(valuesByHost(of: reference, at: place))
+        return valuesByHost(of: reference, at: place).map(Value.string)
       }
       guard name.hasSuffix("_addresses"),
         case .group(let group)? =
@@ -255,7 +255,8 @@ extension RunState {
   }
 
   /// One `HOST<tab>LINE` for each line of each host's value, in inventory order.
-  private func valuesByHost(of reference: OutputReference, at place: Instance?) -> String {
+  private func valuesByHost(of reference: OutputReference, at place: Instance?) -> String? {
+    guard gap(inListOf: reference, at: place) == nil else { return nil }
     var lines: [String] = []
     var slots = slots(of: reference, host: nil, at: place)
     for host in binding.hosts {

@@ -14,6 +14,12 @@ package struct Owner: Codable, Sendable {
     package var by: String
   }
 
+  enum FilesRead: Codable, Sendable {
+    /// Or not since the last wait for a person.
+    case never
+    case beforeLastAttempt, sinceLastAttempt
+  }
+
   /// Higher than that of every owner before; 0 before the first one.
   package private(set) var epoch = 0
   /// The id of its process, on its machine.
@@ -54,7 +60,13 @@ package struct Owner: Codable, Sendable {
   /// Tasks whose lasting checks must be repeated before anything new starts.
   package private(set) var toRecheck: Set<TaskID> = []
   package private(set) var drifted: [TaskID: [ProbeAnswer]] = [:]
-  package private(set) var isDriftIgnored = false
+  var isHeldByDrift: Bool { !drifted.isEmpty && !overrides.contains(.lastingCheck) }
+  package private(set) var overrides: Set<Safeguard> = []
+
+  /// How recent this owner's knowledge of the local files is.
+  private(set) var filesRead: FilesRead = .never
+  /// The files that this owner has found changed, and that nobody has approved since.
+  package private(set) var unapprovedFiles: Set<String> = []
 
   /// The `fresh` outputs that were read again since the last attempt or task.
   package private(set) var refreshed: [TaskID: [String: Value]] = [:]
@@ -91,8 +103,12 @@ package struct Owner: Codable, Sendable {
       if end.verdict != .complete { drifted[id] = answers }
     case .denied(let id, let by, _):
       denied = Denial(task: id, by: by)
-    case .driftIgnored:
-      isDriftIgnored = true
+    case .driftIgnored: overrides.formUnion(Safeguard.drift)
+    case .overridden(let safeguard, _): overrides.insert(safeguard)
+    case .filesRead(_, let reading): if reading != .upload { filesRead = .sinceLastAttempt }
+    case .waitEnded: filesRead = .never
+    case .attemptStarted: if filesRead == .sinceLastAttempt { filesRead = .beforeLastAttempt }
+    case .confirmed, .answered: unapprovedFiles = []
     case .refreshed(let id, let values): refreshed[id] = values
     default: break
     }
@@ -109,6 +125,8 @@ package struct Owner: Codable, Sendable {
     connections[.host(host)] = .givenUp(reason: "the run continues without it", remedy: nil)
     giveUpCauses[.host(host)] = nil
   }
+
+  mutating func foundChanged(_ paths: [String]) { unapprovedFiles.formUnion(paths) }
 
   mutating func forgetRefreshed() { refreshed = [:] }
 

@@ -15,6 +15,7 @@ extension RunState {
   /// Whether the task is a `confirm` that is ready for an answer: all its checks hold.
   package func asks(_ task: TaskState) -> Bool {
     guard isUnanswered(task), let step = index.step(task.id.step) else { return false }
+    if task.hasLapsed { return true }
     if task.phase == .toCome {
       return !step.needsHost && AbsentValues(state: self, id: task.id).failure(of: step) == nil
     }
@@ -38,6 +39,9 @@ extension RunState {
   package func expiredQuestions(at now: Timestamp) -> [TaskID] {
     questions.filter { isTooLate(toAnswer: $0, at: now) }
   }
+
+  /// Whether the run has anything to check again after it has waited for a person.
+  package var looksAgainAfterWait: Bool { !proposedFiles.isEmpty || !checksToRepeat.isEmpty }
 
   /// Whether the last attempt of the task was started by the present owner.
   func isOfThisOwner(_ task: TaskState) -> Bool {
@@ -78,7 +82,7 @@ extension RunState {
   ///   name may be fake.
   package func mayAnswer(_ step: StepPath, _ person: String, isKnown: Bool) -> Bool {
     guard let answerers = index.step(step)?.answerers else { return true }
-    guard isKnown, !answerers.isAnother || person != description?.operator else { return false }
+    guard isKnown, !answerers.isAnother || !authors.contains(person) else { return false }
     return answerers.names.isEmpty || answerers.names.contains(person)
   }
 }

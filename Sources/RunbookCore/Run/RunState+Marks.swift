@@ -1,13 +1,20 @@
 extension RunState {
   /// Identifies an open question as it reads now, on all the hosts that one answer covers.
   package func mark(of question: Instance) -> String {
-    Mark.of(questions(of: question).flatMap { [$0.description, wholeQuestion($0) ?? ""] })
+    Mark.of(questions(of: question).flatMap { [$0.description, wording(of: $0) ?? ""] })
   }
 
-  /// Whether the step may ask something else a moment later: it is in a loop, or shows a value.
+  /// Whether the step may ask something else a moment later: it is in a loop, shows a value, or is for a proposal
+  /// that someone else may edit.
   package func mayChange(question step: StepPath) -> Bool {
     guard let node = index.node(of: step) else { return false }
     return index.batchDepth(of: node) > 0 || index.questionsWithNames.contains(node)
+      || index.step(step)?.answerers != nil || !proposedFiles.isEmpty
+  }
+
+  /// Differs whenever the question's text or its proposal does.
+  package func wording(of id: TaskID) -> String? {
+    wholeQuestion(id).map { proposalEdits.isEmpty ? $0 : "\($0)\n\(proposalEdits.count)" }
   }
 
   package func wholeQuestion(_ id: TaskID) -> String? {

@@ -1,4 +1,4 @@
-/// Steps that have lost all their hosts, and what follows from that for values, alternatives and points of no return.
+/// Steps that have lost all their hosts, and what follows from that for values and alternatives.
 extension RunState {
   /// Whether the step runs nowhere: all its tasks were abandoned, and no other batch stands in for a deserted one.
   func hasNoHostLeft(_ step: Instance) -> Bool {
@@ -99,46 +99,14 @@ extension RunState {
     return step.outputs.map { slot(of: $0.name, by: id) }.filter { outputs[$0] == nil }
   }
 
-  /// Why the task must not start: a step that ran nowhere, such as a backup, comes before this point of no
-  /// return, or was itself the point that this change builds on.
-  func missingPrecondition(of id: TaskID) -> String? {
-    let names = Set(missedSteps(before: id)).sorted().map { "`\($0)`" }
-    if names.isEmpty { return nil }
-    return names.joined(separator: ", ")
-      + " had no host left, and the run has a point of no return; `resume --ignore-drift` continues anyway"
-  }
-
-  /// The steps that the failures of `missingPrecondition` are about. `--ignore-drift` waives only these.
-  var missedStepsShown: Set<StepPath> {
-    guard hasLostHosts, !index.pointsOfNoReturn.isEmpty else { return [] }
-    return Set(tasks.values.filter(\.hasFailed).flatMap { missedSteps(before: $0.id) })
-  }
-
-  package var lacksPrecondition: Bool { !missedStepsShown.isEmpty }
-
-  /// Whether the task has failed in a way that only a person can settle. No rollback starts by itself then.
-  func awaitsOperator(_ id: TaskID) -> Bool {
-    !survivors(of: id).isEmpty
-      || hasLostHosts && tasks[id]?.hasFailed == true && !missedSteps(before: id).isEmpty
-  }
-
-  private func missedSteps(before id: TaskID) -> [StepPath] {
-    guard hasLostHosts, !index.pointsOfNoReturn.isEmpty, let step = index.step(id.step),
-      step.changesHost || step.pointOfNoReturn != nil
-    else { return [] }
-    return steps.keys.filter {
-      (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)) && hasNoHostLeft($0)
-        && index.follows(id.instance, $0) && !isUndone(TaskID($0.path, batch: $0.batch))
-        && !waivedSteps.contains($0.path)
-    }.map(\.path)
-  }
-
   /// The steps that would run nowhere without these hosts.
   package func stepsWithNoOtherHost(than hosts: [String]) -> [StepPath] {
     let done = Set(tasks.values.filter(\.hasSucceeded).map(\.id.step))
     return index.steps.filter { step in
-      guard let group = step.group, !done.contains(step.path), lastingSelector(of: group) == nil
+      guard let group = step.group, step.delegate != nil || !done.contains(step.path),
+        lastingSelector(of: group) == nil
       else { return false }
+      if delegate(of: step.path)?.name.map(hosts.contains) == true { return true }
       let started = step.isOnAnyHost == true ? nil : steps[Instance(step.path)]
       let all = started?.hosts.compactMap(\.name) ?? members(of: group, at: nil)
       return all.contains(where: hosts.contains)
@@ -148,7 +116,7 @@ extension RunState {
 
   /// Whether all that has failed lacks a value which was lost with its host. A plain resume can't change that.
   package var lacksOnlyLostValues: Bool {
-    guard hasLostHosts else { return false }
+    guard hasLostHosts || binding.lost != nil else { return false }
     let failed = reopenable.compactMap { tasks[$0] }
     return !failed.isEmpty
       && failed.allSatisfy { task in
@@ -159,6 +127,8 @@ extension RunState {
         return plan.environments[step.environment].meanings.values.flatMap(\.pieces).contains {
           if case .output(let output) = $0, output.name == name {
             isLostForGood(output)
+          } else if case .output(let output) = $0, output.name + "_by_host" == name {
+            !tasks.values.contains { output.writers.contains($0.id.step) && $0.hasFailed }
           } else {
             false
           }

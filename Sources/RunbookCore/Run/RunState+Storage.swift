@@ -20,6 +20,7 @@ extension RunState {
     var taskLedger: TaskLedger = .init()
     var attemptLedger: AttemptLedger = .init()
     var outputLedger: OutputLedger = .init()
+    var proposalLedger: ProposalLedger = .init()
     var cache: ScheduleCache = .init()
     /// Set only in the copy from which one rollback takes its values.
     var undoing: ChangeRecord?

@@ -10,7 +10,7 @@ extension RunState {
     if index.nodes.allSatisfy(\.undoneAtEnd.isEmpty) { return [] }
     return tasks.values.filter { task in
       guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
-      return task.undo == .none && !Participation(of: task.id.target, in: self).isLeftBehind
+      return task.undo == .none && !isLeftBehind(task.id)
         && (task.isTouched || step.action == nil && task.hasSucceeded)
     }.map(\.id).sorted { $0.description < $1.description }
   }
@@ -49,6 +49,15 @@ extension RunState {
         paths.contains(task.id.step) && task.hasSucceeded && task.undo == .none
           && !isUndone(task.id) && StandIn(for: task.id, in: self).isPossible
       }.map(\.id))
+  }
+
+  /// The `lastingTasks` that this owner can ask.
+  var checksToRepeat: Set<TaskID> {
+    lastingTasks().filter { id in
+      [id, StandIn(for: id, in: self).task].allSatisfy {
+        Participation(of: $0, for: .followUp, in: self) != .deferred
+      }
+    }
   }
 
   /// The task's last forward attempt in which the action has or may have started.

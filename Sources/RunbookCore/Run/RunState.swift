@@ -41,7 +41,9 @@ package struct RunState: Sendable {
       parts.owner = Owner(epoch: epoch, process: process, since: time, name: name, only: only)
       for host in abandonedHosts.keys { parts.owner.leaveBehind(host) }
       takeOver(at: time)
-    case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)
+    case .hostAbandoned(let host, let by):
+      if by != DispensableHosts.decider { parts.proposalLedger.add(.hostLeftBehind(host, by: by)) }
+      abandon(host, by: by, at: time)
     case .runEnded(let outcome, _): parts.hostLedger.runEnded(outcome, under: owner)
     case .hostGreeted(let host, let bootID, let directoryID, let freeBytes):
       if owner.connections[host] != nil { breakHolding(on: host) }
@@ -68,7 +70,18 @@ package struct RunState: Sendable {
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
       parts.taskLedger.update(id) { $0.begin(round, rereading: outputs, at: time) }
     case .driftIgnored:
-      parts.hostLedger.waive(missedStepsShown)
+      parts.hostLedger.waive(stepsWaived(by: .missedStep))
+      parts.owner.apply(fact)
+    case .overridden(let safeguard, _):
+      parts.hostLedger.waive(stepsWaived(by: safeguard))
+      parts.owner.apply(fact)
+    case .filesRead(let checksums, let reading):
+      let isBuilding = inFlight.contains { key in attempts[key].map { actsOnThisMachine($0.task) } ?? false }
+      let changed = parts.proposalLedger.read(checksums, reading, isBuilding: isBuilding)
+      parts.owner.foundChanged(changed)
+      parts.owner.apply(fact)
+    case .waitEnded:
+      parts.owner.addRechecks(of: checksToRepeat)
       parts.owner.apply(fact)
     case .conditionReopened(let place):
       pinChanges(after: place)
@@ -93,7 +106,13 @@ package struct RunState: Sendable {
           parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true }
         }
       }
-      parts.attemptLedger.start(attempt, of: id, on: parts.hostLedger.hosts[id.target], at: time)
+      let site = site(of: id)
+      if site != id.target { parts.hostLedger.pin(site, of: id.step) }
+      if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer == nil {
+        parts.proposalLedger.noteLocalAction()
+      }
+      parts.owner.apply(fact)
+      parts.attemptLedger.start(attempt, of: id, on: parts.hostLedger.hosts[site], at: time)
       let condition = index.part(of: id.step) { $0.condition }
       parts.taskLedger.update(id) { $0.start(attempt, where: condition, at: time) }
     case .secretsSealed, .outputReceived, .outputSkipped: parts.attemptLedger.apply(fact)
@@ -144,6 +163,10 @@ package struct RunState: Sendable {
       parts.taskLedger.end(id, outcome, isCancelled: parts.lifecycle.cancelledBy != nil, at: time)
       retireAttempts(of: id)
       if outcome == .abandoned { loseOutputs(of: id) }
+      // An upload to this machine counts only now: it has read its own file when it started.
+      if !proposedFiles.isEmpty, actsOnThisMachine(id), tasks[id]?.isTouched == true {
+        parts.proposalLedger.noteLocalAction()
+      }
     case .rollbackTaskEnded(let id, let outcome):
       noteRemainders(of: id, endingAs: outcome)
       parts.taskLedger.endRollback(id, outcome, in: index, at: time)
@@ -168,16 +191,13 @@ package struct RunState: Sendable {
       let step = index.step(id.step)
       parts.taskLedger.update(id) { $0.raise(doubt, known.attempt.purpose, of: step, at: time) }
     case .confirmed(let id, let by, _):
-      let shown = shownValues(of: id)
-      parts.taskLedger.update(id) { ($0.confirmedBy, $0.approvedValues) = (by, shown) }
-      parts.owner.addRechecks(of: lastingDiscoveries())
+      approve(id, by: by, fact)
     case .answered(let id, let name, let value, let by):
       let answer = slot(of: name, by: id)
       if let old = tasks[id]?.earlierOutputs[answer], old != value { parts.outputLedger.noteNewAnswer() }
       parts.outputLedger.set(answer, to: value)
-      let shown = shownValues(of: id)
-      parts.taskLedger.update(id) { ($0.confirmedBy, $0.outputsSet, $0.approvedValues) = (by, [name], shown) }
-      parts.owner.addRechecks(of: lastingDiscoveries())
+      parts.taskLedger.update(id) { $0.outputsSet = [name] }
+      approve(id, by: by, fact)
     case .rediscovered(let id, let name, let value): rediscover(slot(of: name, by: id), as: value)
     case .scopeReopened(let scope): reopen(ScopeReopening(scope, in: self))
     case .noReturnOverridden, .runCopied, .featureUsed: break
@@ -191,16 +211,30 @@ package struct RunState: Sendable {
       parts.taskLedger.update(id) {
         $0.settle(decision, by: by, isOverdue: isOverdue, of: step, at: time)
       }
-    case .taskReopened(let id, _):
-      if tasks[id]?.outcome == .done, index.step(id.step)?.askedValue != nil { keepValues(beforeAnswerTo: id) }
-      parts.taskLedger.reopen(id, in: index)
+    case .taskReopened(let id, _): reopen(id)
+    case .approvalLapsed(let id):
+      reopen(id)
+      parts.taskLedger.update(id) { $0.hasLapsed = true }
     case .adopted(let adoption):
+      parts.proposalLedger.adopt(adoption, after: plan, binding)
       adopt(adoption, at: time)
     }
     if !owner.refreshed.isEmpty, fact.event.outdatesFreshOutputs { parts.owner.forgetRefreshed() }
     // Last, because `takeOver` reads the outcome that a new owner clears.
-    parts.lifecycle.apply(fact.event)
+    parts.lifecycle.apply(fact)
     cache.invalidate(after: fact.event, in: index)
+  }
+
+  private mutating func approve(_ id: TaskID, by person: String, _ fact: Fact) {
+    let (shown, edits) = (shownValues(of: id), proposalEdits.count)
+    parts.taskLedger.update(id) { ($0.confirmedBy, $0.approvedValues, $0.approvedEdits) = (person, shown, edits) }
+    parts.owner.addRechecks(of: lastingDiscoveries())
+    parts.owner.apply(fact)
+  }
+
+  private mutating func reopen(_ id: TaskID) {
+    if tasks[id]?.outcome == .done, index.step(id.step)?.askedValue != nil { keepValues(beforeAnswerTo: id) }
+    parts.taskLedger.reopen(id, in: index)
   }
 
   private mutating func retireAttempts(of id: TaskID) {
@@ -245,7 +279,7 @@ package struct RunState: Sendable {
 
   /// Restarts the `for` period of a host's checks: they were not polled while the connection was down.
   private mutating func breakHolding(on host: Target) {
-    for (id, task) in tasks where id.target == host && !holding(task).isEmpty {
+    for (id, task) in tasks where site(of: id) == host && !holding(task).isEmpty {
       parts.taskLedger.update(id) { $0.lastPoll = nil }
     }
   }
@@ -266,10 +300,7 @@ package struct RunState: Sendable {
       index.secretFlow.contains(writer.step, slot.name) && !owner.heldOutputs.contains(slot)
         && slot == self.slot(of: slot.name, by: writer)
     }
-    let checks = lastingTasks().filter { id in
-      [id, StandIn(for: id, in: self).task].allSatisfy { Participation(of: $0, for: .followUp, in: self) != .deferred }
-    }
-    parts.owner.askAgain(checks: checks, outputs: outputs)
+    parts.owner.askAgain(checks: checksToRepeat, outputs: outputs)
     parts.owner.addRechecks(of: lastingDiscoveries())
   }
 
@@ -376,7 +407,7 @@ package struct RunState: Sendable {
         rediscover(slot(of: output.name, by: id), as: nil)
       }
     }
-    for (id, task) in tasks where id.host == host {
+    for (id, task) in tasks where involves(id, host) {
       for key in task.attempts where inFlight.contains(key) {
         parts.attemptLedger.abandon(key, .unreachable)
       }
@@ -512,6 +543,7 @@ extension RunState: Packable {
     packer.copy(&parts.lifecycle)
     packer.copy(&parts.hostLedger)
     packer.copy(&parts.lockLedger)
+    packer.copy(&parts.proposalLedger)
     packer.moveWhole(&parts.scopeLedger)
     packer.moveWhole(&parts.taskLedger)
     packer.moveWhole(&parts.attemptLedger)
@@ -553,15 +585,21 @@ extension RunState {
   package var copiedTo: String? {
     if case .copied(let place)? = owner.stopReason { place } else { storage.parts.lifecycle.copiedTo }
   }
+  package var laterRunsOverriddenAt: Timestamp? { storage.parts.lifecycle.laterRunsOverriddenAt }
   var wasClosed: Bool { storage.parts.lifecycle.wasClosed }
   package var isNoReturnOverridden: Bool { storage.parts.lifecycle.isNoReturnOverridden }
 
   package var hosts: [Target: HostState] { storage.parts.hostLedger.hosts }
   package var abandonedHosts: [String: String] { storage.parts.hostLedger.abandoned }
   var removedRows: [GroupID: Set<Host>] { storage.parts.hostLedger.removedRows }
-  var waivedSteps: Set<StepPath> { storage.parts.hostLedger.waivedSteps }
+  var waivedSteps: Set<MissedStep> { storage.parts.hostLedger.waivedSteps }
+  package var pinnedSites: [StepPath: Target] { storage.parts.hostLedger.sites }
   var removedBy: [String: String] { storage.parts.hostLedger.removed }
   package var formerMembers: Dictionary<String, String>.Keys { storage.parts.hostLedger.removed.keys }
+
+  package var proposalEdits: [ProposalEdit] { storage.parts.proposalLedger.edits }
+  package var proposedFiles: [String: String] { storage.parts.proposalLedger.files }
+  package var isPreviewed: Bool { storage.parts.proposalLedger.isPreviewed }
 
   package var lockNames: [String] { storage.parts.lockLedger.names }
   package var unreleasedHosts: Set<String> { storage.parts.lockLedger.unreleasedHosts }

@@ -10,6 +10,8 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var heldSince: Timestamp?
     var confirmedBy: String?
     var approvedValues: String?
+    var approvedEdits: Int = 0
+    var hasLapsed: Bool = false
     var outputsSet: Set<String> = []
     var secretChecks: [String: Int] = [:]
     var changedSecrets: Set<String> = []
@@ -88,6 +90,18 @@ extension TaskState {
   package var approvedValues: String? {
     get { details.read { $0.approvedValues } }
     set { if newValue != approvedValues { details.change { $0.approvedValues = newValue } } }
+  }
+
+  /// How many edits the proposal had when the question was last answered.
+  package var approvedEdits: Int {
+    get { details.read { $0.approvedEdits } }
+    set { if newValue != approvedEdits { details.change { $0.approvedEdits = newValue } } }
+  }
+
+  /// The question is asked again because of an edit. Its checks have held, and the run may since have made them false.
+  package var hasLapsed: Bool {
+    get { details.read { $0.hasLapsed } }
+    set { if newValue != hasLapsed { details.change { $0.hasLapsed = newValue } } }
   }
 
   /// The outputs have been read, and polls ask the checks that read them.

@@ -5,11 +5,12 @@ enum AttemptStarter {
     -> Advancement
   {
     if purpose == .forward, let obstacle = obstacle(to: id, &pass) { return obstacle }
-    guard pass.isUp(id.target) else { return withoutConnection(id, purpose, &pass) }
+    let site = pass.state.site(of: id)
+    guard pass.isUp(site) else { return withoutConnection(id, purpose, &pass) }
     if RebootRule.raisesDoubt(id, purpose, &pass) { return .active }
     // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
     // action unless it can write the claim.
-    if purpose == .forward, let reason = pass.state.hosts[id.target]?.lackOfSpace {
+    if purpose == .forward, let reason = pass.state.hosts[site]?.lackOfSpace {
       return pass.end(id, .failed(.notStarted(reason)))
     }
     switch pass.reloadSecretOutputs(for: id) {
@@ -45,10 +46,11 @@ enum AttemptStarter {
     // A scope's rollback needs all its hosts. A `rollback at end` may fail on a lost host, like an action.
     case .lost(let reason) where purpose == .forward || !pass.state.isUndone(id):
       let failure =
-        pass.state.isDistrusted(id.target) ? Failure.notStarted(reason) : .unreachable(reason)
+        pass.state.isDistrusted(pass.state.site(of: id))
+        ? Failure.notStarted(reason) : .unreachable(reason)
       return pass.fail(id, failure, purpose)
     case .lost, .unreachable, .leftBehind:
-      if purpose == .rollback { pass.gate.rollbackNeeds(id.target) }
+      if purpose == .rollback { pass.gate.rollbackNeeds(pass.state.site(of: id)) }
       return .idle
     case .takesPart, .removed, .deserted, .notChosen, .excluded, .deferred: return .active
     }
@@ -60,6 +62,7 @@ enum AttemptStarter {
     if id.target == .local, pass.waits, pass.state.index.step(id.step)?.group != nil {
       return pass.end(id, .failed(.notStarted("it is meant for hosts, not for this machine")))
     }
+    if pass.awaitsFiles(beforeActionOf: id) { return .active }
     if let progress = pass.settle(pass.values(of: id).forAction, of: id) { return progress }
     if let reason = pass.state.pathEscape(of: id) {
       return pass.end(id, .failed(.notStarted(reason)))

@@ -25,6 +25,11 @@ extension RunState {
     if case .bool(let holds)? = value(of: condition) { return .success(holds) }
     let missing = condition.names.first { value(of: .name($0)) == nil }
     let reader = TaskID(place.path, on: host.map(Target.host) ?? .local, batch: place.batch)
+    if let gap = AbsentValues(state: self, id: reader).failure(
+      ofListsIn: environment, isRead: { $0 == missing })
+    {
+      return .failure(Undecided(failure: gap))
+    }
     let reason = missing.flatMap { outputReference($0, environment: environment) }
       .map { " (\(AbsentValues(state: self, id: reader).reason(for: $0)))" }
     let place = host.map { " on \($0)" } ?? ""

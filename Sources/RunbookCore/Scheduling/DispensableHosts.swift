@@ -1,6 +1,8 @@
 /// Decides about the unreachable hosts of `dispensable` groups that the run has not changed. Such a host is left
 /// behind once another one of its group has answered; otherwise the fault may be on the engine's side.
 struct DispensableHosts {
+  /// Who has left such a host behind, in the journal.
+  static let decider: String = "the runbook"
   private static let mostDials: Int = 8
 
   private(set) var toLeaveBehind: [String] = []
@@ -21,7 +23,8 @@ struct DispensableHosts {
         owner.giveUpCauses[.host(host)] == .unreachable
           && Participation(of: .host(host), in: state).isGivenUp
           && state.abandonedHosts[host] == nil
-          && !state.tasks.values.contains { $0.id.host == host && state.mayChangeHost($0) }
+          && !state.tasks.values.contains { state.involves($0.id, host) && state.mayChangeHost($0) }
+          && state.isDispensable(host: host)
       }
       if unreachable.isEmpty { continue }
       if hosts.contains(where: { owner.connections[.host($0)] == .up }) {
@@ -35,5 +38,11 @@ struct DispensableHosts {
       toDial += others.prefix(Self.mostDials)
     }
     toLeaveBehind = left.sorted()
+  }
+}
+
+extension Event {
+  package static func leavingBehind(dispensable host: String) -> Event {
+    .hostAbandoned(host: host, by: DispensableHosts.decider)
   }
 }

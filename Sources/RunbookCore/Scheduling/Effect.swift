@@ -21,6 +21,8 @@ package enum Effect: Hashable, Sendable {
   case reloadSecretOutputs(TaskID)
   /// Read what the attempt's action printed, as the value of an output.
   case readOutput(AttemptKey)
+  /// Read the checksums of the local files that the run has yet to upload.
+  case readFiles
   /// A person has to decide a `confirm`.
   case ask(TaskID)
   /// Run the scheduler again at that time.

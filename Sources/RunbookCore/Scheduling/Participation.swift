@@ -72,10 +72,10 @@ extension Participation {
     let reason =
       switch work {
       case .start:
-        why.deserted(id.instance) ?? why.leftBehind(id.host) ?? why.removed(id) ?? why.deferred(id)
+        why.deserted(id.instance) ?? why.leftBehind(id) ?? why.removed(id) ?? why.deferred(id)
           ?? why.givenUp(id)
-      case .followUp: why.leftBehind(id.host) ?? why.deferred(id) ?? why.givenUp(id)
-      case .recheck: why.leftBehind(id.host) ?? why.givenUp(id)
+      case .followUp: why.leftBehind(id) ?? why.deferred(id) ?? why.givenUp(id)
+      case .recheck: why.leftBehind(id) ?? why.givenUp(id)
       case .result: why.notChosen(id) ?? Self(of: id, in: state)
       }
     self = reason ?? .takesPart
@@ -121,6 +121,7 @@ extension Participation {
     let isSpare =
       !steps.isEmpty && steps.allSatisfy { $0.isOnAnyHost == true }
       && !state.plan.locks.contains { has($0.group) }
+      && state.binding.delegates?.contains(host) != true
       && !state.tasks.keys.contains { $0.host == host }
     self = isSpare ? .notChosen : Self(of: .host(host), in: state)
   }
@@ -132,6 +133,11 @@ private struct Reasons {
 
   func leftBehind(_ host: String?) -> Participation? {
     host.flatMap { state.abandonedHosts[$0] }.map { .leftBehind(by: $0) }
+  }
+
+  func leftBehind(_ id: TaskID) -> Participation? {
+    guard !state.abandonedHosts.isEmpty else { return nil }
+    return leftBehind(id.host) ?? leftBehind(state.site(of: id).name)
   }
 
   func removed(_ host: String, from group: GroupID?) -> Participation? {
@@ -178,9 +184,10 @@ private struct Reasons {
 
   /// A `dispensable` host fails no task while it may yet be left behind.
   func givenUp(_ id: TaskID) -> Participation? {
-    guard case .givenUp(let reason, _)? = state.owner.connections[id.target] else { return nil }
+    let site = state.site(of: id)
+    guard case .givenUp(let reason, _)? = state.owner.connections[site] else { return nil }
     let goesOn =
-      state.goesOn(without: id) && !DispensableHosts(state).undecided.contains(id.host ?? "")
+      state.goesOn(without: id) && !DispensableHosts(state).undecided.contains(site.name ?? "")
     return goesOn ? .lost(reason: reason) : .unreachable
   }
 }

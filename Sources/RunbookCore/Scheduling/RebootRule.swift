@@ -13,9 +13,9 @@ enum RebootRule {
     guard endedBySignal(attempt), pass.state.cancelledBy == nil else { return false }
     let id = attempt.task
     let isShuttingDown = attempt.end?.isShuttingDown ?? false
-    guard pass.isUp(id.target) else {
+    guard pass.isUp(pass.state.site(of: id)) else {
       // A slow reboot stops the run like any unreachable host.
-      return !Participation(of: id.target, in: pass.state).isGivenUp
+      return !Participation(of: pass.state.site(of: id), in: pass.state).isGivenUp
         || isShuttingDown && !pass.state.goesOn(without: id)
     }
     if raisesDoubt(id, attempt.attempt.purpose, &pass) { return true }
@@ -34,7 +34,8 @@ enum RebootRule {
   {
     guard let key = pass.state.tasks[id]?.attempts.last, let attempt = pass.state.attempts[key],
       attempt.attempt.purpose == purpose, !attempt.wasInDoubt, endedBySignal(attempt),
-      let bootID = attempt.bootID, let host = pass.state.hosts[id.target], host.bootID != bootID,
+      let bootID = attempt.bootID, let host = pass.state.hosts[pass.state.site(of: id)],
+      host.bootID != bootID,
       // For a local step, another boot id may only mean that the run has moved to another machine.
       id.target != .local || host.directoryID == attempt.directoryID
     else { return false }

@@ -26,7 +26,7 @@ extension RunState {
         index.node(of: $0.step).map { index.contains(node, $0) } ?? false
       }
       order.add(applies: applies, after: id)
-      order.add(id, history(of: task))
+      order.add(id, on: site(of: id), history(of: task))
     }
     return order.groups(in: index)
   }
@@ -59,9 +59,9 @@ extension RunState {
       switch tasks[id]?.undo ?? .none {
       case .ended(let outcome): !outcome.isGood
       case .inDoubt, .settling: true
-      case .inFlight, .polling: Participation(of: id.target, in: self).isGivenUp
+      case .inFlight, .polling: Participation(of: site(of: id), in: self).isGivenUp
       case .none:
-        Participation(of: id.target, in: self).isGivenUp
+        Participation(of: site(of: id), in: self).isGivenUp
           && (isUndone(id)
             || index.step(id.step)?.isUndoneAtEnd ?? false && tasks[id]?.outcome != nil)
       }

@@ -25,7 +25,7 @@ struct ScheduleCache: Sendable {
     if !event.keepsUndoOrder { undoQueues = [:] }
     switch event {
     case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted,
-      .hostAbandoned:
+      .hostAbandoned, .approvalLapsed:
       let (silent, next) = (silentHosts, generation + 1)
       self = ScheduleCache()
       (silentHosts, generation) = (silent, next)

@@ -32,7 +32,7 @@ package enum Scheduler {
 
   private static func walk(_ pass: inout SchedulingPass) {
     let unreachable = DispensableHosts(pass.state)
-    for host in unreachable.toLeaveBehind { pass.record(.hostAbandoned(host: host, by: "the runbook")) }
+    for host in unreachable.toLeaveBehind { pass.record(.leavingBehind(dispensable: host)) }
     for host in unreachable.toDial { pass.request(.connect(.host(host))) }
     for host in pass.state.hostsToLock where pass.isUp(.host(host)) { pass.request(.lock(host)) }
     if !pass.state.owner.refusedLocks.isEmpty { _ = releasesLocks(&pass) }
@@ -46,7 +46,7 @@ package enum Scheduler {
     if pass.state.closedBy != nil {
       // Closing does not wait for attempts on hosts that were given up.
       let isOver = pass.state.inFlight.allSatisfy { key in
-        pass.state.attempts[key].map { Participation(of: $0.task.target, in: pass.state).isGivenUp } ?? true
+        pass.state.attempts[key].map { Participation(of: pass.state.site(of: $0.task), in: pass.state).isGivenUp } ?? true
       }
       if isOver { finish(.closed, &pass) }
       return

@@ -96,7 +96,7 @@ struct SchedulingPass {
   /// masked. Returns false if the host is not connected.
   @discardableResult
   mutating func request(_ effect: Effect, for id: TaskID) -> Bool {
-    guard isUp(id.target) else { return false }
+    guard isUp(state.site(of: id)) else { return false }
     if reloadSecretOutputs(for: id) != .underway { request(effect) }
     return true
   }

@@ -22,7 +22,7 @@ struct SecretReloader {
     // host that `--limit` defers, or to any host during a cancel.
     let wanted = pass.state.owner.outputsToReload.filter { _, writer in
       pass.state.tasks[writer]?.outcome != nil
-        && (pass.state.owner.connections[writer.target] == .up
+        && (pass.state.owner.connections[pass.state.site(of: writer)] == .up
           || pass.state.cancelledBy == nil
             && Participation(of: writer, for: .followUp, in: pass.state) != .deferred)
     }
@@ -66,9 +66,11 @@ struct SecretReloader {
     }
     let mentioned = reload(readBy: writer, readers: readers, &pass)
     guard mentioned == .done else { return mentioned }
-    if pass.isUp(writer.target) {
+    if pass.isUp(pass.state.site(of: writer)) {
       pass.request(.reloadSecretOutputs(writer))
-    } else if case let host = Participation(of: writer.target, in: pass.state), host.isGivenUp {
+    } else if case let host = Participation(of: pass.state.site(of: writer), in: pass.state),
+      host.isGivenUp
+    {
       let problem = host.isLeftBehind ? "its host was left behind" : "its host can't be reached"
       pass.record(.outputLost(writer, name: slot.name, problem: problem))
       return reload(slot, of: writer, readers: readers, &pass)

@@ -29,7 +29,7 @@ package struct StandIn {
   package var task: TaskID {
     let connections = state.owner.connections
     let own = Participation(of: id, in: state)
-    if own == .takesPart, connections[id.target] ?? .up == .up { return id }
+    if own == .takesPart, connections[state.site(of: id)] ?? .up == .up { return id }
     let others = candidates.map { TaskID(id.step, on: $0, batch: id.batch) }
     let usable = others.filter { Participation(of: $0, for: .followUp, in: state) == .takesPart }
     let best =

@@ -15,7 +15,7 @@ struct StartGate {
       state.cancelledBy != nil || state.owner.denied != nil
       || !state.owner.refusedLocks.isEmpty || !state.hostsToLock.isEmpty
       || !state.awaitedRechecks.isEmpty
-      || !state.owner.drifted.isEmpty && !state.owner.isDriftIgnored
+      || state.owner.isHeldByDrift
       || !blockingHosts(in: state).isEmpty
     isHeld = isBarred || !state.doubts.isEmpty
   }
@@ -33,7 +33,7 @@ struct StartGate {
     if !givenUp.isEmpty {
       return .hostUnreachable(givenUp.sorted())
     }
-    if !state.owner.drifted.isEmpty, !state.owner.isDriftIgnored { return .drifted }
+    if state.owner.isHeldByDrift { return .drifted }
     return state.owner.denied == nil ? nil : .denied
   }
 
@@ -42,20 +42,25 @@ struct StartGate {
     let givenUp = Set(
       state.owner.giveUpCauses.keys.filter { Participation(of: $0, in: state).isGivenUp }
     )
-    .filter { host in host.name.map { state.owner.only?.contains($0) ?? true } ?? true }
+    .filter { host in
+      host.name.map {
+        state.owner.only?.contains($0) != false || state.binding.delegates?.contains($0) == true
+      } ?? true
+    }
     if givenUp.isEmpty { return [] }
     var needed = Set(state.hostsToLock.map(Target.host))
-      .union(state.awaitedRechecks.map { StandIn(for: $0, in: state).task.target })
+      .union(state.awaitedRechecks.map { state.site(of: StandIn(for: $0, in: state).task) })
       .union(missingHosts)
-    for work in state.openWork
-    where givenUp.contains(work.target)
-      && (work.isRollback || !state.goesOn(without: TaskID(work.step, on: work.target)))
-    {
-      needed.insert(work.target)
+    for work in state.openWork {
+      let id = TaskID(work.step, on: work.target)
+      let site = state.site(of: id)
+      if givenUp.contains(site), work.isRollback || !state.goesOn(without: id) {
+        needed.insert(site)
+      }
     }
     // A rollback that is underway needs every host that it has to undo something on.
     if state.rollbacks.values.contains(.underway) {
-      needed.formUnion(state.tasks.keys.map(\.target))
+      needed.formUnion(state.tasks.keys.map(state.site(of:)))
     }
     return givenUp.intersection(needed)
   }
@@ -80,7 +85,7 @@ extension RunState {
   /// Whether losing the host fails the task instead of stopping the run: the host is distrusted, or the step
   /// or an enclosing scope says `on failure continue`.
   package func goesOn(without id: TaskID) -> Bool {
-    if isDistrusted(id.target) { return true }
+    if isDistrusted(site(of: id)) { return true }
     if index.step(id.step)?.onFailure == .continue { return true }
     var node = index.node(of: id.step)
     while let position = node {

@@ -70,7 +70,7 @@ struct StepOutputs {
     switch task.lastPoll?.verdict {
     case nil, .checkFailed?:
       return pass.request(.poll(id), for: id)
-        || !Participation(of: id.target, in: pass.state).isGivenUp
+        || !Participation(of: pass.state.site(of: id), in: pass.state).isGivenUp
     case .complete?: _ = take(id, &pass)
     case _?: break
     }

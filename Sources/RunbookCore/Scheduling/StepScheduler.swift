@@ -86,6 +86,9 @@ enum StepScheduler {
       pass.record(.stepLeftOut(instance))
       return pass.state.failsAlternative(instance) ? .failed : .ended
     }
+    if step.question != nil, !hosts.isEmpty, pass.awaitsFiles(beforeQuestion: step, isOpen: false) {
+      return .active
+    }
     guard step.isOnAnyHost == true, !hosts.isEmpty else {
       return start(step, node: node, instance, on: hosts, &pass)
     }

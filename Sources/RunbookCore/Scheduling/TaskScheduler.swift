@@ -62,6 +62,7 @@ struct TaskScheduler {
   }
 
   private func begin(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    if pass.state.tasks[id]?.hasLapsed == true { return takeAnswer(id, &pass) }
     if let outcome = pass.state.outcomeWithoutHost(id) { return pass.end(id, outcome) }
     for (when, environment, place) in pass.state.conditionsMissed(by: id) {
       if case .success(false) = pass.state.decide(when, environment: environment, at: place) {
@@ -319,6 +320,10 @@ struct TaskScheduler {
         ? .active : fail(id, .check(position), &pass)
     }
     if ownOutputChecks.begin(id, &pass) { return .active }
+    return takeAnswer(id, &pass)
+  }
+
+  private func takeAnswer(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil {
       return awaitAnswer(id, &pass)
     }
@@ -328,11 +333,23 @@ struct TaskScheduler {
   /// With a `timeout`, the owner stays until the answer or the deadline, so that the failure policy applies in time.
   private func awaitAnswer(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     guard pass.state.owner.denied == nil else { return .idle }
+    if !isUndoing, pass.state.cancelledBy == nil,
+      pass.awaitsFiles(beforeQuestion: step, isOpen: true)
+    {
+      return .active
+    }
     if pass.waits, !isUndoing,
       let limit = pass.state.amount(step.timeout, environment: step.environment)
     {
       let deadline = pass.state.answerDeadline(of: id) ?? pass.now + limit
-      if pass.now >= deadline { return pass.end(id, .failed(.unanswered)) }
+      if pass.now >= deadline {
+        if pass.state.looksAgainAfterWait {
+          pass.record(.waitEnded)
+          // The next pass sees the checks that are due now.
+          pass.gate.bar()
+        }
+        return pass.end(id, .failed(.unanswered))
+      }
       if pass.state.answerDeadline(of: id) == nil {
         pass.record(.questionAsked(id, until: deadline))
       }

@@ -17,6 +17,8 @@ struct AbsentValues {
     return failure(in: step.environment) {
       isOpen($0) && (reads.needs($0) || undecided.contains($0))
     }
+      ?? (isRollback
+        ? nil : failure(ofListsIn: step.environment) { reads.needs($0) || undecided.contains($0) })
       ?? failure(ofGroupsIn: step.environment) {
         isOpen($0) && (reads.reads($0, evenWithFallback: true) || tested.contains($0))
       }
@@ -27,7 +29,24 @@ struct AbsentValues {
 
   /// The failure of a `require` whose expression can't be evaluated.
   func failure(ofRequirement check: Check, _ step: Step) -> Failure? {
-    failure(in: step.environment, isRead: undecidedNames(in: [check], step).contains)
+    let names = undecidedNames(in: [check], step)
+    return failure(in: step.environment, isRead: names.contains)
+      ?? failure(ofListsIn: step.environment, isRead: names.contains)
+  }
+
+  /// For a `$NAME_by_host` that lacks some of its hosts.
+  func failure(ofListsIn environment: Int, isRead: (String) -> Bool) -> Failure? {
+    guard state.hasLostHosts || state.binding.lost != nil else { return nil }
+    let gaps = state.plan.environments[environment].meanings.compactMap {
+      name, meaning -> (name: String, why: String)? in
+      guard case .output(let output) = meaning, output.isByHost, isRead(name + "_by_host") else {
+        return nil
+      }
+      return state.gap(inListOf: output, at: id.instance).map { (name + "_by_host", $0) }
+    }
+    return gaps.min { $0.name < $1.name }.map {
+      .output($0.name, "it has no value, because " + $0.why)
+    }
   }
 
   /// Why the output has no value for this task, in half a sentence.

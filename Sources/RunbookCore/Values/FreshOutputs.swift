@@ -90,7 +90,8 @@ extension TaskValues {
     let owner = state.owner
     if owner.refreshed[id] != nil { return .current }
     let canRead =
-      owner.connections[id.target] ?? .up == .up && !Participation(of: id, in: state).isGone
+      owner.connections[state.site(of: id)] ?? .up == .up
+      && !Participation(of: id, in: state).isGone
       && owner.outputsToReload.isEmpty && owner.lostOutputs.isEmpty
     return canRead ? .stale(.reading) : .lost([])
   }

@@ -56,7 +56,8 @@ extension RunState {
 extension TaskValues {
   /// Why the task must not start, if a repeated discovery no longer names its host.
   var departure: String? {
-    guard !state.changedDiscoveries.isEmpty, let host = id.host, !state.owner.isDriftIgnored,
+    guard !state.changedDiscoveries.isEmpty, let host = id.host,
+      !state.owner.overrides.contains(.movedRole),
       state.index.step(id.step)?.isApply != true
     else {
       return nil
@@ -70,7 +71,7 @@ extension TaskValues {
       else { continue }
       let verb = if case .found = group.selection { "names" } else { "selects" }
       return
-        "`\(output.name)` no longer \(verb) \(host); `resume --ignore-drift` runs it there anyway"
+        "`\(output.name)` no longer \(verb) \(host); `resume\(Safeguard.flag([.movedRole]))` runs it there anyway"
     }
     return nil
   }
@@ -81,7 +82,7 @@ enum Retargeting {
   static func apply(to step: Step, _ instance: Instance, _ pass: inout SchedulingPass) {
     guard !pass.state.changedSelectors(of: step.path).isEmpty, let group = step.group,
       let hosts = pass.state.steps[instance]?.hosts, pass.state.awaitedRechecks.isEmpty,
-      pass.state.owner.drifted.isEmpty || pass.state.owner.isDriftIgnored
+      !pass.state.owner.isHeldByDrift
     else { return }
     func task(on host: Target) -> TaskID { TaskID(step.path, on: host, batch: instance.batch) }
     let waiting = hosts.filter { host in

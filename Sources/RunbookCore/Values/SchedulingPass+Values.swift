@@ -13,6 +13,9 @@ extension SchedulingPass {
     case .stale(.approval(let questions)):
       for question in questions { reopen(question) }
       return .idle
+    case .stale(.proposal(let questions)):
+      for question in questions { record(.approvalLapsed(question)) }
+      return .idle
     case .stale(.work(let places)):
       for place in places { record(.scopeReopened(place)) }
       return nil

@@ -1,7 +1,10 @@
 extension TaskValues {
   /// Compares what the questions before the task have shown with what its action would get now.
   var asApproved: ValueStatus {
-    let answered = questions.filter { $0.approvedValues != nil }
+    if let lapsed { return .stale(.proposal(lapsed)) }
+    let answered = questions(among: state.index.questionsWithNames).filter {
+      $0.approvedValues != nil
+    }
     if answered.contains(where: state.isUnanswered) { return .stale(.approval([])) }
     let changed = answered.filter {
       $0.outcome == .done && $0.approvedValues != state.shownValues(of: $0.id)
@@ -18,9 +21,34 @@ extension TaskValues {
     return outdated.isEmpty ? .current : .stale(.approval(outdated))
   }
 
-  /// The questions with values that the task waits for. Of one that is asked on the task's own host, only that.
-  private var questions: [TaskState] {
-    state.index.questionsWithNames.flatMap { node -> [TaskState] in
+  /// The approvals that an edit of the proposal has outdated; empty if they are being asked for again, nil if there are none.
+  ///
+  /// Named approvers decide about every edit. Anyone may answer another `confirm`, so whoever adopts new steps or leaves
+  /// a host behind has approved that. Only other inputs or files outdate it, and only if no later `confirm` stands for it.
+  private var lapsed: [TaskID]? {
+    let edits = state.proposalEdits
+    guard !edits.isEmpty, let step = state.index.step(id.step),
+      step.changesHost || step.pointOfNoReturn != nil
+    else { return nil }
+    let all = questions(among: state.index.questions)
+    if all.contains(where: { $0.hasLapsed && state.isUnanswered($0) }) { return [] }
+    let answered = all.filter { $0.outcome == .done && $0.confirmedBy != nil }
+    let confirms = Set(answered.map(\.id.instance)).filter {
+      state.index.step($0.path)?.askedValue == nil
+    }
+    let outdated = answered.filter { question in
+      let since = edits.dropFirst(question.approvedEdits)
+      if state.index.step(question.id.step)?.answerers != nil { return !since.isEmpty }
+      return since.contains(where: \.changesWhatIsApplied)
+        && confirms.contains(question.id.instance)
+        && !confirms.contains { state.index.follows($0, question.id.instance) }
+    }
+    return outdated.isEmpty ? nil : outdated.map(\.id)
+  }
+
+  /// Those of the questions that the task waits for. Of one that is asked on the task's own host, only that.
+  private func questions(among nodes: [Int]) -> [TaskState] {
+    nodes.flatMap { node -> [TaskState] in
       let path = state.index[node].name
       // A question in another loop has no such place.
       let place = Instance(path, batch: state.sharedBatch(of: id.instance, with: path))
@@ -31,6 +59,17 @@ extension TaskValues {
       let ids =
         state.tasks.contains(own) ? [own] : hosts.map { TaskID(path, on: $0, batch: place.batch) }
       return ids.filter { !state.isUndone($0) }.compactMap { state.tasks[$0] }
+    }
+  }
+}
+
+extension ProposalEdit {
+  /// A file that was missing may be what the question has asked a person to supply.
+  fileprivate var changesWhatIsApplied: Bool {
+    switch self {
+    case .inputs: true
+    case .file(_, let wasMissing): !wasMissing
+    case .runbook, .hostLeftBehind: false
     }
   }
 }

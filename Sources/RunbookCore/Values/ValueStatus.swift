@@ -22,6 +22,8 @@ package enum ValueStatus: Hashable, Sendable {
     case decision(String)
     /// These answers. None if they are already being asked for again.
     case approval([TaskID])
+    /// These approvals, which were for the proposal before an edit. None if they are already being asked for again.
+    case proposal([TaskID])
     /// The steps and scopes that have used an earlier answer.
     case work([Instance])
   }

@@ -42,7 +42,7 @@ final class AttemptTracker {
   /// - Parameter isFresh: the attempt's intent was committed just now, so no host can have it yet.
   func follow(_ key: AttemptKey, isFresh: Bool) {
     guard !isTracked(key), let attempt = run.state.attempts[key], attempt.isInFlight,
-      hosts[attempt.task.target] != nil
+      hosts[run.state.site(of: attempt.task)] != nil
     else { return }
     if isFresh {
       start(key, attempt)
@@ -78,7 +78,7 @@ final class AttemptTracker {
   }
 
   private func send(_ key: AttemptKey, _ attempt: AttemptState, values: [String: String] = [:]) {
-    guard let link = hosts[attempt.task.target],
+    guard let link = hosts[run.state.site(of: attempt.task)],
       var exchange = secrets.builder.exchange(
         for: attempt.task, attempt.attempt, now: context.clock.now())
     else { return }
@@ -95,7 +95,7 @@ final class AttemptTracker {
 
   private func requestStatus(_ key: AttemptKey) {
     guard var follower = followers[key], let attempt = run.state.attempts[key],
-      let link = hosts[attempt.task.target]
+      let link = hosts[run.state.site(of: attempt.task)]
     else { return }
     let mayRequest = follower.beginRequest(now: context.clock.now())
     followers[key] = follower
@@ -113,7 +113,7 @@ final class AttemptTracker {
     var silent: Set<Target> = []
     for (key, follower) in followers {
       if let end = follower.statusDeadline, end <= now, let attempt = run.state.attempts[key] {
-        silent.insert(attempt.task.target)
+        silent.insert(run.state.site(of: attempt.task))
       }
     }
     return silent
@@ -141,7 +141,7 @@ final class AttemptTracker {
 
   func received(_ statusReport: StatusReport) {
     let key = statusReport.key
-    guard var follower = followers[key], let host = run.state.attempts[key]?.task.target else {
+    guard var follower = followers[key], let host = run.state.site(ofAttempt: key) else {
       return
     }
     guard !hasTooManyAnswers(key, statusReport) else {
@@ -211,7 +211,7 @@ final class AttemptTracker {
     case .end(let end): close(key, end, mayLackOutput: run.state.hasRebooted(since: attempt))
     case .logInAgain:
       close(key, .handedOver)
-      hosts.drop(attempt.task.target, .unreachable("`reconnect` logs in again"))
+      hosts.drop(run.state.site(of: attempt.task), .unreachable("`reconnect` logs in again"))
     case .fetch(let local, let library):
       followers[key] = nil
       downloads.begin(key, of: attempt.task, to: local, library: library)
@@ -246,7 +246,7 @@ final class AttemptTracker {
     forget(key)
     output.recordLostOutput(key, end)
     run.record(.exchangeEnded(key: key, end, mayLackOutput: mayLackOutput))
-    guard let host = run.state.attempts[key]?.task.target else { return }
+    guard let host = run.state.site(ofAttempt: key) else { return }
     guard end.outputEnd == .removed else { return hosts.discardFiles(of: key, on: host) }
     // Nothing can start in a deleted state directory. Reconnecting creates a new one.
     hosts.drop(host, .unreachable("its state directory was removed"))
@@ -269,7 +269,7 @@ final class AttemptTracker {
   }
 
   func forget(on host: Target) {
-    followers = followers.filter { run.state.attempts[$0.key]?.task.target != host }
+    followers = followers.filter { run.state.site(ofAttempt: $0.key) != host }
     uploads.forget(on: host)
   }
 
@@ -279,7 +279,7 @@ final class AttemptTracker {
     isRead: Bool
   ) -> Follower.Step {
     var situation = Situation(
-      statusReport, attempt, directoryID: hosts.directoryID(of: attempt.task.target),
+      statusReport, attempt, directoryID: hosts.directoryID(of: run.state.site(of: attempt.task)),
       hasAction: attempt.attempt.purpose == .rollback
         || run.state.index.step(attempt.task.step)?.changesHost ?? true)
     if run.state.handover(of: attempt)?.scriptChangesHost == false {
@@ -353,7 +353,7 @@ final class AttemptTracker {
       close(key, .stopped(timedOut: false))
       context.requestTurn()
     } else {
-      hosts[task.target]?.send(.cancel(key: key, graceSeconds: 10))
+      hosts[run.state.site(of: task)]?.send(.cancel(key: key, graceSeconds: 10))
     }
   }
 

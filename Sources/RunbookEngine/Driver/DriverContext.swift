@@ -10,6 +10,7 @@ final class DriverContext: Sendable {
     case requests([OperatorRequest])
     case printed(key: AttemptKey, [UInt8])
     case hashed(path: String, Result<UploadSource, LocalFileProblem>)
+    case filesRead([String: String])
     /// The host has said whether it needs the file of an `upload`.
     case uploadChecked(key: AttemptKey, ExchangeEnd.Verdict, answer: ProbeAnswer?)
     case packed(key: AttemptKey, Result<Parcel, LocalFileProblem>)

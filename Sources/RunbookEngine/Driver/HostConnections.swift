@@ -158,9 +158,7 @@ final class HostConnections {
     }
     links[host] = Link(link: link, number: number, directoryID: facts.directoryID)
     // Two copies of one journal give the same keys to different tasks.
-    let unknown = facts.claims.filter { key in
-      run.state.attempts[key].map { $0.task.target != host } ?? true
-    }
+    let unknown = facts.claims.filter { run.state.site(ofAttempt: $0) != host }
     if !unknown.isEmpty {
       return run.stopAsOutdated(
         host,
@@ -169,7 +167,7 @@ final class HostConnections {
     if hasForgotten(host, facts) {
       return run.stop(
         .forgotten(run: run.state.description?.id ?? "", host: host.name ?? "this machine"),
-        "\(host.name ?? "this machine") has nothing left of the run")
+        .forgotten(by: host))
     }
     run.record(
       .hostGreeted(
@@ -235,11 +233,13 @@ final class HostConnections {
       // If the previous owner ran on another machine, a new local directory is expected.
       host != .local || known.machine == run.state.owner.machine,
       let directoryID = known.directoryID, directoryID != facts.directoryID, facts.claims.isEmpty,
-      !run.state.owner.isDriftIgnored
+      !run.state.owner.overrides.contains(.reinstalledHost)
     else { return false }
-    if known.isReaddressed { return true }
+    if known.isReaddressed { return !run.state.owner.overrides.contains(.replacedHost) }
     return !run.state.inFlight.contains { key in
-      guard let attempt = run.state.attempts[key], attempt.task.target == host else { return false }
+      guard let attempt = run.state.attempts[key], run.state.site(of: attempt.task) == host else {
+        return false
+      }
       return attempt.attempt.purpose == .rollback
         || run.state.index.step(attempt.task.step)?.changesHost ?? true
     }

@@ -20,12 +20,12 @@ final class InquiryTracker {
     /// Whether the host needs the bytes of the attempt.
     case upload(AttemptKey, TaskID)
 
-    var host: Target {
+    func host(in state: RunState) -> Target {
       switch self {
       case .poll(let id), .reloadSecretOutputs(let id), .compare(let id),
         .refresh(let id), .upload(_, let id):
-        id.target
-      case .recheck(_, let host): host
+        state.site(of: id)
+      case .recheck(let id, let host): state.site(of: TaskID(id.step, on: host))
       case .lock(let host), .unlock(let host): .host(host)
       }
     }
@@ -36,8 +36,7 @@ final class InquiryTracker {
     var inquiry: Inquiry
     /// The run's `progress` when the question was sent.
     var progress: [Int]
-
-    var host: Target { subject.host }
+    var host: Target
   }
 
   /// The entries of the directory that an attempt uploads.
@@ -58,8 +57,8 @@ final class InquiryTracker {
     self.hosts = hosts
   }
 
-  /// What the open exchange with this key is about.
-  func subject(of key: String) -> Subject? { questions[key]?.subject }
+  /// The host of the open exchange with this key.
+  func host(of key: String) -> Target? { questions[key]?.host }
 
   var nextDeadline: Timestamp? {
     questions.values.lazy.compactMap {
@@ -83,13 +82,15 @@ final class InquiryTracker {
   }
 
   func ask(_ subject: Subject) {
-    guard let link = hosts[subject.host],
+    let host = subject.host(in: run.state)
+    guard let link = hosts[host],
       !questions.values.contains(where: { $0.subject == subject })
     else { return }
     let key = nextKey("q")
     guard let exchange = exchange(for: subject, key: key) else { return }
     let question = Question(
-      subject: subject, inquiry: Inquiry(exchange, now: context.clock.now()), progress: progress)
+      subject: subject, inquiry: Inquiry(exchange, now: context.clock.now()), progress: progress,
+      host: host)
     if exchange.items.isEmpty {
       conclude(question, ExchangeEnd(verdict: .complete))
       context.requestTurn()

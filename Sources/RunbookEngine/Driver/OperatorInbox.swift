@@ -6,6 +6,8 @@ final class OperatorInbox {
   /// Operator requests to refuse, because the run is not waiting for them.
   private var refusedRequests: [Int] = []
   private var presets: [PresetAnswer]
+  /// The run has not waited for these answers.
+  private var answeredFromOptions: Set<TaskID> = []
   private let context: DriverContext
   private let run: RunRecorder
   private let attempts: AttemptTracker
@@ -28,8 +30,12 @@ final class OperatorInbox {
 
   /// Answers the question if `--yes` or `--answer` covers it.
   func answerFromOptions(_ id: TaskID) {
-    if let by = approver(of: id) { context.mailbox.put(.command(.confirm(id, by: by))) }
+    if let by = approver(of: id) {
+      answeredFromOptions.insert(id)
+      context.mailbox.put(.command(.confirm(id, by: by)))
+    }
     guard let position = preset(for: id) else { return }
+    answeredFromOptions.insert(id)
     let answer = presets[position]
     if case .next = answer.target { presets.remove(at: position) }
     context.mailbox.put(.command(.confirm(id, by: answer.person, comment: answer.text)))
@@ -95,6 +101,9 @@ final class OperatorInbox {
         let reply = run.state.reply(to: id, with: comment, by: by)
       {
         run.record(reply, request: request)
+        let hasWaited =
+          answeredFromOptions.remove(id) == nil && run.state.questions(of: id.instance).isEmpty
+        if hasWaited, run.state.looksAgainAfterWait { run.record(.waitEnded) }
       } else if let request {
         refusedRequests.append(request)
       }
@@ -112,7 +121,7 @@ final class OperatorInbox {
 
   private func isAsking(_ wording: String, _ id: TaskID) -> Bool {
     run.state.tasks[id].map(run.state.isUnanswered) == true
-      && run.state.wholeQuestion(id) == wording
+      && run.state.wording(of: id) == wording
   }
 
   /// Polls the journal once a second for requests from other processes.

@@ -158,7 +158,7 @@ final class OutputCollector {
   private func punch(_ key: AttemptKey, _ stream: OutputStream, from start: Int, upTo end: Int) {
     let step = 4 << 20
     guard end / step > start / step, let task = run.state.attempts[key]?.task,
-      let link = hosts[task.target]
+      let link = hosts[run.state.site(of: task)]
     else { return }
     run.afterCommit { link.send(.punch(key: key, stream: stream, offset: end)) }
   }

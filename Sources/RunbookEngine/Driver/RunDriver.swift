@@ -15,6 +15,7 @@ package actor RunDriver {
   private let hosts: HostConnections
   private let inquiries: InquiryTracker
   private let uploads: UploadTracker
+  private let files: ProposedFiles
   private let output: OutputCollector
   private let attempts: AttemptTracker
   private let inbox: OperatorInbox
@@ -43,6 +44,7 @@ package actor RunDriver {
     hosts = HostConnections(context, run)
     inquiries = InquiryTracker(context, run, self.secrets, hosts)
     uploads = UploadTracker(context, run, inquiries)
+    self.files = ProposedFiles(context, run)
     output = OutputCollector(context, run, self.secrets, hosts)
     attempts = AttemptTracker(context, run, self.secrets, hosts, uploads, output)
     inbox = OperatorInbox(context, run, attempts)
@@ -151,6 +153,7 @@ package actor RunDriver {
       if hosts.isCurrent(number, to: host) { take(report, from: host) }
     case .printed(let key, let bytes): output.printed(key, bytes)
     case .hashed(let path, let result): uploads.hashed(path, result)
+    case .filesRead(let checksums): files.take(checksums)
     case .uploadChecked(let key, let verdict, let answer): uploads.asked(key, verdict, answer)
     case .packed(let key, let result): uploads.packed(key, result)
     case .brought(let key, let problem): uploads.brought(key, problem)
@@ -162,11 +165,11 @@ package actor RunDriver {
   private func take(_ report: HostReport, from host: Target) {
     // Accept reports only about this host's own exchanges, whatever the transport lets through.
     if let key = report.key {
-      if let subject = inquiries.subject(of: key) {
-        if subject.host == host { inquiries.answered(key, report) }
+      if let asked = inquiries.host(of: key) {
+        if asked == host { inquiries.answered(key, report) }
         return
       }
-      guard run.state.attempts[key].map(\.task.target) == .some(host) else { return }
+      guard run.state.site(ofAttempt: key) == host else { return }
     }
     switch report {
     case .pong: break
@@ -202,6 +205,7 @@ package actor RunDriver {
       case .lock(let host): inquiries.ask(.lock(host))
       case .unlock(let host): inquiries.ask(.unlock(host))
       case .readOutput(let key): output.read(key, &group)
+      case .readFiles: files.read(&group)
       case .ask(let id): inbox.answerFromOptions(id)
       case .wake(let time): if !isAnswered { timer.wake(at: time, &group) }
       }

@@ -101,12 +101,12 @@ final class RunRecorder {
   /// journal does have a newer owner, the append reports that instead.
   func stopAsOutdated(_ host: Target, _ detail: String) {
     let detail = "\(host.name ?? "this machine") \(detail)"
-    stop(.outdated(run: state.description?.id ?? "", detail: detail), detail)
+    stop(.outdated(run: state.description?.id ?? "", detail: detail), .stateUnusable(detail))
   }
 
   /// Stops because this journal is unusable. Records that, so that standbys do not retry the run forever.
-  func stop(_ error: JournalError, _ why: String) {
-    if end == nil { record(.ownerLeft(.stateUnusable(why))) }
+  func stop(_ error: JournalError, _ reason: StopReason) {
+    if end == nil { record(.ownerLeft(reason)) }
     end = .journalFailed(error)
   }
 }

@@ -34,7 +34,7 @@ final class SecretKeeper {
         id = task
       case .poll(let task), .recheck(let task), .refresh(let task), .reloadSecretOutputs(let task):
         id = task
-      case .connect, .compare, .lock, .unlock, .readOutput, .ask, .wake: continue
+      case .connect, .compare, .lock, .readFiles, .unlock, .readOutput, .ask, .wake: continue
       }
       do throws(SecretProblem) {
         let reading = vault

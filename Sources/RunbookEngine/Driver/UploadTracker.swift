@@ -80,6 +80,13 @@ final class UploadTracker {
         guard !context.options.isStandby else { return run.leave(.lacking(problem.text)) }
         giveUp(key, problem.text)
       case .success(let source):
+        guard isApproved(source.digest, for: upload) else {
+          giveUp(
+            key,
+            "\(path) has changed since the preview or the approval; a resume uploads it as it is then"
+          )
+          continue
+        }
         if let fixed = pin(source.digest, for: upload) {
           guard !context.options.isStandby else {
             return run.leave(.lacking("\(path) as it was when the upload started"))
@@ -103,6 +110,16 @@ final class UploadTracker {
         run.afterCommit { self.inquiries.ask(.upload(key, id)) }
       }
     }
+  }
+
+  /// Compares the file with the proposal. If a question guards the task, the scheduler asks that again.
+  private func isApproved(_ digest: FileDigest, for upload: Upload) -> Bool {
+    guard let proposed = run.state.proposedFiles[upload.path] else { return true }
+    if proposed != digest.sha256 { run.record(.filesRead([upload.path: digest.sha256], .upload)) }
+    if case .stale(.proposal) = TaskValues(of: upload.task, in: run.state).asJournaled {
+      return false
+    }
+    return !(run.state.isPreviewed && run.state.owner.unapprovedFiles.contains(upload.path))
   }
 
   /// Journals the content that all tasks of the upload's slot get. Returns the one that is in force, if it is another.

@@ -18,9 +18,10 @@ actor ForecastHosts {
     self.state = state
   }
 
-  /// The tasks of one step have different hosts: no host is asked twice at once.
-  func ask(_ host: Target, _ exchange: Exchange) async -> Result<HostInquiry.Reply, TransportError>
+  /// No host may be asked twice at once.
+  func ask(for id: TaskID, _ exchange: Exchange) async -> Result<HostInquiry.Reply, TransportError>
   {
+    let host = state.site(of: id)
     do throws(TransportError) {
       return .success(try await inquiry(host).ask(exchange))
     } catch {

@@ -21,7 +21,9 @@ struct ForecastListing {
     list(index[index.root], batch: [])
     for (position, row) in rows.enumerated() {
       rows[position].items = state.items(at: row.task.instance)
-      guard case .unknown = row.verdict, let error = unreachable[row.task.target] else { continue }
+      guard case .unknown = row.verdict, let error = unreachable[state.site(of: row.task)] else {
+        continue
+      }
       rows[position].verdict = .noAnswer(error.reason)
     }
   }

@@ -27,6 +27,8 @@ package struct Forecaster: Sendable {
       id: name, runbook: plan.name, title: plan.title, operator: "", machine: "",
       directory: directory, startsInDirectory: startsThere)
     state.apply(Fact(time: clock.now(), event: .runStarted(description)))
+    // The run warns about the guards that its limit skips; what it would do without them is the question here.
+    state.suppose(.overridden(.skippedGuard, by: ""))
     start = state
     hosts = ForecastHosts(transport: transport, clock: clock, name: name, state: state)
     prober = TaskProber(
@@ -38,8 +40,8 @@ package struct Forecaster: Sendable {
     let groups = Set(start.index.steps.compactMap(\.group))
     let choices = start.index.steps.filter { $0.isOnAnyHost == true }.compactMap(\.group).flatMap(
       start.pool)
-    await hosts.connect(
-      Set((choices + groups.flatMap { start.members(of: $0, at: nil) }).map(Target.host)))
+    let members = groups.flatMap { start.members(of: $0, at: nil) }
+    await hosts.connect(Set((choices + members + (start.binding.delegates ?? [])).map(Target.host)))
     var state = start
     for host in [.local] + start.binding.hosts.map({ Target.host($0.name) }) {
       let space = await hosts.freeBytes(on: host) ?? .max
@@ -49,7 +51,7 @@ package struct Forecaster: Sendable {
     state.avoid(away.keys)
     for host in state.dispensableHosts(hasAnswered: { away[.host($0)] == nil }).sorted()
     where away[.host(host)]?.isTransient == true {
-      state.suppose(.hostAbandoned(host: host, by: ""))
+      state.suppose(.leavingBehind(dispensable: host))
     }
     var consensus = ForecastConsensus(start)
     do {

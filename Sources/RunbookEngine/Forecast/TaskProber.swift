@@ -36,14 +36,14 @@ actor TaskProber {
   func results(
     of ids: [TaskID], _ step: Step, in state: RunState, given assumptions: Assumptions
   ) async throws(SecretProblem) -> [TaskID: Finding] {
-    await hosts.connect(ids.map(\.target).filter { $0 != .local })
+    await hosts.connect(ids.map(state.site(of:)).filter { $0 != .local })
     let unreachable = await hosts.unreachable
     let unknown = try await prepare(ids, step, state, assumptions)
     if step.hasFile, unknown == nil { await readAllSecrets(state.plan.secrets) }
     var findings: [TaskID: Finding] = [:]
     var pinned = state
     for id in ids {
-      if let error = unreachable[id.target] {
+      if let error = unreachable[state.site(of: id)] {
         findings[id] = .unreachable(error.reason)
       } else if let unknown {
         findings[id] = assumed(id, .unknown(unknown))
@@ -66,6 +66,8 @@ actor TaskProber {
             return (id, .unreachable(error.reason))
           }
         }
+        // Delegated tasks share a host, which answers one question at a time.
+        if step.delegate != nil, let (id, finding) = await group.next() { findings[id] = finding }
       }
       for await (id, finding) in group { findings[id] = finding }
     }
@@ -215,7 +217,7 @@ actor TaskProber {
     if let known = replies[question] { return known }
     exchangeCount += 1
     exchange.key = "p\(exchangeCount)"
-    var reply = try await hosts.ask(id.target, exchange).get()
+    var reply = try await hosts.ask(for: id, exchange).get()
     if [.actionFailed, .alreadyClaimed, .interrupted].contains(reply.end.verdict) {
       reply.end.verdict = .notStarted("unexpected response from the host")
     }

@@ -82,6 +82,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case severalHosts = "R362"
   case needsHost = "R370"
   case localPath = "R371"
+  case delegation = "R372"
 
   case inventoryHeader = "R401"
   case inventoryRow = "R402"
@@ -496,6 +497,11 @@ extension DiagnosticCode {
     A loop variable has a value only inside its `for` loop, and a group that a part finds has hosts \
     only after that `use`. Locks, secrets and `hosts … where` are evaluated before the run, so they \
     can read neither, nor an argument that is built from an output.
+    """,
+    .delegation:
+      """
+    `step drain on lb for web` has a task for each host of `web`, and runs them all on the one host of `lb`. \
+    The tasks run at the same time, so their action can't be one that edits a file: use `run`.
     """,
     .severalHosts:
       """

@@ -193,6 +193,7 @@ struct MentionFinder {
 
   private mutating func take(_ step: StepSyntax, in path: String) {
     declare(.step, .statement(path + step.name.text), step.name, step.documentation)
+    read(step.delegate)
     read(step.group)
     take(step.condition, isSelection: true)
     for name in step.after {

@@ -40,6 +40,8 @@ package struct Binder {
     binder.resolveGroups()
     var binding = Binding(
       hosts: binder.storedHosts(), groups: binder.members, inputs: binder.inputs)
+    let delegates = binder.delegateGroups.flatMap { binder.members[$0.id] ?? [] }
+    binding.delegates = delegates.isEmpty ? nil : Set(delegates).sorted()
     binding.givenInputs = inputs.isEmpty ? nil : inputs.keys.sorted()
     if !binder.diagnostics.hasErrors { binder.checkLengths(in: binding) }
     binder.warnAboutSelection()
@@ -235,6 +237,7 @@ extension Binder {
       case .found, .filtered: break
       }
     }
+    checkDelegates()
     checkGroupChains()
     answerQuestions(inventory)
     if isWhole { warnAboutRest(inventory) }

@@ -57,6 +57,7 @@ struct StepLowering: FilePass {
       onFailure: syntax.onFailure ?? .stop, environment: scope.environment, origin: origin)
     if syntax.keepsNothing != nil { step.keepsNothing = true }
     step.condition = selection
+    step.delegate = DelegationRules(scope: scope).delegate(of: syntax)
     if syntax.isOnAnyHost { step.isOnAnyHost = true }
     let withoutDefault = readInRollback.filter { $0.defaultValue == nil }.map(\.name)
     if !withoutDefault.isEmpty { step.outputsInRollback = withoutDefault }

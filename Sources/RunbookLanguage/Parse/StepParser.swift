@@ -4,7 +4,7 @@ import RunbookPlan
 struct StepParser: Grammar {
   let parser: Parser
 
-  /// `step NAME ["title"] [on [any] GROUP [where EXPR]] [after A, B] [when EXPR] { … }`
+  /// `step NAME ["title"] [on [any] GROUP [for GROUP] [where EXPR]] [after A, B] [when EXPR] { … }`
   func step() -> StepSyntax? {
     let documentation = cursor.documentation(before: cursor.index)
     let keyword = current.range
@@ -40,6 +40,11 @@ struct StepParser: Grammar {
           step.isOnAnyHost = beginsAny
           if step.isOnAnyHost { advance() }
           step.group = groupOfStep()
+          // A loop after a header that lacks its block is no part of it.
+          if cursor.isWord("for"), !cursor.beginsLoop {
+            advance()
+            (step.delegate, step.group) = (step.group, groupOfStep())
+          }
         case "where":
           step.condition = expressionParser.expression()
           if step.group == nil {

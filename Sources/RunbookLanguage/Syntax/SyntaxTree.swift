@@ -338,6 +338,8 @@ final class StepSyntax {
   let name: Name
   var title: StringSyntax?
   var group: Name?
+  /// `on DELEGATE for GROUP`
+  var delegate: Name?
   /// `on any GROUP`
   var isOnAnyHost: Bool = false
   /// `on GROUP where …`

@@ -48,6 +48,10 @@ package struct Binding: Codable, Hashable, Sendable {
   /// Names and addresses of each group before `--limit`, which `$db` and `$db_addresses` still list. Nil if
   /// nothing was limited, and in older runs.
   package var everyone: [GroupID: [Host]]?
+  /// The rows of the hosts in `lost`. They tell whom a `where` would have selected.
+  package var outside: [Host]?
+  /// The hosts that run delegated steps. `--limit` takes them out of their groups, but not out of `hosts`.
+  package var delegates: [String]?
 
   package init(hosts: [Host] = [], groups: [GroupID: [String]] = [:], inputs: [String: Value] = [:])
   {

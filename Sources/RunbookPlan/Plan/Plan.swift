@@ -25,6 +25,8 @@ package struct Plan: Codable, Hashable, Sendable {
   /// Under `on failure continue`, a failed host is excluded from further actions. Nil in older plans, which
   /// continue on all hosts.
   package var leavesFailedHostsOut: Bool?
+  /// `$NAME_by_host` has no value unless all its hosts have given one. Nil in older plans, where it is shorter then.
+  package var hasWholeLists: Bool?
   package var body: [Statement] = []
   /// The compiler's assumptions about inventory and inputs, verified when the plan is bound.
   package var questions: [InventoryQuestion] = []

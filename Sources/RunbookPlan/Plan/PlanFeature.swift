@@ -3,6 +3,7 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
   case directories
   case anyHost, ownOutputs, agreedOutputs, notSecretOutputs, questionTimeouts, rebootCommands
   case failureShares, parallelBatches
+  case delegation
 }
 
 extension Plan {
@@ -36,6 +37,7 @@ extension Step {
     if outputsInRollback != nil || checks.contains(where: \.readsOwnOutputs) {
       used.append(.ownOutputs)
     }
+    if delegate != nil { used.append(.delegation) }
     if hasAgreedOutputs { used.append(.agreedOutputs) }
     if outputs.contains(where: { $0.isNotSecret == true }) { used.append(.notSecretOutputs) }
     if question != nil, timeout != nil { used.append(.questionTimeouts) }

@@ -40,6 +40,11 @@ package struct PlanIndex: Sendable {
   package private(set) var questions: [Int] = []
   /// The steps whose question has a value in its text.
   package private(set) var questionsWithNames: [Int] = []
+  package private(set) var uploads: [Int] = []
+  /// For each delegated step, the group that runs it.
+  package private(set) var delegates: [StepPath: GroupID] = [:]
+  /// The last step that changes something or is a point of no return.
+  package private(set) var lastChange: Int?
   /// For each step that changes files, the `apply` steps that it triggers.
   package private(set) var applies: [StepPath: [StepPath]] = [:]
   /// Used parts whose `rollback at end` belongs to the block around them.
@@ -58,6 +63,9 @@ package struct PlanIndex: Sendable {
       if step.pointOfNoReturn != nil { pointsOfNoReturn.append(step.path) }
       if step.question != nil { questions.append(node.id) }
       if step.question?.names.isEmpty == false { questionsWithNames.append(node.id) }
+      if step.action?.transfer != nil { uploads.append(node.id) }
+      if step.changesHost || step.pointOfNoReturn != nil { lastChange = node.id }
+      delegates[step.path] = step.delegate
       if step.isLastingDiscovery { hasLastingDiscovery = true }
       if step.hasFreshOutputs { hasFreshOutputs = true }
       if step.isUndoneAtEnd ?? false { nodes[block(around: node.id)].undoneAtEnd.append(step.path) }

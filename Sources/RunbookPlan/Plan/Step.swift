@@ -8,6 +8,8 @@ package struct Step: Codable, Hashable, Sendable {
   package var group: GroupID?
   /// `on any GROUP`: on one host of the group that can be reached.
   package var isOnAnyHost: Bool?
+  /// `on DELEGATE for GROUP`: the tasks are those of `group`'s hosts, but their code runs on the one host of this group.
+  package var delegate: GroupID?
   /// `on GROUP where …`: only the hosts for which it holds when the step starts.
   package var condition: Expression?
   package var when: Expression?

@@ -17,6 +17,7 @@ package enum JSONReport {
         ("tasks", document.rows.map { Task(row: $0, words: words) }), ("checks", document.checks),
         ("outputs", document.outputs), ("decisions", document.decisions),
         ("inputs", document.inputs), ("leftBehind", document.situation.leftBehind.unlessEmpty),
+        ("skippedByLimit", document.situation.skippedByLimit.unlessEmpty),
         ("survivors", changed.survivors.map(Survivors.init).unlessEmpty),
         ("notUndoneYet", changed.temporary.map(\.description).unlessEmpty),
         ("notAppliedYet", changed.unapplied.map(\.description).unlessEmpty),

@@ -65,6 +65,9 @@ struct ReportPage {
       words("Processes that could not be ended", "Processus impossibles à arrêter"),
       .items(document.situation.stillChanged.survivors.map { item($0.description, $1.joined(separator: ", ")) }))
     add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.situation.leftBehind.map(leftBehind)))
+    add(
+      words.skippedByLimit,
+      .items(document.situation.skippedByLimit.map { item($0, words("no host within the limit", "aucun hôte dans la limite")) }))
     add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
     let changed = document.situation.stillChanged
     let pending = changed.remaining(in: document.state, words) + changed.pending(in: document.state, words)

@@ -195,6 +195,8 @@ package struct ReportWords: Sendable {
     }
   }
 
+  package var skippedByLimit: String { self("Not run because of --limit", "Non exécuté à cause de --limit") }
+
   package func decision(_ kind: RunDocument.Decision.Kind) -> String {
     switch kind {
     case .confirmed: self("confirmed", "confirmé")
@@ -212,6 +214,7 @@ package struct ReportWords: Sendable {
       self("overrode the point of no return", "ignoré le point de non-retour")
     case .driftIgnored:
       self("ignored drift", "ignoré ce qui ne tient plus")
+    case .overridden: self("overrode a safeguard", "outrepassé un garde-fou")
     case .hostAbandoned: self("left a host behind", "abandonné un hôte")
     case .rolledBack: self("requested a rollback", "demandé le retour arrière")
     }

@@ -72,6 +72,8 @@ package struct RunDocument: Sendable {
       case rollbackSkipped, answered, noReturnOverridden, stopped
       /// The comment is the host.
       case hostAbandoned
+      /// The comment is the name of the safeguard.
+      case overridden
     }
     package var time: Timestamp
     package var kind: Kind
@@ -109,6 +111,7 @@ package struct RunDocument: Sendable {
       case .noReturnOverridden(let by, let file): decide(.noReturnOverridden, nil, by, file)
       case .hostAbandoned(let host, let by): decide(.hostAbandoned, nil, by, host)
       case .driftIgnored(let by): decide(.driftIgnored, nil, by)
+      case .overridden(let safeguard, let by): decide(.overridden, nil, by, safeguard.rawValue)
       case .confirmed(let id, let by, let comment): decide(.confirmed, id, by, comment)
       case .denied(let id, let by, let comment): decide(.denied, id, by, comment)
       case .doubtSettled(let id, .accept, let by): decide(.accepted, id, by.rawValue)
@@ -308,15 +311,16 @@ extension RunDocument {
     }
   }
 
-  /// The steps that were left out. A scope that was left out entirely is named instead of its steps.
+  /// The steps that were not needed. A scope that was left out entirely is named instead of its steps.
   package var leftOut: [String] {
     func prefixes(of step: StepPath) -> [String] {
       let parts = step.split(separator: "/")
       return parts.indices.map { parts[...$0].joined(separator: "/") }
     }
-    let skipped = rows.filter { $0.state == .leftOut }.map(\.task.step).withoutRepeats
+    let limited = situation.skippedByLimit
+    let skipped = rows.filter { $0.state == .leftOut }.map(\.task.step).withoutRepeats.filter { !limited.contains($0) }
     if skipped.isEmpty { return [] }
-    let others = Set(rows.lazy.filter { $0.state != .leftOut }.map(\.task.step))
+    let others = Set(rows.filter { $0.state != .leftOut }.map(\.task.step) + limited)
     let needed = Set(others.flatMap(prefixes))
     return skipped.map { step in prefixes(of: step).first { !needed.contains($0) } ?? step }
       .withoutRepeats

@@ -83,7 +83,9 @@ package struct ClosingText {
         + last("stopped", "; a resume reads only `lasting` outputs again. After fixing it, start again:  ")
     case .failed:
       let lead =
-        situation.next.main != .resumeAdopting
+        situation.next.main == .startAgain(on: [])
+        ? ". To start again without --limit:  "
+        : situation.next.main != .resumeAdopting
         ? ". After fixing it:  "
         : state.lacksPrecondition
           ? ". After giving that step another host:  " : ". To go on without that value, edit the runbook, then:  "
@@ -111,7 +113,7 @@ package struct ClosingText {
   /// For a closed run: the hosts that could not be cleaned up, and what is left to do.
   private var closed: [Line] {
     let lines = state.hostsNotCleanedUp.map { host in
-      let isAtWork = state.inFlight.contains { state.attempts[$0]?.task.target == host }
+      let isAtWork = state.inFlight.contains { state.site(ofAttempt: $0) == host }
       var line = Line()
       line.append(ShownState.failed.glyph)
       line.append(" " + Words.host(host), .strong)
@@ -150,11 +152,9 @@ package struct ClosingText {
       let warning = Line("  That skips \(Words.list(skipped)), for which there is no other host.")
       return offer("If \(hosts.count == 1 ? "\(hosts[0]) is" : "they are") gone for good")
         + (skipped.isEmpty ? [] : [warning])
-    case .resumeIgnoringDrift where situation.status == .ended(.failed):
-      return offer("To cross the point of no return without that step")
-    case .resumeIgnoringDrift where situation.status == .stopped(.drifted):
-      return offer("Run \(run) can continue anyway with")
-    case .resumeIgnoringDrift: return offer("Only a lock is needed there. To roll back without it")
+    case .resumeOverriding([.missedStep]), .resumeOverriding([.skippedGuard]): return offer("To continue without that step")
+    case .resumeOverriding([.lastingCheck]): return offer("Run \(run) can continue anyway with")
+    case .resumeOverriding([.rollbackLock]): return offer("Only a lock is needed there. To roll back without it")
     case .startAgain(let others?):
       return offer("To start again without " + (state.binding.hosts.count - others.count == 1 ? "it" : "them"))
     default: return offer("To " + ReportWords(.en).meaning(of: command, in: state))
@@ -230,11 +230,13 @@ package struct ClosingText {
     var line = Line()
     line.append(ShownState.done.glyph)
     line.append(" " + (state.plan.title ?? state.plan.name), .strong)
-    line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count, "step"))
+    let skipped = situation.skippedByLimit.count
+    line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count - skipped, "step"))
     let lost = state.namesLeftBehind
     let count: Int = Set(state.tasks.keys.compactMap(\.host)).intersection(state.remainingHosts).count
     if count > 0 { line.append(" on " + Words.count(count, "host")) }
     if !lost.isEmpty { line.append("," + Words.without(lost), .attention) }
+    if skipped > 0 { line.append(", \(skipped) not run", .attention) }
     line.append(fileCounts)
     return line
   }

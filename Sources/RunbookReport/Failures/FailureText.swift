@@ -94,7 +94,7 @@ package struct FailureText {
     var entries: [Target: UnreachableText.Entry] = [:]
     for failure in failures where !failure.isRollback {
       guard case .unreachable(let reason) = failure.cause else { continue }
-      let host = failure.task.id.target
+      let host = state.site(of: failure.task.id)
       entries[
         host,
         default: UnreachableText.Entry(

@@ -1,6 +1,6 @@
 import RunbookCore
 
-/// What a run leaves on its hosts without knowing how it ends.
+/// What a run leaves unfinished: on its hosts, or for lack of them.
 ///
 ///     ⊘ db-2 was left behind, by ada@desk
 ///         unknown  install: may have run in part, or still be running
@@ -15,7 +15,7 @@ struct LeftBehindText {
     self.state = state
   }
 
-  var lines: [Line] { survivors + running + hosts + dropped }
+  var lines: [Line] { survivors + running + hosts + dropped + skipped }
 
   var hosts: [Line] {
     situation.leftBehind.flatMap { host in
@@ -47,7 +47,7 @@ struct LeftBehindText {
           .inDoubt, id.step + state.place([id]),
           " could not be ended: " + Words.survivors(processes)),
         CheckText.line(
-          "do", "end them on \(Words.host(id.target)) before anything else runs there"),
+          "do", "end them on \(Words.host(state.site(of: id))) before anything else runs there"),
       ]
     }
   }
@@ -65,6 +65,12 @@ struct LeftBehindText {
     return [
       head(.abandoned, names, " started and was not completed: the run no longer has its host")
     ]
+  }
+
+  private var skipped: [Line] {
+    let steps = situation.skippedByLimit
+    return steps.isEmpty
+      ? [] : [head(.abandoned, Words.list(steps, most: 12), " not run: no host within --limit")]
   }
 
   private func head(_ shown: ShownState, _ subject: String, _ rest: String) -> Line {

@@ -81,9 +81,9 @@ package struct RollbackPreview: Hashable, Sendable {
     for group in state.permittedUndoOrder(state.index.root, Instance(""), isForecast: true) {
       var pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
       add(
-        .skipped, pending.filter { Participation(of: $0.target, in: state).isLeftBehind },
+        .skipped, pending.filter { state.isLeftBehind($0) },
         "its host is left behind", state)
-      pending.removeAll { Participation(of: $0.target, in: state).isLeftBehind }
+      pending.removeAll { state.isLeftBehind($0) }
       guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
       var how = "revert " + (step.action?.line ?? step.name)
       if case .code(let code, _) = step.rollback { how = "`\(code.firstLine)`" }
@@ -95,7 +95,7 @@ package struct RollbackPreview: Hashable, Sendable {
   func onRemainingHosts(of state: RunState) -> RollbackPreview {
     var preview = self
     preview.entries.removeAll {
-      $0.tasks.allSatisfy { Participation(of: $0.target, in: state).isLeftBehind }
+      $0.tasks.allSatisfy { state.isLeftBehind($0) }
     }
     return preview
   }

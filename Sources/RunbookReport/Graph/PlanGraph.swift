@@ -77,7 +77,7 @@ package struct PlanGraph: Sendable {
   private func detail(_ step: Step) -> String {
     var parts: [String] = []
     if let group = step.group {
-      let on = step.isOnAnyHost == true ? "on any " : "on "
+      let on = step.isOnAnyHost == true ? "on any " : "on " + (step.delegate.map { name(of: $0) + " for " } ?? "")
       parts.append(on + name(of: group) + (step.condition.map { " where " + $0.text } ?? ""))
     }
     if let title = step.title { parts.append(title) }

@@ -75,7 +75,7 @@ package struct LiveView: Sendable {
         Line("Detaching; `\(command)` continues. Press Ctrl-C again to exit now.", .quiet))
     } else if let question = waitingQuestion(width: width, now: now) {
       let room = min(height / 3, height - 2 - lines.count - question.count)
-      if room > 0 { lines += RunInput.lines(of: state, width: width, maxLines: room) }
+      if room > 0 { lines += ProposalText(state).lines(commands, width: width, maxLines: room) }
       lines += question
     } else {
       let hints = [

@@ -164,13 +164,13 @@ package struct PlainLog: Sendable {
     if let who = state.answerTerms(id, clock) { line.append(" (\(who))") }
     let value = state.index.step(id.step)?.askedValue.map { "a value (\($0.type.rawValue))" }
     line.append("  type \(value ?? "y or n"), then Enter", .strong)
-    return RunInput.lines(of: state) + lines + [line]
+    return ProposalText(state).lines(commands) + lines + [line]
   }
 
   /// The questions of an unattended run, with the commands that answer them from elsewhere.
   package func asked(_ ids: [TaskID]) -> [Line] {
     if ids.isEmpty { return [] }
-    return RunInput.lines(of: state)
+    return ProposalText(state).lines(commands)
       + QuestionText(state: state, clock: clock, commands: commands).asked(ids)
   }
 
@@ -306,6 +306,9 @@ package struct PlainLog: Sendable {
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
     case .driftIgnored(let by): line.append("drift ignored by \(by)")
+    case .overridden(let safeguard, let by): line.append("\(safeguard.rawValue) overridden by \(by)")
+    case .approvalLapsed(let id):
+      line.append("  \(id.step)\(self.state.place([id])): the proposal has changed since it was approved")
     case .adopted(let adoption): line.append("edited runbook adopted by \(adoption.by)")
     case .outputSkipped(let key, _, _, _, _, let reason):
       // Log runaway output only each time its size has doubled.
@@ -318,7 +321,7 @@ package struct PlainLog: Sendable {
       .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,
       .probeAnswered, .polled, .outputSet, .outputHeld, .outputLost, .outputUnreadable,
-      .conditionReopened, .refreshed, .roundBegun, .questionAsked:
+      .conditionReopened, .refreshed, .roundBegun, .questionAsked, .filesRead, .waitEnded:
       return nil
     }
     return stamped(line, fact.time)

@@ -89,8 +89,9 @@ package struct Notices: Sendable {
       tell(
         hasFailed ? .fails : .ends,
         status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure(situation) : "")
-          + (outcome == .rolledBack ? notUndone(situation.stillChanged) : "") + pending(situation), fact)
-    case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil:
+          + (outcome == .rolledBack ? notUndone(situation.stillChanged) : "") + pending(situation)
+          + (situation.skippedByLimit.isEmpty ? "" : " · Not run because of --limit: " + Words.list(situation.skippedByLimit)), fact)
+    case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil, .approvalLapsed(let id):
       asked.remove(id)
       ask(id.step, fact)
     case .scopeReopened: asked.formIntersection(state.questions)

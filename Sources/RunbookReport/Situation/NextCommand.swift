@@ -5,7 +5,7 @@ package enum NextCommand: Hashable, Sendable {
   /// Keeps the `--limit` of the last resume, like all variants but the next.
   case resume
   case resumeOnAllHosts
-  case resumeIgnoringDrift
+  case resumeOverriding([Safeguard])
   case resumeTrustingHostKeys
   case resumeAdopting
   case resumeWithout([String])
@@ -37,7 +37,7 @@ extension Commands {
     return switch command {
     case .resume: resume(state)
     case .resumeOnAllHosts: resume(run)
-    case .resumeIgnoringDrift: resume(state, " --ignore-drift")
+    case .resumeOverriding(let safeguards): resume(state, Safeguard.flag(safeguards))
     case .resumeTrustingHostKeys: resume(state, " --accept-new-host-keys")
     case .resumeAdopting: resume(state, " --adopt")
     case .resumeWithout(let hosts): resume(state, Self.without(hosts))
@@ -73,7 +73,7 @@ extension ReportWords {
     switch command {
     case .resume, .resumeOnAllHosts, .resumeCopy:
       self("resume where it stopped", "reprendre là où il s'est arrêté")
-    case .resumeIgnoringDrift: self("continue anyway", "continuer malgré tout")
+    case .resumeOverriding: self("continue anyway", "continuer malgré tout")
     case .resumeTrustingHostKeys:
       self(
         "continue, if those are the hosts' keys", "continuer, si ce sont bien les clés des hôtes")

@@ -37,10 +37,13 @@ package struct NextCommands: Sendable {
     case .failed where state.hasFinalMisselection:
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
     case .failed:
-      main = state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
+      main =
+        state.neededOverrides.contains(.skippedGuard)
+        ? .startAgain(on: [])
+        : state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
-        + (state.lacksPrecondition ? [.resumeIgnoringDrift] : []) + Self.skipping(state)
+        + Self.overriding(state) + Self.skipping(state)
         + Self.leaving(state)
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
     case .cancelled: main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
@@ -64,7 +67,7 @@ package struct NextCommands: Sendable {
     case .waitingForPerson:
       answers = state.questionSteps.map(NextCommand.deny)
       main = state.questions.first.map { .resumeAnswering($0.step) } ?? .resume
-    case .drifted: (main, alternatives) = (.resume, [.resumeIgnoringDrift])
+    case .drifted: (main, alternatives) = (.resume, Self.overriding(state))
     case .hostUnreachable(let hosts)
     where hosts.allSatisfy({ state.owner.giveUpCauses[$0] == .unknownHostKey }):
       main = .resumeTrustingHostKeys
@@ -73,12 +76,17 @@ package struct NextCommands: Sendable {
       main = state.cancelledBy == nil ? .resume : .cancel
       alternatives =
         Self.startingAgain(without: hosts, state)
-        + (state.rollbackNeedsOnlyLocks(on: hosts) ? [.resumeIgnoringDrift] : [])
+        + Self.overriding(state)
         + Self.leaving(state)
     case .denied, .stateUnusable, .lockHeld, .lacking: main = .resume
     case .superseded, .queued: main = .show
     case .copied(let place): main = .resumeCopy(in: place)
     }
+  }
+
+  private static func overriding(_ state: RunState) -> [NextCommand] {
+    let needed = state.neededOverrides
+    return needed.isEmpty ? [] : [.resumeOverriding(needed)]
   }
 
   /// Past rollbacks that have failed.
@@ -107,6 +115,9 @@ package struct NextCommands: Sendable {
   /// hosts.
   private static func startingAgain(without hosts: [Target], _ state: RunState) -> [NextCommand] {
     let others = state.binding.hosts.map(\.name).filter { !hosts.contains(.host($0)) }
+    if hosts.contains(where: { state.binding.delegates?.contains($0.name ?? "") == true }) {
+      return []
+    }
     let groups = Set(state.index.steps.compactMap(\.group))
     guard !hosts.contains(.local), (1...20).contains(others.count), state.owner.only == nil,
       state.lockNames.isEmpty, state.cancelledBy == nil, !state.isRollingBack,

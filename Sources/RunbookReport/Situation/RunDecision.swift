@@ -99,7 +99,7 @@ package enum RunDecision: Hashable, Sendable {
       decisions += doubts.flatMap { [.accept($0), .rerun($0)] }
       decisions.append(.resume(ignoresDrift: false))
       if !state.limitWords.isEmpty { decisions.append(.resumeOnAllHosts) }
-      if state.mayIgnoreDrift || state.lacksPrecondition {
+      if !state.offeredOverrides.isEmpty {
         decisions.append(.resume(ignoresDrift: true))
       }
       decisions += state.skippableRollbacks.map { .skipRollback(TaskName($0.description)) }
@@ -129,9 +129,10 @@ package enum RunDecision: Hashable, Sendable {
 }
 
 extension RunState {
-  /// Whether the run stopped for something that `--ignore-drift` overrides.
-  fileprivate var mayIgnoreDrift: Bool {
-    owner.stopReason == .drifted || owner.giveUpCauses.values.contains(.stateMissing)
-      || isRollingBack && !lockNames.isEmpty && !owner.giveUpCauses.isEmpty
+  /// What "Resume anyway" overrides. A rollback gets as far as it can without a lock, even if it needs that host later.
+  package var offeredOverrides: [Safeguard] {
+    let needed = neededOverrides
+    return needed.isEmpty && isRollingBack && !lockNames.isEmpty && !owner.giveUpCauses.isEmpty
+      ? [.rollbackLock] : needed
   }
 }

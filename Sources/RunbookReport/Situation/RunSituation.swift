@@ -11,6 +11,8 @@ package struct RunSituation: Sendable {
   package let failures: [TaskFailure]
   package let stillChanged: StillChanged
   package let leftBehind: [HostLeftBehind]
+  /// The steps that `--limit` leaves without hosts. They are not done, whatever the outcome.
+  package let skippedByLimit: [StepPath]
   /// What the page and the API can carry out.
   package let decisions: [RunDecision]
   /// What to type in a terminal.
@@ -26,6 +28,7 @@ package struct RunSituation: Sendable {
     failures = TaskFailure.all(in: state, evidence ?? RunEvidence(), hasResult: stated != nil)
     stillChanged = StillChanged(state, isRunning: status == .running, evidence)
     leftBehind = state.hostsLeftBehind
+    skippedByLimit = Narrowing(state).skippedSteps
     let isOver = if case .ended(let outcome) = status { outcome.isFinal } else { false }
     decisions = RunDecision.available(in: state, isOver: isOver, owner: owner)
     next = NextCommands(state, status: status, hasVerdict: failures.isVerdict)

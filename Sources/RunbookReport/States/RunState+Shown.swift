@@ -64,12 +64,17 @@ extension RunState {
   /// A sentence that says who may answer the step's question; nil if anyone may.
   package func answerersText(_ step: StepPath, _ words: ReportWords = ReportWords(.en)) -> String? {
     guard let answerers = index.step(step)?.answerers else { return nil }
-    let starter = description?.operator ?? ""
-    let names = answerers.names.filter { !answerers.isAnother || $0 != starter }
+    let authors = authors
+    let names = answerers.names.filter { !answerers.isAnother || !authors.contains($0) }
+    if names.isEmpty, !answerers.names.isEmpty {
+      return words(
+        "nobody can answer: \(words.list(answerers.names)) started or edited this run",
+        "personne ne peut répondre : cette exécution est lancée ou modifiée par \(words.list(answerers.names))")
+    }
     if names.isEmpty {
       return words(
-        "someone other than \(starter) must answer",
-        "une autre personne que \(starter) doit répondre")
+        "someone other than \(words.list(authors)) must answer",
+        "une autre personne que \(words.list(authors)) doit répondre")
     }
     return words(
       "only \(names.joined(separator: " or ")) may answer",
@@ -163,7 +168,7 @@ extension RunState {
   package var hasSomethingToUndo: Bool {
     if !barrier().isEmpty {
       return permittedUndoOrder(index.root, Instance("")).joined().contains {
-        tasks[$0]?.isUndoneWell != true && !Participation(of: $0.target, in: self).isLeftBehind
+        tasks[$0]?.isUndoneWell != true && !isLeftBehind($0)
       }
     }
     let undoable = index.steps.filter { step in
@@ -175,7 +180,7 @@ extension RunState {
     let paths = Set(undoable.map(\.path))
     return !paths.isEmpty
       && tasks.values.contains {
-        $0.isTouched && paths.contains($0.id.step) && !isUndone($0.id) && !Participation(of: $0.id.target, in: self).isLeftBehind
+        $0.isTouched && paths.contains($0.id.step) && !isUndone($0.id) && !isLeftBehind($0.id)
       }
   }
 
@@ -250,6 +255,9 @@ extension RunState {
   /// Where tasks of one step ran: ` on db-1`. A local step runs once per enclosing batch, and then the
   /// batch's hosts are named: ` for db-1`.
   func place(_ ids: [TaskID]) -> String {
+    if let first = ids.first, first.host != nil, case let site = site(of: first), site != first.target {
+      return itemSuffix(ids) + Words.place([site.name]) + " for " + Words.list(ids.compactMap(\.host).withoutRepeats)
+    }
     let text = Words.place(ids.map(\.host))
     guard text.isEmpty, let names = batchNames(ids) else { return itemSuffix(ids) + text }
     return itemSuffix(ids) + " for " + names

@@ -373,6 +373,7 @@ extension ForecastRow.Reason {
     case .timing: "because it depends on which parallel branch finishes first"
     case .output(let name, let step): "before \(step) has run, which provides \(name)"
     case .blocked(let step): "as the run would stop at \(step) first"
+    case .notReached: "before the run gets there"
     case .alternative: "unless the alternatives before it fail"
     case .secret(let name): "without the secret \(name), which can't be read here"
     }

@@ -196,7 +196,12 @@ package struct HistoryRows {
       answered.insert(id)
       decide(id, time, .decision, words.decision(.answered), by: by, "\(name) = \(value.inputText)")
     case .stepStarted(let step, let hosts): currentHosts?[step] = Set(hosts)
-    case .refreshed, .roundBegun, .questionAsked, .rollbackContinued: break
+    case .refreshed, .roundBegun, .questionAsked, .rollbackContinued, .filesRead, .waitEnded: break
+    case .approvalLapsed(let id):
+      answered.remove(id)
+      decide(id, time, .event, words("to be asked again: the proposal has changed", "à redemander : la proposition a changé"))
+    case .overridden(let safeguard, let by):
+      add(time, .decision, safeguard.rawValue + words(" overridden", " outrepassé"), by: by)
     case .rediscovered(let id, let name, let value):
       currentHosts = currentHosts ?? [:]
       decide(

@@ -25,7 +25,7 @@ package struct Commands: Hashable, Sendable {
 
   /// The command for a new run of the same runbook, with the same inputs and options.
   ///
-  /// - Parameter hosts: replaces the old run's `--limit`.
+  /// - Parameter hosts: replaces the old run's `--limit`; empty for none.
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
     var words = [file(of: state)]
     for input in state.plan.inputs {
@@ -35,7 +35,7 @@ package struct Commands: Hashable, Sendable {
       words += ["--input", input.name + "=" + value.inputText]
     }
     if let inventory = state.description?.inventory { words += ["--inventory", inventory] }
-    let limit = hosts.map { [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
+    let limit = hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
     words += limit.flatMap { ["--limit", $0] }
     // If this process got no connection options, use those stored with the run.
     if runFlags.isEmpty { words += state.description?.connection ?? [] }
@@ -112,6 +112,8 @@ package struct Commands: Hashable, Sendable {
   package func logs(_ run: String, _ task: String) -> String {
     "reprise logs \(run) \(Self.quoted(task))" + stateFlags
   }
+
+  func diff(_ run: String) -> String { "reprise diff \(run)" + stateFlags + hostFlags }
 
   package func show(_ run: String) -> String { "reprise show \(run)" + stateFlags }
   package func history(_ run: String) -> String { "reprise history \(run)" + stateFlags }

@@ -5,17 +5,31 @@ package enum LimitText {
   /// `Only on db-1: 1 of the 3 hosts of db, none of control`; nothing where nothing was limited.
   package static func lines(_ plan: Plan, _ binding: Binding) -> [Line] {
     guard let lost = binding.lost else { return [] }
+    let steps = binding.delegates == nil ? [] : PlanIndex(plan).steps
+    func servesOnlyAsDelegate(_ group: GroupID) -> Bool {
+      steps.contains { $0.delegate == group } && !steps.contains { $0.group == group }
+    }
     let groups = plan.groups.compactMap { group -> String? in
-      guard let gone = lost[group.id]?.count else { return nil }
+      guard let gone = lost[group.id]?.count, !servesOnlyAsDelegate(group.id) else { return nil }
       let left = binding.groups[group.id]?.count ?? 0
       return left == 0
         ? "none of \(group.name)" : "\(left) of the \(left + gone) hosts of \(group.name)"
     }
+    let members = Set(binding.groups.values.joined())
     return [
       Line(
-        "Only on \(Words.list(binding.hosts.map(\.name))): " + groups.joined(separator: ", "),
+        "Only on \(Words.list(binding.hosts.map(\.name).filter(members.contains))): " + groups.joined(separator: ", "),
         .attention)
     ]
+  }
+
+  /// Before the start: the steps that the limit is known to leave without hosts.
+  package static func warning(_ state: RunState) -> [Line] {
+    let steps = Narrowing(state).skippedSteps
+    if steps.isEmpty { return [] }
+    var line = Line("warning", .attention)
+    line.append(": --limit leaves no host for \(Words.list(steps, most: 12)); later steps run without \(steps.count == 1 ? "it" : "them")")
+    return [line]
   }
 
   /// ` only on db-1`, to append to a sentence; empty without a limit.

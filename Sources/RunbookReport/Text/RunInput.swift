@@ -33,9 +33,7 @@ package struct RunInput: Hashable, Sendable {
   }
 
   /// `Inputs: target=staging  force=false`, wrapped; nothing for a run without inputs.
-  ///
-  /// - Parameter maxLines: if more are needed, the last line refers to `reprise show` instead.
-  package static func lines(of state: RunState, width: Int = 79, maxLines: Int = .max) -> [Line] {
+  package static func lines(of state: RunState, width: Int = 79) -> [Line] {
     var lines: [Line] = []
     for input in all(of: state) {
       let item = Line(input.assignment, input.source == .given ? .strong : nil)
@@ -46,8 +44,7 @@ package struct RunInput: Hashable, Sendable {
       }
       lines[lines.count - 1].append(item)
     }
-    guard lines.count > maxLines else { return lines }
-    return lines.prefix(maxLines - 1) + [Line("        … `reprise show` lists them all", .quiet)]
+    return lines
   }
 }
 

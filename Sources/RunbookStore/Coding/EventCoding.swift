@@ -174,6 +174,12 @@ extension Event {
     case "scopeReopened": self = try .scopeReopened(json("scope"))
     case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
     case "driftIgnored": self = try .driftIgnored(by: json("by"))
+    case "overridden": self = try .overridden(json("safeguard"), by: json("by"))
+    case "filesRead":
+      let (paths, checksums): ([String], [String]) = try (json("paths"), json("checksums"))
+      self = try .filesRead(Dictionary(zip(paths, checksums)) { $1 }, json("for"))
+    case "waitEnded": self = .waitEnded
+    case "approvalLapsed": self = try .approvalLapsed(json("task"))
     default: throw .unknown(what: "event", name: name)
     }
   }
@@ -322,6 +328,12 @@ extension JSONWriter {
     case .noReturnOverridden(let by, let file):
       fields(("event", "noReturnOverridden"), ("by", by), ("file", file))
     case .driftIgnored(let by): fields(("event", "driftIgnored"), ("by", by))
+    case .overridden(let safeguard, let by): fields(("event", "overridden"), ("safeguard", safeguard), ("by", by))
+    case .filesRead(let checksums, let reading):
+      let pairs = checksums.sorted { $0.key < $1.key }
+      fields(("event", "filesRead"), ("for", reading), ("paths", pairs.map(\.key)), ("checksums", pairs.map(\.value)))
+    case .waitEnded: fields(("event", "waitEnded"))
+    case .approvalLapsed(let task): fields(("event", "approvalLapsed"), ("task", task))
     case .adopted(let adoption):
       fields(("event", "adopted"))
       fields(of: adoption)

@@ -113,6 +113,8 @@ extension Attempt.Purpose: JSONPart {}
 extension OutputStream: JSONPart {}
 extension SkipReason: JSONPart {}
 extension PollRound: JSONPart {}
+extension Safeguard: JSONPart {}
+extension FileReading: JSONPart {}
 extension Doubt: JSONPart {}
 extension DoubtDecision: JSONPart {}
 extension Decider: JSONPart {}

@@ -11,6 +11,7 @@ import RunbookReport
 
   func register(on routes: RouterGroup<Visit>) {
     routes.post("answer") { try await answer($1) }
+    routes.post("diff") { try await differences($1) }
     for name in RunDecision.names {
       routes.post(RouterPath(name)) { try await decide(name, $1) }
     }
@@ -34,6 +35,15 @@ import RunbookReport
     return try await response(to: outcome, visit)
   }
 
+  private func differences(_ visit: Visit) async throws -> Response {
+    let done = try await control.differences(
+      of: visit.parameter("run"), asJSON: true, for: visit.guest)
+    guard [ExitStatus.done, .unreachable].map(\.rawValue).contains(done.exitStatus) else {
+      throw RunLauncher.Refusal(reason: done.errors)
+    }
+    return Paging.page(done.lines.map(String.init), next: nil, digest: nil)
+  }
+
   private func decide(_ name: String, _ visit: Visit) async throws -> Response {
     let known = RunDecision.Option.allCases
     let possible = known.filter { RunDecision(name: name, task: nil, options: [$0]) != nil }
@@ -43,6 +53,7 @@ import RunbookReport
     if RunDecision(name: name, task: nil, options: [], without: [""]) != nil {
       fields.insert("without")
     }
+    if !Safeguard.overridable(by: name).isEmpty { fields.insert("override") }
     let body = try JSONBody(visit, fields: fields)
     let options = try Set(possible.filter { try body.flag($0.rawValue) })
     let seen = try body.required("seen")
@@ -52,7 +63,8 @@ import RunbookReport
         without: body.strings("without"))
     else { throw RunControl.Refusal.notAvailable }
     let outcome = try await control.decide(
-      decision, on: visit.parameter("run"), seen: seen, by: visit.guest)
+      decision, overriding: body.overrides(of: name), on: visit.parameter("run"), seen: seen,
+      by: visit.guest)
     return try await response(to: outcome, visit)
   }
 

@@ -1,4 +1,5 @@
 import Hummingbird
+import RunbookApp
 import RunbookCore
 
 /// The JSON object that a request carries. A field of the wrong type or name is a bad request, so that a
@@ -54,6 +55,18 @@ struct JSONBody {
       throw Self.invalid("`\(name)` must be an array of one or more strings.")
     }
     return texts
+  }
+
+  /// The member `override`: names of safeguards that the command takes.
+  func overrides(of command: String) throws -> [Safeguard] {
+    let possible = Safeguard.overridable(by: command)
+    return try strings("override").map { name in
+      guard let safeguard = possible.first(where: { $0.rawValue == name }) else {
+        throw Self.invalid(
+          "`override` may have \(possible.map(\.rawValue).joined(separator: ", ")).")
+      }
+      return safeguard
+    }
   }
 
   /// An object of strings, numbers and booleans, as the text that `--input` would get.

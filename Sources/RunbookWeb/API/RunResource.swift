@@ -22,6 +22,7 @@ struct RunResource: Encodable {
       listedName: state.listedName,
       revision: Revision(run, state).description,
       questions: run.isOver ? [] : Question.all(in: state, for: reader),
+      proposal: run.isOver || state.question == nil ? nil : Proposed(state),
       doubts: state.unsettled.map { Doubt($0, state) },
       failures: situation.failures.filter { !$0.isCancelled }.prefix(Self.mostFailures).map {
         Failure($0, result: situation.result)
@@ -29,8 +30,9 @@ struct RunResource: Encodable {
       notUndoneYet: situation.stillChanged.temporary.map(\.description),
       notAppliedYet: situation.stillChanged.unapplied.map(\.description),
       leftHalfDone: situation.stillChanged.dropped.map(\.description),
-      decisions: situation.decisions.filter(reader.mayMake).map(Decision.init),
-      leftBehind: situation.leftBehind.map(LeftBehind.init), result: situation.result)
+      decisions: situation.decisions.filter(reader.mayMake).map { Decision($0, state) },
+      leftBehind: situation.leftBehind.map(LeftBehind.init),
+      skippedByLimit: situation.skippedByLimit, result: situation.result)
   }
 
   /// Both parts share one object.
@@ -45,6 +47,7 @@ struct RunResource: Encodable {
     let listedName: String
     let revision: String
     let questions: [Question]
+    let proposal: Proposed?
     let doubts: [Doubt]
     let failures: [Failure]
     let notUndoneYet: [String]
@@ -52,7 +55,32 @@ struct RunResource: Encodable {
     let leftHalfDone: [String]
     let decisions: [Decision]
     let leftBehind: [LeftBehind]
+    let skippedByLimit: [String]
     let result: StatedResult?
+  }
+
+  private struct Proposed: Encodable {
+    struct File: Encodable {
+      let path: String
+      let sha256: String?
+    }
+
+    let inputs: [String: String]
+    let hosts: [String]
+    let skippedSteps: [String]
+    let files: [File]
+    let edits: [String]
+    let authors: [String]
+
+    init(_ state: RunState) {
+      let proposal = Proposal(state)
+      inputs = Dictionary(
+        RunInput.all(of: state).filter { $0.source != .secret }.map { ($0.name, $0.value) }
+      ) { $1 }
+      (hosts, skippedSteps, authors) = (proposal.hosts, proposal.skippedSteps, state.authors)
+      files = proposal.files.map { File(path: $0, sha256: $1) }
+      edits = proposal.edits.map { ReportWords(.en).text(of: $0) }
+    }
   }
 
   private struct Question: Encodable {
@@ -105,14 +133,17 @@ struct RunResource: Encodable {
     let decision: String
     let task: String?
     let ignoreDrift: Bool?
+    let override: [String]?
     let allHosts: Bool?
     let pastPointOfNoReturn: Bool?
     let without: [String]?
 
-    init(_ offered: RunDecision) {
+    init(_ offered: RunDecision, _ state: RunState) {
       decision = offered.name
       task = offered.task?.description
-      ignoreDrift = offered.option == .ignoreDrift ? true : nil
+      let overrides = offered.option == .ignoreDrift ? state.offeredOverrides : []
+      override = overrides.map(\.rawValue).unlessEmpty
+      ignoreDrift = overrides.contains(where: Safeguard.drift.contains) ? true : nil
       allHosts = offered.option == .allHosts ? true : nil
       pastPointOfNoReturn = offered.option == .pastPointOfNoReturn ? true : nil
       without = offered.hostsToLeave.unlessEmpty

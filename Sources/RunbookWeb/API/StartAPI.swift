@@ -24,7 +24,7 @@ import RunbookReport
   }
 
   private func preview(_ visit: Visit) async throws -> Response {
-    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit"])
+    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit", "override"])
     let asked = try request(body, visit)
     let preview = try await launcher.forecast(asked, asJSON: true)
     let done = preview.program
@@ -40,7 +40,7 @@ import RunbookReport
     guard (1...255).contains(key.count) else {
       throw JSONBody.invalid("`Idempotency-Key` must have 1 to 255 characters.")
     }
-    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit", "digest"])
+    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit", "override", "digest"])
     let digest = try body.string("digest").map { text in
       guard let digest = PreviewDigest(argument: text) else {
         throw JSONBody.invalid("`digest` must be the one that `/plans` has returned.")
@@ -86,7 +86,7 @@ import RunbookReport
   private func request(_ body: JSONBody, _ visit: Visit) throws -> RunLauncher.Request {
     try launcher.request(
       for: body.required("runbook"), inputs: body.scalars("inputs"),
-      limit: limit(body.string("limit")), by: visit.guest)
+      limit: limit(body.string("limit")), overriding: body.overrides(of: "run"), by: visit.guest)
   }
 
   /// A script's unset variable must not mean all hosts.

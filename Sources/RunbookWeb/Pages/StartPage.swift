@@ -28,13 +28,20 @@ enum StartPage {
   ///   - refusal: why the reader's last click has started nothing.
   static func form(
     _ name: String, _ inputs: GuestInputs, given: [String: String], preview: RunLauncher.Preview?, refusal: String?,
-    language: ReportWords.Language
+    mayOverride: Bool, language: ReportWords.Language
   ) -> Markup {
     let (plan, words) = (inputs.plan, ReportWords(language))
     let found = preview.map {
       ColouredText(String(decoding: $0.program.output, as: UTF8.self) + $0.program.errors).markup
     }
     let note: Markup? = refusal.map { .alert(RefusalPage.title(language), $0) }
+    let override: Markup? =
+      mayOverride && given["limit"]?.isEmpty == false
+      ? """
+      <label><input type="checkbox" name="override" value="\(Safeguard.skippedGuard.rawValue)"\
+      \(given["override"] == nil ? "" : " checked")> \(Safeguard.skippedGuard.rawValue)\(words.colon) \
+      \(words.effect(ofOverriding: .skippedGuard))</label>
+      """ : nil
     let forecast = Markup.panel(
       words("What it would do", "Ce qu'elle ferait"), found.map { "<pre>\($0)</pre>" } ?? "")
     let run: Markup? = preview?.digest.map {
@@ -51,7 +58,7 @@ enum StartPage {
       <input type="hidden" name="once" value="\(once)">
       \(InputFields(inputs: inputs, given: given, words: words).markup)
       <label class="field"><b>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))</b>
-      <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>
+      <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>\(override)
       <div class="buttons"><button name="do" value="plan"\(run == nil ? " class=\"primary\"" : "" as Markup)>\
       \(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>\(run)</div></form>\(forecast)</div>
       """

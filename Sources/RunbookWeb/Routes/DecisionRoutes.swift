@@ -10,6 +10,7 @@ import RunbookReport
 
   func register(on routes: RouterGroup<Visit>) {
     routes.post("answer") { try await answer($1) }
+    routes.post("diff") { try await differences($1) }
     for name in RunDecision.names {
       routes.post(RouterPath(name)) { try await decide(name, $1) }
     }
@@ -28,6 +29,17 @@ import RunbookReport
     }
   }
 
+  private func differences(_ visit: Visit) async throws -> Response {
+    let run = try visit.parameter("run")
+    do {
+      let done = try await control.differences(of: run, asJSON: false, for: visit.guest)
+      return visit.page(
+        DiffPage.body(done, of: run, visit.words), title: DiffPage.title(visit.words))
+    } catch let refusal as RunLauncher.Refusal where refusal.kind != .busy {
+      return visit.page(refusing: refusal.reason, back: Markup.address("run", run))
+    }
+  }
+
   private func decide(_ name: String, _ visit: Visit) async throws -> Response {
     let (form, seen) = (visit.form, visit.form["seen"])
     let given = RunDecision(name: name, fields: form)
@@ -37,8 +49,9 @@ import RunbookReport
     guard let decision, seen != nil || isReleasedForm else {
       throw HTTPError(.badRequest, message: "This form is incomplete. Reload the page.")
     }
+    let overrides = try Safeguard.all(in: form)
     return try await redirect(visit, askingAgainAt: decision) {
-      try await control.decide(decision, on: $0, seen: seen, by: visit.guest)
+      try await control.decide(decision, overriding: overrides, on: $0, seen: seen, by: visit.guest)
     }
   }
 
@@ -56,7 +69,7 @@ import RunbookReport
     } catch let refusal as RunControl.Refusal {
       switch refusal {
       case .stale, .notAvailable, .noSuchHost: note = "stale"
-      case .changed:
+      case .changed, .laterRuns:
         if let decision {
           let query = decision.fields + [("note", "changed")]
           return .redirect(to: Markup.address("run", run, decision.name, query: query))
@@ -76,5 +89,17 @@ import RunbookReport
       return visit.page(refusing: refusal.reason, back: Markup.address("run", run))
     }
     return .redirect(to: Markup.address("run", run, query: [("note", note)]))
+  }
+}
+
+extension Safeguard {
+  /// Those in the field `override`, separated by commas.
+  static func all(in form: [String: String]) throws -> [Safeguard] {
+    try (form["override"] ?? "").split(separator: ",").map { name in
+      guard let safeguard = Safeguard(rawValue: String(name)) else {
+        throw HTTPError(.badRequest, message: "This form is damaged. Reload the page.")
+      }
+      return safeguard
+    }
   }
 }

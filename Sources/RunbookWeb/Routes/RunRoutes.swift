@@ -53,8 +53,10 @@ import RunbookSystem
     guard let option = DecisionOption(decision, view) else {
       return .redirect(to: Markup.address("run", view.run, query: [("note", "stale")]))
     }
+    let later = name == "rollback" ? try await LaterRun.all(after: view.state, in: runs.store) : []
     let body = ConfirmationPage(
-      view: view, option: option, isRepeated: visit.query["note"] == "changed"
+      view: view, option: option, isRepeated: visit.query["note"] == "changed",
+      laterRuns: later.map { visit.guest.rights.has(.view, for: $0.listedName) ? $0 : nil }
     ).body
     return visit.page(visit.personalized(body), title: option.text.label)
   }

@@ -46,7 +46,7 @@ import RunbookSystem
     let inputs = try launcher.inputs(of: name(visit), for: visit.guest)
     let body = StartPage.form(
       name(visit), inputs, given: given, preview: preview, refusal: refusal,
-      language: visit.language)
+      mayOverride: visit.guest.rights.has(.force, for: name(visit)), language: visit.language)
     var response = visit.page(visit.personalized(body), title: inputs.plan.title ?? name(visit))
     if refusal != nil { response.status = .conflict }
     return response
@@ -57,7 +57,7 @@ import RunbookSystem
     do {
       let request = try launcher.request(
         for: name(visit), inputs: InputFields.read(visit.form, plan), limit: visit.form["limit"],
-        by: visit.guest)
+        overriding: Safeguard.all(in: visit.form), by: visit.guest)
       guard visit.form["do"] == "run" else {
         return try await form(
           visit, given: visit.form, preview: launcher.forecast(request, asJSON: false))

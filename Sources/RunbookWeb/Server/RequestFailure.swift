@@ -88,6 +88,13 @@ struct RequestFailure {
     case .expired: (.conflict, "notAsked", "The time to answer that question has ended.")
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
     case .lacks(let role): (.forbidden, "forbidden", role.lack)
+    case .laterRuns(let ids):
+      (
+        .conflict, "laterRuns",
+        "Later runs have held this run's lock or changed its files"
+          + (ids.isEmpty ? "" : ": " + ids.joined(separator: ", "))
+          + ". Nothing was done. To roll back anyway needs the role `force` and the override `later-runs`."
+      )
     case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)
     case .invalidValue(let reason): (.conflict, "invalidValue", "Invalid answer: \(reason).")
     }

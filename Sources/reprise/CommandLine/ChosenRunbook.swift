@@ -11,6 +11,7 @@ struct ChosenRunbook: ParsableArguments {
   var name: String
   @OptionGroup var given: InputOptions
   @OptionGroup var limit: LimitOption
+  @OptionGroup var override: OverrideOption
   @OptionGroup var hosts: HostOptions
   @OptionGroup var place: RunbookOptions
   /// For `reprise serve`: the guest may not override safeguards.
@@ -31,11 +32,28 @@ struct ChosenRunbook: ParsableArguments {
       Output.error.write(DiagnosticRenderer.render(warnings, color: style.isColored) + "\n")
     }
     let limited = try binding.limited(to: limit.words, loaded.plan)
-    if keepApprovals, let skipped = LimitedApprovals(loaded.plan, limited).firstSkipped {
+    guard limited.lost != nil else { return (loaded, limited) }
+    let state = RunState(plan: loaded.plan, binding: limited)
+    if keepApprovals, let skipped = LimitedApprovals(state).firstAtRisk {
       throw .usage(
-        "with this limit, `\(skipped.change)` could run without the approval of `\(skipped.question)`",
+        "with this limit, `\(skipped.change)` could run without the approval of `\(skipped.guard)`",
         help: "include the hosts that this question depends on, or start without a limit")
     }
+    Output.error.write(LimitText.warning(state).rendered(style))
     return (loaded, limited)
+  }
+
+  /// The safeguards that a run overrides from its start.
+  ///
+  /// - Throws: if the limit skips a guard, and that is not among them.
+  func overrides(for plan: Plan, _ binding: Binding) throws(CommandError) -> Set<Safeguard> {
+    let overrides = try override.safeguards(of: "run")
+    guard binding.lost != nil, !overrides.contains(.skippedGuard),
+      let skipped = LimitedApprovals(RunState(plan: plan, binding: binding)).firstSkipped
+    else { return overrides }
+    throw .usage(
+      "with this limit, `\(skipped.change)` would run without `\(skipped.guard)`",
+      help: "include a host of that step. To do without it"
+        + (keepApprovals ? " needs the role `force`" : ", add `--override \(Safeguard.skippedGuard.rawValue)`"))
   }
 }

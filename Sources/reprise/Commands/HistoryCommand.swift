@@ -161,7 +161,8 @@ private struct EventFilter {
       .compared(let id, _, _), .rollbackContinued(let id, _),
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),
       .rollbackSkipped(let id, _), .answered(let id, _, _, _), .rediscovered(let id, _, _),
-      .refreshed(let id, _), .roundBegun(let id, _), .questionAsked(let id, _), .taskReopened(let id, _):
+      .refreshed(let id, _), .roundBegun(let id, _), .questionAsked(let id, _), .taskReopened(let id, _),
+      .approvalLapsed(let id):
       return (id.step, id.host)
     case .outputReceived(let key, _, _, _, _), .outputSkipped(let key, _, _, _, _, _),
       .probeAnswered(let key, _, _), .exchangeEnded(let key, _, _), .secretsSealed(let key, _):
@@ -175,7 +176,7 @@ private struct EventFilter {
     case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
     case .runStarted, .featureUsed, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
-      .locksTaken, .stopRequested,
+      .locksTaken, .stopRequested, .overridden, .filesRead, .waitEnded,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .driftIgnored, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
       return (nil, nil)

@@ -31,6 +31,9 @@ struct ResumeCommand: Command {
       With `--limit` nothing starts on other hosts. Later steps wait until a step has finished on \
       all of its hosts, and a rollback waits until it can undo them all: the run exits with 75 and \
       lists the pending hosts.
+
+      The safeguards of `--override`:
+      \(OverrideOption.table(of: "resume"))
       """)
 
   static let isOutputOnly = false
@@ -59,11 +62,8 @@ struct ResumeCommand: Command {
   var seen: String?
   @Flag(help: "Continue with the edited runbook, after showing what changed.")
   var adopt = false
-  @Flag(
-    help: """
-      Continue even if a lasting check no longer passes, a host was reinstalled, or a rollback \
-      can't reach a host to lock it.
-      """)
+  @OptionGroup var override: OverrideOption
+  @Flag(help: "Override all those safeguards but skipped-guard. Prefer --override.")
   var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup var answers: AnswerOptions
@@ -89,6 +89,7 @@ struct ResumeCommand: Command {
       common: common, hosts: hosts, driving: driving,
       // With `--adopt`, `--yes` accepts only the edit, not the run's later questions.
       confirmsAll: consent.confirmsAll && !adopt, isJSON: json, answers: answers.presets)
+    let overrides = try override.safeguards(of: "resume")
     let store = try await common.location.openStore()
     guard let summary = try await chosenRun(store) else { return .usage }
     if !adopt, !given.inputs.isEmpty || given.inventory != nil {
@@ -110,7 +111,11 @@ struct ResumeCommand: Command {
       only = try HostLimit.hosts(
         limit.words, of: try await store.state(of: summary.id))
     }
-    if !without.hosts.isEmpty { try without.check(against: try await store.state(of: summary.id)) }
+    if !without.hosts.isEmpty {
+      let state = try await store.state(of: summary.id)
+      try without.check(against: state)
+      try Person.current.mayEdit(state)
+    }
     var edited: EditedRunbook?
     var options = manner.driveOptions
     if adopt {
@@ -123,6 +128,7 @@ struct ResumeCommand: Command {
       }
       let state = try await store.state(of: summary.id)
       let read = try EditedRunbook.of(state, inputs: given.values(), inventory: given.inventory)
+      try Person.current.mayEdit(state, to: read.plan)
       if !read.warnings.isEmpty {
         Output.error.write(
           DiagnosticRenderer.render(read.warnings, color: common.errorStyle.isColored) + "\n")
@@ -133,7 +139,7 @@ struct ResumeCommand: Command {
     let resumeOptions = GivenOptions(
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, approved: approve,
       skippedRollbacks: skipRollback.map { TaskName($0) },
-      ignoresDrift: ignoreDrift, only: only?.sorted(), without: without.hosts,
+      ignoresDrift: ignoreDrift, overrides: overrides, only: only?.sorted(), without: without.hosts,
       seen: adopt ? nil : seen, edited: edited)
     let resumed: Result<RunSession, ResumeProblem>
     do {
@@ -287,7 +293,8 @@ struct ResumeCommand: Command {
       to: edited.plan, edited.binding, commands: manner.commands)
     manner.output.write((text.lines + text.repeated(review.repeated) + text.kept(review.keptValues)).rendered(manner.style))
     var problems = review.problems
-    if problems.isEmpty, !ignoreDrift, !review.hostsToRecognize.isEmpty {
+    if problems.isEmpty, !ignoreDrift, try !override.safeguards(of: "resume").contains(.replacedHost),
+      !review.hostsToRecognize.isEmpty {
       let access = manner.knowing(state.description).hosts.access
       problems = await ReplacedHosts.among(review.hostsToRecognize, of: state.runID, access)
         .map(AdoptionProblem.hostReplaced)
@@ -324,6 +331,7 @@ struct ResumeCommand: Command {
     words += rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
     words += skipRollback.flatMap { ["--skip-rollback", $0] }
     words += given.inputs.flatMap { ["--input", $0] }
+    words += override.given.flatMap { ["--override", $0] }
     if let inventory = given.inventory { words += ["--inventory", inventory] }
     return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.words)
       + Commands.without(without.hosts)
@@ -370,6 +378,7 @@ private struct GivenOptions: Sendable {
   var approved: [String]
   var skippedRollbacks: [TaskName]
   var ignoresDrift: Bool
+  var overrides: Set<Safeguard>
   var only: [String]?
   var without: [String]
   var seen: String?
@@ -401,6 +410,7 @@ private struct GivenOptions: Sendable {
       resumeOptions.approved += paths
     }
     resumeOptions.ignoresDrift = ignoresDrift
+    resumeOptions.overrides = overrides
     resumeOptions.only = only
     return resumeOptions
   }

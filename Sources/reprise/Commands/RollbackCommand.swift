@@ -22,6 +22,12 @@ struct RollbackCommand: Command {
       completes. `reprise resume --skip-rollback STEP` continues without a rollback that keeps \
       failing. \
       At a point of no return it exits with 1, and `reprise resume` runs forward again.
+
+      If later runs have held this run's lock or changed its files, it names them and asks. Without a \
+      terminal it exits with 75.
+
+      The safeguards of `--override`:
+      \(OverrideOption.table(of: "rollback"))
       """)
 
   static let isOutputOnly = false
@@ -33,6 +39,7 @@ struct RollbackCommand: Command {
   @Flag(help: "Also undo the steps before a point of no return. This is journaled.")
   var pastPointOfNoReturn: Bool = false
   @Flag(help: "Close a run that was copied elsewhere, if that copy is lost.") var copyIsLost = false
+  @OptionGroup var overriding: OverrideOption
   @OptionGroup var without: WithoutOption
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
@@ -43,6 +50,7 @@ struct RollbackCommand: Command {
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving, confirmsAll: consent.confirmsAll, isJSON: json
     )
+    var overrides = try overriding.safeguards(of: "rollback")
     let store = try await common.location.openStore()
     let summary = try await store.find(run)
     guard run != nil else {
@@ -57,7 +65,9 @@ struct RollbackCommand: Command {
     let leaving = state.abandoning(without.hosts, by: Person.current.description)
     state = state.assuming(leaving)
     let override = pastPointOfNoReturn ? .flag : state.fileOverride
+    let later = state.copiedTo == nil || copyIsLost ? try await LaterRun.all(after: state, in: store) : []
     if dryRun {
+      manner.output.write(lines(about: later).rendered(manner.style))
       let preview = state.rollbackPreview(pastPointOfNoReturn: override != nil)
       let note = Line(
         "Dry run: nothing was changed, and the hosts were not checked for newer changes.")
@@ -73,10 +83,14 @@ struct RollbackCommand: Command {
         NoReturnText(state, commands: manner.commands).refusal.rendered(manner.style))
       return .failed
     }
+    if !later.isEmpty {
+      guard agrees(despite: later, to: summary.id, isOverridden: overrides.contains(.laterRuns), manner) else { return .stopped }
+      overrides.insert(.laterRuns)
+    }
     guard
       let session = try await RunSession.end(
-        summary.id, as: .undone, in: store, copyIsLost: copyIsLost, override: override,
-        without: without.hosts,
+        summary.id, as: .undone, in: store, copyIsLost: copyIsLost || overrides.contains(.lostCopy), override: override,
+        without: without.hosts, overrides: overrides,
         options: manner.driveOptions)
     else {
       throw CommandError.rolledBack(
@@ -95,6 +109,31 @@ struct RollbackCommand: Command {
         Line(lead).ending(with: manner.commands.rollback(before.id)).rendered(manner.style))
     }
     return status
+  }
+
+  private func lines(about later: [LaterRun]) -> [Line] {
+    if later.isEmpty { return [] }
+    return [Line("Later runs may have built on this one. A rollback can undo their work too:", .attention)]
+      + later.map { run in
+        var line = Line("  ")
+        line.append(run.summary.id, .strong)
+        line.append("  \(run.listedName), \(ClockText.local.dateAndMinute(run.summary.started)): " + run.reason(ReportWords(.en)))
+        return line
+      }
+  }
+
+  @MainActor private func agrees(
+    despite later: [LaterRun], to run: String, isOverridden: Bool, _ manner: WatchedRun.Manner
+  ) -> Bool {
+    manner.output.write(lines(about: later).rendered(manner.style))
+    if isOverridden || consent.confirmsAll { return true }
+    if manner.isAttended, Terminal.isYes(to: "Roll back run \(run) anyway?", on: manner.output) { return true }
+    let flags =
+      (pastPointOfNoReturn ? " --past-point-of-no-return" : "") + (copyIsLost ? " --copy-is-lost" : "")
+      + Commands.without(without.hosts) + overriding.given.map { " --override " + $0 }.joined() + Safeguard.flag([.laterRuns])
+    let lead = Line("Nothing was undone. Roll those back first, newest first, or:  ")
+    manner.output.write(lead.ending(with: manner.commands.rollback(run + flags)).rendered(manner.style))
+    return false
   }
 
   /// The latest earlier run, finished or not, whose changes are still in place. A later run finds that work

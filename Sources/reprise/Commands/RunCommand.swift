@@ -51,7 +51,9 @@ struct RunCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let (loaded, binding) = try chosen.load(common.errorStyle)
-    if let previewed, try await previewed != PreviewDigest(of: loaded.plan, binding) {
+    let overrides = try chosen.overrides(for: loaded.plan, binding)
+    let uploads = previewed == nil ? [:] : await PreviewDigest.uploads(of: loaded.plan, binding)
+    if let previewed, try previewed != PreviewDigest(of: loaded.plan, binding, uploads: uploads) {
       Output.error.write("The runbook, its inputs, its hosts or its files have changed since the preview.\n")
       return .stopped
     }
@@ -98,7 +100,7 @@ struct RunCommand: Command {
       inventory: chosen.given.inventory, limit: chosen.limit.words, connection: chosen.hosts.kept,
       place: place, isQueued: queue,
       listedName: RunbookDirectory(path: chosen.place.directory).name(of: loaded.plan.origin.file),
-      key: startKey, options: manner.driveOptions)
+      key: startKey, overrides: overrides, previewed: uploads, options: manner.driveOptions)
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,

@@ -46,7 +46,8 @@ struct ShowCommand: Command {
     let tree =
       [head] + LimitText.lines(state.plan, state.binding) + StepGraphText(state, now: now).lines
     Output.standard.write(tree.rendered(common.style, width: common.tableWidth))
-    Output.standard.write(RunInput.lines(of: state).rendered(common.style))
+    let context = state.question == nil ? RunInput.lines(of: state) : ProposalText(state).lines(common.commands)
+    Output.standard.write(context.rendered(common.style))
     Output.standard.write(closing.linesForObserver.rendered(common.style))
     return .done
   }

@@ -7,7 +7,7 @@ struct ShownQuestion: Hashable, Sendable {
   let wording: String
 
   init?(_ task: TaskID?, in state: RunState) {
-    guard let task, let wording = state.wholeQuestion(task) else { return nil }
+    guard let task, let wording = state.wording(of: task) else { return nil }
     self.task = task
     self.wording = wording
   }

@@ -249,7 +249,7 @@ import Synchronization
     switch end {
     case .ended(let outcome): lines = text(.ended(outcome)).lines
     case .stopped(.waitingForPerson):
-      lines = RunInput.lines(of: state) + text(.stopped(.waitingForPerson)).lines
+      lines = ProposalText(state).lines(manner.commands) + text(.stopped(.waitingForPerson)).lines
     case .stopped(let reason): lines = text(.stopped(reason)).lines
     case .journalFailed(let error):
       Output.error.write(

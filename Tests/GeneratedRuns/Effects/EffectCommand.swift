@@ -25,6 +25,7 @@ package struct EffectCommand: Sendable, CustomStringConvertible {
     if passesNoReturn { words.append("--past-point-of-no-return") }
     let lists = [
       ("--without", options.without), ("--limit", options.only ?? []),
+      ("--override", options.overrides.map(\.rawValue).sorted()), ("--approve", options.approved),
       ("--accept", options.accepted.map { "\($0)" }),
       ("--rerun", options.rerun.map { "\($0)" }),
       ("--skip-rollback", options.skippedRollbacks.map { "\($0)" }),
@@ -50,7 +51,7 @@ package struct EffectCommand: Sendable, CustomStringConvertible {
         beginning: RunDescription(
           id: "sim", runbook: EffectRunbook.name, title: nil, operator: "test", machine: "here",
           leavesNotes: true),
-        in: state, by: opener)
+        in: state, overrides: options.overrides, by: opener)
     case .resume: try? RunOpening(resuming: state, options, by: opener)
     case .rollback:
       try? RunOpening(

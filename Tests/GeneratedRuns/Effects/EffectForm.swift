@@ -5,7 +5,7 @@ import Synchronization
 package enum EffectForm: CaseIterable, Sendable {
   case printedOutput, fetchedOutput, value, file, looks, confirms, asks, reboots, reconnects
   case defaultOutput, secretOutput, lastingOutput, freshOutput, agreedOutput
-  case local, onAny, onLeader, onFiltered, onOneHost, inPart, readsLeader
+  case local, onAny, onLeader, onFiltered, onOneHost, delegated, inPart, readsLeader
   case when, require, unless, unlessExpression
   case check, within, holdsFor, lastingCheck, expressionCheck, ownOutputCheck
   case retry, backsOff, timeout, rerunIfInterrupted, asUser, stepRollsBack, stepContinues
@@ -31,7 +31,7 @@ package enum EffectForm: CaseIterable, Sendable {
   /// Those of one set would be written in the same place.
   private static let alternatives: [Set<Self>] = [
     idle.union([.printedOutput, .fetchedOutput, .value, .file]), [.local, .onLeader, .onFiltered],
-    [.local, .onAny], [.local, .onOneHost], [.failsHalfway, .failsAtOnce],
+    [.local, .onAny], [.local, .onOneHost], [.local, .delegated], [.failsHalfway, .failsAtOnce],
     [.mayFail, .mayFailShare],
   ]
 

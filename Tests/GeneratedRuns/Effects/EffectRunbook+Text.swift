@@ -38,7 +38,8 @@ extension EffectRunbook {
 
       """,
       "hosts.tsv": "name\taddress\tport\trole\n"
-        + zip(Self.hosts, setting.ports).map { "\($0)\t127.0.0.1\t\($1)\tdb\n" }.joined(),
+        + zip(Self.hosts, setting.ports).map { "\($0)\t127.0.0.1\t\($1)\tdb\n" }.joined()
+        + (has(.delegated) ? "lb\t127.0.0.1\t22\tlb\n" : ""),
     ]
     for step in steps where step.has(.inPart) {
       files["parts/u\(step.id).runbook"] = step.part(setting)
@@ -60,7 +61,7 @@ extension EffectRunbook {
     guard let binding = bound.binding else {
       throw TestFailure(DiagnosticRenderer.render(bound.diagnostics))
     }
-    return RunState(plan: plan, binding: binding)
+    return RunState(plan: plan, binding: limit.map { binding.limited(to: [$0]) } ?? binding)
   }
 
   /// The runbook and its parts, for a person.
@@ -74,6 +75,7 @@ extension EffectRunbook {
     let head: [String?] = [
       "input tag = \"\(tag)\"",
       "hosts g\(has(.dispensable) ? " dispensable" : "") where role == \"db\"",
+      has(.delegated) ? "hosts lb is \"lb\"" : nil,
       has(.runRollsBack) ? "on failure rollback" : nil,
       has(.runContinues) ? "on failure continue" : nil,
       has(.lock)

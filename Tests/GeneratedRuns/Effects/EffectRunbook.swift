@@ -10,6 +10,8 @@ package struct EffectRunbook: Sendable {
     /// The number of the one execution of its action that fails, and of its check; 0 for none.
     package var failure: (action: Int, check: Int) = (0, 0)
     var user: String?
+    /// Makes a `confirm` show no value, and say this about who may answer.
+    var approvers: String?
 
     var name: String { "s\(id)" }
     package var makesItsOwnName: Bool { has(.printedOutput) || has(.fetchedOutput) }
@@ -28,6 +30,8 @@ package struct EffectRunbook: Sendable {
   /// The steps of one block share its forms.
   package var blocks: [[Step]] = []
   var tag = "x"
+  /// `--limit`
+  var limit: String?
 
   package var steps: [Step] { Array(blocks.joined()) }
   func step(_ id: Int) -> Step? { steps.first { $0.id == id } }

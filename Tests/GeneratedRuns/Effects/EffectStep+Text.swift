@@ -36,11 +36,12 @@ extension EffectRunbook.Step {
   private var place: String {
     has(.local)
       ? ""
-      : " on \(has(.onAny) ? "any " : "")\(group)\(has(.onOneHost) ? " where host == \"db2\"" : "")"
+      : " on \(has(.onAny) ? "any " : "")\(has(.delegated) ? "lb for " : "")\(group)\(has(.onOneHost) ? " where host == \"db2\"" : "")"
   }
 
   private var parameters: [(name: String, type: String)] {
     [("g", ": hosts"), ("tag", "")] + (group == "g" ? [] : [(group, ": hosts")])
+      + (has(.delegated) ? [("lb", ": hosts")] : [])
       + (has(.items) ? [("item", "")] : []) + (has(.readsLeader) ? [("leader", "")] : [])
   }
 
@@ -56,6 +57,7 @@ extension EffectRunbook.Step {
 
   private func action(_ setting: EffectSetting) -> String {
     if has(.looks) { return "check `ready \(id)\(leader)`" }
+    if let approvers { return "confirm \"Go on?\" \(approvers)" }
     if has(.confirms) { return "confirm \"Go on with $tag\(leader)?\"" }
     if has(.asks) { return "ask a\(id): int \"How many of $tag\(leader)?\"" }
     if has(.reboots) { return "reboot" }

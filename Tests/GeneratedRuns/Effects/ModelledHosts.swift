@@ -29,6 +29,7 @@ final class ModelledHosts: Sendable {
     var hasGrantedRights = false
     var leader = "db1"
     var log: [String] = []
+    var deeds: [GuardOracle.Deed] = []
     fileprivate var counts: [String: Int] = [:]
 
     var aftermath: Aftermath {
@@ -69,6 +70,13 @@ final class ModelledHosts: Sendable {
       let user = call.user.map { " as \($0)" } ?? ""
       world.log.append(
         "\(words.joined(separator: " ")) on \(call.host)\(user): \(result.status) \(result.output)")
+      if words[0] == "make" || words[0] == "ready" && result.status == 0,
+        let step = Int(words[1]).flatMap(world.runbook.step)
+      {
+        world.deeds.append(
+          words[0] == "make"
+            ? .action(Site(of: step, call)) : .requirementHeld(Site(of: step, call)))
+      }
       return result
     }
   }
@@ -163,6 +171,7 @@ final class ModelledHosts: Sendable {
       script.writes || script.undoes
     {
       let site = Site(of: step, call)
+      if script.writes { world.deeds.append(.action(site)) }
       let fails = script.writes && world.count("action \(step.id)") == step.failure.action
       if script.undoes {
         if step.has(.noRollback) || step.has(.noReturn) { world.wrongUndos.insert(site) }
@@ -196,7 +205,9 @@ final class ModelledHosts: Sendable {
 
 extension Site {
   init(of step: EffectRunbook.Step, _ call: SimulatedFleet.Call) {
-    let host = call.host == "local" && step.has(.rolling) ? call.values["g"] : nil
+    let host =
+      call.host == "local" && step.has(.rolling)
+      ? call.values["g"] : step.has(.delegated) ? call.values["host"] : nil
     self.init(step: step.id, host: host ?? call.host, item: call.values["item"])
   }
 }

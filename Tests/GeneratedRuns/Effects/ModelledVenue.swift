@@ -85,5 +85,13 @@ final class ModelledVenue: EffectVenue {
     }
   }
 
+  /// What the hosts have done since the last call.
+  func takeDeeds() -> [GuardOracle.Deed] {
+    hosts.world.withLock { world in
+      defer { world.deeds = [] }
+      return world.deeds
+    }
+  }
+
   func aftermath() -> Aftermath { hosts.world.withLock { $0.aftermath } }
 }

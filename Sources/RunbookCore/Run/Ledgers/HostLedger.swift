@@ -9,15 +9,20 @@ struct HostLedger: Codable, Sendable {
   private(set) var lostUnder: [String: Int] = [:]
   /// By inventory group, the last rows of the removed hosts. They tell whom a `where` was meant for.
   private(set) var removedRows: [GroupID: Set<Host>] = [:]
-  /// Steps that ran nowhere, and that an operator has chosen to do without at a point of no return.
-  private(set) var waivedSteps: Set<StepPath> = []
+  /// Steps that ran nowhere, and that an operator has chosen to do without.
+  private(set) var waivedSteps: Set<MissedStep> = []
+  /// Where each delegated step has run. It outlives a step that an adoption removes.
+  private(set) var sites: [StepPath: Target] = [:]
 
-  mutating func waive(_ steps: Set<StepPath>) { waivedSteps.formUnion(steps) }
+  mutating func waive(_ steps: some Sequence<MissedStep>) { waivedSteps.formUnion(steps) }
+
+  mutating func pin(_ site: Target, of step: StepPath) { sites[step] = site }
 
   mutating func remember(_ rows: [GroupID: Set<Host>]) { removedRows.merge(rows) { $0.union($1) } }
 
   mutating func rename(_ new: StepRenaming) {
-    waivedSteps = Set(waivedSteps.map { new($0) })
+    waivedSteps = Set(waivedSteps.map { MissedStep(path: new($0.path), safeguard: $0.safeguard) })
+    sites = Dictionary(sites.map { (new($0), $1) }) { $1 }
   }
 
   mutating func abandon(_ host: String, by person: String, epoch: Int) {

@@ -13,11 +13,13 @@ struct Lifecycle: Codable, Sendable {
   private(set) var isWithStandbys: Bool = false
   private(set) var wasClosed: Bool = false
   private(set) var isNoReturnOverridden: Bool = false
+  /// When an operator last chose to roll the run back in spite of later runs.
+  private(set) var laterRunsOverriddenAt: Timestamp?
   /// Where the run was copied after its final outcome.
   private(set) var copiedTo: String?
 
-  mutating func apply(_ event: Event) {
-    switch event {
+  mutating func apply(_ fact: Fact) {
+    switch fact.event {
     case .ownerTook(_, _, _, _, let isStandby):
       if isStandby { isWithStandbys = true }
       // Clear a cancel only if the run has ended. If the owner died while cancelling, finish the cancel first.
@@ -44,6 +46,7 @@ struct Lifecycle: Codable, Sendable {
     case .rollbackStarted:
       // While a cancel is pending only an operator can start a rollback, and that overrides the cancel.
       cancelledBy = nil
+    case .overridden(.laterRuns, _): laterRunsOverriddenAt = fact.time
     case .stepFailed, .taskEnded(_, .failed): isTriedAgain = false
     default: break
     }

@@ -50,8 +50,8 @@ extension RunState {
   private func mayProceedWithoutLocking(_ host: String) -> Bool {
     unreleasedHosts.contains(host) || Participation(of: .host(host), in: self).isLeftBehind
       || rollbacks[Instance("")] != nil
-        && (owner.isDriftIgnored
-          || tasks.values.contains { $0.id.host == host && $0.rollbackSkippedBy != nil })
+        && (owner.overrides.contains(.rollbackLock)
+          || tasks.values.contains { site(of: $0.id).name == host && $0.rollbackSkippedBy != nil })
   }
 
   /// Whether the run's rollback needs these hosts for nothing but their locks.
@@ -60,7 +60,7 @@ extension RunState {
     let pending = permittedUndoOrder(index.root, Instance(""), isForecast: true).joined()
       .filter { tasks[$0]?.isUndoneWell != true }
     let unlocked = hostsToLock.map(Target.host)
-    return Set(unlocked).subtracting(pending.map(\.target)).isSuperset(of: hosts)
+    return Set(unlocked).subtracting(pending.map(site(of:))).isSuperset(of: hosts)
   }
 
   private func name(of lock: LockDeclaration) -> String {

@@ -212,7 +212,7 @@ extension TaskState {
     phase = .toCome
     undo = .none
     attemptsInSeries = 0
-    confirmedBy = nil
+    (confirmedBy, hasLapsed) = (nil, false)
     answerDeadline = nil
     rollbackSkippedBy = nil
     lastAnswers = []

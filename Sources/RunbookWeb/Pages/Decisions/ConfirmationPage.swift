@@ -9,6 +9,8 @@ struct ConfirmationPage {
   let option: DecisionOption
   /// The reader has confirmed before, but the effects had changed by then.
   let isRepeated: Bool
+  /// For a rollback. Nil stands for a run that the reader may not see.
+  var laterRuns: [LaterRun?] = []
 
   private var words: ReportWords { view.words }
 
@@ -18,10 +20,35 @@ struct ConfirmationPage {
     <article class="card confirmation bad"><h1>\(option.text.label)\(words("?", " ?"))</h1>
     <p>\(option.text.explanation)</p>
     <p class="quiet">\(words("Current state", "État actuel"))\(words.colon) \(words.plainStatus(view.summary))</p>
-    \(consequences)<div class="buttons">\(option.form)\
+    \(later)\(consequences)<div class="buttons">\(form)\
     <a class="button" href="\(Markup.address("run", view.run))">\(words("Back to the run", "Retour à l'exécution"))</a>\
     </div></article>
     """
+  }
+
+  private var form: Markup {
+    if laterRuns.isEmpty { return option.form() }
+    guard !view.reader.roles.contains(.force) else { return option.form(overriding: [.laterRuns]) }
+    let text = words(
+      "Because of those runs, this needs the role force.",
+      "À cause de ces exécutions, il faut le rôle force.")
+    return "<p class=\"note\">\(text)</p>"
+  }
+
+  private var later: Markup {
+    let items = laterRuns.map { run -> Markup in
+      guard let run else {
+        return
+          "<li>\(words("A run that you can't see", "Une exécution que vous ne pouvez pas voir"))</li>"
+      }
+      return """
+        <li><a href="\(Markup.address("run", run.summary.id))"><b>\(run.summary.id)</b></a> \(run.listedName) \
+        <span class="quiet">\(run.reason(words))</span></li>
+        """
+    }
+    let heading = words(
+      "Later runs may have built on this one", "Des exécutions plus récentes peuvent en dépendre")
+    return items.isEmpty ? "" : "<h2>\(heading)</h2><ul id=\"later\" class=\"spaced\">\(items)</ul>"
   }
 
   private var note: Markup {

@@ -34,9 +34,14 @@ struct DecisionOption {
   }
 
   /// The form that makes the decision.
-  var form: Markup {
+  func form(overriding further: [Safeguard] = []) -> Markup {
     let style = isDestructive ? "danger primary" : isRecommended ? "primary" : ""
-    let hidden = decision.fields.map { Markup.hidden($0.0, $0.1) }
+    // "Resume anyway" overrides what its explanation names, and nothing else.
+    let overrides = (decision.option == .ignoreDrift ? view.state.offeredOverrides : []) + further
+    let fields =
+      decision.fields.filter { $0.0 != RunDecision.Option.ignoreDrift.field }
+      + (overrides.isEmpty ? [] : [("override", overrides.map(\.rawValue).joined(separator: ","))])
+    let hidden = fields.map { Markup.hidden($0.0, $0.1) }
     return view.form(
       decision.name, seen: view.revision.narrowed(to: decision, view.state),
       "\(hidden)<button class=\"decide \(style)\">\(text.label)</button>")
@@ -49,7 +54,7 @@ struct DecisionOption {
     // The label is part of the key, so that a button whose meaning changes counts as a new one.
     return """
       <li data-key="\(text.label) \(decision.task?.description ?? "")" data-decision="\(decision.name)\(decision.hostsToLeave.isEmpty ? "" : "-without")">\
-      \(isDestructive ? link : form)<p>\(text.explanation)</p></li>
+      \(isDestructive ? link : form())<p>\(text.explanation)</p></li>
       """
   }
 

@@ -36,20 +36,11 @@ struct DecisionText {
             "Continue aussi sur les hôtes hors de la limite \(view.state.limitWords.joined(separator: ", "))."
           )
         )
-      case .resume(ignoresDrift: true) where view.state.lacksPrecondition:
-        (
-          words("Resume anyway", "Reprendre malgré tout"),
-          words(
-            "Crosses the point of no return although an earlier step ran on no host.",
-            "Franchit le point de non-retour bien qu'une étape précédente n'ait tourné sur aucun hôte."
-          )
-        )
       case .resume(ignoresDrift: true):
         (
           words("Resume anyway", "Reprendre malgré tout"),
-          words(
-            "Continues although completed steps could not be verified again.",
-            "Continue bien que des étapes terminées n'aient pas pu être revérifiées.")
+          view.state.offeredOverrides.map { "\(words.effect(ofOverriding: $0)) (\($0.rawValue))" }
+            .joined(separator: " ")
         )
       case .rollback(pastPointOfNoReturn: false)
       where !view.state.barrier().isEmpty && view.state.fileOverride == nil:

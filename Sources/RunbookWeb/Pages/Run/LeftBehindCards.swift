@@ -1,14 +1,25 @@
 import RunbookCore
 import RunbookReport
 
-/// The hosts that a run continues without, and what it has left on each.
+/// The hosts that a run continues without, what it has left on each, and the steps that its limit leaves without any.
 struct LeftBehindCards {
   let view: RunView
 
   private static let mostHosts: Int = 20
   private var words: ReportWords { view.words }
 
-  var markup: Markup {
+  var markup: Markup { hosts + skipped }
+
+  private var skipped: Markup {
+    let steps = view.situation.skippedByLimit
+    if steps.isEmpty { return "" }
+    return """
+      <article class="card left-behind attention" data-key="skipped">\
+      <h2>\(ShownState.abandoned.glyph.markup) \(words.skippedByLimit)</h2><p>\(words.list(steps, most: 20))</p></article>
+      """
+  }
+
+  private var hosts: Markup {
     sections(for: view.situation.leftBehind, in: view.state) { host, facts in
       let title = words("was left behind", "a été abandonné")
       return """

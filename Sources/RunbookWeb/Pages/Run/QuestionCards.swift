@@ -47,6 +47,7 @@ struct QuestionCards {
       (words("If approved", "Après un oui"), isExpired ? "" : whatFollows(step)),
       (words("Latest checks", "Derniers contrôles"), latestChecks(before: step)),
       (words("Inputs", "Paramètres"), InputList(view: view).markup),
+      (words("Proposal", "Proposition"), proposal),
     ].filter { !$1.isEmpty }.map { title, content -> Markup in
       "<div><h3>\(title)</h3>\(content)</div>"
     }
@@ -55,6 +56,21 @@ struct QuestionCards {
       <h2 role="alert"\(text.count > 300 ? " class=\"long\"" : "" as Markup)>\(text)</h2>
       <p class="quiet">\(words("Step", "Étape")) \(step.path)\(view.place(of: ids))\(answerers)</p>\(list)\(warning)
       <div class="context">\(context)</div>\(isExpired ? "" : form(step, ids[0]))</article>
+      """
+  }
+
+  private var proposal: Markup {
+    let text = ProposalText(state)
+    let facts = text.facts(words).map { label, items -> (term: String, value: Markup) in
+      (label, "\(items.map { item -> Markup in "<div>\(item)</div>" })")
+    }
+    guard text.hasDiffs, !view.reader.roles.isDisjoint(with: [.approve, .start]) else {
+      return .definitions(facts)
+    }
+    return """
+      \(Markup.definitions(facts))<form method="post" action="\(Markup.address("run", view.run, "diff"))">\
+      <input type="hidden" name="token" value="\(RunPage.token)">\
+      <button>\(words("Show the diffs", "Voir les différences"))</button></form>
       """
   }
 

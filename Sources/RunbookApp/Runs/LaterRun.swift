@@ -1,0 +1,102 @@
+import Glibc
+import RunbookCore
+import RunbookEngine
+import RunbookReport
+
+/// A run that may have built on an older one: it has made changes since, under the same lock or to the same files.
+package struct LaterRun: Sendable {
+  package let summary: RunSummary
+  package let listedName: String
+  package let locks: [String]
+  package let files: [String]
+
+  private static let most: Int = 20
+
+  /// The newest of those whose changes are still in place. A run that holds one of the locks now keeps the rollback
+  /// from starting anyway, so then there are none.
+  @MainActor package static func all(after old: RunState, in store: any RunStore)
+    async throws(JournalError) -> [LaterRun]
+  {
+    let (own, locks) = (Changes(of: old), Set(old.lockNamesOfPlan))
+    guard old.hasSomethingToUndo || !old.barrier().isEmpty, !locks.isEmpty || !own.files.isEmpty,
+      let first = own.first
+    else { return [] }
+    let since = max(first, old.laterRunsOverriddenAt ?? first)
+    var found: [LaterRun] = []
+    for run in try await store.runs(limit: Int(Int32.max))
+    where run.id != old.runID && run.lastEvent >= since {
+      if found.count == most { break }
+      guard !run.needsNewerVersion else {
+        if run.runbook == old.plan.name {
+          found.append(
+            LaterRun(summary: run, listedName: old.listedName, locks: locks.sorted(), files: []))
+        }
+        continue
+      }
+      let state = try await store.state(of: run.id)
+      if state.outcome == nil, !locks.isDisjoint(with: state.lockNames) { return [] }
+      let changes = Changes(of: state, since: since)
+      let files = changes.files.filter { file in own.files[file.key]?.isEmpty == false }.flatMap {
+        place, paths in
+        paths.filter { path in own.files[place, default: []].contains { overlap($0, path) } }
+      }
+      let shared = changes.first == nil ? [] : state.lockNamesOfPlan.filter(locks.contains)
+      if !shared.isEmpty || !files.isEmpty {
+        found.append(
+          LaterRun(
+            summary: run, listedName: state.listedName, locks: shared, files: Set(files).sorted()))
+      }
+    }
+    return found
+  }
+
+  /// Why it matters: `held the lock "release"; changed /etc/app.conf`.
+  package func reason(_ words: ReportWords) -> String {
+    let held =
+      locks.isEmpty
+      ? nil : words("held the lock ", "a tenu le verrou ") + words.list(locks.map { "\"\($0)\"" })
+    let changed = files.isEmpty ? nil : words("changed ", "a modifié ") + words.list(files, most: 3)
+    return [held, changed].compactMap(\.self).joined(separator: "; ")
+  }
+
+  /// Each is a file, a directory, or the pattern of a `stash`.
+  private static func overlap(_ one: String, _ other: String) -> Bool {
+    func covers(_ pattern: String, _ path: String) -> Bool {
+      let whole = pattern.hasSuffix("/") ? String(pattern.dropLast()) : pattern
+      // Without flags, a `*` also matches the entries below a directory.
+      return (path + "/").hasPrefix(whole + "/") || fnmatch(whole, path, 0) == 0
+        || fnmatch(whole + "/*", path, 0) == 0
+    }
+    return covers(one, other) || covers(other, one)
+  }
+}
+
+/// What a run has changed and not undone.
+private struct Changes {
+  /// When the first of these actions started.
+  private(set) var first: Timestamp?
+  /// The paths on each machine. Inventories may name one machine differently, so its address stands for it.
+  private(set) var files: [String: Set<String>] = [:]
+
+  init(of state: RunState, since: Timestamp = Timestamp(milliseconds: 0)) {
+    for task in state.tasks.values
+    where state.hasChangedHost(task) && !task.isUndoneWell && !state.isUnchanged(task) {
+      guard let start = state.lastForwardAttempt(of: task)?.startedAt, start >= since else {
+        continue
+      }
+      first = min(first ?? start, start)
+      guard let step = state.index.step(task.id.step), step.changesFiles else { continue }
+      let templates: [Template] =
+        switch step.action {
+        case .upload(_, let path, _, _)?: [path]
+        case .stash(let globs, _)?: globs
+        default: [step.action?.file].compactMap(\.self)
+        }
+      let machine = task.id.host.flatMap(state.host(named:)).map {
+        "\($0.address):\($0.port ?? 22) \($0.proxy ?? "")"
+      }
+      files[machine ?? "", default: []].formUnion(
+        templates.map { state.text($0, for: task.id, environment: step.environment) })
+    }
+  }
+}

@@ -1,0 +1,82 @@
+/// A step that ran nowhere, and that a later change may depend on.
+struct MissedStep: Codable, Hashable, Sendable {
+  var path: StepPath
+  /// `missedStep` if it has lost its hosts, `skippedGuard` if `--limit` has left it none.
+  var safeguard: Safeguard
+}
+
+/// A change does not start after a missed step, until an operator overrides that by name.
+extension RunState {
+  /// Why the task must not start, if it follows such steps.
+  func missingPrecondition(of id: TaskID) -> String? {
+    let missed = missedSteps(before: id)
+    guard let safeguard = missed.first?.safeguard else { return nil }
+    let names = Set(missed.filter { $0.safeguard == safeguard }.map(\.path)).sorted().map {
+      "`\($0)`"
+    }
+    let why =
+      safeguard == .skippedGuard
+      ? "did not run because of --limit"
+      : "had no host left"
+        + (index.pointsOfNoReturn.isEmpty ? "" : ", and the run has a point of no return")
+    let needed = Safeguard.allCases.filter(missed.map(\.safeguard).contains)
+    return
+      "\(names.joined(separator: ", ")) \(why); `resume\(Safeguard.flag(needed))` continues anyway"
+  }
+
+  /// The steps that the failures of `missingPrecondition` are about.
+  var missedStepsShown: Set<MissedStep> {
+    guard hasLostHosts || binding.lost != nil else { return [] }
+    let failed = Dictionary(grouping: tasks.values.filter(\.hasFailed), by: \.id.instance)
+    return Set(failed.values.flatMap { missedSteps(before: $0[0].id) })
+  }
+
+  /// An override waives only the steps that the operator was shown. At the start of a run, it waives all guards that
+  /// the limit turns out to skip, but none that an adoption adds.
+  func stepsWaived(by safeguard: Safeguard) -> [MissedStep] {
+    guard safeguard == .skippedGuard, steps.isEmpty else {
+      return missedStepsShown.filter { $0.safeguard == safeguard }
+    }
+    return index.steps.map { MissedStep(path: $0.path, safeguard: safeguard) }
+  }
+
+  /// Whether a change has failed because an earlier step has lost its hosts.
+  package var lacksPrecondition: Bool { missedStepsShown.contains { $0.safeguard == .missedStep } }
+
+  /// Whether the task has failed in a way that only a person can settle. No rollback starts by itself then.
+  func awaitsOperator(_ id: TaskID) -> Bool {
+    !survivors(of: id).isEmpty || tasks[id]?.hasFailed == true && !missedSteps(before: id).isEmpty
+  }
+
+  private func missedSteps(before id: TaskID) -> [MissedStep] {
+    guard hasLostHosts || binding.lost != nil, let step = index.step(id.step),
+      step.changesHost || step.pointOfNoReturn != nil
+    else { return [] }
+    let all =
+      stepsWithoutHosts(before: id, step).map { MissedStep(path: $0, safeguard: .missedStep) }
+      + LimitedApprovals(self).skipped(before: id, step).map {
+        MissedStep(path: $0, safeguard: .skippedGuard)
+      }
+    return all.filter { !waivedSteps.contains($0) }
+  }
+
+  /// A step that has lost its hosts, such as a backup, counts if it comes before this point of no return, or was itself
+  /// the point that this change builds on. It also counts if no person has decided to do without its hosts.
+  private func stepsWithoutHosts(before id: TaskID, _ step: Step) -> [StepPath] {
+    let hasDroppedHosts = abandonedHosts.values.contains(DispensableHosts.decider)
+    guard hasLostHosts, hasDroppedHosts || !index.pointsOfNoReturn.isEmpty else { return [] }
+    return steps.keys.filter {
+      (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)
+        || hasDroppedHosts && isMeantForDroppedHost($0))
+        && hasNoHostLeft($0) && index.follows(id.instance, $0)
+        && !isUndone(TaskID($0.path, batch: $0.batch))
+    }.map(\.path)
+  }
+
+  /// A host that lacks the values for a `where` has a task too, but the step was not meant for it.
+  private func isMeantForDroppedHost(_ place: Instance) -> Bool {
+    steps[place]?.hosts.compactMap(\.name).contains {
+      abandonedHosts[$0] == DispensableHosts.decider && selects($0, for: place) == true
+    } ?? false
+  }
+}

@@ -1,0 +1,160 @@
+/// Finds the steps that `--limit` leaves without hosts. With `--limit web-2`, that is `drain`:
+///
+///     rolling web by 1 {
+///       step drain on lb { … }
+///       step restart on web { … }
+///     }
+package struct Narrowing {
+  let state: RunState
+
+  package init(_ state: RunState) { self.state = state }
+
+  /// Those that the run has passed over, and those that it is known to pass over later.
+  package var skippedSteps: [StepPath] {
+    state.binding.lost == nil ? [] : state.index.steps.filter(removes).map(\.path)
+  }
+
+  /// Whether the step has no host, but has or may have one outside the limit.
+  func removes(_ step: Step) -> Bool {
+    let groups = groups(of: step.path)
+    guard groups.contains(where: isNarrowed), !isUnwanted(step) else { return false }
+    if groups.contains(where: isEmptied) {
+      return step.group.map { !isNarrowed($0) || mayHaveHostOutside(step) } ?? true
+    }
+    guard groups.contains(where: { isDecidedDuringRun(group: $0) }) || step.condition != nil else {
+      return false
+    }
+    let places = state.steps.filter { $0.key.path == step.path }.values
+    guard places.allSatisfy(\.isLeftOut), isPassed(step) || !isDecidedDuringRun(step) else {
+      return false
+    }
+    return mayHaveHostOutside(step) && !hasHostInside(step)
+  }
+
+  /// Whether a `when`, or an alternative that has succeeded, keeps the step from running anyway.
+  private func isUnwanted(_ step: Step) -> Bool {
+    let isOver = isPassed(step) || state.outcome == .succeeded
+    if !isOver, isDecidedDuringRun(step) {
+      return nodes(around: step.path).contains { node in
+        guard let (when, environment) = node.when else { return false }
+        return isDecidedDuringRun(when, environment)
+          ? state.leftOutScopes.contains(Instance(node.name))
+          : state.evaluate(when, environment: environment, at: Instance(node.name)) == .bool(false)
+      }
+    }
+    return state.selects(nil, for: Instance(step.path)) == false || isOver && !isPassed(step)
+  }
+
+  /// Whether the run has come to the step, or to a `rolling` around it that has no batch.
+  func isPassed(_ step: Step) -> Bool {
+    state.steps.keys.contains { $0.path == step.path }
+      || nodes(around: step.path).contains { node in
+        node.loop?.group != nil
+          && state.iterations.contains { $0.key.path == node.name && $0.value.isEmpty }
+      }
+  }
+
+  private func hasHostInside(_ step: Step) -> Bool {
+    let place = Instance(step.path)
+    return groups(of: step.path).allSatisfy { !state.names(in: $0, at: nil).isEmpty }
+      && step.group.map {
+        state.names(in: $0, at: nil).contains { state.selects($0, for: place) != false }
+      } ?? true
+  }
+
+  private func mayHaveHostOutside(_ step: Step) -> Bool {
+    groups(of: step.path).contains {
+      !hostsOutside(of: $0, for: $0 == step.group ? step : nil, most: 1).isEmpty
+    }
+  }
+
+  /// The hosts outside the limit that the group, and the step's `where`, select or might select.
+  func hostsOutside(of group: GroupID, for step: Step?, most: Int) -> [String] {
+    let lost = Set(state.binding.lost?[state.inventoryGroup(of: group)] ?? [])
+    if lost.isEmpty { return [] }
+    let lineage = state.lineage(of: group)
+    let rows =
+      state.binding.outside ?? state.binding.everyone?[state.inventoryGroup(of: group)] ?? []
+    let selected = rows.lazy.filter { row in
+      guard lost.contains(row.name) else { return false }
+      if let step, rulesOut(row, step.condition, step.environment) { return false }
+      return lineage.allSatisfy { group in
+        switch group.selection {
+        case .found(_, let output):
+          let names = state.words(of: output, at: nil)
+          return names.isEmpty || names.contains(row.name)
+        case .filtered(_, let condition, _, _): return !rulesOut(row, condition, group.environment)
+        case .condition, .names: return true
+        }
+      }
+    }
+    return selected.prefix(most).map(\.name)
+  }
+
+  /// A host outside the limit was never asked, so the default of its output says nothing.
+  private func rulesOut(_ row: Host, _ condition: Expression?, _ environment: Int) -> Bool {
+    guard let condition,
+      !condition.names.contains(where: {
+        state.outputReference($0, environment: environment)?.isByHost == true
+      })
+    else { return false }
+    return state.evaluate(
+      condition, environment: environment, at: Instance(""), on: row.name, row.variables)
+      == .bool(false)
+  }
+
+  /// Whether a `rolling` around both steps gives the first its hosts. Then it serves only its own batch, and is not
+  /// missed for a batch that does not exist.
+  func servesOwnBatch(_ step: Step, beside other: StepPath) -> Bool {
+    guard let own = step.group, let node = state.index.node(of: other) else { return false }
+    let lineage = state.lineage(of: own).map(\.id)
+    return nodes(around: step.path).contains {
+      $0.loop?.group.map(lineage.contains) == true && state.index.contains($0.id, node)
+    }
+  }
+
+  func isNarrowed(_ group: GroupID) -> Bool {
+    state.binding.lost?[state.inventoryGroup(of: group)] != nil
+  }
+
+  func isEmptied(_ group: GroupID) -> Bool {
+    isNarrowed(group) && state.pool(of: group).isEmpty
+  }
+
+  /// The group of the step, and those of the `rolling` blocks around it.
+  func groups(of step: StepPath) -> [GroupID] {
+    nodes(around: step).compactMap { node in
+      if case .step(let step) = node.kind { step.group } else { node.loop?.group }
+    }
+  }
+
+  /// Whether earlier steps decide if this one is reached: by a condition or guard, a list, a group or a failed alternative.
+  func isDecidedDuringRun(_ step: Step) -> Bool {
+    if groups(of: step.path).contains(where: { isDecidedDuringRun(group: $0) }) { return true }
+    return nodes(around: step.path).contains { node in
+      switch node.kind {
+      case .step(let step):
+        !step.unless.isEmpty
+          || [step.when, step.condition].contains { isDecidedDuringRun($0, step.environment) }
+      case .sequence(_, let when, let environment?): isDecidedDuringRun(when, environment)
+      case .loop(let loop): isDecidedDuringRun(loop.items?.list, loop.environment)
+      case .firstOf: true
+      case .sequence, .parallel: false
+      }
+    }
+  }
+
+  private func isDecidedDuringRun(group: GroupID) -> Bool { state.plan.group(group)?.within != nil }
+
+  private func isDecidedDuringRun(_ expression: Expression?, _ environment: Int) -> Bool {
+    let meanings = state.plan.environments[environment].meanings
+    return expression?.names.contains {
+      meanings[$0]?.isKnownBeforeRun == false || $0.hasSuffix("_by_host")
+    } ?? false
+  }
+
+  private func nodes(around step: StepPath) -> [PlanIndex.Node] {
+    guard let own = state.index.node(of: step) else { return [] }
+    return sequence(first: own) { state.index[$0].parent }.map { state.index[$0] }
+  }
+}

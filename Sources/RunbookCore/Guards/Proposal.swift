@@ -1,0 +1,61 @@
+/// What a yes approves, besides the inputs. If any of it is edited afterwards, the question may be asked again: see `TaskValues.lapsed`.
+package struct Proposal: Sendable {
+  package let hosts: [String]
+  /// The steps that `--limit` or a host that was left behind keeps from running.
+  package let skippedSteps: [StepPath]
+  /// The local files that are still to be uploaded, with their SHA-256; nil for one that does not exist yet.
+  package let files: [(path: String, checksum: String?)]
+  package let edits: [ProposalEdit]
+
+  package init(_ state: RunState) {
+    let members = Set(state.binding.groups.values.joined())
+    hosts = state.binding.hosts.map(\.name).filter {
+      members.contains($0) && state.abandonedHosts[$0] == nil
+    }
+    let lost =
+      state.abandonedHosts.isEmpty
+      ? [] : state.stepsWithNoOtherHost(than: Array(state.abandonedHosts.keys))
+    skippedSteps = (Narrowing(state).skippedSteps + lost).withoutRepeats
+    let known = state.proposedFiles
+    let pending =
+      known.isEmpty ? [] : state.uploadedPaths(from: state.description?.directory ?? ".")
+    files = pending.sorted().compactMap { path in known[path].map { (path, $0.isEmpty ? nil : $0) }
+    }
+    edits = state.proposalEdits
+  }
+}
+
+extension RunState {
+  /// Who has started the run or edited its proposal. None of them is "another".
+  package var authors: [String] {
+    ([description?.operator ?? ""] + proposalEdits.compactMap(\.editor)).withoutRepeats
+  }
+
+  /// Whether the question at this node comes before an `upload`, or in a loop with one.
+  func guardsUpload(_ question: Int) -> Bool {
+    guard let last = index.uploads.last else { return false }
+    return question < last || index.batchDepth(of: question) > 0
+  }
+}
+
+/// The engine reads the files before a question, so that the approver sees their checksums, and again after a wait,
+/// so that nothing starts on an approval for other content. Each function returns true while that is underway.
+extension SchedulingPass {
+  mutating func awaitsFiles(beforeQuestion step: Step, isOpen: Bool) -> Bool {
+    let isRead =
+      isOpen ? state.owner.filesRead != .never : state.owner.filesRead == .sinceLastAttempt
+    guard waits, !isRead, state.index.node(of: step.path).map(state.guardsUpload) == true else {
+      return false
+    }
+    request(.readFiles)
+    return true
+  }
+
+  mutating func awaitsFiles(beforeActionOf id: TaskID) -> Bool {
+    guard waits, state.owner.filesRead == .never, !state.proposedFiles.isEmpty,
+      state.index.step(id.step)?.changesHost == true
+    else { return false }
+    request(.readFiles)
+    return true
+  }
+}

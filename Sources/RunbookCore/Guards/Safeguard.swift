@@ -1,0 +1,76 @@
+/// Something that keeps a run from going on, and that an operator can override by this name. The raw values are
+/// typed after `--override`, and stored in the journal.
+package enum Safeguard: String, CaseIterable, Codable, Hashable, Sendable {
+  /// A `lasting` check no longer holds, or a `lasting` output can't be read.
+  case lastingCheck = "lasting-check"
+  /// A `lasting` output no longer selects the host of a task.
+  case movedRole = "moved-role"
+  /// A step has lost all its hosts, and a change would follow it.
+  case missedStep = "missed-step"
+  /// A host has nothing left of the run.
+  case reinstalledHost = "reinstalled-host"
+  /// An adopted inventory points a host's name at a machine that has nothing of the run.
+  case replacedHost = "replaced-host"
+  /// A rollback can't reach a host to lock it.
+  case rollbackLock = "rollback-lock"
+  /// The run was copied to another state.
+  case lostCopy = "lost-copy"
+  /// `--limit` leaves out a question with named approvers, or a step before a point of no return.
+  case skippedGuard = "skipped-guard"
+  /// Later runs have held the lock of a run that is to be rolled back, or have changed its files.
+  case laterRuns = "later-runs"
+
+  /// What `--ignore-drift` overrides.
+  package static let drift: Set<Safeguard> = [
+    .lastingCheck, .movedRole, .missedStep, .reinstalledHost, .replacedHost, .rollbackLock,
+    .lostCopy,
+  ]
+
+  /// ` --override lasting-check,moved-role`, or nothing.
+  package static func flag(_ safeguards: [Safeguard]) -> String {
+    safeguards.isEmpty ? "" : " --override " + safeguards.map(\.rawValue).joined(separator: ",")
+  }
+}
+
+extension StopReason {
+  private static let forgottenEnding: String = " has nothing left of the run"
+
+  /// Older runs tell this reason from others only by its text.
+  package static func forgotten(by host: Target) -> StopReason {
+    .stateUnusable((host.name ?? "this machine") + forgottenEnding)
+  }
+
+  fileprivate var isForgotten: Bool {
+    if case .stateUnusable(let text) = self { text.hasSuffix(Self.forgottenEnding) } else { false }
+  }
+}
+
+extension RunState {
+  /// What a resume has to override to get further than the last owner. An override of a check or a lock holds
+  /// for one owner, so the list repeats those that are still needed.
+  package var neededOverrides: [Safeguard] {
+    var needed = Set(missedStepsShown.map(\.safeguard))
+    if owner.stopReason == .drifted { needed.insert(.lastingCheck) }
+    if owner.stopReason?.isForgotten == true || owner.giveUpCauses.values.contains(.stateMissing) {
+      needed.insert(.reinstalledHost)
+    }
+    if case .hostUnreachable(let hosts)? = owner.stopReason, rollbackNeedsOnlyLocks(on: hosts) {
+      needed.insert(.rollbackLock)
+    }
+    if !changedDiscoveries.isEmpty,
+      tasks.values.contains(where: {
+        $0.hasFailedToStart && TaskValues(of: $0.id, in: self).departure != nil
+      })
+    {
+      needed.insert(.movedRole)
+    }
+    if !needed.isEmpty, !owner.drifted.isEmpty { needed.insert(.lastingCheck) }
+    return Safeguard.allCases.filter(needed.contains)
+  }
+}
+
+extension TaskState {
+  var hasFailedToStart: Bool {
+    if case .failed(.notStarted)? = outcome { undo == .none } else { false }
+  }
+}

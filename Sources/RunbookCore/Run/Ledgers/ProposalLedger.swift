@@ -1,0 +1,60 @@
+/// A change to what a run is about to do, which an earlier approval does not cover.
+package enum ProposalEdit: Codable, Hashable, Sendable {
+  case inputs([String], by: String)
+  /// An adoption has changed steps or hosts.
+  case runbook(by: String)
+  case hostLeftBehind(String, by: String)
+  case file(String, wasMissing: Bool)
+
+  /// The person's name, without the machine. Nobody knows who has changed a file.
+  var editor: String? {
+    switch self {
+    case .inputs(_, let by), .runbook(let by), .hostLeftBehind(_, let by):
+      String(by[..<(by.lastIndex(of: "@") ?? by.endIndex)])
+    case .file: nil
+    }
+  }
+}
+
+/// The files that approvers were shown, and every edit since the run began. An approval is for the edits so far.
+struct ProposalLedger: Codable, Sendable {
+  private(set) var edits: [ProposalEdit] = []
+  /// The latest checksum of each local file to upload; empty if it was missing.
+  private(set) var files: [String: String] = [:]
+  /// The run has started from a preview, which approves its files even if no question does.
+  private(set) var isPreviewed: Bool = false
+  /// The run has acted on this machine since it read the files, so a change may be its own work.
+  private var mayHaveBuilt: Bool = false
+
+  mutating func add(_ edit: ProposalEdit) { edits.append(edit) }
+
+  mutating func noteLocalAction() { mayHaveBuilt = true }
+
+  /// Returns the files that someone else has changed.
+  ///
+  /// - Parameter isBuilding: an action on this machine is in flight.
+  mutating func read(_ checksums: [String: String], _ reading: FileReading, isBuilding: Bool)
+    -> [String]
+  {
+    var changed: [String] = []
+    for (path, checksum) in checksums.sorted(by: { $0.key < $1.key }) {
+      guard let old = files.updateValue(checksum, forKey: path), old != checksum, !mayHaveBuilt
+      else { continue }
+      edits.append(.file(path, wasMissing: old.isEmpty))
+      if !old.isEmpty { changed.append(path) }
+    }
+    if reading == .preview { isPreviewed = true }
+    if reading != .upload { mayHaveBuilt = isBuilding }
+    return changed
+  }
+
+  mutating func adopt(_ adoption: Adoption, after plan: Plan, _ binding: Binding) {
+    let inputs = binding.inputs.filter { name, old in
+      adoption.binding.inputs[name].map { $0 != old } ?? false
+    }
+    if !inputs.isEmpty { edits.append(.inputs(inputs.keys.sorted(), by: adoption.by)) }
+    if inputs.isEmpty || adoption.plan != plan || adoption.binding.hosts != binding.hosts {
+      edits.append(.runbook(by: adoption.by))
+    }
+  }
+}

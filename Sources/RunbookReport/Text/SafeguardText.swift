@@ -1,0 +1,46 @@
+import RunbookCore
+
+extension ReportWords {
+  /// What a run does if the safeguard is overridden, as a sentence.
+  package func effect(ofOverriding safeguard: Safeguard) -> String {
+    switch safeguard {
+    case .lastingCheck:
+      self(
+        "Continues although completed steps could not be verified again.",
+        "Continue bien que des étapes terminées n'aient pas pu être revérifiées.")
+    case .movedRole:
+      self(
+        "Runs a step on a host that no longer has its role.",
+        "Lance une étape sur un hôte qui n'a plus son rôle.")
+    case .missedStep:
+      self(
+        "Makes a change although an earlier step has lost all its hosts.",
+        "Fait un changement bien qu'une étape précédente ait perdu tous ses hôtes.")
+    case .reinstalledHost:
+      self(
+        "Continues on a host that has nothing left of this run.",
+        "Continue sur un hôte qui n'a plus rien de cette exécution.")
+    case .replacedHost:
+      self(
+        "Counts a host's steps as done on the machine that now has its name.",
+        "Compte les étapes d'un hôte comme faites sur la machine qui porte désormais son nom.")
+    case .rollbackLock:
+      self(
+        "Rolls back without the lock of a host that can't be reached.",
+        "Revient en arrière sans le verrou d'un hôte injoignable.")
+    case .lostCopy:
+      self(
+        "Continues a run whose copy in another state is lost.",
+        "Continue une exécution dont la copie est perdue.")
+    case .skippedGuard:
+      self(
+        "Makes a change although the limit leaves out an approval, or a step before a point of no return.",
+        "Fait un changement bien que la limite écarte une approbation, ou une étape avant un point de non-retour."
+      )
+    case .laterRuns:
+      self(
+        "Rolls back a run on which later runs may have built.",
+        "Défait une exécution dont de plus récentes peuvent dépendre.")
+    }
+  }
+}

@@ -1,0 +1,220 @@
+import RunbookTestSupport
+import Synchronization
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
+
+@Suite("An approval is for a proposal")
+struct ProposalTests {
+  /// One local file, which a test or a step replaces.
+  private final class Desk: LocalFiles {
+    let content = Mutex<String?>("old")
+
+    func digest(of path: String) throws(LocalFileProblem) -> FileDigest {
+      guard let text = content.withLock(\.self) else {
+        throw LocalFileProblem(path: path, reason: "no such file")
+      }
+      return FileDigest(size: text.utf8.count, sha256: text)
+    }
+
+    func read(_ path: String, at offset: Int, count: Int) -> [UInt8] {
+      Array((content.withLock(\.self) ?? "").utf8.dropFirst(offset).prefix(count))
+    }
+
+    func download(_ source: RemoteFile, to path: String) -> FileDigest {
+      FileDigest(size: 0, sha256: "")
+    }
+  }
+
+  private let world = ChangingWorld()
+  private let desk = Desk()
+  private let waiting = DriveEnd.stopped(.waitingForPerson)
+
+  private func paying(_ amount: Int, by approvers: String = "", guard: String = "") -> String {
+    """
+    input amount = \(amount)
+    step go { \(`guard`) confirm "Pay?" \(approvers) }
+    step gate { check `open` }
+    step pay on db { run `pay $amount` rollback `-pay` }
+    """
+  }
+
+  /// Approved, and then stopped by a check.
+  private func approved(_ body: String) async throws -> Simulation {
+    let run = try world.simulate(body, hosts: 2)
+    world.fail("open@local")
+    try #require(try await run.drive() == waiting)
+    try #require(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.failed))
+    world.fail()
+    return run
+  }
+
+  @Test(arguments: ["", #"by "dba""#, "by another"])
+  func anotherInputIsApprovedBeforeItIsUsed(_ approvers: String) async throws {
+    let run = try await approved(paying(5, by: approvers))
+    let review = try await run.review(paying(90000, by: approvers), hosts: ["db1", "db2"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == waiting && world.log == [])
+    #expect(try await run.drive() == waiting && world.log == [])
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+    #expect(world.log.sorted() == ["pay 90000@db1", "pay 90000@db2"])
+  }
+
+  @Test(arguments: ["", #"by "dba""#], [true, false])
+  func onlyNamedApproversDecideAboutCodeAndHosts(_ approvers: String, editsCode: Bool) async throws
+  {
+    let run = try await approved(paying(5, by: approvers))
+    let review = try await run.review(
+      paying(5, by: approvers).replacing("`pay ", with: "`send "), hosts: ["db1", "db2"])
+    let end = try await run.drive(
+      editsCode ? ResumeOptions(review: review) : ResumeOptions(without: ["db2"]))
+    #expect(end == (approvers.isEmpty ? .ended(.succeeded) : waiting))
+    #expect(world.log.isEmpty != approvers.isEmpty)
+  }
+
+  @Test func aRepeatedQuestionNeedsNeitherItsChecksNorItsHost() async throws {
+    let body = paying(5, by: #"by "dba""#, guard: "require `idle`").replacing(
+      "step go", with: #"step go on db where host == "db2""#)
+    let run = try await approved(body)
+    world.fail("idle@db2")
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == waiting)
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+    #expect(world.log == ["pay 5@db1"])
+  }
+
+  @Test func theLatestPlainQuestionStandsForTheEarlierOnes() async throws {
+    func body(_ amount: Int) -> String { #"step first { confirm "Begin?" } "# + paying(amount) }
+    let run = try world.simulate(body(5))
+    _ = try await run.drive()
+    try #require(try await run.drive(ResumeOptions(approving: ["first"])) == waiting)
+    #expect(try await run.drive(ResumeOptions(review: run.review(body(6)))) == waiting)
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+  }
+
+  @Test(arguments: [true, false])
+  func anEditorIsNotAnother(adopts: Bool) async throws {
+    let run = try world.simulate(paying(5, by: "by another"))
+    _ = try await run.drive()
+    var adoption = try await run.review(paying(90000, by: "by another")).adoption
+    adoption.by = "bob@desk"
+    let before = await run.state
+    let after = before.assuming([
+      adopts ? .adopted(adoption) : .hostAbandoned(host: "db1", by: "bob@desk")
+    ])
+    #expect(
+      before.mayAnswer("go", "bob", isKnown: true) && !after.mayAnswer("go", "bob", isKnown: true))
+    #expect(after.mayAnswer("go", "eve", isKnown: true))
+    #expect(after.answerersText("go") == "someone other than test and bob must answer")
+    #expect(after.hasChanged(Instance("go"), since: before.mark(of: Instance("go"))))
+  }
+
+  /// - Parameter build: what the local action `build` makes of the file.
+  private func uploading(_ steps: String, build: String = "built") throws -> (
+    Simulation, sent: @Sendable () -> [String]
+  ) {
+    final class Sent: Sendable { let all = Mutex<[String]>([]) }
+    let sent = Sent()
+    let fleet = SimulatedFleet(answer: { [desk] call, _ in
+      if call.script == "build" { desk.content.withLock { $0 = build } }
+      if call.probe == nil {
+        sent.all.withLock {
+          $0.append(call.input.map { String(decoding: $0, as: UTF8.self) } ?? call.script)
+        }
+      }
+      return .init()
+    })
+    var run = try Simulation(steps, hosts: 1, fleet: fleet)
+    run.files = desk
+    return (run, { sent.all.withLock(\.self) })
+  }
+
+  private static let go = #"step go { confirm "Push?" } "#
+  private static let put = #"step put on db { upload "app.conf" to "/etc/app.conf" } "#
+  private static let build = "step build { run `build` rollback `-build` } "
+
+  @Test(arguments: [
+    put, #"for name in ["app"] { step put on db { upload "$name.conf" to "/etc/app.conf" } }"#,
+  ])
+  func aChangedFileIsApprovedBeforeAnythingStarts(_ put: String) async throws {
+    let (run, sent) = try uploading(
+      Self.go + "step stop on db { run `stop` rollback `start` } " + put)
+    try #require(try await run.drive() == waiting)
+    #expect(await Proposal(run.state).files.map(\.checksum) == ["old"])
+    desk.content.withLock { $0 = "new" }
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == waiting && sent() == [])
+    #expect(await Proposal(run.state).files.map(\.checksum) == ["new"])
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+    #expect(sent() == ["stop", "new"])
+  }
+
+  @Test func aFileThatTheRunBuildsAfterTheQuestionIsExempt() async throws {
+    let (run, sent) = try uploading(Self.go + Self.build + Self.put)
+    try #require(try await run.drive() == waiting)
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+    #expect(sent() == ["build", "built"])
+  }
+
+  @Test func aFileThatWasBuiltBeforeTheQuestionIsNot() async throws {
+    let (run, sent) = try uploading(Self.build + Self.go + Self.put)
+    try #require(try await run.drive() == waiting)
+    desk.content.withLock { $0 = "tampered" }
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == waiting && sent() == ["build"])
+  }
+
+  @Test(arguments: ["", #"by "dba""#])
+  func aMissingFileMayBeSuppliedUnlessApproversAreNamed(_ approvers: String) async throws {
+    desk.content.withLock { $0 = nil }
+    let (run, sent) = try uploading(
+      #"step go { confirm "Is it there?" \#(approvers) } "# + Self.put)
+    try #require(try await run.drive() == waiting)
+    desk.content.withLock { $0 = "supplied" }
+    _ = try await run.drive(ResumeOptions(approving: ["go"]))
+    #expect(sent() == (approvers.isEmpty ? ["supplied"] : []))
+  }
+
+  /// The remote action `build` stands for a `git pull` while the run is at work.
+  @Test func aFileIsComparedOnceMoreWhenItIsUploaded() async throws {
+    let (run, sent) = try uploading(
+      Self.go + Self.build.replacing("step build", with: "step pull on db") + Self.put)
+    try #require(try await run.drive() == waiting)
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == waiting && sent() == ["build"])
+  }
+
+  @Test func aPreviewApprovesItsFiles() async throws {
+    let (run, sent) = try uploading(Self.put)
+    let opening = RunOpening(
+      beginning: RunDescription(
+        id: "sim", runbook: "test", title: nil, operator: "test", machine: "here"),
+      plan: run.plan, binding: run.binding, previewed: ["./app.conf": "previewed"],
+      by: .init(process: 1, epoch: 1, operator: "test", now: run.clock.now()))
+    #expect(try await run.drive(opening) == .ended(.failed) && sent() == [])
+    #expect(try await run.drive() == .ended(.succeeded) && sent() == ["old"])
+  }
+
+  @Test(arguments: [true, false])
+  func lastingChecksAreRepeatedAfterAWaitForAPerson(isAnswered: Bool) async throws {
+    var run = try world.simulate(
+      """
+      step look { check `quiet` lasting }
+      step go { confirm "Go?" timeout 10m on failure continue }
+      step wipe { run `wipe` rollback `-wipe` }
+      """)
+    let (commands, person) = AsyncStream.makeStream(of: OperatorCommand.self)
+    run.observe = { [world] update in
+      guard case .facts(let facts) = update else { return }
+      for case .questionAsked(let id, _) in facts.map(\.event) {
+        world.fail("quiet@local")
+        if isAnswered { person.yield(.confirm(id, by: "ada")) }
+      }
+    }
+    let opening = RunOpening(
+      beginning: RunDescription(
+        id: "sim", runbook: "test", title: nil, operator: "test", machine: "here"),
+      plan: run.plan, binding: run.binding,
+      by: .init(process: 1, epoch: 1, operator: "test", now: run.clock.now()))
+    #expect(
+      try await run.drive(opening, commands: commands) == .stopped(.drifted) && world.log == [])
+  }
+}
