@@ -12,6 +12,9 @@ package enum Sample {
 
   package static let isWhole = variable("REPRISE_SOAK") != nil
 
+  /// How often a timed test measures. Only `make soak` judges the times, and by their minimum: noise only adds.
+  package static let timings = isWhole ? 5 : 1
+
   /// At most `count` of the cases, in their order.
   ///
   /// - Parameter purpose: makes the choice another one than that of another test.

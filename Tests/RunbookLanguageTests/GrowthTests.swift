@@ -1,5 +1,6 @@
 import Foundation
 import LanguageFuzzing
+import RunbookTestSupport
 import Testing
 
 @testable import RunbookCore
@@ -13,8 +14,11 @@ import Testing
 
   @Test(arguments: Shape.allCases)
   func compilingGrowsLinearly(_ shape: Shape) {
-    let small = (0..<3).map { _ in work(shape, steps: 250) }.min() ?? 0
-    let large = (0..<2).map { _ in work(shape, steps: 2_000) }.min() ?? 0
+    let times = (0..<Sample.timings).map { _ in
+      (small: work(shape, steps: 250), large: work(shape, steps: 2_000))
+    }
+    guard Sample.isWhole else { return }
+    let (small, large) = (times.map(\.small).min() ?? 0, times.map(\.large).min() ?? 0)
     // 8 is linear and 64 is quadratic; caches and allocation come between.
     #expect(large / small < 24, "\(shape): \(small) ms grew to \(large) ms")
   }

@@ -242,7 +242,7 @@ struct EditorTests {
     try await editor.open("long.runbook", text)
     #expect(try await editor.mistakes("long.runbook").isEmpty)
     var times: [Duration] = []
-    for _ in 0..<3 {
+    for _ in 0..<Sample.timings {
       let start = editor.server.processorTime
       try await editor.change(
         "long.runbook", text.replacingOccurrences(of: "s1999 {", with: "s1998 {"))
@@ -251,14 +251,15 @@ struct EditorTests {
       try await editor.change("long.runbook", text)
       _ = try await editor.mistakes("long.runbook", where: \.isEmpty)
     }
-    #expect(try #require(times.min()) < .seconds(2), "\(times)")
+    if Sample.isWhole { #expect(try #require(times.min()) < .seconds(2), "\(times)") }
   }
 
   /// Four times the steps take about four times as long, on whatever machine: sixteen times would be a loop in a loop.
   @Test(.timeLimit(.minutes(3))) func answersTakeTimeByTheLengthOfTheRunbook() async throws {
     let editor = try await Editor()
-    var times: [String: [Duration]] = [:]
-    for count in [500, 2_000] {
+    var times: [String: [Int: [Duration]]] = [:]
+    // The lengths alternate, so that a busy moment can't slow every sample of one.
+    for count in repeatElement([500, 2_000], count: Sample.timings).joined() {
       let steps = (0..<count).map { "  step s\($0) { check `test -d \"$base\"` }\n" }
       let text = "runbook long {\n  input base = \"/srv\"\n\(steps.joined())}\n"
       // Opening would start the background review, whose CPU time would count towards a request.
@@ -273,11 +274,13 @@ struct EditorTests {
         let answer = try await editor.server.answer(
           "textDocument/\(method)", place.merging(more) { $1 })
         #expect(answer["error"] == nil, "\(method)")
-        times[method, default: []].append(editor.server.processorTime - start)
+        times[method, default: [:]][count, default: []].append(editor.server.processorTime - start)
       }
     }
+    guard Sample.isWhole else { return }
     for (method, times) in times {
-      #expect(times[1] < times[0] * 8 + .milliseconds(100), "\(method): \(times)")
+      let (short, long) = (try #require(times[500]?.min()), try #require(times[2_000]?.min()))
+      #expect(long < short * 8 + .milliseconds(100), "\(method): \(times)")
     }
   }
 }
