@@ -11,8 +11,7 @@ struct DraftSummary {
 
   @MainActor func write(gaps: [String]) {
     let inputs: [String] =
-      hostInputs.map { $0 + "=HOST" }
-      + draft.usedInputs.filter { !$0.isSecret }.map {
+      draft.usedInputs.filter { !$0.isSecret }.map {
         $0.name + ($0.isDecision ? "=BOOL" : "=VALUE")
       }
       + (draft.needsStart ? ["\(TypedShell.startInput)=DIR"] : [])
@@ -49,14 +48,11 @@ struct DraftSummary {
 
   var gapsOfPage: [String] {
     guard let page else { return [] }
-    var open: [String] = []
+    var open: [String] = draft.choices.map { "before it can run, choose " + $0 }
     let automated: [DraftedRunbook.Step] = draft.steps.filter { !$0.isByHand }
-    if let (name, rows) = page.hosts.file, automated.contains(where: { $0.hosts != nil }) {
+    if let name = page.hosts.file?.name, automated.contains(where: { $0.hosts != nil }) {
       let path: String = Path.join(Path.directory(of: file), name)
-      open.append(
-        rows.isEmpty
-          ? "its hosts: list them in \(path), one per line"
-          : "its hosts: \(path) has those that the page names; check that they are yours")
+      open.append("its hosts: \(path) has those that the page names; check that they are yours")
     }
     if let login = page.openLogin {
       open.append(
@@ -80,11 +76,6 @@ struct DraftSummary {
       and create a runbook with `reprise new NAME --on all`.
 
       """)
-  }
-
-  private var hostInputs: [String] {
-    let groups: Set<String> = Set(draft.steps.filter { !$0.isByHand }.compactMap(\.hosts?.group))
-    return groups.compactMap { page?.hosts.inputs[$0] }.sorted()
   }
 
   private var commonGaps: [String] {

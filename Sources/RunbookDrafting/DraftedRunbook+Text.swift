@@ -41,7 +41,13 @@ extension DraftedRunbook {
   }
 
   private var body: String {
-    var text: String = ""
+    var names: DraftNames = self.names
+    // These steps come first, so that nothing runs until the author has removed them all.
+    var text: String = choices.map { choice in
+      let remedy: String =
+        "Add `on`, `as` or `cd` as needed, and delete this step. Choose " + choice
+      return "step \(names.step("choose-place")) {\nrequire false else \(remedy.literal)\n}\n"
+    }.joined(separator: "\n")
     var open: [Phase] = []
     for step in steps {
       let shared: Int = zip(open, step.phases).prefix { $0 == $1 }.count
@@ -80,7 +86,9 @@ extension DraftedRunbook {
     guard let instruction = step.instruction else {
       let first: String = Printable.text(step.command.lines[0].prefix(200))
       let rest: String = first.count < step.command.count ? " …" : ""
-      return "confirm " + "By hand: \(first)\(rest). Is it done?".literal
+      let moves: [String] = step.before.filter { $0.hasPrefix("cd ") }
+      let place: String = moves.isEmpty ? "" : " (after \(moves.joined(separator: "; ")))"
+      return "confirm " + "By hand: \(first)\(rest)\(place). Is it done?".literal
     }
     if let decision = step.decision {
       return "ask \(decision): bool = false " + (instruction + "\nDoes this apply?").literal

@@ -44,6 +44,8 @@ struct DraftedRunbook {
     var condition: String?
     /// The name of the answer, if the step asks whether others are wanted.
     var decision: String?
+    /// The words of the page that suggest another host, user or directory.
+    var hints: [String] = []
 
     var isByHand: Bool { if case .byHand = kind { true } else { false } }
   }
@@ -90,19 +92,21 @@ struct DraftedRunbook {
   /// - Parameters:
   ///   - isWanted: false for a command that does not become a step but may change the shell's state.
   ///   - doubt: why the command may have been misread. It then becomes a manual step.
-  mutating func add(_ typed: String, isWanted: Bool = true, doubt: String? = nil) {
+  mutating func add(_ typed: String, isWanted: Bool = true, doubt: String? = nil, isScript: Bool = false) {
     var command = secrets.hide(in: typed)
     // A here-document has its own quoting, in which the variable would not give the password.
     let hasPasswordInBody =
       typed.contains("<<") && typed.drop { $0 != "\n" } != command.drop { $0 != "\n" }
     if let reason = doubt ?? (hasPasswordInBody ? "its here-document contains a password" : nil) {
-      if TypedShell.moves(in: command.replacing("\\n", with: "\n")) > 0 { shell.losePlace() }
       let name = isWanted ? names.step(TypedCommand(command).name) : ""
-      if isWanted { steps.append(Step(name: name, kind: .byHand(reason), command: command)) }
+      let before: [String] = shell.lines(before: command) ?? []
+      let step: Step = Step(name: name, kind: .byHand(reason), command: command, before: before)
+      if isWanted { steps.append(step) }
+      if TypedShell.moves(in: command.replacing("\\n", with: "\n")) > 0 { shell.losePlace() }
       return
     }
-    while let rest = shell.take(command) { command = rest }
-    let last = TypedShell.lastMove(command)
+    while !isScript, let rest = shell.take(command) { command = rest }
+    let last = isScript ? nil : TypedShell.lastMove(command)
     command = last?.first ?? command
     let losesPlace = TypedShell.moves(in: command) > 0
     defer {
@@ -128,6 +132,7 @@ struct DraftedRunbook {
         words = TypedCommand(step.command)
       }
     }
+    step.before = before ?? []
     if words.needsPerson {
       step.kind = .byHand("it is interactive")
     } else if words.endsOneProcess {
@@ -135,9 +140,8 @@ struct DraftedRunbook {
     } else if !words.isText || before?.allSatisfy({ TypedCommand($0).isText }) == false {
       step.kind = .byHand("it contains unsupported characters")
     } else if let before {
-      step.before = before
       if words.isReadOnly { step.kind = .looks }
-      step.needsBash = words.isOfBash || before.contains { TypedCommand($0).isOfBash }
+      step.needsBash = isScript || words.isOfBash || before.contains { TypedCommand($0).isOfBash }
       if let (user, rest) = words.asUser { (step.user, step.command) = (user, rest) }
     } else {
       step.kind = .byHand("its working directory is unknown")
@@ -166,6 +170,17 @@ struct DraftedRunbook {
     return found
   }
 
+  /// What the author must decide before the draft runs.
+  var choices: [String] {
+    var seen: Set<String> = []
+    return steps.flatMap { step in
+      step.hints.filter { seen.insert($0).inserted }.map {
+        "where \(step.name) and the steps after it run. The page says: "
+          + Printable.words(of: Printable.text($0), width: 400)
+      }
+    }
+  }
+
   /// Whether a step runs in a directory that the history does not record.
   var needsStart: Bool {
     steps.contains { !$0.isByHand && $0.before.joined().contains("${\(TypedShell.startInput):") }
@@ -184,7 +199,7 @@ struct DraftedRunbook {
       let source = SourceFile(name: file, text: text)
       let found = try directory.compile(source).diagnostics + ShellReview.localDiagnostics(of: [source])
       let lines: [String] = text.lines
-      let starts: [Int] = Self.stepStarts(in: lines)
+      let starts: [Int] = Self.stepStarts(in: lines).suffix(steps.count)
       var hasChanged = false
       for diagnostic in found where mend(diagnostic, lines, starts) { hasChanged = true }
       if hasChanged { continue }

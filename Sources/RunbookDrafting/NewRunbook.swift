@@ -97,7 +97,7 @@ package struct NewRunbook {
       files.append((path, text))
       summaries.append(DraftSummary(draft: draft, file: path, isFound: isFound, page: drafted))
     }
-    if let (name, rows) = drafted.hosts.file, !rows.isEmpty {
+    if let (name, rows) = drafted.hosts.file {
       try Self.refuseExisting(beside(name))
       files.append(
         (beside(name), (["name\taddress\tuser\tport"] + rows).map { $0 + "\n" }.joined()))

@@ -128,7 +128,7 @@ struct TypedCommand {
   }
 
   private static let everywhere: Set<Substring> = [
-    "apt", "apt-get", "curl", "date", "df", "dmesg", "free", "hostname", "id", "ip", "journalctl",
+    "apt", "apt-get", "date", "df", "dmesg", "free", "hostname", "id", "ip", "journalctl",
     "kill", "killall", "last", "lsblk", "mount", "netstat", "pkill", "ps", "reboot", "service",
     "ss",
     "sysctl", "systemctl", "umount", "uname", "uptime", "w", "who",
@@ -147,7 +147,8 @@ struct TypedCommand {
 
   /// Whether the command does not depend on the current directory.
   var worksAnywhere: Bool {
-    !plain.has(anyOf: "<>`(")
+    let isAbsolute: (Substring) -> Bool = { $0.hasPrefix("/") }
+    return !plain.has(anyOf: "<>`(")
       && parts.enumerated().allSatisfy { index, words in
         let arguments = words.dropFirst().filter { !$0.hasPrefix("-") }
         if Self.ofDirectory.contains(words[0]) || words.contains(where: { $0.hasPrefix(".") }) {
@@ -156,9 +157,10 @@ struct TypedCommand {
         switch words[0] {
         case "docker", "kubectl", "podman":
           return !arguments.contains(where: Self.readingFiles.contains)
+        case "curl": return !words.contains { $0.prefixMatch(of: /@|-.*[oOT]/) != nil }
         case _ where Self.everywhere.contains(words[0]): return true
         case _ where Self.filters.contains(words[0]): return index > 0 && arguments.count < 2
-        default: return arguments.allSatisfy { $0.hasPrefix("/") }
+        default: return !words[0].has("/") && !arguments.isEmpty && arguments.allSatisfy(isAbsolute)
         }
       }
   }

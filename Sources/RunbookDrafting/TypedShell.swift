@@ -11,7 +11,7 @@ struct TypedShell {
   /// Assignments and functions, each with the number of settings that came before it.
   private var variables: [(name: String, line: String, position: Int)] = []
   /// Whether the current directory is known.
-  private var knowsPlace: Bool
+  private(set) var knowsPlace: Bool
   /// The answer without which the next commands are not typed. Their settings are repeated behind a test of it.
   var condition: String?
 
@@ -181,7 +181,12 @@ struct TypedShell {
       return lines(before: command) { _ in false }
     }
     if knowsPlace { return lines(before: command) { _ in true } }
-    return isAnywhere ? lines(before: command) { !Self.unguarded($0).hasPrefix("cd ") } : nil
+    return isAnywhere ? lines(shownBefore: command) : nil
+  }
+
+  /// The setup lines for a person. They have the directory, if it is known, whatever the command is.
+  func lines(shownBefore command: String, inPlace: Bool = true) -> [String] {
+    lines(before: command) { knowsPlace && inPlace || !Self.unguarded($0).hasPrefix("cd ") }
   }
 
   /// The wanted settings, and the variables that they or the command need, in the order in which they were typed.

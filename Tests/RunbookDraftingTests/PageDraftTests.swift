@@ -56,7 +56,6 @@ import Testing
   @Test(arguments: [
     "Do not run this. It wipes the disk:\n~~~sh\nrm -r a\n~~~",
     "Do NOT delete it with:\n~~~sh\nrm -r a\n~~~", "Avoid:\n~~~sh\nrm -r a\n~~~",
-    "If 1 leads:\n~~~sh\nssh db-1\n~~~\nOtherwise:\n~~~sh\nssh db-2\n~~~\nClean up:\n~~~sh\nrm -r a\n~~~",
     "Never run these:\n\n1. `rm -r a`",
     "Never run these:\n~~~sh\nrm -r b\n~~~\n~~~sh\nrm -r a\n~~~",
     "## What not to do\n~~~sh\nrm -r a\n~~~",
@@ -75,32 +74,31 @@ import Testing
     #expect(text.contains(/confirm .*rm/), "\(text)")
   }
 
-  @Test func anOptionalLoginTakesNoOtherCommandsAlong() throws {
-    let text = try draft(
-      """
-      ## Troubleshooting
-      ~~~sh
-      ssh 127.0.0.8
-      touch /a
-      ~~~
-      ## Finish
-          touch /b
-      If it lags, `ssh 127.0.0.9`.
+  @Test(arguments: [
+    "## Troubleshooting\n~~~sh\nssh 127.0.0.8\ntouch /a\n~~~\n## Finish",
+    "If 1 leads:\n~~~sh\nssh 127.0.0.7\n~~~\nOtherwise:\n~~~sh\nssh 127.0.0.8\n~~~\nClean up:",
+    "If it fails:\n~~~sh\nsudo -i\n~~~\nClean up:",
+  ])
+  func theAuthorChoosesAfterAnOptionalLogin(_ page: String) throws {
+    let text = try draft(page + "\n~~~sh\ntouch /b\n~~~")
+    #expect(text.contains(/require false\s+else .* where touch-b .* may not apply here/), "\(text)")
+  }
 
-          touch /c
-      Mark it:
-
-          touch /d
-      """)
-    #expect(text.contains("step touch-b {"), "\(text)")
-    #expect(text.contains(/step touch-d .* on only_127_0_0_9 when do_if_it_lags/), "\(text)")
+  @Test(arguments: [
+    "Log in to the primary:\n~~~sh\nssh 127.0.0.8\ntouch a\nexit\n~~~",
+    "As the database user:\n~~~sh\nsudo -iu postgres\ntouch a\n~~~",
+    "If it fails:\n~~~sh\nssh 127.0.0.8\ntouch a\nexit\n~~~\nClean up:",
+  ])
+  func commandsThatSayThePlaceLeaveNoChoice(_ page: String) throws {
+    let text = try draft(page + "\n~~~sh\ntouch /b\n~~~")
+    #expect(code(text).last == "touch /b" && !text.contains("choose-place"), "\(text)")
   }
 
   @Test(arguments: [
     ("Do not run this on the primary:\n\n    rm -r a\n\n## Next\n\n    touch /b", "step touch-b {"),
     ("~~~sh\nsudo systemctl reboot\n~~~", "Is it done?"),
     ("~~~sh\ntouch /b\n# Look at it\n~~~", "// Look at it"),
-    ("On db1:\n\n    touch /b", " on only_db1 {"),
+    ("On db1:\n\n    touch /b", "step touch-b \"On db1\" {"),
     ("~~~sh\n# if it hangs\nkill 12\n\n# start again\ntouch /b\n~~~", " when do_start_again {"),
     ("~~~sh\ntouch [FILE_NAME] /b[A-Z]\n~~~", #"touch "${file_name}" /b[A-Z]"#),
     ("~~~sh\n/opt/bin/redis-cli -h 127.0.0.1\n~~~", "Is it done?"),
@@ -158,9 +156,9 @@ import Testing
     #expect(
       headers == [
         "a on only_db_1 as \"postgres\"", "b on only_db_1 ", "c ", "d ",
-        "e on only_db_2 as \"root\"",
-        "f on on_new_primary ", "g ",
+        "e on only_db_2 as \"root\"", "f on only_db_2 ", "g on only_db_2 ",
       ], "\(text)")
+    #expect(text.matches(of: /Choose where (\S+)/).map(\.1) == ["touch-f", "touch-f"], "\(text)")
     #expect(text.contains("By hand, on 127.0.0.2 inside `docker exec -it app sh`:\\ntouch /c"))
   }
 

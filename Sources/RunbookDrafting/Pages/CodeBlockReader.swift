@@ -22,6 +22,8 @@ struct CodeBlockReader {
     var user: String?
     var host: String?
     var directory: String?
+    /// The prompt itself.
+    var text: String = ""
     var command: String
   }
 
@@ -104,6 +106,7 @@ struct CodeBlockReader {
         ? nil
         : Prompt(
           user: login.first, host: login.last, directory: prompt.directory.map(Transcript.quoted),
+          text: CommandList.trimmed(String(line[..<prompt.command.startIndex])),
           command: String(prompt.command))
     }
     if line.hasPrefix("$"), line.words.count > 1,
@@ -115,12 +118,14 @@ struct CodeBlockReader {
     // `db-1 $ `, `db-1:~# `, `sh-5.1# `, `~/src$ `
     guard !CommandWords.isKnown(line),
       let match = line.prefix(200).prefixMatch(
-        of: #/(?:([\w.-]+)(?::[~\/][^\s$#]*)?|[~\/][^\s$#]*)( ?\$|#) /#),
+        of: #/(?:([\w.-]+)(?::([~\/][^\s$#]*))?|([~\/][^\s$#]*))( ?\$|#) /#),
       CommandWords.isPossible(String(line[match.range.upperBound...]))
     else { return nil }
     let isHost: Bool = !["sh-", "bash-"].contains { match.1?.hasPrefix($0) ?? true }
     return Prompt(
-      user: match.2 == "#" ? "root" : nil, host: isHost ? match.1.map(String.init) : nil,
+      user: match.4 == "#" ? "root" : nil, host: isHost ? match.1.map(String.init) : nil,
+      directory: (match.2 ?? match.3).map(Transcript.quoted),
+      text: CommandList.trimmed(String(match.0)),
       command: String(line[match.range.upperBound...]))
   }
 

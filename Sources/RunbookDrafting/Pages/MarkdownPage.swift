@@ -17,6 +17,8 @@ struct MarkdownPage {
 
   private(set) var title: String?
   private(set) var blocks: [Block] = []
+  /// Whether a `<del>` around whole blocks is open.
+  private var isStruck: Bool = false
 
   init(_ file: SourceFile) throws(CommandError) {
     let bytes: [UInt8] = SavedText.normalized(file.bytes)
@@ -102,6 +104,7 @@ struct MarkdownPage {
         if info.isEmpty, depth < 2, Self.isIndented(node), code.has("```") {
           read(code, depth: depth + 1)
         } else {
+          if isStruck { blocks.append(.prose(Prose("~~…~~"))) }
           blocks.append(.code(info: info, text: code))
         }
       case CMARK_NODE_HTML_BLOCK:
@@ -125,6 +128,8 @@ struct MarkdownPage {
   private mutating func add(paragraph node: Node, lists: Int) {
     var prose: Prose = Self.prose(node)
     if prose.text.isEmpty { return }
+    if prose.text == "~~" { return isStruck.toggle() }
+    if isStruck { prose.text = "~~\(prose.text)~~" }
     prose.depth = lists
     let parent: Node? = cmark_node_parent(node)
     if cmark_node_get_type(parent) == CMARK_NODE_ITEM, cmark_node_previous(node) == nil {

@@ -10,7 +10,6 @@ struct PageDraft {
     /// The question to ask before the section's first step.
     var question: String?
     var condition: String?
-    var place: PageHosts.Mention?
     /// The heading, if it warns against the section's commands.
     var warning: String?
     var isRollback: Bool
@@ -48,14 +47,10 @@ struct PageDraft {
   private var warning: String?
   /// The names of the phases that undo the procedure.
   private var rollbacks: Set<String> = []
-  /// Where the last heading or instruction said that the next commands run.
-  private var mentionedPlace: PageHosts.Mention?
 
   var hosts: PageHosts { steps.hosts }
   /// The login that the page never leaves.
-  var openLogin: String? {
-    steps.terminal.current.isImplied ? nil : steps.terminal.current.login?.text
-  }
+  var openLogin: String? { steps.terminal.current.login?.text }
 
   init(
     _ page: MarkdownPage, name: String, hosts: KnownHosts.Selection?, known: KnownHosts
@@ -70,6 +65,7 @@ struct PageDraft {
         }
       }
     }
+    steps.hear(page.title ?? "")
     var rest: ArraySlice<MarkdownPage.Block> = page.blocks[...]
     while let block = rest.popFirst() {
       while branches.last?.contains(block) == false { branches.removeLast() }
@@ -77,7 +73,12 @@ struct PageDraft {
       case .heading(let level, let text): open(text, level: level)
       case .code(let info, let text): try add(info: info, text: text, introduction: nil)
       case .prose(let prose):
-        if let command = prose.soleCommand {
+        if case .code? = page.blocks[..<(rest.startIndex - 1)].last { steps.lead = [] }
+        steps.hear(prose.soleCommand == nil ? prose.text : "")
+        if let command = prose.soleCommand, prose.text.replacing(command, with: "").has("~") {
+          enterSections()
+          steps.add(manual: command, reason: CodeBlockReader.warned)
+        } else if let command = prose.soleCommand {
           try add(info: "sh", text: command, introduction: nil)
         } else if case .code(let info, let text)? = rest.first {
           rest.removeFirst()
@@ -92,7 +93,6 @@ struct PageDraft {
       }
     }
     close(from: 0)
-    steps.noteSettings()
     var whole: DraftedRunbook = steps.draft
     steps.hosts.declare(in: &whole)
     drafts = split(whole)
@@ -106,6 +106,10 @@ struct PageDraft {
     forward.steps.removeAll(where: undoes)
     backward.steps = whole.steps.filter(undoes)
     if forward.steps.isEmpty || backward.steps.isEmpty { return [whole] }
+    // The procedure's place, once chosen, is likely to be that of its rollback.
+    if let index = backward.steps.firstIndex(where: { !$0.isByHand }) {
+      backward.steps[index].hints += forward.steps.flatMap(\.hints)
+    }
     backward.name += "-rollback"
     backward.title = whole.title.map { "Rollback: " + $0 }
     backward.notes = []
@@ -124,30 +128,21 @@ struct PageDraft {
       level: level, phase: .init(name: name, title: title.isEmpty ? name : title),
       isBackground: prose.namesBackground, isRollback: prose.namesRollback,
       terminal: steps.terminal)
-    if section.isRollback {
-      rollbacks.insert(name)
-    } else if prose.isProhibition {
+    if section.isRollback { rollbacks.insert(name) }
+    if prose.isProhibition {
       section.warning = title
-    } else {
-      section.question = prose.isConditional ? title : nil
+    } else if prose.isConditional, !section.isRollback {
+      section.question = title
     }
     sections.append(section)
-    // A subsection runs where its section does.
-    if section.warning == nil {
-      sections[sections.count - 1].place = steps.hosts.mention(in: heading + ":")
-    }
-    mentionedPlace = sections.compactMap(\.place).last
+    steps.hear(heading + ":")
   }
 
   private mutating func close(from level: Int) {
-    steps.noteSettings()
-    if let last = sections.last, last.level >= level { steps.terminal.endSection() }
+    steps.endSection()
     while let last = sections.last, last.level >= level {
       sections.removeLast()
-      // What follows an optional section can't count on its login.
-      let endsLogin: Bool =
-        last.condition != nil && steps.terminal.current.condition != last.terminal.current.condition
-      if last.isRollback || endsLogin { steps.terminal = last.terminal }
+      if last.isRollback { steps.terminal = last.terminal }
     }
   }
 
@@ -186,7 +181,6 @@ struct PageDraft {
     -> Bool
   {
     guard prose.isConditional || prose.isProhibition else { return false }
-    if !prose.isProhibition, !prose.moves.isEmpty { return true }
     return rest.prefix(while: Branch(opener: prose, coversList: coversList).contains).contains {
       block in
       if case .prose(let item) = block { item.soleCommand != nil } else { true }
@@ -198,11 +192,12 @@ struct PageDraft {
   private mutating func add(_ prose: Prose, followedBy rest: inout ArraySlice<MarkdownPage.Block>) {
     if governs(prose, rest, coversList: prose.introducesList) {
       enterSections()
-      branch(at: prose, coversList: prose.introducesList)
-      return follow(prose)
+      steps.lead = [prose.text]
+      return branch(at: prose, coversList: prose.introducesList)
     }
     let isBackground: Bool = sections.last?.isBackground == true && !prose.hasCommand
     guard prose.isInstruction, !isBackground else {
+      steps.lead = [prose.text]
       return steps.note((prose.role == .paragraph ? "" : "- ") + prose.text, isWrapped: true)
     }
     var text: String = prose.text
@@ -212,31 +207,12 @@ struct PageDraft {
     {
       if case .code? = rest.dropFirst().first { break }
       text += "\n- " + detail.text
+      steps.hear(detail.text)
       rest.removeFirst()
     }
     enterSections()
-    steps.add(instruction: text)
-    follow(prose)
-  }
-
-  /// Takes up what an instruction says about the place of the following commands.
-  private mutating func follow(_ prose: Prose) {
-    guard !prose.isProhibition, warning == nil else { return }
-    mentionedPlace = prose.sentences.compactMap(steps.hosts.mention).last ?? mentionedPlace
-    for span in prose.moves {
-      if let session = SessionCommand(span) {
-        if case .login = session { mentionedPlace = nil } else { moveToMentionedPlace() }
-        steps.terminal.follow(session, command: span, condition: steps.condition)
-      } else {
-        moveToMentionedPlace()
-        steps.add(command: span)
-      }
-    }
-  }
-
-  private mutating func moveToMentionedPlace() {
-    if let mentionedPlace { steps.terminal.follow(mentionedPlace) }
-    mentionedPlace = nil
+    steps.add(manual: text)
+    steps.lead = text.hasSuffix(":") ? [text] : []
   }
 
   // MARK: - Code
@@ -251,24 +227,20 @@ struct PageDraft {
       if case .command = entry { true } else if case .script = entry { true } else { false }
     }
     let hasManual: Bool = entries.contains { if case .manual = $0 { true } else { false } }
-    // The introduction, until a step shows it.
-    var unsaid: String?
     if hasCommands || hasManual || governsMore { enterSections() }
     if let introduction {
       if hasCommands {
         introduce(introduction)
       } else if governsMore {
         branch(at: introduction, coversList: introduction.role != .paragraph)
-        unsaid = introduction.isProhibition ? introduction.text : nil
       } else if hasManual {
-        (unsaid, steps.title) = (introduction.text, introduction.sentences.last)
+        steps.title = introduction.sentences.last
       } else {
         var nothing: ArraySlice<MarkdownPage.Block> = []
         add(introduction, followedBy: &nothing)
       }
-      if hasCommands || hasManual { follow(introduction) }
+      steps.lead = [introduction.text]
     }
-    if hasCommands || hasManual { moveToMentionedPlace() }
     steps.isVerification = introduction?.asksToVerify ?? false
     let blockCondition: String? = steps.condition
     var rest: ArraySlice<CodeBlockReader.Entry> = entries[...]
@@ -276,16 +248,17 @@ struct PageDraft {
       switch entry {
       case .output(let text): steps.note(text.lines.map { "| " + $0 }.joined(separator: "\n"))
       case .comment(let text):
+        if !CommandWords.isLikely(text) { steps.hear(text + ":") }
+        steps.lead.append("# " + text)
         let isFollowed: Bool = rest.contains {
           if case .comment = $0 { false } else if case .output = $0 { false } else { true }
         }
         if hasCommands, isFollowed { comment(text, blockCondition) } else { steps.note(text) }
       case .script(let code) where warning != nil, .command(let code, _) where warning != nil:
-        steps.add(manual: code, reason: CodeBlockReader.warned, introduction: warning)
+        steps.lead = [warning ?? ""]
+        steps.add(manual: code, reason: CodeBlockReader.warned)
       case .script(let code): steps.add(command: code, isScript: true)
-      case .manual(let text, let reason):
-        steps.add(manual: text, reason: reason, introduction: unsaid)
-        unsaid = nil
+      case .manual(let text, let reason): steps.add(manual: text, reason: reason)
       case .command(let command, let prompt): add(command, prompt: prompt, followedBy: &rest)
       }
     }
@@ -300,21 +273,18 @@ struct PageDraft {
     if prose.isConditional {
       branch(at: prose, coversList: prose.role != .paragraph)
     } else if earlier.isInstruction || last.isForPerson || prose.hasCommand {
-      steps.add(instruction: last.isForPerson || prose.hasCommand ? prose.text : earlier.text)
+      steps.add(manual: last.isForPerson || prose.hasCommand ? prose.text : earlier.text)
     } else if sentences.count > 1 || title != last.plain {
       steps.note(prose.text, isWrapped: true)
     }
     steps.title = title.isEmpty || last.isForPerson ? nil : title
   }
 
-  /// A comment may give the next command a title, a host or a condition.
+  /// A comment may give the next command a title or a condition.
   private mutating func comment(_ text: String, _ blockCondition: String?) {
     if text.isEmpty { return }
     let prose: Prose = Prose(text)
     let isCommand: Bool = CommandWords.isLikely(text)
-    if !isCommand, !prose.isProhibition, let mention = steps.hosts.mention(in: text + ":") {
-      steps.terminal.follow(mention)
-    }
     // Nothing shows whether an earlier comment's condition reaches this far, so the operator is asked.
     let mayEndCondition: Bool =
       steps.condition != blockCondition && steps.draft.steps.last?.decision == nil
@@ -338,19 +308,17 @@ struct PageDraft {
     let blockCondition: String? = steps.condition
     defer { steps.condition = blockCondition }
     if let comment {
+      steps.hear(comment + ":")
       let prose: Prose = Prose(comment)
       if prose.isProhibition {
-        return steps.add(manual: written, reason: CodeBlockReader.warned, introduction: nil)
+        return steps.add(manual: written, reason: CodeBlockReader.warned)
       }
       if prose.isConditional { steps.add(question: written) } else { steps.note(comment) }
     }
     let session: SessionCommand? = SessionCommand(command)
-    if let prompt { steps.terminal.follow(prompt, isBeforeLogin: command.hasPrefix("ssh ")) }
-    steps.terminal.leaveShell(before: command)
+    if let prompt, !command.hasPrefix("ssh ") { steps.terminal.follow(prompt, known: hosts.known) }
     switch session {
-    case nil:
-      let isService: Bool = ["root", "postgres", "mysql", "redis", "oracle"].contains(prompt?.user)
-      return steps.add(command: command, user: isService ? prompt?.user : nil)
+    case nil: return steps.add(command: command, prompt: prompt)
     case .client?:
       var lines: [String] = [command]
       // With prompts, the next shell prompt shows that the client has ended.
@@ -359,15 +327,15 @@ struct PageDraft {
         lines.append(entry.text)
         rest.removeFirst()
       }
-      return steps.add(
-        manual: lines.joined(separator: "\n"), reason: "it is interactive", introduction: nil)
-    case .shell?: steps.add(manual: command, reason: "it is interactive", introduction: nil)
-    case .exit? where steps.terminal.current.opener != nil:
-      steps.add(manual: command, reason: "", introduction: nil)
+      return steps.add(manual: lines.joined(separator: "\n"), reason: "it is interactive")
+    case .shell?: steps.add(manual: command, reason: "it is interactive")
+    case .exit? where steps.terminal.current.opener != nil: steps.add(manual: command)
     case .login?, .user?, .exit?:
       steps.noteSettings()
       steps.note(command)
     }
+    if case .user? = session { steps.hints.settle(.user) }
+    if command.hasPrefix("ssh ") { steps.hints.settle(.host) }
     if let session { steps.terminal.follow(session, command: command, condition: steps.condition) }
   }
 }

@@ -12,7 +12,7 @@ enum PageHTML {
 
   static func inline(_ tag: String) -> String {
     let name: String = name(of: tag)
-    if ["del", "s", "strike"].contains(name) { return "~~" }
+    if ["del", "s", "strike"].contains(name) || tag.has("line-through") { return "~~" }
     if tag.hasPrefix("<!--") || inlineTags.contains(name) { return "" }
     return name == "br" ? "\n" : codeTags.contains(name) ? "`" : tag
   }

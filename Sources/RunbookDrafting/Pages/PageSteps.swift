@@ -6,6 +6,11 @@ struct PageSteps {
   var draft: DraftedRunbook
   var hosts: PageHosts
   var terminal: PageTerminal = PageTerminal()
+  var hints: PlaceHints = PlaceHints()
+  /// The paragraph and the comments that lead to the next commands.
+  var lead: [String] = []
+  /// The last automated step of the section.
+  private var last: (index: Int, command: String)?
   /// What the next step gets.
   var phases: [DraftedRunbook.Phase] = []
   var title: String?
@@ -39,17 +44,29 @@ struct PageSteps {
     settings = []
   }
 
-  mutating func add(instruction: String) {
+  /// Takes note of what the text suggests about the place of commands.
+  mutating func hear(_ text: String) {
+    let isRemote: Bool = usual != nil || terminal.current.login != nil
+    for sentence in Prose(draft.secrets.hide(in: text)).sentences {
+      for place in Place.suggested(by: sentence, known: hosts.known, isRemote: isRemote) {
+        hints.add(sentence, about: place)
+      }
+    }
+  }
+
+  /// The words after a section's last command may be meant for it, or for the next section.
+  mutating func endSection() {
     noteSettings()
-    let name: String = stepName(for: instruction, otherwise: "by-hand")
-    var step = DraftedRunbook.Step(name: name, kind: .byHand(""), command: "")
-    step.instruction = draft.secrets.hide(in: instruction)
-    append(step)
+    var rest: PlaceHints = hints
+    if let last { draft.steps[last.index].hints += rest.take(for: last.command) }
+    hints.endSection()
+    (last, lead) = (nil, [])
   }
 
   /// Asks whether the following steps are wanted, and makes them depend on the answer.
   mutating func add(question: String) {
-    add(instruction: question)
+    add(manual: question)
+    draft.steps[draft.steps.count - 1].instruction = draft.secrets.hide(in: question)
     let name: String = draft.names.value("do " + draft.secrets.hide(in: question))
     draft.steps[draft.steps.count - 1].decision = name
     condition = name
@@ -59,46 +76,72 @@ struct PageSteps {
       .init(name: name, origin: "The answer to \(step) in the procedure.", isDecision: true))
   }
 
-  mutating func add(manual text: String, reason: String, introduction: String?) {
-    let name: String = stepName(for: title ?? text, otherwise: "by-hand")
+  /// - Parameter reason: why code is not automated; empty for a sentence.
+  mutating func add(manual text: String, reason: String = "", name: String? = nil) {
+    let words: String = reason.isEmpty ? text : title ?? text
+    let name: String = name ?? stepName(for: words, otherwise: "by-hand")
     var step = DraftedRunbook.Step(name: name, kind: .byHand(reason), command: "")
-    step.instruction = instruction(text, introduction, isWarning: reason == CodeBlockReader.warned)
-    settings = []
+    step.instruction = instruction(
+      text, isCode: reason != "", isWarning: reason == CodeBlockReader.warned)
+    if reason != "" { last = nil }
+    noteSettings()
     append(step)
   }
 
-  /// - Parameter user: the user that the prompt shows, if a step should run as that user.
-  mutating func add(command written: String, user: String? = nil, isScript: Bool = false) {
+  mutating func add(
+    command written: String, prompt: CodeBlockReader.Prompt? = nil, isScript: Bool = false
+  ) {
+    if let prompt { hear(prompt) }
     let placeholders: Placeholders = Placeholders(written)
+    let moves: [String] = written.lines.filter { TypedShell.moves(in: $0) > 0 }
+    defer { terminal.current.moves += moves }
+    if written.prefixMatch(of: /cd +[\/~$"<]/) != nil, condition == nil {
+      hints.settle(.directory)
+      terminal.current.moves = []
+    }
     if let reason = doubt(written, placeholders) {
-      if TypedShell.moves(in: written) > 0, terminal.current.opener == nil {
-        terminal.current.shell.losePlace()
-      }
-      let name: String = draft.names.step(
-        TypedCommand(draft.secrets.hide(in: placeholders.masked)).name)
-      var step = DraftedRunbook.Step(name: name, kind: .byHand(reason), command: "")
-      step.instruction = instruction(written, nil)
-      settings = []
-      return append(step)
+      let name: String = TypedCommand(draft.secrets.hide(in: placeholders.masked)).name
+      add(manual: written, reason: reason, name: draft.names.step(name))
+      if !moves.isEmpty, terminal.current.opener == nil { terminal.current.shell.losePlace() }
+      return
     }
     let command: String = withoutAlternatives(placeholders.replaced { input($0, origin: $1) })
     defineVariables(of: command)
-    let shown: String = instruction(written, nil)
-    guard var step = isScript ? script(command) : step(command) else {
+    let shown: String = instruction(written, isCode: true)
+    guard var step = step(command, isScript: isScript) else {
       return settings.append(written)
     }
     step.instruction = shown
     step.isTest = isVerification
     if let condition { step.before = step.before.map { TypedShell.unguarded($0, by: condition) } }
+    let session: PageTerminal.Session = terminal.current
     if step.hosts == nil {
-      let session: PageTerminal.Session = terminal.current
-      step.hosts =
-        session.login.map { hosts.selection($0, &draft.names) } ?? (session.isHere ? nil : usual)
+      step.hosts = session.login.map { hosts.selection($0, &draft.names) } ?? usual
+      let user: String? = Self.services.contains(prompt?.user) ? prompt?.user : nil
       step.user = step.user ?? session.user ?? user ?? session.login.flatMap(hosts.user)
     }
-    settings.removeAll { step.isByHand || step.before.contains($0) }
+    let doubts: [String] = prompt?.host == nil ? terminal.doubts(under: condition) : []
+    if !step.isByHand {
+      step.hints = hints.take(for: written) + doubts.map { draft.secrets.hide(in: $0) }
+    }
+    last = step.isByHand ? nil : (draft.steps.count, written)
+    settings.removeAll(where: step.before.contains)
     noteSettings()
     append(step)
+  }
+
+  private static let services: [String?] = ["mysql", "oracle", "postgres", "redis", "root"]
+
+  /// What a prompt shows, and a step can't follow, is a suggestion too.
+  private mutating func hear(_ prompt: CodeBlockReader.Prompt) {
+    guard let host = prompt.host else { return }
+    let (login, known) = (terminal.current.login, hosts.known)
+    let users: [String?] = [nil, terminal.current.user, login?.user, known.users[host]]
+    hints.settle(.host)
+    if host != login?.host, known.host(host) == nil { hints.add(prompt.text, about: .host) }
+    if !(users + Self.services).contains(prompt.user) { hints.add(prompt.text, about: .user) }
+    // `[ada@db-1 app]$` shows only the end of the path.
+    if prompt.directory == nil, prompt.text.has("]") { hints.add(prompt.text, about: .directory) }
   }
 
   /// A name is made of the text's words, which must not include a password.
@@ -110,30 +153,36 @@ struct PageSteps {
   private mutating func append(_ new: DraftedRunbook.Step) {
     var step: DraftedRunbook.Step = new
     (step.phases, step.condition, step.notes) = (phases, condition, draft.notes)
-    if step.hosts != nil, let login = terminal.current.condition, login != condition {
-      step.condition = login + (condition.map { " and " + $0 } ?? "")
-    }
-    if step.kind != .byHand("") { terminal.current.unusedLogins = [] }
     if step.decision == nil, step.kind != .byHand("") { unread = [:] }
     if step.command != "" { (step.title, title) = (title.map { draft.secrets.hide(in: $0) }, nil) }
     draft.notes = []
     draft.steps.append(step)
   }
 
-  /// The text for a person, with the place and the settings that it depends on.
-  private mutating func instruction(
-    _ text: String, _ introduction: String?, isWarning: Bool = false
-  ) -> String {
-    let place: String? =
-      terminal.place ?? usual.flatMap { terminal.current.isHere ? nil : "on " + $0.group }
-    let heading: String =
-      isWarning ? "The page warns against:" : "By hand" + (place.map { ", " + $0 } ?? "") + ":"
-    let lines: [String] = [introduction, heading].compactMap(\.self) + settings + [text]
-    return lines.map { draft.secrets.hide(in: $0) }.joined(separator: "\n")
+  /// The text for a person, after the page's words that lead to it, its place and the settings that it depends on.
+  private mutating func instruction(_ text: String, isCode: Bool, isWarning: Bool = false) -> String
+  {
+    var lines: [String] = lead
+    for words in Place.allCases.compactMap({ hints.latest[$0] }) + terminal.doubts(under: condition)
+    {
+      let said: String = (lines + [text]).flatMap(\.words).joined(separator: " ")
+      if !said.has(String(words.dropLast())) { lines.insert("Earlier: " + words, at: 0) }
+    }
+    let session: PageTerminal.Session = terminal.current
+    let hasCode: Bool = isCode || text.has("`")
+    let setup: [String] = session.shell.lines(shownBefore: text, inPlace: session.opener == nil)
+      .filter { hasCode || !$0.hasPrefix("export ") }
+    let isUsual: Bool = hasCode && session.login == nil && hints.latest[.host] == nil
+    let place: String = (usual.flatMap { isUsual ? " on " + $0.group : nil } ?? "") + terminal.place
+    let heading: String = isWarning ? "The page warns against" : "By hand"
+    if isCode || place != "" || setup != [] {
+      lines.append(heading + (place == "" ? ":" : ",\(place):"))
+    }
+    return (lines + setup + [text]).map { draft.secrets.hide(in: $0) }.joined(separator: "\n")
   }
 
   /// Nil if the command only changes the shell's state.
-  private mutating func step(_ command: String) -> DraftedRunbook.Step? {
+  private mutating func step(_ command: String, isScript: Bool) -> DraftedRunbook.Step? {
     let assignment: String = String(command.trimmingPrefix("export "))
     let captured: String? = TypedShell.captured(assignment)?.name
     terminal.current.shell.condition = condition
@@ -147,7 +196,7 @@ struct PageSteps {
     let count: Int = draft.steps.count
     draft.shell = terminal.current.shell
     // Any other command that gives a value runs once, not before each later step.
-    draft.add(captured == nil ? command : assignment)
+    draft.add(captured == nil ? command : assignment, isScript: isScript)
     let step: DraftedRunbook.Step? = draft.steps.count > count ? draft.steps.removeLast() : nil
     if let captured, let output = step?.output {
       if assignment != command { draft.add("export " + captured) }
@@ -156,23 +205,6 @@ struct PageSteps {
         .init(name: output, origin: "The value of $\(captured) in the procedure."))
     }
     terminal.current.shell = draft.shell
-    return step
-  }
-
-  private mutating func script(_ text: String) -> DraftedRunbook.Step {
-    let code: String = draft.secrets.hide(in: text)
-    let name: String = stepName(for: title ?? "", otherwise: "script")
-    var step = DraftedRunbook.Step(name: name, kind: .changes, command: code, needsBash: true)
-    if TypedCommand(code).needsPerson {
-      step.kind = .byHand("it is interactive")
-    } else if code != text, text.has("<<") {
-      step.kind = .byHand("its here-document contains a password")
-    } else if let before = terminal.current.shell.lines(before: code) {
-      step.before = before
-    } else {
-      step.kind = .byHand("its working directory is unknown")
-    }
-    if TypedShell.moves(in: code) > 0 { terminal.current.shell.losePlace() }
     return step
   }
 
@@ -195,7 +227,7 @@ struct PageSteps {
     }
     let program: String = words.first { $0 != "sudo" } ?? ""
     let stops: Set<String> = ["halt", "kexec", "poweroff", "reboot", "shutdown"]
-    if terminal.current.login == nil, usual == nil || terminal.current.isHere,
+    if terminal.current.login == nil, usual == nil,
       stops.contains(program) || program == "systemctl" && words.contains(where: stops.contains)
     {
       return "it would stop this machine"

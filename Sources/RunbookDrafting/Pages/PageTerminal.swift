@@ -4,118 +4,71 @@ struct PageTerminal {
     /// Nil for the place where the runbook runs by default.
     var login: PageHosts.Login?
     var user: String?
-    /// Whether it is the operator's machine, whatever `--on` says.
-    var isHere: Bool = false
-    /// The program and command that opened a shell which steps can't enter.
-    var opener: (program: String, command: String)?
-    /// Whether only a sentence or a prompt led here. Such a session ends with its section.
-    var isImplied: Bool = false
-    /// The answer without which nobody has logged in.
-    var condition: String?
-    /// The commands that opened this session under a condition, until a step uses it.
-    var unusedLogins: [String] = []
+    /// The command that opened a shell which steps can't enter.
+    var opener: String?
+    /// What led here, if it holds only after this answer or, without one, only where the prompt is shown.
+    var origin: (text: String, answer: String?)?
+    /// The lines that changed the directory, as the page has them.
+    var moves: [String] = []
     var shell: TypedShell = TypedShell(before: [], directory: nil, last: nil)
   }
 
   private var outer: [Session] = []
   var current: Session = Session()
-  /// The last prompt that named a host; nil after a command that changes the prompt.
-  private var prompt: CodeBlockReader.Prompt?
-  private var expectsNewPrompt: Bool = false
+  /// The directory that the last prompt showed.
+  private var shown: String = "~"
 
-  /// `On db-1 as root`; nil where the runbook runs by default.
-  var place: String? {
-    let parts: [String] = [
+  /// ` on db-1 as root`; empty where the runbook runs by default.
+  var place: String {
+    let moves: String = current.moves.joined(separator: "`, `")
+    let isTracked: Bool = moves.isEmpty || current.opener == nil && current.shell.knowsPlace
+    return [
       current.login.map { "on " + $0.text }, current.user.map { "as " + $0 },
-      current.opener.map { "inside `\($0.command)`" },
-    ].compactMap(\.self)
-    return parts.isEmpty ? nil : parts.joined(separator: " ")
+      current.opener.map { "inside `\($0)`" }, isTracked ? nil : "after `\(moves)`",
+    ].compactMap { $0.map { " " + $0 } }.joined()
+  }
+
+  /// Why a command under this condition may not be meant for the current session.
+  func doubts(under condition: String?) -> [String] {
+    guard let (text, answer) = current.origin, answer ?? "" != condition else { return [] }
+    return ["`\(text)`, which may not apply here"]
   }
 
   mutating func follow(_ session: SessionCommand, command: String, condition: String?) {
-    expectsNewPrompt = true
     switch session {
     case .login(let login):
-      var session: Session = Session(login: login, condition: condition)
-      if condition != nil {
-        session.unusedLogins =
-          (condition == current.condition ? [] : current.unusedLogins) + [command]
-      }
-      // Alternative logins: only a person knows which of them the next commands are for.
-      if session.unusedLogins.count > 1 {
-        (session.login, session.opener) = (
-          nil, ("", session.unusedLogins.joined(separator: "` or `"))
-        )
-      }
-      go(to: session)
+      // Pages seldom say `exit`, so a second login replaces the first.
+      outer = [outer.first ?? current]
+      (current, shown) = (Session(login: login, shell: current.shell.login), "~")
     case .user(let user, let isLogin):
       outer.append(current)
       current.user = user
-      guard isLogin else { return }
-      current.shell = current.shell.login
-      _ = current.shell.take("cd ~" + user)
-    case .shell(let program):
+      if isLogin {
+        (current.shell, current.moves) = (current.shell.login, [])
+        _ = current.shell.take("cd ~" + user)
+      }
+    case .shell:
       outer.append(current)
-      current.opener = (program, command)
-    case .exit: current = outer.popLast() ?? current
-    case .client: break
+      (current.opener, current.moves) = (command, [])
+    case .exit:
+      let isPaired: Bool = current.origin?.answer == condition
+      current = outer.popLast() ?? current
+      if isPaired { return }
+    case .client: return
     }
+    if condition != nil { current.origin = (command, condition) }
   }
 
-  mutating func follow(_ mention: PageHosts.Mention) {
-    switch mention {
-    case .here:
-      goHome()
-      outer.append(current)
-      (current.isHere, current.isImplied) = (true, true)
-    case .same where current.login != nil || current.opener != nil: break
-    case .host(let login) where login.host == current.login?.host: break
-    case .host(let login), .same(let login):
-      // The section's end returns to the login before it.
-      while current.isImplied, let last = outer.popLast() { current = last }
-      outer.append(current)
-      current = Session(login: login, isImplied: true, shell: current.shell.login)
+  /// Moves to the directory that a prompt shows, and to its host if the inventory has it.
+  mutating func follow(_ prompt: CodeBlockReader.Prompt, known: KnownHosts) {
+    if let host = prompt.host.flatMap(known.host), current.opener == nil,
+      host != current.login.flatMap({ known.host($0.host) })
+    {
+      follow(.login(.init(host: host)), command: "", condition: nil)
+      current.origin = (prompt.text, nil)
     }
-  }
-
-  /// Moves to the host and directory that a prompt shows.
-  mutating func follow(_ new: CodeBlockReader.Prompt, isBeforeLogin: Bool) {
-    guard let host = new.host else { return }
-    defer { (prompt, expectsNewPrompt) = (new, false) }
-    if host != prompt?.host || current.login == nil, !expectsNewPrompt, !isBeforeLogin {
-      follow(PageHosts.isWorkstation(host) ? .here : .host(PageHosts.Login(host: host)))
-    }
-    if let directory = new.directory, directory != prompt?.directory ?? "~" {
-      _ = current.shell.take("cd " + directory)
-    }
-  }
-
-  /// Leaves a container's shell if the command can only be meant for outside it.
-  mutating func leaveShell(before command: String) {
-    let program: String? = command.words.first { $0 != "sudo" }
-    guard let index = (outer + [current]).firstIndex(where: { $0.opener != nil }),
-      (outer + [current])[index].opener?.program == program, index > 0
-    else { return }
-    current = outer[index - 1]
-    outer.removeSubrange((index - 1)...)
-  }
-
-  mutating func endSection() {
-    while current.isImplied, let last = outer.popLast() { current = last }
-    (prompt, expectsNewPrompt) = (nil, false)
-  }
-
-  /// Pages seldom say `exit`, so a second login replaces the first.
-  private mutating func go(to session: Session) {
-    let shell: TypedShell = current.shell.login
-    goHome()
-    outer = [current]
-    current = session
-    current.shell = shell
-  }
-
-  private mutating func goHome() {
-    current = outer.first ?? current
-    outer = []
+    guard let directory = prompt.directory, directory != shown else { return }
+    _ = current.shell.take("cd " + directory)
+    shown = directory
   }
 }

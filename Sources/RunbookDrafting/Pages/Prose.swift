@@ -61,7 +61,7 @@ struct Prose {
 
   /// The command, if the text is nothing but "Run `command`", or a numbered item that is only a command.
   var soleCommand: String? {
-    guard spans.count == 1, CommandWords.isLikely(spans[0]), !text.has("~~") else { return nil }
+    guard spans.count == 1, CommandWords.isLikely(spans[0]) else { return nil }
     let rest: [String] = Self.words(text.replacing("`\(spans[0])`", with: ""))
       .filter { !Self.fillers.contains($0) }
     let isOrder: Bool =
@@ -70,16 +70,16 @@ struct Prose {
     return isOrder || rest.isEmpty && role == .step && spans[0].words.count > 1 ? spans[0] : nil
   }
 
-  /// The commands in it that log in somewhere or change the directory.
-  var moves: [String] {
-    spans.filter { span in
-      span.words.count > 1
-        && (SessionCommand(span) != nil || span.hasPrefix("cd ") && !span.has(anyOf: "&;|"))
-    }
+  /// Whether it begins or ends with words that are struck out.
+  var isStruck: Bool {
+    let words: [String] = text.words
+    let ends: (String) -> Bool = { $0.reversed().drop(while: ".,:!".contains).first == "~" }
+    guard let start = words.firstIndex(where: { $0.hasPrefix("~") }) else { return false }
+    return text.hasPrefix("~~") || words.suffix(start == 0 ? .max : 1).contains(where: ends)
   }
 
   /// Whether a list after it belongs to it.
-  var introducesList: Bool { role != .paragraph || text.hasSuffix(":") }
+  var introducesList: Bool { role != .paragraph || text.filter { $0 != "~" }.hasSuffix(":") }
 
   /// Whether it asks for something that the code after it does not do.
   var isForPerson: Bool {
@@ -108,9 +108,10 @@ struct Prose {
       return true
     }
     let isRemedy: Bool = lastSentence(hasAnyOf: [["instead"], ["plutôt"]])
-    return sentences.suffix(isRemedy ? 1 : 2).map { Self.words($0) }.contains { words in
-      Self.prohibitions.contains { Self.has($0, in: words) }
-    }
+    return isStruck
+      || sentences.suffix(isRemedy ? 1 : 2).map { Self.words($0) }.contains { words in
+        Self.prohibitions.contains { Self.has($0, in: words) }
+      }
   }
   /// Whether it plainly says that the code after it is output.
   var showsOutput: Bool {

@@ -4,8 +4,8 @@ enum SessionCommand {
   case login(PageHosts.Login)
   /// `sudo -i`, `su - postgres`
   case user(String, isLogin: Bool)
-  /// A shell that steps can't enter, as in a container. `program` is what opens it.
-  case shell(program: String)
+  /// A shell that steps can't enter, as in a container.
+  case shell
   /// A database client or the like, which reads the rest of the block.
   case client
   case exit
@@ -23,7 +23,7 @@ enum SessionCommand {
       guard let session = Self.ssh(command) else { return nil }
       self = session
     } else if Self.opensShell(words) {
-      self = .shell(program: words.first { $0 != "sudo" } ?? first)
+      self = .shell
     } else if Self.opensClient(words) {
       self = .client
     } else {
@@ -57,7 +57,7 @@ enum SessionCommand {
     guard opens else { return nil }
     // A masked placeholder, a variable or a quoted word names no user that a step could have.
     return user == "x" || user.has(anyOf: "$;&|") || user.hasPrefix("_")
-      ? .shell(program: words[0]) : .user(user, isLogin: isLogin)
+      ? .shell : .user(user, isLogin: isLogin)
   }
 
   private static func ssh(_ command: String) -> SessionCommand? {
@@ -85,13 +85,13 @@ enum SessionCommand {
         let remote: [String] = ([word] + rest).map { $0.filter { !"'\"".contains($0) } }
         return user(remote) != nil || opensShell(remote)
           || remote.count == 1 && shells.contains(remote[0])
-          ? .shell(program: "ssh") : nil
+          ? .shell : nil
       }
     }
     if login.host.isEmpty { return nil }
     if login.user?.has(anyOf: "$'\"`") == true { login.user = nil }
     let hasPlainPort: Bool = login.port.map { UInt16($0) ?? 0 > 0 } ?? true
-    return isPlain && hasPlainPort ? .login(login) : .shell(program: "ssh")
+    return isPlain && hasPlainPort ? .login(login) : .shell
   }
 
   private static func opensShell(_ all: [String]) -> Bool {
