@@ -59,6 +59,13 @@ struct DelegationTests {
         && world.log == ["restart@db1"])
   }
 
+  @Test func drainsNoDispensableHostThatIsDown() async throws {
+    let run = try world.simulate(Self.body.replacing("hosts web is", with: "hosts web dispensable is"))
+    run.fleet.setReachable("db1", false)
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log == ["out db2 db@db3", "restart@db2", "in db2@db3"])
+  }
+
   @Test func startsEachActionOnceWhereverTheEngineIsKilled() async throws {
     let whole = try ChangingWorld().simulate(Self.body)
     _ = try await whole.drive()

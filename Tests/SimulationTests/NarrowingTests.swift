@@ -111,6 +111,36 @@ struct NarrowingTests {
     #expect(world.log.sorted() == ["prune@db1", "prune@db2"])
   }
 
+  @Test func inALargerBatchOneHostMayGuardAnother() async throws {
+    let run = try limited(#"rolling db by 3 { step go on db where name == "db2" { confirm "Go?" by "dba" } \#(Self.wipe) }"#)
+    #expect(try await run.drive() == .ended(.failed) && world.log == [])
+  }
+
+  @Test(arguments: [("", "run `backup` rollback `-backup`"), (" = false", #"confirm "Go?" by "dba""#)])
+  func aDroppedHostMayBeTheOneThatAWhereMeans(_ fallback: String, _ body: String) async throws {
+    world.answer("leads", "false")
+    let run = try world.simulate(
+      """
+      hosts all dispensable where name != ""
+      step look on all { output leads: bool\(fallback) from `leads` }
+      step s on all where leads { \(body) }
+      step prune on all { run `prune` rollback `-prune` }
+      """)
+    run.fleet.setReachable("db3", false)
+    #expect(try await run.drive() == .ended(.failed) && world.log == [])
+  }
+
+  @Test func aListThatIsSureToBeShortIsKnownAheadAndCanBeOverridden() async throws {
+    world.answer("key", "k")
+    let run = try limited(
+      #"step get on db where name == "db1" { output key = "none" from `key` } step put { run `put $key_by_host` rollback `-put` }"#)
+    #expect(await run.state.firstReaderOfShortList?.step == "put")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(await run.state.neededOverrides == [.shortList])
+    #expect(try await run.drive(ResumeOptions(overriding: [.shortList])) == .ended(.succeeded))
+    #expect(world.log == ["put db1\tk@local"])
+  }
+
   enum Loss { case limit, without }
 
   private func listing(_ reader: String, default: String = "", _ loss: Loss) async throws -> (

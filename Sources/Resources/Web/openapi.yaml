@@ -335,7 +335,7 @@ paths:
                   minItems: 1
                   description: As `reprise resume --override`; needs the role `force`
                   items:
-                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard]
+                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list]
                 ignoreDrift: {type: boolean, description: As `reprise resume --ignore-drift`}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
                 without: {$ref: "#/components/schemas/Without"}
@@ -512,7 +512,7 @@ components:
     StartOverride:
       type: array
       minItems: 1
-      items: {enum: [skipped-guard]}
+      items: {enum: [skipped-guard, short-list]}
       description: As `reprise run --override`; needs the role `force`
     Digest:
       type: string

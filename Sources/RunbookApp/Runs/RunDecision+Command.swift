@@ -50,7 +50,7 @@ extension Safeguard {
   /// Those that the command of this name takes.
   package static func overridable(by command: String) -> [Safeguard] {
     switch command {
-    case "run": [.skippedGuard]
+    case "run": [.skippedGuard, .shortList]
     case "resume": allCases.filter { $0 != .laterRuns }
     case "rollback": [.reinstalledHost, .rollbackLock, .lostCopy, .laterRuns]
     default: []

@@ -31,6 +31,16 @@ extension RunState {
     ([description?.operator ?? ""] + proposalEdits.compactMap(\.editor)).withoutRepeats
   }
 
+  /// The `authors`, and whoever has chosen a value that the question shows without being named to do so.
+  package func authors(of question: StepPath) -> [String] {
+    guard let step = index.step(question) else { return authors }
+    let asks = Set(outputs(named: Set(step.question?.names ?? []), in: step.environment).flatMap(\.writers)).filter {
+      index.step($0).map { $0.askedValue != nil && $0.answerers == nil } ?? false
+    }
+    let choosers = asks.isEmpty ? [] : tasks.values.filter { asks.contains($0.id.step) }.compactMap(\.confirmedBy)
+    return (authors + choosers.sorted()).withoutRepeats
+  }
+
   /// Whether the question at this node comes before an `upload`, or in a loop with one.
   func guardsUpload(_ question: Int) -> Bool {
     guard let last = index.uploads.last else { return false }
@@ -47,6 +57,13 @@ extension SchedulingPass {
     guard waits, !isRead, state.index.node(of: step.path).map(state.guardsUpload) == true else {
       return false
     }
+    request(.readFiles)
+    return true
+  }
+
+  /// Takes note of what local actions have built, so that a later change is not taken for their work.
+  mutating func awaitsBuiltFiles() -> Bool {
+    guard waits, state.mayHaveBuiltFiles, state.cancelledBy == nil, !state.isActingOnThisMachine else { return false }
     request(.readFiles)
     return true
   }

@@ -17,6 +17,8 @@ package enum Safeguard: String, CaseIterable, Codable, Hashable, Sendable {
   case lostCopy = "lost-copy"
   /// `--limit` leaves out a question with named approvers, or a step before a point of no return.
   case skippedGuard = "skipped-guard"
+  /// `--limit` or `--without` has kept a host's value from a `$NAME_by_host` that a change may depend on.
+  case shortList = "short-list"
   /// Later runs have held the lock of a run that is to be rolled back, or have changed its files.
   case laterRuns = "later-runs"
 
@@ -64,6 +66,7 @@ extension RunState {
     {
       needed.insert(.movedRole)
     }
+    if lacksWholeList { needed.insert(.shortList) }
     if !needed.isEmpty, !owner.drifted.isEmpty { needed.insert(.lastingCheck) }
     return Safeguard.allCases.filter(needed.contains)
   }

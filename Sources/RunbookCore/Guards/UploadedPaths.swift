@@ -91,6 +91,10 @@ extension RunState {
     return sequence(first: own) { index[$0].parent }.map { index[$0] }.filter { $0.loop != nil }
   }
 
+  var isActingOnThisMachine: Bool {
+    inFlight.contains { key in attempts[key].map { actsOnThisMachine($0.task) } ?? false }
+  }
+
   /// Whether the task's action may write files on the engine's machine.
   func actsOnThisMachine(_ id: TaskID) -> Bool {
     guard let step = index.step(id.step), step.changesHost else { return false }

@@ -82,7 +82,7 @@ extension RunState {
   ///   name may be fake.
   package func mayAnswer(_ step: StepPath, _ person: String, isKnown: Bool) -> Bool {
     guard let answerers = index.step(step)?.answerers else { return true }
-    guard isKnown, !answerers.isAnother || !authors.contains(person) else { return false }
+    guard isKnown, !answerers.isAnother || !authors(of: step).contains(person) else { return false }
     return answerers.names.isEmpty || answerers.names.contains(person)
   }
 }

@@ -76,7 +76,7 @@ package struct RunState: Sendable {
       parts.hostLedger.waive(stepsWaived(by: safeguard))
       parts.owner.apply(fact)
     case .filesRead(let checksums, let reading):
-      let isBuilding = inFlight.contains { key in attempts[key].map { actsOnThisMachine($0.task) } ?? false }
+      let isBuilding = isActingOnThisMachine
       let changed = parts.proposalLedger.read(checksums, reading, isBuilding: isBuilding)
       parts.owner.foundChanged(changed)
       parts.owner.apply(fact)
@@ -163,8 +163,12 @@ package struct RunState: Sendable {
       parts.taskLedger.end(id, outcome, isCancelled: parts.lifecycle.cancelledBy != nil, at: time)
       retireAttempts(of: id)
       if outcome == .abandoned { loseOutputs(of: id) }
+      if outcome == .satisfied, !proposalEdits.isEmpty, index.step(id.step)?.answerers != nil {
+        let edits = proposalEdits.count
+        parts.taskLedger.update(id) { $0.approvedEdits = edits }
+      }
       // An upload to this machine counts only now: it has read its own file when it started.
-      if !proposedFiles.isEmpty, actsOnThisMachine(id), tasks[id]?.isTouched == true {
+      if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer != nil {
         parts.proposalLedger.noteLocalAction()
       }
     case .rollbackTaskEnded(let id, let outcome):
@@ -586,6 +590,7 @@ extension RunState {
     if case .copied(let place)? = owner.stopReason { place } else { storage.parts.lifecycle.copiedTo }
   }
   package var laterRunsOverriddenAt: Timestamp? { storage.parts.lifecycle.laterRunsOverriddenAt }
+  var allowsShortLists: Bool { storage.parts.lifecycle.allowsShortLists }
   var wasClosed: Bool { storage.parts.lifecycle.wasClosed }
   package var isNoReturnOverridden: Bool { storage.parts.lifecycle.isNoReturnOverridden }
 
@@ -599,6 +604,8 @@ extension RunState {
 
   package var proposalEdits: [ProposalEdit] { storage.parts.proposalLedger.edits }
   package var proposedFiles: [String: String] { storage.parts.proposalLedger.files }
+  var mayHaveBuiltFiles: Bool { storage.parts.proposalLedger.mayHaveBuilt }
+  package var localActions: Int { storage.parts.proposalLedger.localActions }
   package var isPreviewed: Bool { storage.parts.proposalLedger.isPreviewed }
 
   package var lockNames: [String] { storage.parts.lockLedger.names }

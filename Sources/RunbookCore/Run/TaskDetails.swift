@@ -92,7 +92,7 @@ extension TaskState {
     set { if newValue != approvedValues { details.change { $0.approvedValues = newValue } } }
   }
 
-  /// How many edits the proposal had when the question was last answered.
+  /// How many edits the proposal had when the question was last answered, or skipped by its `unless`.
   package var approvedEdits: Int {
     get { details.read { $0.approvedEdits } }
     set { if newValue != approvedEdits { details.change { $0.approvedEdits = newValue } } }

@@ -6,6 +6,7 @@ enum AttemptStarter {
   {
     if purpose == .forward, let obstacle = obstacle(to: id, &pass) { return obstacle }
     let site = pass.state.site(of: id)
+    if purpose == .forward, site != id.target, awaitsDispensableHost(id, &pass) { return .active }
     guard pass.isUp(site) else { return withoutConnection(id, purpose, &pass) }
     if RebootRule.raisesDoubt(id, purpose, &pass) { return .active }
     // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
@@ -35,6 +36,14 @@ enum AttemptStarter {
     pass.record(.attemptStarted(id, attempt))
     pass.request(.follow(attempt.key))
     return .active
+  }
+
+  /// A delegated action would keep the run from leaving its own host behind, so that is tried first.
+  private static func awaitsDispensableHost(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    guard let host = id.host, let step = pass.state.index.step(id.step), step.changesHost,
+      step.group.map(pass.state.isDispensable(group:)) == true, !pass.isUp(id.target)
+    else { return false }
+    return !Participation(of: id.target, in: pass.state).isGivenUp || DispensableHosts(pass.state).undecided.contains(host)
   }
 
   private static func withoutConnection(

@@ -43,6 +43,7 @@ package enum Scheduler {
     var progress = blocks.run(
       pass.state.index.root, batch: [], mayStart: true, goesOn: false, &pass)
     if progress != .active, followsStragglers(&pass) { progress = .active }
+    if pass.awaitsBuiltFiles() { return }
     if pass.state.closedBy != nil {
       // Closing does not wait for attempts on hosts that were given up.
       let isOver = pass.state.inFlight.allSatisfy { key in

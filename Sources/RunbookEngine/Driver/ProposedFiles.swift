@@ -2,7 +2,8 @@ import RunbookCore
 
 /// Reads the local files that a run has yet to upload, and journals the checksums that are new.
 final class ProposedFiles {
-  private var isReading: Bool = false
+  /// The run's `localActions` when the reading that is underway began.
+  private var begunAt: Int?
   private let context: DriverContext
   private let run: RunRecorder
 
@@ -12,8 +13,8 @@ final class ProposedFiles {
   }
 
   func read(_ group: inout DiscardingTaskGroup) {
-    guard !isReading else { return }
-    isReading = true
+    guard begunAt == nil else { return }
+    begunAt = run.state.localActions
     let paths = run.state.uploadedPaths(from: run.state.description?.directory ?? ".")
     group.addTask { [context] in
       context.mailbox.put(.filesRead(await context.files?.checksums(of: paths) ?? [:]))
@@ -22,8 +23,9 @@ final class ProposedFiles {
 
   /// A file that has vanished keeps its checksum: it can't be uploaded, and may come back as it was.
   func take(_ checksums: [String: String]) {
-    isReading = false
-    guard run.end == nil, run.state.outcome == nil else { return }
+    defer { begunAt = nil }
+    // An action may have changed a file just after it was read. The scheduler then asks for another reading.
+    guard run.end == nil, run.state.outcome == nil, begunAt == run.state.localActions else { return }
     let known = run.state.proposedFiles
     let new = checksums.filter { known[$0] == nil || known[$0] != $1 && !$1.isEmpty }
     run.record(.filesRead(new, .approval))

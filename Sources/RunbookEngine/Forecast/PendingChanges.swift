@@ -5,6 +5,7 @@ package struct PendingChanges: Sendable {
   private let state: RunState
   private let hosts: ForecastHosts
   private let prober: TaskProber
+  private let files: any LocalFiles
 
   /// - Parameter name: for the state directories on the hosts; must not be a run's id.
   package init(
@@ -13,6 +14,7 @@ package struct PendingChanges: Sendable {
     files: any LocalFiles
   ) {
     self.state = state
+    self.files = files
     hosts = ForecastHosts(transport: transport, clock: clock, name: name, state: state)
     prober = TaskProber(
       hosts: hosts, vault: SecretVault(state.plan.secrets, reader: secrets), files: files)
@@ -30,8 +32,22 @@ package struct PendingChanges: Sendable {
       throw error
     }
     await hosts.close()
+    forecast.items = await markingChangedFiles(in: forecast.items)
     forecast.unreachable = await hosts.unreachable
     return forecast
+  }
+
+  /// The diff of such a file is not that of the content which a yes would approve.
+  private func markingChangedFiles(in rows: [ForecastRow]) async -> [ForecastRow] {
+    let builder = ExchangeBuilder(state, SecretVault([], reader: nil))
+    let paths = rows.map { builder.localPath(of: $0.task) }
+    let now = await files.checksums(of: Set(paths.compactMap(\.self)).intersection(state.proposedFiles.keys))
+    return zip(rows, paths).map { row, path in
+      guard let path, let checksum = now[path], checksum != state.proposedFiles[path] else { return row }
+      return ForecastRow(
+        task: row.task,
+        verdict: .cannot("\(path) is not the file that was proposed: restore it, or stop and resume the run to propose this one"))
+    }
   }
 
   private func rows(of step: Step) async throws(SecretProblem) -> [ForecastRow] {

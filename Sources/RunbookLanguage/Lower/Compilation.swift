@@ -41,7 +41,7 @@ final class Compilation {
     plan.title = title
     plan.onFailure = main.tree.body.onFailure ?? .stop
     plan.leavesFailedHostsOut = true
-    plan.hasWholeLists = true
+    plan.missesSilentHosts = true
     plan.body = body
     secretOutputs.check(plan)
     SummaryRules.check(plan, in: scope)

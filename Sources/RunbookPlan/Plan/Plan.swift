@@ -25,8 +25,9 @@ package struct Plan: Codable, Hashable, Sendable {
   /// Under `on failure continue`, a failed host is excluded from further actions. Nil in older plans, which
   /// continue on all hosts.
   package var leavesFailedHostsOut: Bool?
-  /// `$NAME_by_host` has no value unless all its hosts have given one. Nil in older plans, where it is shorter then.
-  package var hasWholeLists: Bool?
+  /// A host that has given no value is missed: in `$NAME_by_host`, and by a `where`. Nil in older plans, whose
+  /// outputs have no defaults to say that they can do without it.
+  package var missesSilentHosts: Bool?
   package var body: [Statement] = []
   /// The compiler's assumptions about inventory and inputs, verified when the plan is bound.
   package var questions: [InventoryQuestion] = []

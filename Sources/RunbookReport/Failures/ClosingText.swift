@@ -153,6 +153,7 @@ package struct ClosingText {
       return offer("If \(hosts.count == 1 ? "\(hosts[0]) is" : "they are") gone for good")
         + (skipped.isEmpty ? [] : [warning])
     case .resumeOverriding([.missedStep]), .resumeOverriding([.skippedGuard]): return offer("To continue without that step")
+    case .resumeOverriding([.shortList]): return offer("To continue with the list of the other hosts")
     case .resumeOverriding([.lastingCheck]): return offer("Run \(run) can continue anyway with")
     case .resumeOverriding([.rollbackLock]): return offer("Only a lock is needed there. To roll back without it")
     case .startAgain(let others?):

@@ -64,7 +64,7 @@ extension RunState {
   /// A sentence that says who may answer the step's question; nil if anyone may.
   package func answerersText(_ step: StepPath, _ words: ReportWords = ReportWords(.en)) -> String? {
     guard let answerers = index.step(step)?.answerers else { return nil }
-    let authors = authors
+    let authors = authors(of: step)
     let names = answerers.names.filter { !answerers.isAnother || !authors.contains($0) }
     if names.isEmpty, !answerers.names.isEmpty {
       return words(

@@ -61,6 +61,9 @@ package struct ForecastText {
     if instance.batch.count > row.items.count {
       line.append(" · batch " + instance.batch.map(String.init).joined(separator: "."))
     }
+    if let delegate = index.delegates[instance.path], let host = (binding.groups[delegate] ?? []).first ?? binding.lost?[delegate]?.first {
+      line.append(" · runs on " + host)
+    }
     if let title = index.step(instance.path)?.title { line.append("  " + title, .quiet) }
     let point = index.step(instance.path)?.pointOfNoReturn
     return ForecastStep(

@@ -37,6 +37,8 @@ extension ReportWords {
         "Makes a change although the limit leaves out an approval, or a step before a point of no return.",
         "Fait un changement bien que la limite écarte une approbation, ou une étape avant un point de non-retour."
       )
+    case .shortList:
+      self("Uses a list of the hosts' values that lacks some hosts.", "Utilise une liste de valeurs où il manque des hôtes.")
     case .laterRuns:
       self(
         "Rolls back a run on which later runs may have built.",

@@ -35,13 +35,13 @@ enum StartPage {
       ColouredText(String(decoding: $0.program.output, as: UTF8.self) + $0.program.errors).markup
     }
     let note: Markup? = refusal.map { .alert(RefusalPage.title(language), $0) }
-    let override: Markup? =
-      mayOverride && given["limit"]?.isEmpty == false
-      ? """
-      <label><input type="checkbox" name="override" value="\(Safeguard.skippedGuard.rawValue)"\
-      \(given["override"] == nil ? "" : " checked")> \(Safeguard.skippedGuard.rawValue)\(words.colon) \
-      \(words.effect(ofOverriding: .skippedGuard))</label>
-      """ : nil
+    let offered = mayOverride && given["limit"]?.isEmpty == false ? Safeguard.overridable(by: "run") : []
+    let override = offered.map { safeguard -> Markup in
+      """
+      <label><input type="checkbox" name="\(safeguard.field)" value="yes"\(given[safeguard.field] == "yes" ? " checked" : "")> \
+      \(safeguard.rawValue)\(words.colon) \(words.effect(ofOverriding: safeguard))</label>
+      """
+    }
     let forecast = Markup.panel(
       words("What it would do", "Ce qu'elle ferait"), found.map { "<pre>\($0)</pre>" } ?? "")
     let run: Markup? = preview?.digest.map {
@@ -63,4 +63,9 @@ enum StartPage {
       \(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>\(run)</div></form>\(forecast)</div>
       """
   }
+}
+
+extension Safeguard {
+  /// The checkbox of the start form that overrides it.
+  var field: String { "override-" + rawValue }
 }

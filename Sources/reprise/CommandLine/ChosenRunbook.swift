@@ -45,15 +45,24 @@ struct ChosenRunbook: ParsableArguments {
 
   /// The safeguards that a run overrides from its start.
   ///
-  /// - Throws: if the limit skips a guard, and that is not among them.
+  /// - Throws: if the limit runs into one that is not among them.
   func overrides(for plan: Plan, _ binding: Binding) throws(CommandError) -> Set<Safeguard> {
     let overrides = try override.safeguards(of: "run")
-    guard binding.lost != nil, !overrides.contains(.skippedGuard),
-      let skipped = LimitedApprovals(RunState(plan: plan, binding: binding)).firstSkipped
-    else { return overrides }
-    throw .usage(
-      "with this limit, `\(skipped.change)` would run without `\(skipped.guard)`",
-      help: "include a host of that step. To do without it"
-        + (keepApprovals ? " needs the role `force`" : ", add `--override \(Safeguard.skippedGuard.rawValue)`"))
+    guard binding.lost != nil else { return overrides }
+    let state = RunState(plan: plan, binding: binding)
+    func way(past safeguard: Safeguard) -> String {
+      keepApprovals ? " needs the role `force`" : ", add `--override \(safeguard.rawValue)`"
+    }
+    if !overrides.contains(.skippedGuard), let skipped = LimitedApprovals(state).firstSkipped {
+      throw .usage(
+        "with this limit, `\(skipped.change)` would run without `\(skipped.guard)`",
+        help: "include a host of that step. To do without it" + way(past: .skippedGuard))
+    }
+    if !overrides.contains(.shortList), let reader = state.firstReaderOfShortList {
+      throw .usage(
+        "with this limit, `$\(reader.list)` would lack hosts, and `\(reader.step)` reads it",
+        help: "if its code expects that, give the output the default \"\". To go on this time" + way(past: .shortList))
+    }
+    return overrides
   }
 }

@@ -63,7 +63,7 @@ struct ResumeCommand: Command {
   @Flag(help: "Continue with the edited runbook, after showing what changed.")
   var adopt = false
   @OptionGroup var override: OverrideOption
-  @Flag(help: "Override all those safeguards but skipped-guard. Prefer --override.")
+  @Flag(help: "Override all those safeguards but the last two. Prefer --override.")
   var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup var answers: AnswerOptions

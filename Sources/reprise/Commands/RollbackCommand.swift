@@ -65,7 +65,8 @@ struct RollbackCommand: Command {
     let leaving = state.abandoning(without.hosts, by: Person.current.description)
     state = state.assuming(leaving)
     let override = pastPointOfNoReturn ? .flag : state.fileOverride
-    let later = state.copiedTo == nil || copyIsLost ? try await LaterRun.all(after: state, in: store) : []
+    let isCopyLost = copyIsLost || overrides.contains(.lostCopy)
+    let later = state.copiedTo == nil || isCopyLost ? try await LaterRun.all(after: state, in: store) : []
     if dryRun {
       manner.output.write(lines(about: later).rendered(manner.style))
       let preview = state.rollbackPreview(pastPointOfNoReturn: override != nil)
@@ -89,7 +90,7 @@ struct RollbackCommand: Command {
     }
     guard
       let session = try await RunSession.end(
-        summary.id, as: .undone, in: store, copyIsLost: copyIsLost || overrides.contains(.lostCopy), override: override,
+        summary.id, as: .undone, in: store, copyIsLost: isCopyLost, override: override,
         without: without.hosts, overrides: overrides,
         options: manner.driveOptions)
     else {

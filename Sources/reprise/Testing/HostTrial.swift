@@ -236,7 +236,7 @@ import RunbookSystem
       }
       // Allow one second of error: a slow reply makes the host's clock seem behind.
       let attempt = run.attempts.values.filter {
-        $0.task.host == host && $0.attempt.purpose == .forward && distance($0) < 1000
+        run.site(of: $0.task).name == host && $0.attempt.purpose == .forward && distance($0) < 1000
       }.min { (distance($0), $1.startedAt) < (distance($1), $0.startedAt) }
       guard let step = attempt.flatMap({ run.index.step($0.task.step) }), step.changesHost,
         let found = finding(step, host, change), !findings.contains(found)

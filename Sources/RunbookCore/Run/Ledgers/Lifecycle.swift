@@ -13,6 +13,7 @@ struct Lifecycle: Codable, Sendable {
   private(set) var isWithStandbys: Bool = false
   private(set) var wasClosed: Bool = false
   private(set) var isNoReturnOverridden: Bool = false
+  private(set) var allowsShortLists: Bool = false
   /// When an operator last chose to roll the run back in spite of later runs.
   private(set) var laterRunsOverriddenAt: Timestamp?
   /// Where the run was copied after its final outcome.
@@ -46,6 +47,7 @@ struct Lifecycle: Codable, Sendable {
     case .rollbackStarted:
       // While a cancel is pending only an operator can start a rollback, and that overrides the cancel.
       cancelledBy = nil
+    case .overridden(.shortList, _): allowsShortLists = true
     case .overridden(.laterRuns, _): laterRunsOverriddenAt = fact.time
     case .stepFailed, .taskEnded(_, .failed): isTriedAgain = false
     default: break

@@ -24,11 +24,13 @@ struct ProposalLedger: Codable, Sendable {
   /// The run has started from a preview, which approves its files even if no question does.
   private(set) var isPreviewed: Bool = false
   /// The run has acted on this machine since it read the files, so a change may be its own work.
-  private var mayHaveBuilt: Bool = false
+  private(set) var mayHaveBuilt: Bool = false
+  /// Grows with each such action.
+  private(set) var localActions: Int = 0
 
   mutating func add(_ edit: ProposalEdit) { edits.append(edit) }
 
-  mutating func noteLocalAction() { mayHaveBuilt = true }
+  mutating func noteLocalAction() { (mayHaveBuilt, localActions) = (true, localActions + 1) }
 
   /// Returns the files that someone else has changed.
   ///
