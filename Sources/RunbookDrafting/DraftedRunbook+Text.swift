@@ -1,3 +1,4 @@
+import RunbookPlan
 import RunbookReport
 
 /// The draft in the runbook language, before it is formatted.
@@ -24,7 +25,8 @@ extension DraftedRunbook {
 
   private var declarations: [String] {
     let automated: [Step] = steps.filter { !$0.isByHand }
-    var lines: [String] = needsStart ? ["input \(TypedShell.startInput): string"] : []
+    var lines: [String] = known.siteSelectsShell ? [] : ["shell is \"bash\""]
+    if needsStart { lines.append("input \(TypedShell.startInput): string") }
     for line in automated.compactMap({ ($0.hosts ?? hosts)?.declarations }).joined()
     where !lines.contains(line) {
       lines.append(line)
@@ -135,8 +137,11 @@ extension DraftedRunbook {
     if let codes = step.silenced[command] {
       lines.append("# shellcheck disable=" + codes.sorted().joined(separator: ","))
     }
-    // Match the default `sh -eu`, so that nothing runs after a failed `cd`.
-    if step.needsBash, !step.before.isEmpty { lines.append("set -eu") }
+    if step.needsBash { lines.append("set -euo pipefail") }
+    // `yes` ends by SIGPIPE, and so does the writer to a reader that exits early.
+    let whole: String = (step.before + [command]).joined(separator: "\n")
+    let breaksPipe: Bool = !Pipefail.suits(whole) || whole.contains(/(?:^|[\s(])yes\b[^|\n]*\|[^|]/)
+    if breaksPipe, ending != " || true" || command.has("\n") { lines.append("set +o pipefail") }
     lines += step.before
     lines.append(command + (command.has("\n") ? "" : ending))
     let isShort = lines.count == 1 && !lines[0].has(anyOf: "`\n")

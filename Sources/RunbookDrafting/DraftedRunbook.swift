@@ -28,6 +28,7 @@ struct DraftedRunbook {
     var undo: String?
     /// The step's hosts, if they differ from the runbook's.
     var hosts: KnownHosts.Selection?
+    /// Whether the site's shell can't run the code as it was typed.
     var needsBash = false
     /// Whether a read-only command stops the run if it fails.
     var isTest: Bool = false
@@ -77,7 +78,7 @@ struct DraftedRunbook {
   var secrets = TypedSecrets()
   var shell: TypedShell
   var names: DraftNames
-  private let known: KnownHosts
+  let known: KnownHosts
 
   init(_ name: String, hosts: KnownHosts.Selection?, known: KnownHosts, shell: TypedShell) {
     self.name = name
@@ -139,9 +140,8 @@ struct DraftedRunbook {
       step.kind = .byHand("the process id differs each time")
     } else if !words.isText || before?.allSatisfy({ TypedCommand($0).isText }) == false {
       step.kind = .byHand("it contains unsupported characters")
-    } else if let before {
+    } else if before != nil {
       if words.isReadOnly { step.kind = .looks }
-      step.needsBash = isScript || words.isOfBash || before.contains { TypedCommand($0).isOfBash }
       if let (user, rest) = words.asUser { (step.user, step.command) = (user, rest) }
     } else {
       step.kind = .byHand("its working directory is unknown")
@@ -155,7 +155,6 @@ struct DraftedRunbook {
     _ text: String?, for field: WritableKeyPath<Step, String?>, of index: Int
   ) {
     steps[index][keyPath: field] = text.map { secrets.hide(in: $0) }
-    if let text, TypedCommand(text).isOfBash { steps[index].needsBash = true }
   }
 
   /// Variables that the steps read but do not set. They came from the shell in which the commands were typed.
@@ -236,10 +235,11 @@ struct DraftedRunbook {
       guard let name = words.first(where: { $0.hasPrefix("SC") }) else { return false }
       return steps[index].silenced[place ?? step.command, default: []].insert(String(name)).inserted
     }
-    guard diagnostic.isError else { return false }
-    if diagnostic.code == .shellSyntax, !step.needsBash {
+    let isOfShell: Bool = [.shellSyntax, .bashSyntax, .actionPipeline].contains(diagnostic.code)
+    if isOfShell, known.siteSelectsShell, !step.needsBash {
       steps[index].needsBash = true
     } else {
+      guard diagnostic.isError else { return false }
       steps[index].kind = .byHand(Printable.text(diagnostic.summary))
     }
     return true
@@ -251,6 +251,7 @@ struct DraftedRunbook {
   ) throws(CommandError) -> String? {
     var draft = self
     draft.steps = steps[..<index].filter { $0.output != nil || $0.decision != nil } + [steps[index]]
+    draft.steps[draft.steps.count - 1].needsBash = known.siteSelectsShell
     let source = SourceFile(name: file, text: draft.text)
     let found = try directory.compile(source).diagnostics + ShellReview.localDiagnostics(of: [source])
     return found.first(where: \.isError).map { $0.summary + ($0.help.map { "; " + $0 } ?? "") }

@@ -16,6 +16,7 @@ package struct KnownHosts {
   package private(set) var hosts: [String] = []
   /// The names that `site.runbook` declares. A runbook can't declare them again.
   let siteNames: Set<String>
+  let siteSelectsShell: Bool
   private(set) var users: [String: String] = [:]
   private var addresses: [String: [String]] = [:]
 
@@ -24,6 +25,7 @@ package struct KnownHosts {
     groups = site.map(SiteGroups.names) ?? []
     let text: String = String(decoding: site?.bytes ?? [], as: UTF8.self)
     siteNames = Set(text.matches(of: /(?:input|secret|hosts|shell)\s+(\w+)/).map { String($0.1) })
+    siteSelectsShell = text.replacing(/(?m)(?:^|\s)\/\/.*/, with: "").contains(/\bshell\s+is\s*"/)
     let files = TextFile.names(in: directory.path).sorted()
       .filter { [".tsv", ".csv", ".json"].contains(where: $0.hasSuffix) }
     for declaration in [nil] + files.map({ "inventory " + $0.literal }) where hosts.isEmpty {

@@ -111,22 +111,6 @@ struct TypedCommand {
       }
   }
 
-  /// Whether the command uses syntax that only bash has, or that means something else in bash.
-  var isOfBash: Bool {
-    let signs = [
-      "[[", "&>", "<<<", "<(", ">(", "|&", "$'", "((", "=(", "source ", "function ", "echo -e",
-      "shopt",
-      "pushd", "popd", "$RANDOM", "PIPESTATUS", "pipefail",
-    ]
-    if signs.contains(where: text.has(_:)) { return true }
-    // file{,.bak} and {1..3}
-    return text.split(separator: "{").dropFirst().contains { part in
-      let inner = part.prefix { $0 != "}" && !$0.isWhitespace }
-      return inner.endIndex < part.endIndex && part[inner.endIndex] == "}"
-        && (inner.contains(",") || inner.contains(".."))
-    }
-  }
-
   private static let everywhere: Set<Substring> = [
     "apt", "apt-get", "date", "df", "dmesg", "free", "hostname", "id", "ip", "journalctl",
     "kill", "killall", "last", "lsblk", "mount", "netstat", "pkill", "ps", "reboot", "service",
