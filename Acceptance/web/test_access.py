@@ -100,7 +100,10 @@ class Access(ServedTest):
     def test_limits_and_corrections_against_every_role(self):
         place = self.place
         (place.runbooks / "hosts.ini").write_text(
-            "".join(f"{name} ansible_host=127.0.0.1 ansible_port={free_port()}\n" for name in ("web", "db"))
+            "".join(
+                f"{name} ansible_host=127.0.0.1 ansible_port={free_port()}\n"
+                for name in ("web", "db")
+            )
         )
         place.write(
             "purge",
@@ -137,14 +140,26 @@ class Access(ServedTest):
                 alert = guest.send(
                     "POST",
                     "/api/v1/alertmanager?runbook=purge&limit=web",
-                    json.dumps({"groupKey": "g", "alerts": [{"status": "firing", "startsAt": "2026-01-01T00:00:00Z"}]}),
+                    json.dumps(
+                        {
+                            "groupKey": "g",
+                            "alerts": [{"status": "firing", "startsAt": "2026-01-01T00:00:00Z"}],
+                        }
+                    ),
                 )
                 self.assertEqual(alert.status, plain)
                 self.assertFalse((place.runbooks / "purged").exists())
                 started = guest.api("/runs", {**limited, "override": ["skipped-guard"]}, overriding)
                 fields = {"input-amount": "90000"}
-                seen = re.search(r'name="seen" value="([^"]+)"', guest.submit(inputs, **fields).text)
-                self.assertEqual(guest.submit(inputs, do="resume", seen=seen[1] if seen else "", **fields).status, correcting)
+                seen = re.search(
+                    r'name="seen" value="([^"]+)"', guest.submit(inputs, **fields).text
+                )
+                self.assertEqual(
+                    guest.submit(
+                        inputs, do="resume", seen=seen[1] if seen else "", **fields
+                    ).status,
+                    correcting,
+                )
         guest.wait(started, "succeeded")
         self.assertEqual((place.runbooks / "purged").read_text(), started["run"] + "\n")
         guest.wait({"run": inputs.split("/")[2]}, lambda run: run["questions"])

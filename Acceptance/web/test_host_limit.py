@@ -35,7 +35,10 @@ class HostLimit(ServedTest):
     def test_the_role_force_may_override_it_by_name(self):
         lead = self.place.invite("lead", "--role=start,force")
         self.assertIn("skipped-guard", lead.api("/runs", self.request, 409)["message"])
-        self.assertIn('name="override-skipped-guard"', lead.submit("/start/purge", do="plan", limit="web-1").text)
+        self.assertIn(
+            'name="override-skipped-guard"',
+            lead.submit("/start/purge", do="plan", limit="web-1").text,
+        )
         self.assertFalse(self.purged.exists())
         request = {**self.request, "override": ["skipped-guard"]}
         run = lead.wait(lead.api("/runs", request, 201), "succeeded")

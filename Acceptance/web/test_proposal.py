@@ -20,11 +20,16 @@ class Proposal(ServedTest):
             step send { run `echo "$amount" > paid` point of no return "it is paid" }""",
         )
         place.serve()
-        ada, bob, eve = (place.invite(name, "--role=start,approve,operate") for name in ("ada", "bob", "eve"))
+        ada, bob, eve = (
+            place.invite(name, "--role=start,approve,operate") for name in ("ada", "bob", "eve")
+        )
         first = ada.wait(ada.start("pay", amount=5), asking)
         bob.decide(first, "stop")
         bob.wait(first, "stopped")
-        self.assertIn("identify yourself", place.reprise("resume", "pay", "--adopt", "--yes", "--input=amount=6", status=64))
+        self.assertIn(
+            "identify yourself",
+            place.reprise("resume", "pay", "--adopt", "--yes", "--input=amount=6", status=64),
+        )
         path, fields = f"/run/{first['run']}/inputs", {"input-amount": "90000"}
         seen = re.search(r'name="seen" value="([^"]+)"', bob.submit(path, **fields).text)[1]
         self.assertEqual(bob.submit(path, do="resume", seen=seen, **fields).status, 303)
@@ -44,13 +49,19 @@ class Proposal(ServedTest):
         source, target = place.runbooks / "app.conf", place.directory / "app.conf"
         source.write_text("previewed\n")
         target.write_text("old\n")
-        place.write("push", f'step go {{ confirm "Push?" }} step put {{ upload "app.conf" to "{target}" }}')
+        place.write(
+            "push", f'step go {{ confirm "Push?" }} step put {{ upload "app.conf" to "{target}" }}'
+        )
         place.serve()
         ada = place.invite("ada")
         digest = ada.api("/plans", {"runbook": "push"})["digest"]
         run = ada.wait(ada.api("/runs", {"runbook": "push", "digest": digest}, 201), asking)
-        self.assertEqual(run["proposal"]["files"][0]["sha256"], hashlib.sha256(b"previewed\n").hexdigest())
-        self.assertIn("+previewed", ada.api(f"/runs/{run['run']}/diff", {})["items"][0]["difference"])
+        self.assertEqual(
+            run["proposal"]["files"][0]["sha256"], hashlib.sha256(b"previewed\n").hexdigest()
+        )
+        self.assertIn(
+            "+previewed", ada.api(f"/runs/{run['run']}/diff", {})["items"][0]["difference"]
+        )
         self.assertIn("+previewed", ada.submit(f"/run/{run['run']}/diff").text)
         source.write_text("pulled later\n")
         ada.decide(run, "answer", task="go", answer="yes")
@@ -71,8 +82,13 @@ class Proposal(ServedTest):
             }""",
         )
         place.serve()
-        ada, lead = place.invite("ada", "--role=start,operate"), place.invite("lead", "--role=force")
-        old, new = (ada.wait(ada.start("release", version=number), "succeeded") for number in (1, 2))
+        ada, lead = (
+            place.invite("ada", "--role=start,operate"),
+            place.invite("lead", "--role=force"),
+        )
+        old, new = (
+            ada.wait(ada.start("release", version=number), "succeeded") for number in (1, 2)
+        )
         path = f"/run/{old['run']}/rollback"
         for guest in (ada, lead):
             self.assertIn(new["run"], guest.decide(old, "rollback", 409)["message"])

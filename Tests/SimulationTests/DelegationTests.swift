@@ -60,7 +60,8 @@ struct DelegationTests {
   }
 
   @Test func drainsNoDispensableHostThatIsDown() async throws {
-    let run = try world.simulate(Self.body.replacing("hosts web is", with: "hosts web dispensable is"))
+    let run = try world.simulate(
+      Self.body.replacing("hosts web is", with: "hosts web dispensable is"))
     run.fleet.setReachable("db1", false)
     #expect(try await run.drive() == .ended(.succeeded))
     #expect(world.log == ["out db2 db@db3", "restart@db2", "in db2@db3"])

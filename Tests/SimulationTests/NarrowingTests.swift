@@ -112,11 +112,15 @@ struct NarrowingTests {
   }
 
   @Test func inALargerBatchOneHostMayGuardAnother() async throws {
-    let run = try limited(#"rolling db by 3 { step go on db where name == "db2" { confirm "Go?" by "dba" } \#(Self.wipe) }"#)
+    let run = try limited(
+      #"rolling db by 3 { step go on db where name == "db2" { confirm "Go?" by "dba" } \#(Self.wipe) }"#
+    )
     #expect(try await run.drive() == .ended(.failed) && world.log == [])
   }
 
-  @Test(arguments: [("", "run `backup` rollback `-backup`"), (" = false", #"confirm "Go?" by "dba""#)])
+  @Test(arguments: [
+    ("", "run `backup` rollback `-backup`"), (" = false", #"confirm "Go?" by "dba""#),
+  ])
   func aDroppedHostMayBeTheOneThatAWhereMeans(_ fallback: String, _ body: String) async throws {
     world.answer("leads", "false")
     let run = try world.simulate(
@@ -133,7 +137,8 @@ struct NarrowingTests {
   @Test func aListThatIsSureToBeShortIsKnownAheadAndCanBeOverridden() async throws {
     world.answer("key", "k")
     let run = try limited(
-      #"step get on db where name == "db1" { output key = "none" from `key` } step put { run `put $key_by_host` rollback `-put` }"#)
+      #"step get on db where name == "db1" { output key = "none" from `key` } step put { run `put $key_by_host` rollback `-put` }"#
+    )
     #expect(await run.state.firstReaderOfShortList?.step == "put")
     #expect(try await run.drive() == .ended(.failed))
     #expect(await run.state.neededOverrides == [.shortList])

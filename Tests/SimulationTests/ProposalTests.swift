@@ -158,7 +158,9 @@ struct ProposalTests {
 
   @Test func aLocalActionExemptsNoChangeAfterItsEnd() async throws {
     let (run, sent) = try uploading(
-      Self.go + "step note { run `note` rollback `-note` } step fails on db { run `fails` rollback `-fails` } " + Self.put)
+      Self.go
+        + "step note { run `note` rollback `-note` } step fails on db { run `fails` rollback `-fails` } "
+        + Self.put)
     try #require(try await run.drive() == waiting)
     try #require(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.failed))
     desk.content.withLock { $0 = "pulled" }
@@ -166,16 +168,21 @@ struct ProposalTests {
   }
 
   @Test func aQuestionThatItsUnlessHasSkippedIsDecidedAgain() async throws {
-    func body(_ amount: Int) -> String { paying(amount, by: "by another", guard: "unless `small $amount`") }
+    func body(_ amount: Int) -> String {
+      paying(amount, by: "by another", guard: "unless `small $amount`")
+    }
     let run = try world.simulate(body(5))
     world.fail("open@local")
     try #require(try await run.drive() == .ended(.failed))
     world.fail("small 90000@local")
-    #expect(try await run.drive(ResumeOptions(review: run.review(body(90000), accept: ["go"]))) == waiting && world.log == [])
+    #expect(
+      try await run.drive(ResumeOptions(review: run.review(body(90000), accept: ["go"]))) == waiting
+        && world.log == [])
   }
 
   @Test func whoeverChoosesAValueIsNotAnotherForIt() async throws {
-    var run = try world.simulate(#"step how { ask n: int "How much?" } step go { confirm "Pay $n?" by another }"#)
+    var run = try world.simulate(
+      #"step how { ask n: int "How much?" } step go { confirm "Pay $n?" by another }"#)
     run.options.answers = [PresetAnswer(.next(name: "n"), text: "90000", by: "bob")]
     try #require(try await run.drive() == waiting)
     let state = await run.state

@@ -161,7 +161,8 @@ struct DownloadTests {
       let run = try await site.reprise("run", "work")
       #expect(run.status == 0, "\(run.bothStreams)")
       #expect(try site.shell("cd runbooks/got/h1; cat a b") == "12")
-      try site.writeRunbook("work", "step find on any all { output names: list from `echo a` }\n" + loop)
+      try site.writeRunbook(
+        "work", "step find on any all { output names: list from `echo a` }\n" + loop)
       let refused = try await site.reprise("run", "work")
       #expect(refused.status == 65 && refused.errorText.contains("R371"))
     }

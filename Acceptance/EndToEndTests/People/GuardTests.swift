@@ -96,7 +96,8 @@ struct GuardTests {
     let diff = try await place.reprise("diff", "push").text
     #expect(diff.contains("-old") && diff.contains("+previewed"), "\(diff)")
     try place.write("runbooks/conf/app", "pulled later\n")
-    #expect(try await place.reprise("diff", "push").text.contains("is not the file that was proposed"))
+    #expect(
+      try await place.reprise("diff", "push").text.contains("is not the file that was proposed"))
     let again = try await place.reprise("resume", "push", "--approve", "go")
     #expect(again.status == 75 && again.text.contains("Edited: the content of"), "\(again.text)")
     #expect(try await place.shell("cat etc/app").text == "old\n")

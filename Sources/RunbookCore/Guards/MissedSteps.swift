@@ -53,7 +53,9 @@ extension RunState {
       step.changesHost || step.pointOfNoReturn != nil
     else { return [] }
     let all =
-      (stepsWithoutHosts(before: id, step) + questionsSkippedByDefault(before: id)).map { MissedStep(path: $0, safeguard: .missedStep) }
+      (stepsWithoutHosts(before: id, step) + questionsSkippedByDefault(before: id)).map {
+        MissedStep(path: $0, safeguard: .missedStep)
+      }
       + LimitedApprovals(self).skipped(before: id, step).map {
         MissedStep(path: $0, safeguard: .skippedGuard)
       }
@@ -76,7 +78,8 @@ extension RunState {
   /// Older plans count on a host that lacks the values for a `where` not being meant.
   private func isMeantForDroppedHost(_ place: Instance) -> Bool {
     steps[place]?.hosts.compactMap(\.name).contains {
-      abandonedHosts[$0] == DispensableHosts.decider && selects($0, for: place) ?? (plan.missesSilentHosts == true)
+      abandonedHosts[$0] == DispensableHosts.decider
+        && selects($0, for: place) ?? (plan.missesSilentHosts == true)
     } ?? false
   }
 
@@ -85,12 +88,14 @@ extension RunState {
     guard !abandonedHosts.isEmpty else { return [] }
     return index.questions.compactMap { index.step(index[$0].name) }.filter { step in
       let place = Instance(step.path, batch: sharedBatch(of: id.instance, with: step.path))
-      guard step.answerers != nil, let group = step.group, let condition = step.condition, steps[place]?.isLeftOut == true,
+      guard step.answerers != nil, let group = step.group, let condition = step.condition,
+        steps[place]?.isLeftOut == true,
         index.follows(id.instance, place), selects(nil, for: place) != false
       else { return false }
       let own = outputs(named: Set(condition.names), in: step.environment).filter(\.isByHost)
       return members(of: group, at: place).contains { host in
-        abandonedHosts[host] != nil && own.contains { slots(of: $0, host: host, at: place).allSatisfy { outputs[$0] == nil } }
+        abandonedHosts[host] != nil
+          && own.contains { slots(of: $0, host: host, at: place).allSatisfy { outputs[$0] == nil } }
       }
     }.map(\.path)
   }

@@ -17,12 +17,15 @@ package struct Narrowing {
   /// Whether the step has no host, but has or may have one outside the limit.
   func removes(_ step: Step) -> Bool {
     let groups = groups(of: step.path)
-    let mayBeEmpty = step.condition != nil || groups.contains { isEmptied($0) || isDecidedDuringRun(group: $0) }
+    let mayBeEmpty =
+      step.condition != nil || groups.contains { isEmptied($0) || isDecidedDuringRun(group: $0) }
     guard mayBeEmpty, groups.contains(where: isNarrowed), !isUnwanted(step) else { return false }
     if groups.contains(where: isEmptied) {
       return step.group.map { !isNarrowed($0) || mayHaveHostOutside(step) } ?? true
     }
-    guard !hasHostInside(step), isPassed(step) || !isDecidedDuringRun(step), mayHaveHostOutside(step) else { return false }
+    guard !hasHostInside(step), isPassed(step) || !isDecidedDuringRun(step),
+      mayHaveHostOutside(step)
+    else { return false }
     return !state.steps.contains { $0.key.path == step.path && !$0.value.isLeftOut }
   }
 
@@ -42,7 +45,10 @@ package struct Narrowing {
 
   /// Whether the run has come to the step, or to a `rolling` around it that has no batch.
   func isPassed(_ step: Step) -> Bool {
-    let first = Instance(step.path, batch: Array(repeating: 1, count: state.index.node(of: step.path).map(state.index.batchDepth) ?? 0))
+    let first = Instance(
+      step.path,
+      batch: Array(
+        repeating: 1, count: state.index.node(of: step.path).map(state.index.batchDepth) ?? 0))
     return state.steps[first] != nil || state.steps.keys.contains { $0.path == step.path }
       || nodes(around: step.path).contains { node in
         node.loop?.group != nil
@@ -103,15 +109,21 @@ package struct Narrowing {
   func sharedRolling(of step: Step, and other: StepPath) -> Loop? {
     guard let own = step.group, let node = state.index.node(of: other) else { return nil }
     let lineage = state.lineage(of: own).map(\.id)
-    return nodes(around: step.path).first { $0.loop?.group.map(lineage.contains) == true && state.index.contains($0.id, node) }?.loop
+    return nodes(around: step.path).first {
+      $0.loop?.group.map(lineage.contains) == true && state.index.contains($0.id, node)
+    }?.loop
   }
 
   /// Whether the step concerns only the one host of its batch, and so is not missed for a batch that does not exist. In
   /// a larger batch, one host's step may be the guard of another.
   func servesOwnBatch(_ step: Step, beside other: StepPath) -> Bool {
-    guard let loop = sharedRolling(of: step, and: other), case .batches(let group, let sizes) = loop.source else { return false }
+    guard let loop = sharedRolling(of: step, and: other),
+      case .batches(let group, let sizes) = loop.source
+    else { return false }
     if step.group == group, step.condition == nil { return true }
-    let total = state.pool(of: group).count + (state.binding.lost?[state.inventoryGroup(of: group)]?.count ?? 0)
+    let total =
+      state.pool(of: group).count
+      + (state.binding.lost?[state.inventoryGroup(of: group)]?.count ?? 0)
     return state.counts(sizes, of: total, environment: loop.environment).allSatisfy { $0 <= 1 }
   }
 

@@ -34,10 +34,14 @@ extension RunState {
   /// The `authors`, and whoever has chosen a value that the question shows without being named to do so.
   package func authors(of question: StepPath) -> [String] {
     guard let step = index.step(question) else { return authors }
-    let asks = Set(outputs(named: Set(step.question?.names ?? []), in: step.environment).flatMap(\.writers)).filter {
+    let asks = Set(
+      outputs(named: Set(step.question?.names ?? []), in: step.environment).flatMap(\.writers)
+    ).filter {
       index.step($0).map { $0.askedValue != nil && $0.answerers == nil } ?? false
     }
-    let choosers = asks.isEmpty ? [] : tasks.values.filter { asks.contains($0.id.step) }.compactMap(\.confirmedBy)
+    let choosers =
+      asks.isEmpty
+      ? [] : tasks.values.filter { asks.contains($0.id.step) }.compactMap(\.confirmedBy)
     return (authors + choosers.sorted()).withoutRepeats
   }
 
@@ -63,7 +67,8 @@ extension SchedulingPass {
 
   /// Takes note of what local actions have built, so that a later change is not taken for their work.
   mutating func awaitsBuiltFiles() -> Bool {
-    guard waits, state.mayHaveBuiltFiles, state.cancelledBy == nil, !state.isActingOnThisMachine else { return false }
+    guard waits, state.mayHaveBuiltFiles, state.cancelledBy == nil, !state.isActingOnThisMachine
+    else { return false }
     request(.readFiles)
     return true
   }

@@ -43,7 +43,8 @@ enum AttemptStarter {
     guard let host = id.host, let step = pass.state.index.step(id.step), step.changesHost,
       step.group.map(pass.state.isDispensable(group:)) == true, !pass.isUp(id.target)
     else { return false }
-    return !Participation(of: id.target, in: pass.state).isGivenUp || DispensableHosts(pass.state).undecided.contains(host)
+    return !Participation(of: id.target, in: pass.state).isGivenUp
+      || DispensableHosts(pass.state).undecided.contains(host)
   }
 
   private static func withoutConnection(

@@ -25,7 +25,9 @@ final class ProposedFiles {
   func take(_ checksums: [String: String]) {
     defer { begunAt = nil }
     // An action may have changed a file just after it was read. The scheduler then asks for another reading.
-    guard run.end == nil, run.state.outcome == nil, begunAt == run.state.localActions else { return }
+    guard run.end == nil, run.state.outcome == nil, begunAt == run.state.localActions else {
+      return
+    }
     let known = run.state.proposedFiles
     let new = checksums.filter { known[$0] == nil || known[$0] != $1 && !$1.isEmpty }
     run.record(.filesRead(new, .approval))

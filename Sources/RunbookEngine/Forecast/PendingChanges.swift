@@ -41,12 +41,17 @@ package struct PendingChanges: Sendable {
   private func markingChangedFiles(in rows: [ForecastRow]) async -> [ForecastRow] {
     let builder = ExchangeBuilder(state, SecretVault([], reader: nil))
     let paths = rows.map { builder.localPath(of: $0.task) }
-    let now = await files.checksums(of: Set(paths.compactMap(\.self)).intersection(state.proposedFiles.keys))
+    let now = await files.checksums(
+      of: Set(paths.compactMap(\.self)).intersection(state.proposedFiles.keys))
     return zip(rows, paths).map { row, path in
-      guard let path, let checksum = now[path], checksum != state.proposedFiles[path] else { return row }
+      guard let path, let checksum = now[path], checksum != state.proposedFiles[path] else {
+        return row
+      }
       return ForecastRow(
         task: row.task,
-        verdict: .cannot("\(path) is not the file that was proposed: restore it, or stop and resume the run to propose this one"))
+        verdict: .cannot(
+          "\(path) is not the file that was proposed: restore it, or stop and resume the run to propose this one"
+        ))
     }
   }
 

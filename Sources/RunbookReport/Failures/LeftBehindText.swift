@@ -87,7 +87,8 @@ extension HostLeftBehind {
   package func facts(in state: RunState, _ words: ReportWords) -> [(label: String, text: String)] {
     func steps(_ ids: [TaskID], and rest: [String] = []) -> String {
       let names = ids.map { id in
-        id.step + state.itemSuffix([id]) + (state.site(of: id).name == name ? "" : " (\(Words.host(state.site(of: id))))")
+        id.step + state.itemSuffix([id])
+          + (state.site(of: id).name == name ? "" : " (\(Words.host(state.site(of: id))))")
       }
       return words.list(names.withoutRepeats + rest, most: 12)
     }

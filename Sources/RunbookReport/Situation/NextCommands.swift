@@ -38,7 +38,8 @@ package struct NextCommands: Sendable {
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
     case .failed:
       main =
-        state.binding.lost != nil && state.neededOverrides.contains { $0 == .skippedGuard || $0 == .shortList }
+        state.binding.lost != nil
+          && state.neededOverrides.contains { $0 == .skippedGuard || $0 == .shortList }
         ? .startAgain(on: [])
         : state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
       alternatives =

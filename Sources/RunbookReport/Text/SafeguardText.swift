@@ -38,7 +38,9 @@ extension ReportWords {
         "Fait un changement bien que la limite écarte une approbation, ou une étape avant un point de non-retour."
       )
     case .shortList:
-      self("Uses a list of the hosts' values that lacks some hosts.", "Utilise une liste de valeurs où il manque des hôtes.")
+      self(
+        "Uses a list of the hosts' values that lacks some hosts.",
+        "Utilise une liste de valeurs où il manque des hôtes.")
     case .laterRuns:
       self(
         "Rolls back a run on which later runs may have built.",

@@ -78,7 +78,8 @@ struct RunResource: Encodable {
         RunInput.all(of: state).filter { $0.source != .secret }.map { ($0.name, $0.value) }
       ) { $1 }
       (hosts, skippedSteps) = (proposal.hosts, proposal.skippedSteps)
-      authors = state.questions.map(\.step).withoutRepeats.flatMap(state.authors(of:)).withoutRepeats
+      authors =
+        state.questions.map(\.step).withoutRepeats.flatMap(state.authors(of:)).withoutRepeats
       files = proposal.files.map { File(path: $0, sha256: $1) }
       edits = proposal.edits.map { ReportWords(.en).text(of: $0) }
     }

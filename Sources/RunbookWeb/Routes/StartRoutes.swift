@@ -57,7 +57,8 @@ import RunbookSystem
     do {
       let request = try launcher.request(
         for: name(visit), inputs: InputFields.read(visit.form, plan), limit: visit.form["limit"],
-        overriding: Safeguard.overridable(by: "run").filter { visit.form[$0.field] == "yes" }, by: visit.guest)
+        overriding: Safeguard.overridable(by: "run").filter { visit.form[$0.field] == "yes" },
+        by: visit.guest)
       guard visit.form["do"] == "run" else {
         return try await form(
           visit, given: visit.form, preview: launcher.forecast(request, asJSON: false))
