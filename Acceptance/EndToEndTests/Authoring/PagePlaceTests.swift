@@ -30,6 +30,7 @@ import Testing
     ("~~~sh\n# inside the container\ntouch made\n~~~", "the container"),
     ("~~~sh\ntouch made # as deploy\n~~~", "as deploy"), ("As postgres:TOUCH", "As postgres"),
     ("Switch to the deploy user.\nTOUCH", "deploy user"), ("This needs root.\nTOUCH", "needs root"),
+    ("On\u{A0}the\u{A0}primary:TOUCH", "primary"),
     ("From /srv/cache:TOUCH", "/srv/cache"), ("Im Verzeichnis /srv/cache:TOUCH", "/srv/cache"),
     ("In the top directory of the checkout:TOUCH", "top directory"),
     ("All work is done in `/srv/app`.\n## A\n\n    uptime\n## B\nTOUCH", "/srv/app"),

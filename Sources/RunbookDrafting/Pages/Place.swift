@@ -6,7 +6,8 @@ enum Place: CaseIterable {
   ///
   /// - Parameter isRemote: whether commands run on hosts already, which is all that "on your server" asks for.
   static func suggested(by sentence: String, known: KnownHosts, isRemote: Bool) -> [Place] {
-    let written: [String] = [""] + sentence.words + ["", "", "", "", ""]
+    let parts: [String] = sentence.split(whereSeparator: \.isWhitespace).map(String.init)
+    let written: [String] = [""] + parts + ["", "", "", "", ""]
     let words: [String] = written.map { bare($0).lowercased() }
     let found: [Place] = (1..<words.count - 5).compactMap { index in
       let (previous, word, next) = (words[index - 1], words[index], words[index + 1])
