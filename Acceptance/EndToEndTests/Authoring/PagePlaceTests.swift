@@ -30,6 +30,9 @@ import Testing
     ("~~~sh\n# inside the container\ntouch made\n~~~", "the container"),
     ("~~~sh\ntouch made # as deploy\n~~~", "as deploy"), ("As postgres:TOUCH", "As postgres"),
     ("Switch to the deploy user.\nTOUCH", "deploy user"), ("This needs root.\nTOUCH", "needs root"),
+    ("Do this on gandalf.\nTOUCH", "gandalf"), ("Log into production.\nTOUCH", "production"),
+    ("## Primary\nTOUCH", "Primary"), ("**db1:**TOUCH", "db1"),
+    ("From `$APP_HOME`:TOUCH", "APP_HOME"),
     ("On\u{A0}the\u{A0}primary:TOUCH", "primary"),
     ("From /srv/cache:TOUCH", "/srv/cache"), ("Im Verzeichnis /srv/cache:TOUCH", "/srv/cache"),
     ("In the top directory of the checkout:TOUCH", "top directory"),
@@ -83,6 +86,22 @@ import Testing
         #expect(site.mark(mark)?.hasSuffix(" \(site.servers[0].port)\n") == true)
       }
     }
+  }
+
+  @Test(arguments: [
+    ("On h1:\n\n    ssh h1\nTOUCH", true), ("On h2:\n\n    ssh h1\nTOUCH", false),
+    ("On h2:\n\n    root@h1:~# uptime", false), ("    ssh h1\n\nOn each node, run:TOUCH", false),
+    ("    ssh h1\n\nRepeat on the servers:TOUCH", false),
+    ("    ssh h1\n\nBack on your own computer:TOUCH", false),
+    ("All commands run on the primary.\n\n    ssh h1\n    exit\nTOUCH", false),
+    ("As postgres:\n\n    su - postgres\nTOUCH", true),
+    ("As postgres:\n\n    sudo -i\nTOUCH", false),
+    ("In /srv/app:\n\n    cd /srv/app\nTOUCH", true), ("In /srv/app:\n\n    cd /tmp\nTOUCH", false),
+  ])
+  func aCommandSettlesOnlyTheWordsThatItCarriesOut(_ page: String, _ isSettled: Bool) async throws {
+    try place.write("runbooks/hosts.tsv", "name\taddress\nh1\t127.0.0.8\nh2\t127.0.0.9\n")
+    try place.write("runbooks/site.runbook", #"inventory "hosts.tsv""#)
+    #expect(try await draft(page).contains("before it can run") != isSettled)
   }
 
   @Test(arguments: ["bin/stamp", "stamp"])

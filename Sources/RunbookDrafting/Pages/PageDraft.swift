@@ -334,8 +334,14 @@ struct PageDraft {
       steps.noteSettings()
       steps.note(command)
     }
-    if case .user? = session { steps.hints.settle(.user) }
-    if command.hasPrefix("ssh ") { steps.hints.settle(.host) }
+    if case .user(let user, _)? = session {
+      steps.hints.settle(.user, at: user, known: hosts.known)
+    }
+    if case .login(let login)? = session {
+      steps.hints.settle(.host, at: login.host, known: hosts.known)
+    } else if command.hasPrefix("ssh ") {
+      steps.hints.settle(.host, at: "", known: hosts.known)
+    }
     if let session { steps.terminal.follow(session, command: command, condition: steps.condition) }
   }
 }

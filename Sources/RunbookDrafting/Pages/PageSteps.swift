@@ -47,8 +47,11 @@ struct PageSteps {
   /// Takes note of what the text suggests about the place of commands.
   mutating func hear(_ text: String) {
     let isRemote: Bool = usual != nil || terminal.current.login != nil
+    let isGroup: Bool = usual != nil && terminal.current.login == nil
     for sentence in Prose(draft.secrets.hide(in: text)).sentences {
-      for place in Place.suggested(by: sentence, known: hosts.known, isRemote: isRemote) {
+      for place in Place.suggested(
+        by: sentence, known: hosts.known, isRemote: isRemote, isGroup: isGroup)
+      {
         hints.add(sentence, about: place)
       }
     }
@@ -96,7 +99,8 @@ struct PageSteps {
     let moves: [String] = written.lines.filter { TypedShell.moves(in: $0) > 0 }
     defer { terminal.current.moves += moves }
     if written.prefixMatch(of: /cd +[\/~$"<]/) != nil, condition == nil {
-      hints.settle(.directory)
+      let target: String = written.words[1].filter { $0 != "\"" && $0 != ";" }
+      hints.settle(.directory, at: target, known: hosts.known)
       terminal.current.moves = []
     }
     if let reason = doubt(written, placeholders) {
@@ -137,7 +141,7 @@ struct PageSteps {
     guard let host = prompt.host else { return }
     let (login, known) = (terminal.current.login, hosts.known)
     let users: [String?] = [nil, terminal.current.user, login?.user, known.users[host]]
-    hints.settle(.host)
+    hints.settle(.host, at: host, known: known)
     if host != login?.host, known.host(host) == nil { hints.add(prompt.text, about: .host) }
     if !(users + Self.services).contains(prompt.user) { hints.add(prompt.text, about: .user) }
     // `[ada@db-1 app]$` shows only the end of the path.

@@ -10,10 +10,12 @@ struct PlaceHints {
     open.append((place, words, true))
   }
 
-  /// A command such as `ssh` or `cd` carries out the words before it.
-  mutating func settle(_ place: Place) {
+  /// A command such as `ssh` or `cd` carries out the words before it, unless they ask for more or for another place.
+  mutating func settle(_ place: Place, at target: String, known: KnownHosts) {
     latest[place] = nil
-    open.removeAll { $0.place == place && $0.isNear }
+    open.removeAll {
+      $0.place == place && $0.isNear && place.isMet(in: $0.words, by: target, known: known)
+    }
   }
 
   mutating func endSection() { open = open.map { ($0.place, $0.words, false) } }
