@@ -65,6 +65,15 @@ import Testing
     #expect(codes(running(code), site: bash) == [.lostErrexit])
   }
 
+  @Test func onlyASettingThatRunsCounts() {
+    #expect(codes(running("# dash has no pipefail\ndump | gzip")) == [.actionPipeline])
+    let library: String = "shell `strict() { set -o pipefail; set -e; }; setup() { strict; }`\n"
+    let code: String = "a\ndump | gzip"
+    #expect(
+      Set(codes(running("#!/bin/bash\n" + code), site: library)) == [.lostErrexit, .actionPipeline])
+    #expect(codes(running("#!/bin/bash\nsetup\n" + code), site: library) == [])
+  }
+
   @Test func anInterpreterLineLosesPipefail() {
     #expect(codes(running("#!/bin/bash -e\ndump | gzip"), site: bash) == [.actionPipeline])
   }

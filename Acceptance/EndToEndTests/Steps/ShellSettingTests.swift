@@ -56,13 +56,13 @@ struct ShellSettingTests {
       site: #"shell is "bash" login"#,
       profile: """
         echo "Welcome $unset_name"; false; cd /; set -- other
-        export TOOL=tool version=theirs
+        export TOOL=tool version=theirs; IFS=:
         greet() { echo hello; }
         exec true
         """,
       #"""
       input version = "it's ours"
-      step look { output seen from `echo "$(greet) $TOOL $version"` }
+      step look { output seen from `words="$TOOL  $version"; echo "$(greet)" $words` }
       step save { write "HERE/a" { content `echo "$seen"; cat data` validate `cp "$1" HERE/b` } }
       step own {
         run ```

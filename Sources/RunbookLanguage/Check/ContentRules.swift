@@ -21,10 +21,12 @@ struct ContentRules: FilePass {
   }
 
   func checkPipelines(in code: Code, at range: SourceRange) {
-    guard code.isShell, !ShellRules(scope: scope).hasPipefail(code) else { return }
+    guard code.isShell else { return }
     let shell = ShellCode(code.text, wantsCommands: true)
     let called = shell.commands.compactMap { library.reach[$0.name]?.pipeline }.first
-    guard !shell.pipelines.isEmpty || called != nil else { return }
+    guard !shell.pipelines.isEmpty || called != nil,
+      !ShellRules(scope: scope).hasPipefail(code, shell)
+    else { return }
     loader.report(
       Diagnostic(
         .contentPipeline, "a pipeline can hide a failure and leave this file empty or incomplete",

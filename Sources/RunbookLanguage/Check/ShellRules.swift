@@ -40,8 +40,8 @@ struct ShellRules: FilePass {
     let goesOn: Bool =
       shell.commands.count > 1
       || shell.commands.contains { $0.name == "done" || library.functions[$0.name] != nil }
-    guard goesOn, !Self.namesErrexit(interpreter[...]), !Self.setsErrexit(code.text),
-      !Self.setsErrexit(library.text)
+    guard goesOn, !Self.namesErrexit(interpreter[...]),
+      !settings(of: code, shell).contains(where: Self.namesErrexit)
     else { return }
     let start: Int = guardRules.mark(0, in: syntax).start
     warn(
@@ -50,9 +50,14 @@ struct ShellRules: FilePass {
       help: "add `set -eu` below it, or `set +e` if the code checks each status itself")
   }
 
-  private static func setsErrexit(_ text: String) -> Bool {
-    text.split { $0 == "\n" || $0 == ";" }.contains { command in
-      command.drop(while: \.isWhitespace).hasPrefix("set ") && namesErrexit(command)
+  /// The `set` commands in the code and in what it calls.
+  private func settings(of code: Code, _ shell: ShellCode) -> [Substring] {
+    let text: String = code.text + "\n" + library.text(reachedBy: shell.commands.map(\.name))
+    let keywords: [Substring] = ["do", "else", "then"]
+    return text.split(separator: "\n").flatMap { line in
+      line.prefix { $0 != "#" }.split(whereSeparator: ";&|({".contains)
+    }.filter { command in
+      command.split(whereSeparator: \.isWhitespace).first { !keywords.contains($0) } == "set"
     }
   }
 
@@ -69,7 +74,7 @@ struct ShellRules: FilePass {
     let called: ShellFunction.Finding? = shell.commands.lazy.filter(\.isJudged)
       .compactMap { library.reach[$0.name]?.hidingPipe }.first
     let own: Place? = shell.hidingPipes.first.map { place($0, syntax) }
-    guard own != nil || called != nil, !hasPipefail(code) else { return }
+    guard own != nil || called != nil, !hasPipefail(code, shell) else { return }
     warn(
       .actionPipeline, "this action succeeds even if a command before the `|` fails",
       at: own ?? Place(scope.file, syntax.range),
@@ -79,8 +84,10 @@ struct ShellRules: FilePass {
         ? [] : called.map { [.init(text: "the pipeline is here", place: $0.place)] } ?? [])
   }
 
-  func hasPipefail(_ code: Code) -> Bool {
-    [code.interpreter ?? "", code.text, library.text].contains { $0.contains("o pipefail") }
+  func hasPipefail(_ code: Code, _ shell: ShellCode) -> Bool {
+    ([code.interpreter?[...] ?? ""] + settings(of: code, shell)).contains {
+      $0.contains("o pipefail")
+    }
   }
 
   private static let declaration: String = "declare `shell is \"bash\"`"

@@ -22,6 +22,8 @@ final class ShellLibrary {
   typealias BashUse = (name: String, place: Place)
   /// The first construct that needs bash, until `takeBashUse` returns it.
   private var bashUse: BashUse?
+  /// The text of each function, and under "" the code outside all functions.
+  private var bodies: [String: String] = [:]
   /// The functions that `takeColumns` has already visited.
   private var visited: Set<String> = []
 
@@ -36,6 +38,7 @@ final class ShellLibrary {
     functions = site.functions
     reach = site.reach
     mentions = site.mentions
+    bodies = site.bodies
     setsAnything = site.setsAnything
     takesSecret = site.takesSecret
   }
@@ -104,6 +107,16 @@ final class ShellLibrary {
     return columns
   }
 
+  /// What runs with these commands: the code outside functions, and the functions that they call.
+  func text(reachedBy commands: [String]) -> String {
+    var found: Set<String> = []
+    var waiting = [""] + commands
+    while let name = waiting.popLast() {
+      if found.insert(name).inserted { waiting += functions[name]?.calls ?? [] }
+    }
+    return found.compactMap { bodies[$0] }.joined(separator: "\n")
+  }
+
   /// The `shell` functions that mention a word, directly or through calls. `[""]` means that all code does.
   func callers(of word: String) -> [String] {
     var found: Set<String> = []
@@ -122,6 +135,7 @@ final class ShellLibrary {
       let body = String(
         decoding: text.utf8.dropFirst(function.range.lowerBound).prefix(function.range.count),
         as: UTF8.self)
+      bodies[function.name] = body
       // Calls are found by word. If the function's name is not a single word, all code counts as a caller.
       let isWord = SecretFlow.words(of: function.name) == [function.name]
       for word in SecretFlow.words(of: body) where word != function.name {
@@ -129,7 +143,9 @@ final class ShellLibrary {
       }
       for index in function.range where index < outside.count { outside[index] = 32 }
     }
-    for word in SecretFlow.words(of: String(decoding: outside, as: UTF8.self)) {
+    let rest = String(decoding: outside, as: UTF8.self)
+    bodies["", default: ""] += rest + "\n"
+    for word in SecretFlow.words(of: rest) {
       mentions[word, default: []].append("")
     }
   }

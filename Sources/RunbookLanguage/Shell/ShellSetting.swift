@@ -46,6 +46,7 @@ enum ShellSetting: Sendable {
       unset reprise_login
       _reprise_names=$(compgen -e)
       _reprise_restore=$(
+        printf 'IFS=%q\n' "$IFS"
         printf '[ "$PWD" = %q ] || cd -- %q; set --' "$PWD" "$PWD"
         for _reprise_word in ${1+"$@"}; do printf ' %q' "$_reprise_word"; done
         echo
