@@ -55,6 +55,17 @@ struct PlannedCodeTests {
     #expect((changing + others).filter { !text.contains("the-" + $0) } == [], "\(text)")
   }
 
+  @Test func aLongPreviewKeepsTheApplyOfAPhase() async throws {
+    let place: Workplace = try Workplace()
+    let steps = (1...11).map {
+      #"step s\#($0) { write "\#(place.directory)/f\#($0)" { content "a" } }"#
+    }
+    try place.writeRunbook(
+      "work", "phase conf {\n\(steps.joined(separator: "\n"))\napply `echo the-apply`\n}")
+    let result = try await place.reprise("plan", "work")
+    #expect(result.status == 0 && result.text.contains("the-apply"), "\(result.text)")
+  }
+
   @Test func jsonNamesTheRoleOfEachPiece() async throws {
     let first: Substring = try await plan("--json").prefix { $0 != "\n" }
     let row = try JSONSerialization.jsonObject(with: Data(first.utf8)) as? [String: Any]

@@ -49,12 +49,13 @@ struct ForecastOutline {
     step.rows.allSatisfy { $0.verdict == .leftOut }
   }
 
-  /// Whether it has neither a failure, nor a diff, nor a question.
+  /// Whether it has neither a failure, nor a question, nor a diff or the `apply` of one.
   private func isQuiet(_ step: ForecastStep) -> Bool {
     step.rows.allSatisfy { row in
       switch row.verdict {
       case .wouldAsk, .stops, .cannot, .noAnswer: false
-      case .wouldRun, .unknown, .holds, .satisfied, .leftOut: row.change == nil
+      case .wouldRun, .unknown: row.change == nil && index.step(step.instance.path)?.isApply != true
+      case .holds, .satisfied, .leftOut: row.change == nil
       }
     }
   }
