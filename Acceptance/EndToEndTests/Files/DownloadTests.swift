@@ -88,6 +88,21 @@ struct DownloadTests {
     }
   }
 
+  @Test(arguments: [("echo \"$marks\"", "$day/got"), ("true", "$day$marks/got")])
+  func aLocalOutputCannotMakeThePathAbsolute(_ code: String, _ path: String) async throws {
+    try await Site.run(hosts: 1) { site in
+      try site.write("marks/f", "rows\n")
+      try site.writeRunbook(
+        "work",
+        """
+        step now { output day = "" from `\(code)` }
+        step copy on all { download "$marks/f" to "\(path)/$host" }
+        """)
+      let run = try await site.reprise("run", "work")
+      #expect(run.status == 1 && site.marks == ["f"], "\(run.bothStreams)")
+    }
+  }
+
   @Test(arguments: [
     #"download "$marks/f" to "got/$host/$host_dir/../f""#,
     #"upload "got/$host_dir/f" to "$marks/g""#,

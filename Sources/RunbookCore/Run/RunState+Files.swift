@@ -128,7 +128,13 @@ extension RunState {
           piece
         }
       })
-    let isRooted = path.pieces.first == .name("host") && id.host?.utf8.first == UInt8(ascii: "/")
+    func isAbsolute(_ template: Template) -> Bool {
+      text(template, for: id, environment: step.environment).utf8.first == UInt8(ascii: "/")
+    }
+    let isRooted =
+      step.action?.transfer == nil
+      ? isAbsolute(path) && !isAbsolute(neutral)
+      : path.pieces.first == .name("host") && id.host?.utf8.first == UInt8(ascii: "/")
     guard isRooted || climbs(path) > climbs(neutral) else { return nil }
     return "a name from the inventory or an output leads out of the local directory: "
       + text(path, for: id, environment: step.environment)
