@@ -180,6 +180,26 @@ struct ProposalTests {
         && world.log == [])
   }
 
+  @Test(arguments: ["when rows > 100", #"on db where name == "db1" and rows > 100"#], [50, 90000])
+  func aQuestionThatAConditionHasSkippedIsDecidedAgain(_ condition: String, _ amount: Int)
+    async throws
+  {
+    func body(_ amount: Int) -> String {
+      paying(amount, by: "by another").replacing(
+        "step go ",
+        with: "step count { output rows: int from `count $amount` } step go \(condition) ")
+    }
+    world.answer("count 5", "5")
+    world.answer("count \(amount)", "\(amount)")
+    let run = try world.simulate(body(5))
+    world.fail("open@local")
+    try #require(try await run.drive() == .ended(.failed))
+    world.fail()
+    let end = try await run.drive(ResumeOptions(review: run.review(body(amount), rerun: ["count"])))
+    #expect(end == (amount > 100 ? waiting : .ended(.succeeded)))
+    #expect(world.log.isEmpty == (amount > 100))
+  }
+
   @Test func whoeverChoosesAValueIsNotAnotherForIt() async throws {
     var run = try world.simulate(
       #"step how { ask n: int "How much?" } step go { confirm "Pay $n?" by another }"#)

@@ -16,6 +16,9 @@ extension SchedulingPass {
     case .stale(.proposal(let questions)):
       for question in questions { record(.approvalLapsed(question)) }
       return .idle
+    case .stale(.unasked(let questions)):
+      for question in questions { record(.scopeReopened(question)) }
+      return .idle
     case .stale(.work(let places)):
       for place in places { record(.scopeReopened(place)) }
       return nil

@@ -114,7 +114,7 @@ final class SimulatedVenue: Venue {
       else { return true }
       for view in staleViews.isEmpty ? [open] : staleViews {
         machines.log(.approved(view.text))
-        for id in view.tasks { terminal.yield(.confirm(id, by: "test", wording: view.text)) }
+        for id in view.tasks { terminal.yield(.confirm(id, by: "test", wording: view.wording)) }
       }
       if !staleViews.isEmpty { terminal.yield(.detach) }
       return true

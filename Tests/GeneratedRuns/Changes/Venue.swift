@@ -33,6 +33,8 @@ package struct QuestionView: Hashable, Sendable {
   package var question: Instance
   package var text: String
   package var mark: String
+  /// What a terminal sends with its answer.
+  var wording: String?
   /// The tasks that one answer covers.
   var tasks: [TaskID]
 
@@ -42,6 +44,7 @@ package struct QuestionView: Hashable, Sendable {
     else { return nil }
     question = id.instance
     text = state.text(template, for: id, environment: step.environment)
+    wording = state.wording(of: id)
     tasks = state.questions(of: id.instance)
     mark = state.mark(of: id.instance)
   }
