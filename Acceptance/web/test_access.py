@@ -124,6 +124,9 @@ class Access(ServedTest):
         inputs = f"/run/{place.runs()[0]['run']}/inputs"
         place.serve()
         limited = {"runbook": "purge", "limit": "web"}
+        fields = {"input-amount": "90000"}
+        shown = place.invite("reader", "--role=start,force").submit(inputs, **fields).text
+        seen = re.search(r'name="seen" value="([^"]+)"', shown)[1]
         # The status of a limited start, of one that overrides the guard, and of a correction after an approval.
         table = {
             "view": (403, 403, 403),
@@ -150,16 +153,8 @@ class Access(ServedTest):
                 self.assertEqual(alert.status, plain)
                 self.assertFalse((place.runbooks / "purged").exists())
                 started = guest.api("/runs", {**limited, "override": ["skipped-guard"]}, overriding)
-                fields = {"input-amount": "90000"}
-                seen = re.search(
-                    r'name="seen" value="([^"]+)"', guest.submit(inputs, **fields).text
-                )
-                self.assertEqual(
-                    guest.submit(
-                        inputs, do="resume", seen=seen[1] if seen else "", **fields
-                    ).status,
-                    correcting,
-                )
+                answer = guest.submit(inputs, do="resume", seen=seen, **fields)
+                self.assertEqual(answer.status, correcting)
         guest.wait(started, "succeeded")
         self.assertEqual((place.runbooks / "purged").read_text(), started["run"] + "\n")
         guest.wait({"run": inputs.split("/")[2]}, lambda run: run["questions"])

@@ -40,7 +40,7 @@ class Correcting(ServedTest):
         path, fields = f"/run/{run['run']}/inputs", {"input-word": "good", "input-env": "live"}
         self.assertIn("needs the role force", bob.submit(path, **fields).text)
         review = ada.submit(path, **fields).text
-        self.assertIn("The answer stands unless", review)
+        self.assertIn("An approval is asked for again", review)
         seen = re.search(r'name="seen" value="([^"]+)"', review)[1]
         self.assertEqual(bob.submit(path, do="resume", seen=seen, **fields).status, 403)
         self.assertEqual(ada.submit(path, do="resume", seen=seen, **fields).status, 303)

@@ -117,7 +117,8 @@ class Decisions(ServedTest):
         (self.place.runbooks / "made").rename(self.place.runbooks / "ready")
         self.ada.decide(run, "resume")
         run = self.ada.wait(run, "stopped")
-        self.assertIn({"decision": "resume", "ignoreDrift": True}, run["decisions"])
+        offered = {"decision": "resume", "ignoreDrift": True, "override": ["lasting-check"]}
+        self.assertIn(offered, run["decisions"])
         self.ada.decide(run, "resume", ignoreDrift=True)
         self.ada.wait(run, "succeeded")
         self.assertIn(("driftIgnored", "ada"), self.decisions(run))

@@ -41,8 +41,8 @@ struct CorrectionPage {
   private func outcome(_ correction: InputCorrection) -> Markup {
     guard let mark = correction.mark else { return "<p>\(words("Nothing.", "Rien."))</p>" }
     let approved = words(
-      "A question was answered with the present inputs. The answer stands unless that step runs again.",
-      "Une question a reçu sa réponse avec les paramètres actuels. Elle reste valable, sauf si cette étape est réexécutée."
+      "A question was answered with the present inputs. An approval is asked for again before the next change.",
+      "Une question a reçu sa réponse avec les paramètres actuels. L'approbation sera redemandée avant la prochaine modification."
     )
     let changes: Markup =
       "\(correction.outdatesApproval ? "<p class=\"attention\">\(approved)</p>" : "" as Markup)\(Markup.lines(correction.lines))"
