@@ -57,8 +57,11 @@ package final class Askpass {
   }
 
   /// Answers the waiting prompt. False: the operator declined.
-  func answer(author: String?) -> Bool {
-    let text = String(decoding: Self.receive(prompts) ?? [], as: UTF8.self)
+  ///
+  /// - Parameter prefix: names the login in a server's prompt, as OpenSSH itself does since 8.5.
+  func answer(author: String?, prefix: String) -> Bool {
+    var text = String(decoding: Self.receive(prompts) ?? [], as: UTF8.self)
+    if !text.hasPrefix("(") { text = prefix + text }
     guard let answer = login.answer(.init(text: text, author: author)) else { return false }
     Self.send(answer, to: answers)
     return true

@@ -52,6 +52,7 @@ extension OpenSSHClient {
   {
     var deadline = Deadline(after: target.options.connectTimeout)
     var promptAuthor: String?
+    var promptPrefix = ""
     var entries = [log.descriptor, pipes.errors, askpass?.prompts ?? -1].map {
       pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
     }
@@ -74,6 +75,8 @@ extension OpenSSHClient {
           // Passwords are for this server alone; a key's passphrase serves all.
           if line.hasPrefix("debug1: Next authentication method: ") {
             promptAuthor = line.hasSuffix(" publickey") ? nil : target.place
+            promptPrefix =
+              line.hasSuffix(" keyboard-interactive") ? "(\(target.user)@\(target.address)) " : ""
           }
         }
       }
@@ -82,7 +85,7 @@ extension OpenSSHClient {
         return .ready(early)
       }
       if let askpass, !isLoggedIn, entries[2].revents != 0 {
-        guard askpass.answer(author: promptAuthor) else { return .declined }
+        guard askpass.answer(author: promptAuthor, prefix: promptPrefix) else { return .declined }
         deadline = Deadline(after: target.options.connectTimeout)
       }
       let hasWriter = isLogOpen || entries[0].revents & Int16(POLLHUP) == 0
