@@ -291,7 +291,7 @@ _has_stamp() { read -r _text <"$1/coredump_filter" && [ $((0x$_text & 128)) != 0
 # The supervisor's own processes get a tag that no script has.
 _stamp() {
   # shellcheck disable=SC3045
-  ulimit -S -x 4194303 || ulimit -S -w 4194303
+  ulimit -S -w 4194303 || ulimit -S -x 4194303
   _text=0
   _has_stamp /proc/$$ || echo $((0x$_text | 128)) >/proc/$$/coredump_filter
 } 2>/dev/null
@@ -838,6 +838,7 @@ _launch() {
 # claim holds pid, start time, boot id, user, the wrapper's pid and start time, and the streams. KEY.b is
 # evidence of the claim in case that is lost (a home on a file server).
 # The tag is set again behind sudo, where PAM may have reset the limits. dash calls that limit -w, the others -x.
+# -w comes first: BusyBox before 1.31 has it too, and exits with 0 on an unknown option.
 # Exit statuses: 95 the start directory is gone; 96 no such interpreter; 97 already claimed; 98 no space to
 # write the claim; 99 the claim can't be created.
 _PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _ask=${9-} _start= _tag=
@@ -855,7 +856,7 @@ if IFS= read -r _start 2>/dev/null <"/proc/$$/stat"; then
   set -- ${_start#*")"}
   _start=${20}
   _tag=$((_start * 4194304 + $$))
-  _tag="{ ulimit -S -x $_tag || ulimit -S -w $_tag || :; } 2>/dev/null;"
+  _tag="{ ulimit -S -w $_tag || ulimit -S -x $_tag || :; } 2>/dev/null;"
   eval "$_tag"
 else
   set -- $(ps -o lstart= -p "$$")
