@@ -14,7 +14,7 @@ _with_password() {
     return
   fi
   printf '%s\n' "$_pw" | {
-    trap : HUP INT TERM PIPE
+    _on_signals "$_held"
     exec 8<&0 </dev/null 3>&- 5<&- 6>&- 7>&-
     _stat self
     _ask=/proc/$_pid/fd/8
@@ -82,16 +82,17 @@ _run_as_user() {
     printf ': %s;%s\n: %s\n' "$_nonce" "$_yo" "$_nonce"
     [ "$_input" = /dev/null ] || cat "$_input"
   } | {
-    trap : HUP INT TERM PIPE
+    _on_signals "$_held"
     exec 5<&- 6>&- 7>&- 8<&-
     (
+      _on_signals -
       exec $_setsid $_shell -eu "./$_prologue" "$1" "$_wrapper$_streams" "$_boot" \
         "$_umask" '' "$_user" '' "$_cd" "$_ask" >>"$2.o" 2>>"$2.e"
     )
     _code=$?
     [ "$_code" -lt 256 ] || _code=$((_code - 128))
     # If sudo was killed, its child may still be reading.
-    [ "$_code" -gt 128 ] || ! _has_unread_line || true 2>/dev/null >"$_unread"
+    [ "$_code" -gt 128 ] || ! _has_unread_line || _create "$_unread"
     exit "$_code"
   }
 }

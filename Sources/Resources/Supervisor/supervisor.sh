@@ -64,6 +64,11 @@ _is_shutting_down() {
 # signal just after the fork. No `[`: in such a child, bash gets the status of a command wrong.
 _on_exit() { trap "case \${BASHPID-} in '${BASHPID-}') $1 ;; esac" EXIT; }
 
+# _on_signals ACTION: for the signals that must not end a wrapper. Its ACTION is _held, normally `:`, which scripts
+# don't inherit. But in BusyBox 1.38, `read` loops forever once the shell has caught a signal. So BusyBox ignores
+# them instead, and restores them for each script.
+_on_signals() { trap "$1" HUP INT TERM PIPE; }
+
 _nap() { sleep "$1" 2>/dev/null || sleep 1; }
 
 # Hundredths of a second since the boot, into _now.
@@ -202,13 +207,13 @@ _settle() {
 # Returns if it is too early to tell. Otherwise exits with 3, or with 0 if the script had ended by itself.
 _finish() {
   _load "$1" || return
-  trap '' HUP INT TERM PIPE
+  _on_signals ''
   LC_ALL=C
   _read_boot
   _stat self
   _spared=$_session
   # The wrapper writes the status and then looks for killers, so at least one of the two sees the other.
-  true >"$_key.k$_pid.$_start"
+  _create "$_key.k$_pid.$_start"
   set -- "$1" "$2" $_identity
   _user=${6#-} _members='' _sessions='' _groups=''
   # What a finished script has left running is a daemon.
@@ -281,8 +286,8 @@ _note_strays() {
 
 _note() {
   _read_name
-  true >"$1+$_name+$_member"
-  true >"left.$_boot"
+  _create "$1+$_name+$_member"
+  _create "left.$_boot"
 }
 
 _has_stamp() { read -r _text <"$1/coredump_filter" && [ $((0x$_text & 128)) != 0 ]; }
@@ -329,6 +334,15 @@ _name_survivors() {
 # 1. Blanks, which the status overwrites in place, so that writing it works on a full disk.
 # 2. The identity: pid, start time, boot id, user. A claim adds its wrapper as PID.START, and _streams unless
 #    output goes to KEY.o and KEY.e. A final full stop marks the line as complete.
+
+# _create FILE: makes an empty file, or empties one.
+_create() { true 2>/dev/null >"$1"; }
+
+# _store FILE TEXT
+_store() { printf '%s\n' "$2" 2>/dev/null >"$1"; }
+
+# _set_status STATUS: overwrites the status in the claim of _key.
+_set_status() { printf '%-80.80s' "$1" 2>/dev/null 1<>"$_key.c"; }
 
 # _load FILE: reads the two lines into _status and _identity. Fails if the identity is incomplete. A shell
 # reads byte by byte, and the status may change meanwhile, so it is read until two reads agree. That happens
@@ -413,7 +427,7 @@ _open_streams() {
   [ "$_proc" ] || return 0
   [ "$_fifos" ] && [ -p "$_fifos.$_turn.o" ] && [ -p "$_fifos.$_turn.e" ] || _make_fifos || return 0
   # A copier's arguments last for only a few more turns than this.
-  [ "$_turns" -lt 120 ] || _end_copiers
+  [ "$_turns" -lt $_lifespan ] || _end_copiers
   [ "$_copier_o$_copier_e" ] || _turns=0
   if [ ! "$_copier_o" ]; then
     _copy o || return 0
@@ -451,14 +465,17 @@ _release_fifos() {
 # _copy STREAM: starts a copier to a new file, named in _copy. It outlives loop, link and wrapper. The file
 # and the first FIFO are opened before the fork: otherwise a status request could take the copier for dead,
 # and a short script could end before it starts. Inherited descriptors are closed, so later FIFOs open as 3 or just above.
+# A copier must exit when a write fails, but the cat of BusyBox and of uutils would go on to the next FIFO. There a
+# copier serves one script: it runs cat as a child, and opens the next FIFO only if that succeeds.
 _copy() {
   _count=$((_count + 1)) _copy=s$_wrapper.$_count.$1
   _text=/proc/${_wrapper%.*}/cwd/$_fifos
   {
     {
-      trap '' HUP INT TERM
+      _on_signals ''
       trap - EXIT
       set -- "$_text.$((1 - _turn)).$1" "$_text.$_turn.$1"
+      [ $_lifespan != 1 ] || { cat && exec cat 3<"$1" <&3; exit; }
       set -- "$@" "$@" "$@" "$@"
       set -- "$@" "$@" "$@" "$@"
       exec cat - "$@" "$@" "$@" "$@"
@@ -489,8 +506,8 @@ _close_streams() {
     fi
     _read_clock
     [ "$_tries" != 20 ] || _patience=$((_now + 200)) _utmost=$((_now + 6000))
-    _stalled=''
-    for _copier in $_copier_o $_copier_e; do
+    _stalled='' _children=$(cat /proc/$_copier_o/task/*/children /proc/$_copier_e/task/*/children 2>/dev/null)
+    for _copier in $_copier_o $_copier_e $_children; do
       _stat "$_copier" && case $_state in [DT]) _stalled=- ;; esac
     done
     [ ! "$_stalled" ] || [ "$_patience" -gt $((_now + 50)) ] || _patience=$((_now + 50))
@@ -499,6 +516,7 @@ _close_streams() {
       _drain "$_pipe.o"
       _drain "$_pipe.e"
       _release_fifos
+      kill -KILL $_children 2>/dev/null
       return 0
     fi
     _nap 0.05
@@ -515,7 +533,7 @@ _drain() {
   [ -p "$1" ] || return 0
   {
     {
-      trap '' HUP INT TERM
+      _on_signals ''
       trap - EXIT
       exec cat <&3 3<&- 4<&- 5<&- 6<&- 7<&- 8<&-
     } &
@@ -612,7 +630,7 @@ _portion() {
 
 # Makes this process a wrapper.
 _serve() {
-  trap : HUP INT TERM PIPE
+  _on_signals "$_held"
   _on_exit _fail
   _stat self
   _wrapper=$_pid.$_start _is_over=1 _question=0
@@ -689,7 +707,7 @@ _belongs_to_another() {
   [ "${3-}" != "$_boot" ] || ! _is_alive "$1" "$2" || return 0
   set -C
   _made=0
-  true 2>/dev/null >"$_key.t${1-}.${2-}" || _made=1
+  _create "$_key.t${1-}.${2-}" || _made=1
   set +C
   [ "$_made" = 1 ]
 }
@@ -724,7 +742,7 @@ _end() {
     fi
     _record="$1 ${2:-0} $_exit $_timed_out $_cancelled $_record ${3-}"
     if [ "$_claimed" ]; then
-      printf '%-80.80s' "E $_record" 2>/dev/null 1<>"$_key.c"
+      _set_status "E $_record"
     else
       printf '%-240.240s' "E $_record" 2>/dev/null 1<>"$_key.w"
     fi
@@ -773,8 +791,8 @@ _limit() {
       sleep $(($1 / 1000 + 1)) &
       wait "$!"
     }
-    trap : TERM
-    true 2>/dev/null >"$3"
+    trap '' TERM
+    _create "$3"
     _tries=30
     until _finish "$2" 10; [ $((_tries -= 1)) -lt 0 ]; do
       _nap 1
@@ -782,7 +800,7 @@ _limit() {
     exit 3
   } &
   _timer=$!
-  trap : TERM
+  _on_signals "$_held"
 }
 
 # Stops the timer, and waits for any killer: up to two minutes for a cancel. Succeeds if the timer ended the script.
@@ -810,8 +828,9 @@ _run() {
   set -- "$1" "$2" "${_pipe:-$3}"
   if [ "$_user" ]; then
     _with_password _run_as_user "$1" "$3"
-  elif [ "$_sec" ]; then
+  elif [ "$_sec" ] || [ ! "$_held" ]; then
     (
+      _on_signals -
       eval "$_sec"
       _launch "$@" exec
     ) 2>>"$3.e"
@@ -910,8 +929,7 @@ _a() {
   _limit "$1" "$_key.c" "$_key.to"
   _run "$_key.c" "$2" "$_key"
   if [ ! -e "$_key.c" ] && [ -s "$_key.b" ]; then
-    _text="1 0 $_boot ${_user:--} $_wrapper$_streams ."
-    printf '%-80s\n%s\n' '' "$_text" 2>/dev/null >"$_key.c"
+    printf '%-80s\n%s\n' '' "1 0 $_boot ${_user:--} $_wrapper$_streams ." 2>/dev/null >"$_key.c"
   fi
   # Only the process that made the claim can exit with 0, so there is no need to read the claim then.
   if [ "$_code" = 0 ] && [ -s "$_key.c" ]; then _identity=" $_wrapper "; else _load "$_key.c"; fi
@@ -920,7 +938,7 @@ _a() {
       _claimed=1 _owns=1
       if [ ! "$_user" ] || [ ! -e "$_unread" ]; then
         _exit=$_code
-        printf '%-80s' "A $_exit" 2>/dev/null 1<>"$_key.c"
+        _set_status "A $_exit"
       fi
       [ "$_input" = /dev/null ] || rm -f -- "$_input"
       _input=/dev/null
@@ -1036,7 +1054,7 @@ _q() {
     return
   fi
   # The probe may reuse files that the action left empty: record for status requests which are the action's.
-  [ ! "$_claimed" ] || printf '%-80.80s' "A $_exit $_output_file $_error_file" 2>/dev/null 1<>"$_key.c"
+  [ ! "$_claimed" ] || _set_status "A $_exit $_output_file $_error_file"
   _asked=$_key.p$_wrapper.$_question
   _question=$((_question + 1))
   _read_clock
@@ -1049,7 +1067,7 @@ _q() {
   _unlimit && _late=1
   _close_streams
   _judge "$5"
-  [ ! "$_reason" ] || { true >"$_printed" && printf '%s\n' "$_reason" >"$_complained"; } 2>/dev/null
+  [ ! "$_reason" ] || { _create "$_printed" && _store "$_complained" "$_reason"; }
   case $4$_answer in 1h) _answer=d ;; 1d) _answer=h ;; esac
   _read_clock
   _measure "$_printed" "$_complained"
@@ -1068,7 +1086,7 @@ _q() {
     rm -f -- "$_printed" "$_complained"
   elif [ "$_output_size$_error_size" != 00 ]; then
     # Truncate the files for the next script. Copiers append, so they continue at offset 0.
-    { true >"$_printed" && true >"$_complained"; } 2>/dev/null
+    _create "$_printed" && _create "$_complained"
   fi
   if [ "$_answer$_mark" = c- ]; then
     _end_unanswered "$1" "$2" "${_reason:-$(_why)}"
@@ -1094,7 +1112,7 @@ _e() {
 
 _lead() {
   exec 3>&1 >&4 2>&6 4>&- 6>&-
-  trap : PIPE
+  trap "$_held" PIPE
   _on_exit _survive
   _loop
   _leave
@@ -1147,7 +1165,7 @@ _guard() {
 # file means that the disk was full.
 _t() {
   [ ! "$_wrapper" ] || return 0
-  printf '%s\n' "$2" 2>/dev/null >"t.$_link.$1" || true 2>/dev/null >"t.$_link.$1"
+  _store "t.$_link.$1" "$2" || _create "t.$_link.$1"
 }
 
 # _give KEY FREE: passes the frame to the runner, or forks a wrapper if the runner is busy or dead. _forked
@@ -1282,7 +1300,7 @@ _c() {
   _verify_password
   {
     _key=$1
-    true 2>/dev/null >"$1.x"
+    _create "$1.x"
     for _file in "$1".p*.q; do
       _load "$_file" && [ ! "$_status" ] && (_finish "$_file" "$2")
     done
@@ -1321,7 +1339,7 @@ _h() {
 # Without a MARK, the last run to clean up also removes the parent directories that we created.
 _b() {
   _guard || return 0
-  [ ! "${1-}" ] || printf '%s\n' "$1" >"${_dir%/*}/ended"
+  [ ! "${1-}" ] || _store "${_dir%/*}/ended" "$1"
   # The notes of survivors must stay, to refuse a rollback beside them.
   ! _has_survivor || return 0
   # The copies of directories (directory.sh). A damaged note must not remove anything else.
@@ -1403,6 +1421,13 @@ _hello() {
   printf '\n%s G\n' "$_nonce"
   _boot_file=${REPRISE_BOOT_ID_FILE:-/proc/sys/kernel/random/boot_id}
   unset REPRISE_BOOT_ID_FILE
+  # BusyBox has `let`, and dash has not.
+  _held=:
+  # shellcheck disable=SC3039
+  [ "${BASH_VERSION-}" ] || ! let 1 2>/dev/null || _held=''
+  # Does cat go on to its next file after a write error? See _copy.
+  _lifespan=120
+  case $(cat /proc/uptime /proc/0 2>&1 1</dev/null) in */0*) _lifespan=1 ;; esac
   _proc=1
   [ -r /proc/self/stat ] || _proc=''
   command -v setsid >/dev/null || _unfit setsid
@@ -1423,14 +1448,14 @@ _hello() {
   [ ! "$_topmost" ] || printf '%s\n' "$_topmost" 2>/dev/null >>"$_base/.made"
   if [ "$_owner" ]; then
     set -C
-    printf '%s\n' "$_owner" 2>/dev/null >"owner.${_owner%%.*}"
+    _store "owner.${_owner%%.*}" "$_owner"
     set +C
     _text=''
     read -r _text 2>/dev/null <"owner.${_owner%%.*}"
     [ "$_text" ] || _unfit directory 'no space left'
     [ "$_text" = "$_owner" ] || _unfit taken
   fi
-  true 2>/dev/null >"epochs/$_epoch" || _unfit directory "$_dir"
+  _create "epochs/$_epoch" || _unfit directory "$_dir"
   _guard || exit 0
   # The id is written once. A torn id (power loss) is replaced, and the directory then counts as new.
   _id=''
@@ -1439,12 +1464,12 @@ _hello() {
     *.) ;;
     *)
       _id=$6.
-      printf '%s\n' "$_id" 2>/dev/null >id || _unfit directory 'no space left'
+      _store id "$_id" || _unfit directory 'no space left'
       ;;
   esac
   # The files of a link stay: its wrappers may need them after another link was made.
   _link=$_epoch.$$ _prologue=run.$_epoch.$$
-  printf '%s\n' "$_PROLOGUE" 2>/dev/null >"$_prologue" || _prologue=''
+  _store "$_prologue" "$_PROLOGUE" || _prologue=''
   _read_boot
   printf '%s H %s\n' "$_nonce" "$_boot ${_id%.} $_free"
   if [ "$_base" != "$_home_base" ]; then

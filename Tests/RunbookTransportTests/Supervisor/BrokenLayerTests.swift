@@ -25,18 +25,31 @@ struct BrokenLayerTests {
     var preventsStart = true
   }
 
-  static let layers: [Layer] = [
-    sudo("ALL ALL=(ALL) PASSWD: ALL", "a password is required"),
+  private static let isSudoRS = system("sudo -V 2>&1 | grep -q sudo-rs") == 0
+
+  static let layers = commonLayers + (isSudoRS ? [] : layersOfTheOriginalSudo)
+
+  /// sudo-rs does not have these settings.
+  private static let layersOfTheOriginalSudo = [
     sudo("Defaults requiretty", "must have a tty"),
-    sudo("ALL ALL=(ALL) NOPASSWD: !/bin/sh", "not allowed to run"),
-    sudo("Defaults runcwd=/missing", "/missing"),
     // This sudo reads its input ahead of the command.
     sudo("Defaults runcwd=/missing,log_input,iolog_dir=$HOME/io", "/missing", preventsStart: false),
-    Layer(testDescription: "unknown user", cause: "unknown user", user: "no-such-user"),
+  ]
+
+  private static let commonLayers: [Layer] = [
+    sudo(
+      "ALL ALL=(ALL) PASSWD: ALL",
+      isSudoRS ? "authentication is required" : "a password is required"),
+    sudo("ALL ALL=(ALL) NOPASSWD: !/bin/sh", "not allowed to run"),
+    sudo("Defaults runcwd=/missing", "/missing"),
+    Layer(
+      testDescription: "unknown user",
+      cause: isSudoRS ? "sudo: user " : "unknown user",
+      user: "no-such-user"),
     Layer(testDescription: "no sudo", cause: "not found", sabotage: "rm bin/sudo", user: "root"),
     Layer(
       testDescription: "sudo runs nothing", cause: "status 0",
-      sabotage: "ln -sf /bin/true bin/sudo", user: "root"),
+      sabotage: "ln -sf ../true bin/sudo", user: "root"),
     Layer(testDescription: "no interpreter", cause: "interpreter", interpreter: "/missing"),
     Layer(
       testDescription: "no interpreter behind sudo", cause: "interpreter", user: "root",
@@ -45,13 +58,12 @@ struct BrokenLayerTests {
       testDescription: "no space for a script behind sudo", cause: "temporary file",
       setUp: """
         mount -t tmpfs -o size=4k none /dev/shm; echo >/dev/shm/fill
-        echo TMPDIR=/dev/shm >variables
-        echo "Defaults env_file=$HOME/variables" >>sudoers
+        mount --bind "$HOME" "$HOME"; mount --rbind /tmp /tmp; mount -o remount,bind,ro /tmp; cd
         """, user: "root", interpreter: "/bin/sh"),
     Layer(testDescription: "no directory", cause: "directory", directory: "/missing"),
     Layer(testDescription: "no setsid", cause: "127", sabotage: "rm bin/setsid"),
     Layer(
-      testDescription: "setsid fails", cause: "status 1", sabotage: "ln -sf /bin/false bin/setsid"),
+      testDescription: "setsid fails", cause: "status 1", sabotage: "ln -sf ../false bin/setsid"),
     Layer(testDescription: "no tool", cause: "not found", code: "missing", preventsStart: false),
     Layer(testDescription: "signal", cause: "137", code: "kill -9 $$", preventsStart: false),
     Layer(
@@ -118,6 +130,22 @@ struct BrokenLayerTests {
     }
   }
 
+  /// After a write error, this cat goes on to its next file.
+  @Test(arguments: Flavour.allCases)
+  func outputThatBusyBoxCouldNotStoreIsNoValue(_ flavour: Flavour) async throws {
+    try await Stand.run(flavour) { stand in
+      let station = try await connect(stand, setUp: "ln -sf /bin/busybox bin/cat")
+      for key in ["a", "b", "c"] {
+        let made = try await station.run("echo \(key)", key: key)
+        #expect(made.output == "\(key)\n")
+      }
+      // The log has a page already, so the answer fits where the output does not.
+      let code = "cat /dev/zero 2>&- >state/fill || echo yes"
+      let end = try await station.exchange("k", [.ask(.check, "true"), .ask(.output, code)]).end
+      guard case .outputFailed = end.verdict else { throw TestFailure("\(end.verdict)") }
+    }
+  }
+
   @Test func aCheckThatTheHostCannotStartCannotTell() {
     let now = Timestamp(milliseconds: 0)
     var inquiry = Inquiry(
@@ -129,7 +157,7 @@ struct BrokenLayerTests {
 
   @Test(arguments: ["nc", "python3"]) func aBrokenClientIsNotARefusal(_ tool: String) async throws {
     try await Stand.run(.dash) { stand in
-      let station = try await connect(stand, setUp: "ln -s /bin/false bin/\(tool)")
+      let station = try await connect(stand, setUp: "ln -s ../false bin/\(tool)")
       let scripts = [
         ReachScript.tcp(variable: "to"), ReachScript.http(variable: "to", status: 200),
       ]
@@ -155,6 +183,7 @@ struct BrokenLayerTests {
   }
 
   private func connect(_ stand: Stand, setUp: String = "") async throws -> Station {
+    let quiet = Self.isSudoRS ? "" : "!syslog,!fqdn,!pam_session,"
     let login = try stand.script(
       "login",
       """
@@ -162,7 +191,9 @@ struct BrokenLayerTests {
       for tool in cat df head ln mkdir mkfifo rm setsid sleep stat sudo tail; do
         ln -s "$(command -v $tool)" bin
       done
-      printf '%s\\n' 'Defaults !syslog,!fqdn,!pam_session,secure_path=/usr/bin:/bin' \\
+      # Under another name, the /bin/true of BusyBox or uutils would be another program.
+      printf '#!/bin/sh\\nexit 0' >true; printf '#!/bin/sh\\nexit 1' >false; chmod 755 true false
+      printf '%s\\n' 'Defaults \(quiet)secure_path=/usr/bin:/bin' \\
         'ALL ALL=(ALL) NOPASSWD: ALL' >sudoers
       echo "127.0.0.1 localhost $(uname -n)" >hosts
       \(setUp)
