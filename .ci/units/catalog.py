@@ -18,9 +18,9 @@ LONGEST = (
     r"\.(Form|Example|GeneratedRun|ServerLimit|Stash|Report|KillAndResume|CrashPoint|OpenPage)Tests",
     r"^Acceptance/web/",
 )
-# The first needs a core of its own to finish within its timeout. The second starts daemons that
+# The first needs a core of its own to finish within its timeout. The others start daemons that
 # the timeouts of other suites would name as theirs.
-ALONE = r"\.(Memory|Survivor)Tests"
+ALONE = r"\.(Memory|Survivor|Descendant)Tests"
 # What the journal promises holds for both databases.
 BOTH_DATABASES = (
     r"RunbookJournalTests\.(Append|Archive|HeldLocks|History|Output|Ownership|Snapshot|Told)Tests"

@@ -77,7 +77,7 @@ extension LoopbackSSHD {
     guard !FileManager.default.fileExists(atPath: program) else { return }
     try """
     #!/bin/bash
-    tell() { LC_ALL=C exec sed -u -f '\(script)'; }
+    tell() { LC_ALL=C exec "$(command -v gsed || echo sed)" -u -f '\(script)'; }
     exec > >(tell) 2> >(tell >&2)
     eval "$SSH_ORIGINAL_COMMAND"
     """.write(toFile: program, atomically: true, encoding: .utf8)

@@ -94,7 +94,8 @@ import Testing
     try await LoopbackSSHD.run { servers in
       var options = servers[0].options
       options.configurationFile = servers[0].directory + "/config"
-      let proxy = "bash -c 'exec 3<>/dev/tcp/%h/%p; cat <&3 & exec cat >&3'"
+      // Not cat: BusyBox's waits for a socket in sendfile, where it keeps the pipe locked.
+      let proxy = "bash -c 'exec 3<>/dev/tcp/%h/%p; dd bs=65536 <&3 & exec dd bs=65536 >&3'"
       try "Host *\n  ProxyCommand \(proxy)\n".write(to: options.configurationFile!)
       let notices = try await dial(servers[0], options)
       #expect(notices.first?.contains("ProxyCommand") == true)

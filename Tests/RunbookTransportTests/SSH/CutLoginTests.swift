@@ -12,7 +12,9 @@ import Testing
   func aConnectionThatEndsAnywhereBeforeTheShellMayComeBack(
     _ kind: SSHImplementation
   ) async throws {
-    try await LoopbackSSHD.run { servers in
+    // Since 9.8, sshd would shut out an address that keeps breaking off its logins.
+    let configuration = LoopbackSSHD.version >= 908 ? ["PerSourcePenalties no"] : []
+    try await LoopbackSSHD.run(options: .init(configuration: configuration)) { servers in
       // A second key, so that there would be another one to try on the dead connection.
       let other = servers[0].directory + "/other"
       try await LoopbackSSHD.makeKey(other)
@@ -35,7 +37,10 @@ import Testing
   }
 
   @Test func aHostThatRefusesTooManyKeysIsNotTriedAgain() async throws {
-    try await LoopbackSSHD.run(options: .init(configuration: ["MaxAuthTries 2"])) { servers in
+    // Since 10.6, the first six keys that a client only asks about would not count.
+    let counting = LoopbackSSHD.version >= 1006 ? ["PubkeyAuthOptions max-pk-ok:0"] : []
+    let configuration = ["MaxAuthTries 2"] + counting
+    try await LoopbackSSHD.run(options: .init(configuration: configuration)) { servers in
       var options = servers[0].options
       options.identities = (1...4).map { servers[0].directory + "/wrong-\($0)" }
       for key in options.identities { try await LoopbackSSHD.makeKey(key) }
