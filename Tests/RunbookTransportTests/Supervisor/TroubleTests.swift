@@ -80,7 +80,8 @@ struct TroubleTests {
         // left is for the claim of the question.
         let require = Exchange.Item.ask(.require, "head -c 4050 /dev/zero | tr '\\0' x")
         let fill = Exchange.Item.run(
-          "fill=$XDG_STATE_HOME/fill; cat /dev/zero 2>&- >\"$fill\" || truncate -s -4096 \"$fill\"")
+          "fill=$XDG_STATE_HOME/fill; cat /dev/zero 2>&- >\"$fill\" || "
+            + "truncate -s $(($(stat -c %s \"$fill\") - 4096)) \"$fill\"")
         let checked = try await station.exchange("a", [require, fill, .ask(.check, "true")])
         #expect(checked.end.verdict == .complete)
         let seen = try await station.look("a")
