@@ -115,7 +115,9 @@ struct AdviceTests {
     #expect(command.contains("rollback first"), "\(refused.text)")
     try place.write("mark.go", "")
     #expect(try await holder.wait().status == 0)
-    let undone = try await place.shell(command)
+    let warned = try await place.shell(command)
+    #expect(warned.status == 75 && warned.text.contains("second"), "\(warned.text)")
+    let undone = try await place.shell(advised(warned.text))
     #expect(undone.status == 0, "\(undone.text)")
     #expect(!FileManager.default.fileExists(atPath: mark))
   }

@@ -25,7 +25,7 @@ struct SudoTests {
             as "root"
             unless `false`
             run `cd \(host)/work; { id -u; cat; } >ran; { env; cat /proc/$PPID/cmdline; } >seen`
-            check not `grep -rqs -D skip 'a .ecret [\\]' /home`
+            check not `test -n "$(find /home -type f -exec grep -ls 'a .ecret [\\]' {} +)"`
             no rollback "a test"
           }
           """)
@@ -33,7 +33,7 @@ struct SudoTests {
       #expect(result.status == 0, "\(result.bothStreams)")
       #expect(!result.bothStreams.contains("$ecret"))
       #expect(try site.shell("cat \(host)/work/ran") == "0\n")
-      #expect(try site.shell("grep -rlF -D skip '$ecret' . \(host) || :") == "")
+      #expect(try site.shell("find . \(host) -type f -exec grep -lF '$ecret' {} + || :") == "")
     }
   }
 
