@@ -31,7 +31,7 @@ struct DriftTests {
         #expect(said.contains("there on h2: it completed, but its check no longer passes"), "\(said)")
         #expect(!said.contains("there on h1: it completed"), "\(said)")
         #expect(said.contains("bring it back"), "\(said)")
-        #expect(said.contains("--ignore-drift"), "\(said)")
+        #expect(said.contains("--override lasting-check"), "\(said)")
         #expect(site.marks == ["there.h1"], "nothing was begun")
 
         if isMended { try site.write("marks/there.h2", "mended\n") }

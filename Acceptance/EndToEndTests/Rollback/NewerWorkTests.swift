@@ -73,7 +73,7 @@ struct NewerWorkTests {
       #expect(try await site.reprise("run", "first").status == 0)
       let second = try await site.reprise("run", "second", "--json")
       let id = try #require(second.text.firstMatch(of: #/"run":"([^"]+)"/#)).1
-      let undone = try await site.reprise("rollback", "first")
+      let undone = try await site.reprise("rollback", "first", "--override", "later-runs")
       #expect(undone.status == 75)
       #expect(undone.text.contains("marks/conf was changed by run \(id)"), "\(undone.text)")
     }
@@ -183,7 +183,7 @@ struct NewerWorkTests {
       try place.writeRunbook(name, "step conf { write \"\(path)\" { content \"\(name)\\n\" } }")
       #expect(try await place.reprise("run", name).status == 0)
     }
-    let asked = try await place.reprise("rollback", "first")
+    let asked = try await place.reprise("rollback", "first", "--override", "later-runs")
     #expect(asked.status == 75, "\(asked.text) \(asked.errorText)")
     #expect(try String(contentsOfFile: path, encoding: .utf8) == "second\n")
     // In the order in which nothing is newer nobody is asked.

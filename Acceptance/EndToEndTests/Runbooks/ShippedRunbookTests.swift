@@ -84,7 +84,10 @@ struct ShippedRunbookTests {
         echo 'touch ../../wiped' > 04_postgres16_patroni_raft_FIXED.sh
         chmod +x 04_postgres16_patroni_raft_FIXED.sh
         """)
-      let result = try await site.reprise("run", "reinstall", "--limit", "install-01", "--yes")
+      let refused = try await site.reprise("run", "reinstall", "--limit", "install-01", "--yes")
+      #expect(refused.status == 64, "\(refused.bothStreams)")
+      let result = try await site.reprise(
+        "run", "reinstall", "--limit", "install-01", "--yes", "--override", "skipped-guard")
       #expect(result.status == 1, "\(result.text) \(result.errorText)")
       #expect(result.text.contains("la lancer sans --limit"), "\(result.text)")
       #expect(!FileManager.default.fileExists(atPath: site.directory + "/opt-installer/wiped"))
