@@ -103,6 +103,18 @@ struct DownloadTests {
     }
   }
 
+  @Test func aColumnMayNameAnAbsoluteDirectory() async throws {
+    try await Site.run(hosts: 1) { site in
+      try site.write("marks/f", "rows\n")
+      try site.shell(
+        #"sed -i '1s/$/\tDIR/; 2s,$,\t\#(site.directory)/marks,' runbooks/servers.tsv"#)
+      try site.writeRunbook(
+        "work", #"step copy on all { download "$marks/f" to "$host_dir/$host" }"#)
+      let run = try await site.reprise("run", "work")
+      #expect(site.mark("h1") == "rows\n", "\(run.bothStreams)")
+    }
+  }
+
   @Test(arguments: [
     #"download "$marks/f" to "got/$host/$host_dir/../f""#,
     #"upload "got/$host_dir/f" to "$marks/g""#,

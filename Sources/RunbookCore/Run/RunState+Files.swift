@@ -131,10 +131,17 @@ extension RunState {
     func isAbsolute(_ template: Template) -> Bool {
       text(template, for: id, environment: step.environment).utf8.first == UInt8(ascii: "/")
     }
+    // An inventory's column may name an absolute directory for a download; an output may not.
+    let withoutOutputs = Template(
+      path.pieces.map { piece in
+        guard case .name(let name) = piece, hostVariables(of: id.host)[name] == nil,
+          isForeign(name, for: id, step)
+        else { return piece }
+        return .text("name")
+      })
     let isRooted =
-      step.action?.transfer == nil
-      ? isAbsolute(path) && !isAbsolute(neutral)
-      : path.pieces.first == .name("host") && id.host?.utf8.first == UInt8(ascii: "/")
+      path.pieces.first == .name("host") && id.host?.utf8.first == UInt8(ascii: "/")
+      || step.action?.transfer == nil && isAbsolute(path) && !isAbsolute(withoutOutputs)
     guard isRooted || climbs(path) > climbs(neutral) else { return nil }
     return "a name from the inventory or an output leads out of the local directory: "
       + text(path, for: id, environment: step.environment)
