@@ -48,7 +48,8 @@ import Testing
     "case a in a|b) stop ;; esac", "#!/bin/bash\nset -eo pipefail\ndump | gzip",
     "if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi\ndump | gzip",
     "#!/bin/bash -e\na\nb", "#!/bin/sh\nset -o errexit\na\nb", "#!/bin/sh\nset +e\na\nb",
-    "#!/bin/bash\n[[ -e a ]]", "#!/usr/bin/env python3\na | b\nc[1:]",
+    "#!/bin/sh\ncase a in a) set -e ;; esac\nb", "#!/bin/bash\n[[ -e a ]]",
+    "#!/usr/bin/env python3\na | b\nc[1:]",
     #"echo "${HOME:-/} ${HOME%/*} ${#HOME} $((1 + 2)) [[ <<< {a,b}""#,
     "find . -exec rm {} + 2>&1", "docker inspect -f {{.Id}} a", "( (a); b )",
   ])

@@ -55,7 +55,7 @@ struct ShellRules: FilePass {
     let text: String = code.text + "\n" + library.text(reachedBy: shell.commands.map(\.name))
     let keywords: [Substring] = ["do", "else", "then"]
     return text.split(separator: "\n").flatMap { line in
-      line.prefix { $0 != "#" }.split(whereSeparator: ";&|({".contains)
+      line.prefix { $0 != "#" }.split(whereSeparator: ";&|(){".contains)
     }.filter { command in
       command.split(whereSeparator: \.isWhitespace).first { !keywords.contains($0) } == "set"
     }
