@@ -180,14 +180,25 @@ struct ProposalTests {
         && world.log == [])
   }
 
-  @Test(arguments: ["when rows > 100", #"on db where name == "db1" and rows > 100"#], [50, 90000])
-  func aQuestionThatAConditionHasSkippedIsDecidedAgain(_ condition: String, _ amount: Int)
+  @Test(
+    arguments: [
+      "step go when rows > 100 { ASK }",
+      #"step go on db where name == "db1" and rows > 100 { ASK }"#,
+      "phase big when rows > 100 { step go { ASK } }",
+      #"for x in ["a", "b"] { step go when rows > 100 { ASK } }"#,
+      "rolling db by 2 { phase big when rows > 100 { step go on db { ASK } } }",
+    ], [50, 90000])
+  func aQuestionThatAConditionHasSkippedIsDecidedAgain(_ question: String, _ amount: Int)
     async throws
   {
     func body(_ amount: Int) -> String {
-      paying(amount, by: "by another").replacing(
-        "step go ",
-        with: "step count { output rows: int from `count $amount` } step go \(condition) ")
+      """
+      input amount = \(amount)
+      step count { output rows: int from `count $amount` }
+      \(question.replacing("ASK", with: #"confirm "Pay?" by another"#))
+      step gate { check `open` }
+      step pay on db { run `pay $amount` rollback `-pay` }
+      """
     }
     world.answer("count 5", "5")
     world.answer("count \(amount)", "\(amount)")

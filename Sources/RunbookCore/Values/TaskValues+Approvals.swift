@@ -3,7 +3,7 @@ extension TaskValues {
   var asApproved: ValueStatus {
     if let lapsed { return .stale(.proposal(lapsed)) }
     if case let skipped = skippedBeforeEdit, !skipped.isEmpty { return .stale(.approval(skipped)) }
-    if case let due = dueSinceEdit, !due.isEmpty { return .stale(.unasked(due)) }
+    if case let due = state.questionsDue(before: id), !due.isEmpty { return .stale(.unasked(due)) }
     let answered = questions(among: state.index.questionsWithNames).filter {
       $0.approvedValues != nil
     }
@@ -58,28 +58,6 @@ extension TaskValues {
     }.map(\.id)
   }
 
-  /// The skipped questions with named approvers whose `when` and `where` hold now that the run has other inputs or files.
-  private var dueSinceEdit: [Instance] {
-    guard state.proposalEdits.contains(where: \.changesWhatIsApplied),
-      state.index.step(id.step)?.changesHost == true
-    else { return [] }
-    return state.index.questions.compactMap { node in
-      let path = state.index[node].name
-      let place = Instance(path, batch: state.sharedBatch(of: id.instance, with: path))
-      guard let step = state.index.step(path), step.answerers != nil,
-        state.steps[place]?.isLeftOut == true, state.index.follows(id.instance, place),
-        !state.isUndone(TaskID(path, batch: place.batch))
-      else { return nil }
-      let hosts: [String?] =
-        step.group.map {
-          state.members(of: $0, at: place).filter { state.abandonedHosts[$0] == nil }
-        } ?? [nil]
-      let phases = Set(sequence(first: node) { state.index[$0].parent })
-      return hosts.contains { state.selects($0, for: place, ignoring: phases) == true }
-        ? place : nil
-    }
-  }
-
   /// Those of the questions that the task waits for. Of one that is asked on the task's own host, only that.
   private func questions(among nodes: [Int]) -> [TaskState] {
     nodes.flatMap { node -> [TaskState] in
@@ -99,7 +77,7 @@ extension TaskValues {
 
 extension ProposalEdit {
   /// A file that was missing may be what the question has asked a person to supply.
-  fileprivate var changesWhatIsApplied: Bool {
+  var changesWhatIsApplied: Bool {
     switch self {
     case .inputs: true
     case .file(_, let wasMissing): !wasMissing
