@@ -211,6 +211,32 @@ struct ProposalTests {
     #expect(world.log.isEmpty == (amount > 100))
   }
 
+  @Test func aSkippedAlternativeDoesNotRunBesideTheChosenOne() async throws {
+    func body(_ amount: Int) -> String {
+      """
+      input amount = \(amount)
+      step count { output rows: int from `count $amount` }
+      first of {
+        phase big when rows > 100 {
+          step big-way { run `big` rollback `-big` }
+          step go { confirm "Pay?" by another }
+        }
+        phase small { step small-way { run `small` rollback `-small` } }
+      }
+      step gate { check `open` }
+      step pay { run `pay $amount` rollback `-pay` }
+      """
+    }
+    world.answer("count 5", "5")
+    world.answer("count 900", "900")
+    let run = try world.simulate(body(5))
+    world.fail("open@local")
+    try #require(try await run.drive() == .ended(.failed))
+    world.fail()
+    _ = try await run.drive(ResumeOptions(review: run.review(body(900), rerun: ["count"])))
+    #expect(world.log == ["small@local", "pay 900@local"])
+  }
+
   @Test func whoeverChoosesAValueIsNotAnotherForIt() async throws {
     var run = try world.simulate(
       #"step how { ask n: int "How much?" } step go { confirm "Pay $n?" by another }"#)

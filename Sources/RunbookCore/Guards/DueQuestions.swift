@@ -14,6 +14,10 @@ extension RunState {
         place.batch.starts(with: sharedBatch(of: id.instance, with: place.path)),
         index.follows(id.instance, place), !isUndone(TaskID(place.path, batch: place.batch))
       else { return false }
+      // Another alternative has taken its place.
+      if isStillLeftOut(place) || index.ancestry(of: place).contains(where: isSuperseded) {
+        return false
+      }
       // The outputs of a finished iteration may be gone, so its changes must not start on those of a later one.
       let isFinished = place.batch != sharedBatch(of: id.instance, with: place.path)
       if isFinished, index.paths(in: node).contains(where: { index.step($0)?.changesHost == true })

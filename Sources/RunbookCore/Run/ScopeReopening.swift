@@ -63,7 +63,7 @@ extension RunState {
   }
 
   /// Whether the scope is an alternative and a later one has started.
-  private func isSuperseded(_ scope: Instance) -> Bool {
+  func isSuperseded(_ scope: Instance) -> Bool {
     guard let node = index.node(named: scope.path), index.isAlternative(node),
       let parent = index[node].parent
     else { return false }
