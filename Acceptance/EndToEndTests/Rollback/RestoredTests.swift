@@ -239,7 +239,7 @@ struct RestoredTests {
       rm -rf $start; mkdir $start; trap 'rm -rf $start' EXIT; cd $start
       tar -xzf '\(Repository.endToEndTests)/Fixtures/stored/retried/f26babda.tar.gz'
       export XDG_STATE_HOME=$start/supervisor; touch healthy
-      ends 0 resume --state state; [ "$(ls app | grep -c pid)" = 3 ]
+      ends 0 resume work --state state; [ "$(ls app | grep -c pid)" = 3 ]
       # That release has read no output before a retry.
       ends 0 rollback work --yes --state state; grep 'is partly rolled back' said; grep 'attempt 1' said
       [ "$(ls app | grep -c pid)" = 1 ]; [ ! -e app/v1 ]
