@@ -31,7 +31,12 @@ fi
 case $reprise_uid in '' | *[!0-9]*) reprise_uid=$(id -u) ;; esac
 reprise_start=$PWD
 # A rollback that has left a file as it is (reprise_report_loss) ends with the status that tells the engine so.
-if [ -n "${reprise_partly-}" ]; then trap 'trap "[ \$? -ne 0 ] || exit $reprise_partly" EXIT' USR1; fi
+# A subshell reports that by reading descriptor 3 to its end: the position is shared, and any readable file will do.
+# A marker file would need space, and after a signal the `read` of BusyBox 1.38 never returns.
+if [ -n "${reprise_partly-}" ]; then
+  exec 3< /etc/passwd
+  trap '[ $? -ne 0 ] || read -r _word <&3 || exit "$reprise_partly"' EXIT
+fi
 for reprise_summer in cksum md5sum ''; do
   if command -v "$reprise_summer" > /dev/null; then break; fi
 done
@@ -334,9 +339,14 @@ reprise_leave_closed() {
   done
   rm -rf -- "$@" ./.reprise-closed
   # Clear the trap: bash also runs it on a signal, and it is not needed outside the directory.
-  trap - EXIT
+  if [ -n "${_leaves_at_exit-}" ]; then trap - EXIT; fi
   cd -P .. || exit
   rmdir -- "./$_closed" 2> /dev/null || :
+}
+
+reprise_leave_closed_at_exit() {
+  _leaves_at_exit=yes
+  trap reprise_leave_closed EXIT
 }
 
 # Removes the private directory $1 that an interrupted attempt left here. Requires the marker file: the owner
@@ -630,7 +640,7 @@ reprise_call() {
   # As part of a condition, the code would run without `set -e`.
   set +e
   # The user may be unable to reach that directory by its path, and may have no home.
-  (set -e; cd -- "$reprise_start" 2> /dev/null || cd 2> /dev/null || cd / || exit; "$@")
+  (set -e; cd -- "$reprise_start" 2> /dev/null || cd 2> /dev/null || cd / || exit; "$@") 3<&-
   _status=$?
   set -e
   # These statuses are for our own code alone.
@@ -677,7 +687,7 @@ reprise_report_loss() {
   if [ -e "$_kept/leave" ]; then
     echo "$1 was left unchanged: its backup no longer exists" >&2
     # This may be a subshell, and the rollback goes on with its other files.
-    if [ -n "${reprise_partly-}" ]; then kill -s USR1 "$$"; fi
+    if [ -n "${reprise_partly-}" ]; then while read -r _word <&3; do :; done; fi
     reprise_forget
     return 0
   fi

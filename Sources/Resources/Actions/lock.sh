@@ -87,7 +87,7 @@ reprise_unlock_one() {
 reprise_in_closed() {
   cd /var/tmp || exit
   reprise_enter_closed "reprise-locking-$$-$(date +%s)"
-  trap reprise_leave_closed EXIT
+  reprise_leave_closed_at_exit
   reprise_each_lock "$1"
 }
 

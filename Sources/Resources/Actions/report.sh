@@ -38,7 +38,7 @@ reprise_report_write() {
   # Hosts that share a filesystem may write the same report at the same time.
   reprise_clear_closed ".reprise-report-$$"
   reprise_enter_closed ".reprise-report-$$"
-  trap reprise_leave_closed EXIT
+  reprise_leave_closed_at_exit
   new=./$_name
   # Read from a copy, because another run may write the report meanwhile.
   old=./.reprise-read

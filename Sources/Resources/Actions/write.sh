@@ -61,7 +61,7 @@ reprise_begin() {
   _attributes=${_attributes%% *}
   reprise_clear_closed ".reprise-$reprise_run-$reprise_key"
   reprise_enter_closed ".reprise-$reprise_run-$reprise_key"
-  trap reprise_leave_closed EXIT
+  reprise_leave_closed_at_exit
 }
 
 # Moves ./NAME from the private directory over the target. With a directory as its destination, mv replaces
