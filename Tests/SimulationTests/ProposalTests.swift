@@ -234,6 +234,8 @@ struct ProposalTests {
     try #require(try await run.drive() == .ended(.failed))
     world.fail()
     _ = try await run.drive(ResumeOptions(review: run.review(body(900), rerun: ["count"])))
+    #expect(world.log == ["small@local"])
+    _ = try await run.drive(ResumeOptions(overriding: [.skippedGuard]))
     #expect(world.log == ["small@local", "pay 900@local"])
   }
 

@@ -46,9 +46,7 @@ package struct LimitedApprovals {
     let candidates =
       change.pointOfNoReturn != nil
       ? state.index.steps
-      : state.index.questions.compactMap { state.index.step(state.index[$0].name) }.filter {
-        $0.answerers != nil
-      }
+      : state.index.namedQuestions.compactMap { state.index.step(state.index[$0].name) }
     return candidates.filter { step in
       let place = Instance(step.path, batch: state.sharedBatch(of: id.instance, with: step.path))
       guard state.index.follows(id.instance, place),

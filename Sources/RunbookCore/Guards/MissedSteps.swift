@@ -1,8 +1,10 @@
 /// A step that ran nowhere, and that a later change may depend on.
 struct MissedStep: Codable, Hashable, Sendable {
   var path: StepPath
-  /// `missedStep` if it has lost its hosts, `skippedGuard` if `--limit` has left it none.
+  /// `missedStep` if it has lost its hosts, `skippedGuard` if `--limit` or a correction has got around it.
   var safeguard: Safeguard
+  /// That correction, as a count of edits.
+  var correction: Int?
 }
 
 /// A change does not start after a missed step, until an operator overrides that by name.
@@ -26,9 +28,9 @@ extension RunState {
 
   /// The steps that the failures of `missingPrecondition` are about.
   var missedStepsShown: Set<MissedStep> {
-    guard hasLostHosts || binding.lost != nil else { return [] }
+    guard hasLostHosts || binding.lost != nil || lastCorrection > 0 else { return [] }
     let failed = Dictionary(grouping: tasks.values.filter(\.hasFailed), by: \.id.instance)
-    return Set(failed.values.flatMap { missedSteps(before: $0[0].id) })
+    return Set(failed.values.flatMap { obstacles(to: $0[0].id) })
   }
 
   /// An override waives only the steps that the operator was shown. At the start of a run, it waives all guards that
@@ -45,7 +47,14 @@ extension RunState {
 
   /// Whether the task has failed in a way that only a person can settle. No rollback starts by itself then.
   func awaitsOperator(_ id: TaskID) -> Bool {
-    !survivors(of: id).isEmpty || tasks[id]?.hasFailed == true && !missedSteps(before: id).isEmpty
+    !survivors(of: id).isEmpty || tasks[id]?.hasFailed == true && !obstacles(to: id).isEmpty
+  }
+
+  /// Whether a change has failed because a correction may need an approval that the run can't ask for.
+  package var lacksApproval: Bool { missedStepsShown.contains { $0.correction != nil } }
+
+  private func obstacles(to id: TaskID) -> [MissedStep] {
+    missedSteps(before: id) + (DueQuestions(before: id, in: self)?.bypassed ?? [])
   }
 
   private func missedSteps(before id: TaskID) -> [MissedStep] {
@@ -86,9 +95,9 @@ extension RunState {
   /// The questions with named approvers that were not asked, because a `where` has judged a lost host by a default.
   private func questionsSkippedByDefault(before id: TaskID) -> [StepPath] {
     guard !abandonedHosts.isEmpty else { return [] }
-    return index.questions.compactMap { index.step(index[$0].name) }.filter { step in
+    return index.namedQuestions.compactMap { index.step(index[$0].name) }.filter { step in
       let place = Instance(step.path, batch: sharedBatch(of: id.instance, with: step.path))
-      guard step.answerers != nil, let group = step.group, let condition = step.condition,
+      guard let group = step.group, let condition = step.condition,
         steps[place]?.isLeftOut == true,
         index.follows(id.instance, place), selects(nil, for: place) != false
       else { return false }

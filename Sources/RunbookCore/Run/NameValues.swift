@@ -173,7 +173,7 @@ extension RunState {
   }
 
   /// Finds the group's own `rolling` block first, because batch numbers are unique only within a block.
-  private func batchMembers(of group: GroupID, at place: Instance?) -> [String]? {
+  func batchMembers(of group: GroupID, at place: Instance?) -> [String]? {
     guard let place else { return nil }
     return iteration(at: place) { $0.group == group }?.hosts
   }

@@ -163,9 +163,9 @@ package struct RunState: Sendable {
       parts.taskLedger.end(id, outcome, isCancelled: parts.lifecycle.cancelledBy != nil, at: time)
       retireAttempts(of: id)
       if outcome == .abandoned { loseOutputs(of: id) }
-      if outcome == .satisfied, !proposalEdits.isEmpty, index.step(id.step)?.answerers != nil {
+      if datesWork, tasks[id]?.confirmedBy == nil {
         let edits = proposalEdits.count
-        parts.taskLedger.update(id) { $0.approvedEdits = edits }
+        parts.taskLedger.update(id) { $0.knownEdits = edits }
       }
       // An upload to this machine counts only now: it has read its own file when it started.
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer != nil {
@@ -225,13 +225,17 @@ package struct RunState: Sendable {
     }
     if !owner.refreshed.isEmpty, fact.event.outdatesFreshOutputs { parts.owner.forgetRefreshed() }
     // Last, because `takeOver` reads the outcome that a new owner clears.
+    if datesWork { parts.proposalLedger.date(fact.event) }
     parts.lifecycle.apply(fact)
     cache.invalidate(after: fact.event, in: index)
   }
 
+  /// Only `Corrections` needs to know which edits a result or a decision has seen.
+  private var datesWork: Bool { !proposalEdits.isEmpty && !index.namedQuestions.isEmpty }
+
   private mutating func approve(_ id: TaskID, by person: String, _ fact: Fact) {
     let (shown, edits) = (shownValues(of: id), proposalEdits.count)
-    parts.taskLedger.update(id) { ($0.confirmedBy, $0.approvedValues, $0.approvedEdits) = (person, shown, edits) }
+    parts.taskLedger.update(id) { ($0.confirmedBy, $0.approvedValues, $0.knownEdits) = (person, shown, edits) }
     parts.owner.addRechecks(of: lastingDiscoveries())
     parts.owner.apply(fact)
   }
@@ -603,6 +607,7 @@ extension RunState {
   package var formerMembers: Dictionary<String, String>.Keys { storage.parts.hostLedger.removed.keys }
 
   package var proposalEdits: [ProposalEdit] { storage.parts.proposalLedger.edits }
+  func knownEdits(at place: Instance) -> Int { storage.parts.proposalLedger.decisions[place] ?? 0 }
   package var proposedFiles: [String: String] { storage.parts.proposalLedger.files }
   var mayHaveBuiltFiles: Bool { storage.parts.proposalLedger.mayHaveBuilt }
   package var localActions: Int { storage.parts.proposalLedger.localActions }

@@ -10,7 +10,7 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var heldSince: Timestamp?
     var confirmedBy: String?
     var approvedValues: String?
-    var approvedEdits: Int = 0
+    var knownEdits: Int = 0
     var hasLapsed: Bool = false
     var outputsSet: Set<String> = []
     var secretChecks: [String: Int] = [:]
@@ -92,10 +92,10 @@ extension TaskState {
     set { if newValue != approvedValues { details.change { $0.approvedValues = newValue } } }
   }
 
-  /// How many edits the proposal had when the question was last answered, or skipped by its `unless`.
-  package var approvedEdits: Int {
-    get { details.read { $0.approvedEdits } }
-    set { if newValue != approvedEdits { details.change { $0.approvedEdits = newValue } } }
+  /// How many edits the proposal had when the question was answered, or else when the task ended.
+  package var knownEdits: Int {
+    get { details.read { $0.knownEdits } }
+    set { if newValue != knownEdits { details.change { $0.knownEdits = newValue } } }
   }
 
   /// The question is asked again because of an edit. Its checks have held, and the run may since have made them false.

@@ -73,7 +73,11 @@ enum AttemptStarter {
       return pass.end(id, .failed(.notStarted("it is meant for hosts, not for this machine")))
     }
     if pass.awaitsFiles(beforeActionOf: id) { return .active }
+    if pass.isAskingAgain { return .idle }
     if let progress = pass.settle(pass.values(of: id).forAction, of: id) { return progress }
+    if !pass.state.proposalEdits.isEmpty {
+      pass.state.cache.approvedEdits[id.instance] = pass.state.proposalEdits.count
+    }
     if let reason = pass.state.pathEscape(of: id) {
       return pass.end(id, .failed(.notStarted(reason)))
     }

@@ -16,6 +16,8 @@ struct ScheduleCache: Sendable {
   var searches: [Instance: Timestamp] = [:]
   /// The hosts that `on any` tries last, because they did not answer. Never discarded.
   var silentHosts: Set<Target> = []
+  /// The steps before which no question is due, as long as the proposal has this many edits.
+  var approvedEdits: [Instance: Int] = [:]
   /// Counts how often the whole cache was discarded.
   private(set) var generation: Int = 0
   /// The groups of tasks that each rollback in progress has left, in order.

@@ -28,6 +28,8 @@ struct SchedulingPass {
   private(set) var effects: Set<Effect> = []
   /// Tasks that this pass reopened. The walk is already past them, so the next pass starts them.
   private(set) var reopened: Set<TaskID> = []
+  /// This pass has reopened a question that the walk is already past. No action starts before the next pass.
+  var isAskingAgain: Bool = false
   private var reloader: SecretReloader = .init()
 
   init(state: consuming RunState, now: Timestamp) {
@@ -39,6 +41,7 @@ struct SchedulingPass {
   mutating func restart() {
     effects = []
     reopened = []
+    isAskingAgain = false
     reloader = SecretReloader()
   }
 

@@ -12,12 +12,21 @@ extension SchedulingPass {
       return .active
     case .stale(.approval(let questions)):
       for question in questions { reopen(question) }
+      if !questions.isEmpty { isAskingAgain = true }
       return .idle
     case .stale(.proposal(let questions)):
       for question in questions { record(.approvalLapsed(question)) }
       return .idle
+    case .stale(.unanswered(let questions)):
+      let progress = questions.compactMap { question in
+        state.index.step(question.step).map {
+          TaskScheduler($0).run(question, mayStart: true, &self)
+        }
+      }
+      return progress.contains(.active) ? .active : .idle
     case .stale(.unasked(let questions)):
       for question in questions { record(.scopeReopened(question)) }
+      isAskingAgain = true
       return .idle
     case .stale(.work(let places)):
       for place in places { record(.scopeReopened(place)) }

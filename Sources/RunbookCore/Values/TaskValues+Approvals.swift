@@ -2,8 +2,7 @@ extension TaskValues {
   /// Compares what the questions before the task have shown with what its action would get now.
   var asApproved: ValueStatus {
     if let lapsed { return .stale(.proposal(lapsed)) }
-    if case let skipped = skippedBeforeEdit, !skipped.isEmpty { return .stale(.approval(skipped)) }
-    if case let due = state.questionsDue(before: id), !due.isEmpty { return .stale(.unasked(due)) }
+    if let due = DueQuestions(before: id, in: state)?.staleness { return .stale(due) }
     let answered = questions(among: state.index.questionsWithNames).filter {
       $0.approvedValues != nil
     }
@@ -39,23 +38,13 @@ extension TaskValues {
       state.index.step($0.path)?.askedValue == nil
     }
     let outdated = answered.filter { question in
-      let since = edits.dropFirst(question.approvedEdits)
+      let since = edits.dropFirst(question.knownEdits)
       if state.index.step(question.id.step)?.answerers != nil { return !since.isEmpty }
       return since.contains(where: \.changesWhatIsApplied)
         && confirms.contains(question.id.instance)
         && !confirms.contains { state.index.follows($0, question.id.instance) }
     }
     return outdated.isEmpty ? nil : outdated.map(\.id)
-  }
-
-  /// The questions with named approvers whose `unless` has held for other inputs or files.
-  private var skippedBeforeEdit: [TaskID] {
-    let edits = state.proposalEdits
-    guard !edits.isEmpty, state.index.step(id.step)?.changesHost == true else { return [] }
-    return questions(among: state.index.questions).filter {
-      $0.outcome == .satisfied && state.index.step($0.id.step)?.answerers != nil
-        && edits.dropFirst($0.approvedEdits).contains(where: \.changesWhatIsApplied)
-    }.map(\.id)
   }
 
   /// Those of the questions that the task waits for. Of one that is asked on the task's own host, only that.

@@ -24,6 +24,8 @@ package enum ValueStatus: Hashable, Sendable {
     case approval([TaskID])
     /// These approvals, which were for the proposal before an edit. None if they are already being asked for again.
     case proposal([TaskID])
+    /// The answers to these questions, which are open in an iteration that the scheduler has left.
+    case unanswered([TaskID])
     /// The decision to skip these questions.
     case unasked([Instance])
     /// The steps and scopes that have used an earlier answer.

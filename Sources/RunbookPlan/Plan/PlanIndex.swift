@@ -38,6 +38,8 @@ package struct PlanIndex: Sendable {
   package private(set) var hasFreshOutputs: Bool = false
   /// The steps with a `confirm` or an `ask`.
   package private(set) var questions: [Int] = []
+  /// Those of them that have `by`.
+  package private(set) var namedQuestions: [Int] = []
   /// The steps whose question has a value in its text.
   package private(set) var questionsWithNames: [Int] = []
   package private(set) var uploads: [Int] = []
@@ -62,6 +64,7 @@ package struct PlanIndex: Sendable {
       guard case .step(let step) = node.kind else { continue }
       if step.pointOfNoReturn != nil { pointsOfNoReturn.append(step.path) }
       if step.question != nil { questions.append(node.id) }
+      if step.answerers != nil { namedQuestions.append(node.id) }
       if step.question?.names.isEmpty == false { questionsWithNames.append(node.id) }
       if step.action?.transfer != nil { uploads.append(node.id) }
       if step.changesHost || step.pointOfNoReturn != nil { lastChange = node.id }

@@ -152,6 +152,7 @@ package struct ClosingText {
       let warning = Line("  That skips \(Words.list(skipped)), for which there is no other host.")
       return offer("If \(hosts.count == 1 ? "\(hosts[0]) is" : "they are") gone for good")
         + (skipped.isEmpty ? [] : [warning])
+    case .resumeOverriding([.skippedGuard]) where state.lacksApproval: return offer("To continue without that approval")
     case .resumeOverriding([.missedStep]), .resumeOverriding([.skippedGuard]): return offer("To continue without that step")
     case .resumeOverriding([.shortList]): return offer("To continue with the list of the other hosts")
     case .resumeOverriding([.lastingCheck]): return offer("Run \(run) can continue anyway with")

@@ -41,7 +41,9 @@ package struct NextCommands: Sendable {
         state.binding.lost != nil
           && state.neededOverrides.contains { $0 == .skippedGuard || $0 == .shortList }
         ? .startAgain(on: [])
-        : state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
+        : state.lacksApproval
+          ? .startAgain(on: nil)
+          : state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
         + Self.overriding(state) + Self.skipping(state)

@@ -34,8 +34,8 @@ extension ReportWords {
         "Continue une exécution dont la copie est perdue.")
     case .skippedGuard:
       self(
-        "Makes a change although the limit leaves out an approval, or a step before a point of no return.",
-        "Fait un changement bien que la limite écarte une approbation, ou une étape avant un point de non-retour."
+        "Makes a change without an approval that a limit or a correction has got around, or without a step before a point of no return.",
+        "Fait un changement sans une approbation écartée par une limite ou une correction, ou sans une étape avant un point de non-retour."
       )
     case .shortList:
       self(

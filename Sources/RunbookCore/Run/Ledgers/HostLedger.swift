@@ -21,7 +21,10 @@ struct HostLedger: Codable, Sendable {
   mutating func remember(_ rows: [GroupID: Set<Host>]) { removedRows.merge(rows) { $0.union($1) } }
 
   mutating func rename(_ new: StepRenaming) {
-    waivedSteps = Set(waivedSteps.map { MissedStep(path: new($0.path), safeguard: $0.safeguard) })
+    waivedSteps = Set(
+      waivedSteps.map {
+        MissedStep(path: new($0.path), safeguard: $0.safeguard, correction: $0.correction)
+      })
     sites = Dictionary(sites.map { (new($0), $1) }) { $1 }
   }
 
