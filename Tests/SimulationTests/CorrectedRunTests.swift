@@ -169,6 +169,69 @@ struct CorrectedRunTests {
     #expect(try await correct(stopped(body), body, to: 900, rerun: []) == .pays)
   }
 
+  @Test(
+    arguments: [
+      "step fetch { run `fetch $amount` rollback `-fetch` } step size { output n from `size` } QUESTION",
+      "step go { require rows > 100 \(ask) on failure continue }",
+    ], [[], ["fetch"]])
+  func theAmountMayReachTheQuestionIndirectly(_ way: String, rerun: [String]) async throws {
+    let body =
+      way.replacing("QUESTION", with: "step go when n != \"\" { \(Self.ask) }")
+      + " \(Self.gate) \(Self.pay)"
+    let run = try await stopped(body)
+    #expect(try await correct(run, body, to: 900, rerun: rerun) == .needsOverride)
+    #expect(payments(of: 900) == [])
+  }
+
+  @Test(arguments: [
+    "shell `size() { count $amount; }` step size { output n from `size` }",
+    "shell `all=$amount` step size { output n from `count $all` }",
+  ])
+  func theAmountMayReachAnOutputThroughTheShell(_ way: String) async throws {
+    let body =
+      #"\#(way) step go when n != "" { \#(Self.ask) } step gate { require amount > 5 } \#(Self.pay)"#
+    func text(_ amount: Int) -> String { "input amount = \(amount) \(body)" }
+    let run = try world.simulate(text(5))
+    try #require(try await run.drive() == .ended(.failed))
+    #expect(try await ending(run, .init(review: run.review(text(900)))) == .needsOverride)
+    #expect(world.log == [])
+  }
+
+  @Test func theBatchesAroundAChangeMayLackTheHostThatAsks() async throws {
+    let body = """
+      step who { output big from `who $amount` }
+      hosts some in db from output big
+      rolling some by 1 { step go on some where name == "db1" { \(Self.ask) } \(Self.gate) \(Self.pay) }
+      """
+    world.answer("who 5", "db2")
+    let run = try await stopped(body)
+    #expect(try await correct(run, body, to: 900, rerun: ["who"]) == .needsOverride)
+    #expect(payments(of: 900) == [])
+  }
+
+  @Test(arguments: [[], ["list"]])
+  func theLoopAroundAChangeMayLackTheItemThatAsks(rerun: [String]) async throws {
+    let body = """
+      step list { output jobs: list from `items $amount` }
+      for job in jobs { step go when job == "purge" { \(Self.ask) } \(Self.gate) \(Self.pay) }
+      """
+    world.answer("items 5", "tidy")
+    world.answer("items 900", "purge\ntidy")
+    let run = try await stopped(body)
+    #expect(try await correct(run, body, to: 900, rerun: rerun) == .needsOverride)
+    #expect(payments(of: 900) == [])
+  }
+
+  @Test func aQuestionIsNotLostWithItsHost() async throws {
+    let body =
+      #"step go on db where name == "db2" and rows > 100 { \#(Self.ask) } \#(Self.gate) \#(Self.pay)"#
+    let run = try await stopped(body)
+    let review = try await run.review(
+      runbook(body, 900), hosts: ["db1", "db2"], rerun: ["count"], without: ["db2"])
+    #expect(try await ending(run, .init(without: ["db2"], review: review)) == .asks)
+    #expect(payments(of: 900) == [])
+  }
+
   @Test func anOverrideHoldsForOneCorrection() async throws {
     let body = "step go when rows > 100 { \(Self.ask) } \(Self.gate) \(Self.pay)"
     let run = try await stopped(body)

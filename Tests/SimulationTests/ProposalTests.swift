@@ -274,6 +274,21 @@ struct ProposalTests {
     #expect(try await run.drive(ResumeOptions(approving: ["go"])) == waiting && sent() == ["build"])
   }
 
+  /// The remote action `build` changes the file while the run is at work.
+  @Test func aChangedFileMayNeedAQuestionThatWasSkipped() async throws {
+    let (run, sent) = try uploading(
+      """
+      step count { output lines = "" from `lines` }
+      step go when lines != "" { confirm "Push?" by "dba" }
+      step pull on db { run `build` rollback `-build` }
+      \(Self.put)
+      """)
+    #expect(try await run.drive() == .ended(.failed) && sent() == ["build"])
+    #expect(await run.state.neededOverrides == [.skippedGuard])
+    #expect(try await run.drive(ResumeOptions(overriding: [.skippedGuard])) == .ended(.succeeded))
+    #expect(sent() == ["build", "built"])
+  }
+
   @Test func aPreviewApprovesItsFiles() async throws {
     let (run, sent) = try uploading(Self.put)
     let opening = RunOpening(

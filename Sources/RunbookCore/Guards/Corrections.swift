@@ -20,6 +20,8 @@ struct Corrections {
   private var deciders: [Int: Sources] = [:]
   /// The nodes whose outputs can't be trusted.
   private var results: Set<Int> = []
+  /// The changes that depend on a correction. Any later code may look at what they have left.
+  private var changes: [Int] = []
   private(set) var decisions: Set<Instance> = []
   /// The `first of` blocks in which another alternative might succeed.
   private(set) var choices: Set<Int> = []
@@ -79,6 +81,11 @@ struct Corrections {
       mayDiffer =
         mayDiffer || !step.changesHost || !step.requires.isEmpty || old.contains(where: \.hasFailed)
     }
+    if case .step(let step) = node.kind, step.changesHost,
+      results.contains(id) || changedAt(sources(of: step), for: Instance(step.path)) > 0
+    {
+      changes.append(id)
+    }
     for child in node.children where visit(child, places, isInherited: isOpen) { mayDiffer = true }
     if case .firstOf = node.kind, mayDiffer {
       choices.insert(id)
@@ -123,12 +130,31 @@ struct Corrections {
       .union((step.requires + step.unless + step.checks).flatMap(\.names))
     var read = Sources()
     add(names, in: step.environment, to: &read)
+    for secret in state.plan.allSecrets
+    where names.contains(where: { table.meanings[$0] == .secret(secret.id) }) {
+      guard case .command(let code) = secret.source else { continue }
+      addInputs(readBy: code, in: secret.environment, to: &read)
+    }
+    for code in step.codes { addInputs(readBy: code, in: step.environment, to: &read) }
+    if !step.codes.isEmpty, !step.changesHost || !step.outputs.isEmpty || !step.requires.isEmpty {
+      let own = state.index.node(of: step.path) ?? 0
+      read.writers.formUnion(changes.prefix { $0 < own }.map { state.index[$0].name })
+    }
     // Code on this machine may read any local file.
     if step.group == nil, !step.codes.isEmpty {
       let file = state.lastEdit { if case .file(_, false) = $0 { true } else { false } }
       read.correctedAt = max(read.correctedAt, file)
     }
     return read
+  }
+
+  /// The plan does not say which `shell` function reads which input, so all of them count.
+  private func addInputs(readBy code: Code, in environment: Int, to read: inout Sources) {
+    let table = state.plan.environments[environment]
+    let words = SecretFlow.words(of: code.isShell ? table.shell + "\n" + code.text : code.text)
+    var all = Sources()
+    add(words, in: environment, to: &all)
+    read.correctedAt = max(read.correctedAt, all.correctedAt)
   }
 
   private func sources(deciding node: PlanIndex.Node) -> Sources {

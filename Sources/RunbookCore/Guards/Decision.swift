@@ -12,6 +12,11 @@ struct Decision {
     state.leftOutScopes.contains(place) || state.steps[place]?.isLeftOut == true
   }
 
+  var wasMade: Bool {
+    wasSkipped || state.enteredScopes.contains(place) || state.steps[place] != nil
+      || state.iterations[place] != nil
+  }
+
   /// Whether the same hosts, items or verdict would come out. False if a value is missing.
   var stands: Bool {
     if let loop = node.loop {
@@ -19,13 +24,13 @@ struct Decision {
       guard let group = loop.group else {
         return state.list(of: loop, at: place) == fixed.compactMap(\.item)
       }
-      return Set(members(of: group)) == Set(present(fixed.compactMap(\.hosts).joined()))
+      return Set(members(of: group)) == Set(fixed.compactMap(\.hosts).joined())
     }
     guard let hosts = hosts else { return false }
     guard case .step(let step) = node.kind, step.group != nil, step.isOnAnyHost != true else {
       return hosts.isEmpty == wasSkipped
     }
-    return Set(hosts) == Set(present(state.steps[place]?.hosts.compactMap(\.name) ?? []))
+    return Set(hosts) == Set(state.steps[place]?.hosts.compactMap(\.name) ?? [])
   }
 
   /// Nil if a value is missing.
@@ -41,7 +46,10 @@ struct Decision {
     guard case .step(let step) = node.kind, let group = step.group else { return [nil] }
     let all = members(of: group)
     guard let condition = step.condition else { return all }
-    let verdicts = all.map { holds(condition, step.environment, on: $0) }
+    // As in the scheduler, a host that was left behind counts if it lacks a value.
+    let verdicts = all.map {
+      holds(condition, step.environment, on: $0) ?? (state.abandonedHosts[$0] == nil ? nil : true)
+    }
     return verdicts.contains(nil) ? nil : zip(all, verdicts).filter { $1 == true }.map(\.0)
   }
 
@@ -62,14 +70,10 @@ struct Decision {
 
   /// Selects anew, whatever was recorded for the group.
   private func members(of group: GroupID) -> [String] {
-    if let batch = state.batchMembers(of: group, at: place) { return present(batch) }
+    if let batch = state.batchMembers(of: group, at: place) { return batch }
     guard let within = state.plan.group(group)?.within else {
-      return present(state.members(of: group, at: place))
+      return state.members(of: group, at: place)
     }
     return state.selected(by: group, among: members(of: within), at: place)
-  }
-
-  private func present(_ hosts: some Sequence<String>) -> [String] {
-    hosts.filter { state.abandonedHosts[$0] == nil }
   }
 }

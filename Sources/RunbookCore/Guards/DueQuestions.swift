@@ -71,9 +71,16 @@ struct DueQuestions {
       let names = index.step(missed.path)?.answerers?.names ?? []
       return "`\(missed.path)` (by \(names.isEmpty ? "another" : names.joined(separator: " or ")))"
     }
+    let corrected = state.proposalEdits.flatMap { edit -> [String] in
+      switch edit {
+      case .inputs(let names, _): names
+      case .file(let path, let wasMissing): wasMissing ? [] : [path]
+      case .runbook, .hostLeftBehind: []
+      }
+    }.withoutRepeats
     return .decision(
-      "the new inputs or files may need the approval \(questions.joined(separator: ", ")), "
-        + "which this run can no longer ask for")
+      "the change of \(corrected.map { "`\($0)`" }.joined(separator: ", ")) may need the approval "
+        + "\(questions.joined(separator: ", ")), which this run can no longer ask for")
   }
 
   private mutating func note(_ needs: [Need], of question: StepPath, isApproved: Bool) {
@@ -109,6 +116,8 @@ struct DueQuestions {
     } else if way.gap == nil, decision.wasSkipped {
       guard corrections.decisions.contains(place) else { return [] }
       way.gap = canReopen(node, place, decision, way) ? .decision(place) : .override
+    } else if way.gap == nil, !decision.wasMade, !corrections.canDecide(first, at: place) {
+      way.gap = .override
     } else if way.gap == nil, !way.isPast, !precedes(question),
       corrections.affectsDecision(of: first, at: place)
     {
@@ -131,16 +140,18 @@ struct DueQuestions {
         batch: way.batch + [number], gap: way.gap, isPast: way.isPast || isPast,
         isImagined: way.isImagined)
     }
-    if index.encloses(place, id.instance), let own = id.batch.dropFirst(way.batch.count).first {
+    let own = index.encloses(place, id.instance) ? id.batch.dropFirst(way.batch.count).first : nil
+    var all = (0..<(count ?? 0)).map { iteration($0 + 1) }
+    if let own {
       let earlier = loop.loop?.width == nil ? 1..<own : own..<own
-      return earlier.map { iteration($0, isPast: true) } + [iteration(own)]
+      all = earlier.map { iteration($0, isPast: true) } + [iteration(own)]
     }
-    let known = (0..<(count ?? 0)).map { iteration($0 + 1) }
-    guard count == nil || corrections.decisions.contains(place) else { return known }
-    var other = iteration(known.count + 1)
+    guard count == nil || corrections.decisions.contains(place) else { return all }
+    // A new run may have another item or host, and have it first.
+    var other = iteration((count ?? 0) + 1, isPast: own != nil)
     other.isImagined = true
     if count != nil { other.gap = way.gap ?? .override }
-    return known + [other]
+    return all + [other]
   }
 
   private func needs(
@@ -149,15 +160,12 @@ struct DueQuestions {
     guard way.isPast || precedes(node.id) else {
       return way.gap != nil && isOnOutdatedRoute ? [.override] : []
     }
-    // A question about one host of an earlier batch does not guard this batch.
-    lazy var stop: [Need] =
-      way.isPast && Narrowing(state).servesOwnBatch(step, beside: id.step) ? [] : [.override]
     lazy var isSatisfied =
       !way.isImagined && decision.isSatisfied && corrections.canDecide(node.id, at: place)
       && corrections.hasCurrentValues(step, at: place)
     if let gap = way.gap {
       guard case .override = gap else { return [gap] }
-      return isSatisfied ? [] : stop
+      return isSatisfied ? [] : [.override]
     }
     // `TaskValues.lapsed` looks after the approvals of the change's own iteration.
     let isOwn = place.batch == state.sharedBatch(of: id.instance, with: step.path)
@@ -168,10 +176,11 @@ struct DueQuestions {
       switch task.outcome {
       case nil: task.hasLapsed && !isOwn ? [.answer(task.id)] : []
       case .done?: task.confirmedBy != nil && !isOwn ? [.approval(task.id)] : []
-      case .failed?: task.hasLapsed && way.isPast ? [.override] : []
+      case .failed?:
+        task.hasLapsed && way.isPast || corrections.hasOutdatedResult(node.id) ? [.override] : []
       case .satisfied? where task.knownEdits < state.lastCorrection && !way.isPast:
         [.verdict(task.id)]
-      case .satisfied?: corrections.hasOutdatedResult(node.id) && !isSatisfied ? stop : []
+      case .satisfied?: corrections.hasOutdatedResult(node.id) && !isSatisfied ? [.override] : []
       default: []
       }
     }

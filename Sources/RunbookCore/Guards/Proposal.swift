@@ -73,9 +73,11 @@ extension SchedulingPass {
     return true
   }
 
+  /// Any step may read a file to decide whether a named approver is asked, so those runs read them before their first.
   mutating func awaitsFiles(beforeActionOf id: TaskID) -> Bool {
-    guard waits, state.owner.filesRead == .never, !state.proposedFiles.isEmpty,
-      state.index.step(id.step)?.changesHost == true
+    guard waits, state.owner.filesRead == .never,
+      !state.proposedFiles.isEmpty && state.index.step(id.step)?.changesHost == true
+        || state.index.namedQuestions.contains(where: state.guardsUpload)
     else { return false }
     request(.readFiles)
     return true

@@ -116,9 +116,7 @@ final class UploadTracker {
   private func isApproved(_ digest: FileDigest, for upload: Upload) -> Bool {
     guard let proposed = run.state.proposedFiles[upload.path] else { return true }
     if proposed != digest.sha256 { run.record(.filesRead([upload.path: digest.sha256], .upload)) }
-    if case .stale(.proposal) = TaskValues(of: upload.task, in: run.state).asJournaled {
-      return false
-    }
+    if TaskValues(of: upload.task, in: run.state).asJournaled != .current { return false }
     return !(run.state.isPreviewed && run.state.owner.unapprovedFiles.contains(upload.path))
   }
 

@@ -81,6 +81,10 @@ package struct ClosingText {
     case .failed where state.hasFinalMisselection:
       return failures + notUndone + owed + noReturn + alternatives
         + last("stopped", "; a resume reads only `lasting` outputs again. After fixing it, start again:  ")
+    case .failed where situation.next.main == .startAgain(on: nil):
+      let kept = state.hasSomethingToUndo ? "; its changes stay unless you roll it back" : ""
+      return failures + notUndone + owed + noReturn + alternatives
+        + last("stopped", "\(kept). A new run asks if it must:  ")
     case .failed:
       let lead =
         situation.next.main == .startAgain(on: [])
