@@ -289,6 +289,32 @@ struct ProposalTests {
     #expect(sent() == ["build", "built"])
   }
 
+  private static let skipped =
+    #"step count { output lines = "" from `lines` } step go when lines != "" { confirm "Push?" by "dba" } "#
+
+  @Test(
+    arguments: [
+      (skipped + "step fails on db { run `fails` rollback `-fails` } " + put, nil),
+      (
+        #"step pick on any db { output name = "app" from `pick` } "# + skipped
+          + #"step fails on db { run `fails` rollback `-fails` } step put on db { upload "$name.conf" to "/etc/a" }"#,
+        "old"
+      ),
+    ] as [(String, String?)])
+  func aFileThatAppearsOrIsNamedLateCountsToo(_ steps: String, _ content: String?) async throws {
+    desk.content.withLock { $0 = content }
+    let (run, sent) = try uploading(steps)
+    try #require(try await run.drive() == .ended(.failed) && sent() == ["fails"])
+    desk.content.withLock { $0 = "supplied" }
+    #expect(try await run.drive() == .ended(.failed) && sent() == ["fails"])
+    #expect(await run.state.neededOverrides == [.skippedGuard])
+  }
+
+  @Test func aFileThatALocalOutputWritesBeforeAnyQuestionIsNoCorrection() async throws {
+    let (run, sent) = try uploading(Self.skipped.replacing("`lines`", with: "`build`") + Self.put)
+    #expect(try await run.drive() == .ended(.succeeded) && sent() == ["built"])
+  }
+
   @Test func aPreviewApprovesItsFiles() async throws {
     let (run, sent) = try uploading(Self.put)
     let opening = RunOpening(

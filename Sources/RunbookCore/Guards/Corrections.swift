@@ -142,7 +142,7 @@ struct Corrections {
     }
     // Code on this machine may read any local file.
     if step.group == nil, !step.codes.isEmpty {
-      let file = state.lastEdit { if case .file(_, false) = $0 { true } else { false } }
+      let file = state.lastEdit { if case .file = $0 { true } else { false } }
       read.correctedAt = max(read.correctedAt, file)
     }
     return read
@@ -209,9 +209,20 @@ struct Corrections {
 
 extension RunState {
   /// How many edits there have been up to the last one that has changed an input or a file.
-  var lastCorrection: Int { lastEdit(where: \.changesWhatIsApplied) }
+  var lastCorrection: Int { lastEdit { !$0.corrected.isEmpty } }
 
   fileprivate func lastEdit(where isMeant: (ProposalEdit) -> Bool) -> Int {
     proposalEdits.lastIndex(where: isMeant).map { $0 + 1 } ?? 0
+  }
+}
+
+extension ProposalEdit {
+  /// The inputs or the file that it has changed.
+  var corrected: [String] {
+    switch self {
+    case .inputs(let names, _): names
+    case .file(let path, _): [path]
+    case .runbook, .hostLeftBehind: []
+    }
   }
 }

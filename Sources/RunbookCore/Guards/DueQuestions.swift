@@ -71,13 +71,7 @@ struct DueQuestions {
       let names = index.step(missed.path)?.answerers?.names ?? []
       return "`\(missed.path)` (by \(names.isEmpty ? "another" : names.joined(separator: " or ")))"
     }
-    let corrected = state.proposalEdits.flatMap { edit -> [String] in
-      switch edit {
-      case .inputs(let names, _): names
-      case .file(let path, let wasMissing): wasMissing ? [] : [path]
-      case .runbook, .hostLeftBehind: []
-      }
-    }.withoutRepeats
+    let corrected = state.proposalEdits.flatMap(\.corrected).withoutRepeats
     return .decision(
       "the change of \(corrected.map { "`\($0)`" }.joined(separator: ", ")) may need the approval "
         + "\(questions.joined(separator: ", ")), which this run can no longer ask for")

@@ -73,13 +73,22 @@ extension SchedulingPass {
     return true
   }
 
-  /// Any step may read a file to decide whether a named approver is asked, so those runs read them before their first.
   mutating func awaitsFiles(beforeActionOf id: TaskID) -> Bool {
-    guard waits, state.owner.filesRead == .never,
-      !state.proposedFiles.isEmpty && state.index.step(id.step)?.changesHost == true
-        || state.index.namedQuestions.contains(where: state.guardsUpload)
-    else { return false }
+    guard waits, state.needsFiles(before: id) else { return false }
     request(.readFiles)
     return true
+  }
+}
+
+extension RunState {
+  fileprivate func needsFiles(before id: TaskID) -> Bool {
+    let isUnread = owner.filesRead == .never
+    if isUnread, !proposedFiles.isEmpty, index.step(id.step)?.changesHost == true { return true }
+    // A local step may look at a file to decide whether a named approver is asked.
+    guard id.target == .local, owner.filesRead != .sinceLastAttempt,
+      index.namedQuestions.contains(where: guardsUpload)
+    else { return false }
+    return isUnread
+      || !uploadedPaths(from: description?.directory ?? ".").isSubset(of: proposedFiles.keys)
   }
 }

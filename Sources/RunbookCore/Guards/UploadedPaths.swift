@@ -95,9 +95,17 @@ extension RunState {
     inFlight.contains { key in attempts[key].map { actsOnThisMachine($0.task) } ?? false }
   }
 
-  /// Whether the task's action may write files on the engine's machine.
+  /// Whether the task may write files on the engine's machine.
   func actsOnThisMachine(_ id: TaskID) -> Bool {
-    guard let step = index.step(id.step), step.changesHost else { return false }
+    guard let step = index.step(id.step) else { return false }
+    // Until someone has seen the files, they count from the last step that may have made or measured them.
+    guard step.changesHost else {
+      return step.group == nil && !step.outputs.isEmpty && !hasShownFiles
+    }
     return step.group == nil || step.action?.localPath != nil && step.action?.transfer == nil
+  }
+
+  private var hasShownFiles: Bool {
+    isPreviewed || steps.contains { !$1.isLeftOut && index.step($0.path)?.question != nil }
   }
 }
