@@ -300,6 +300,11 @@ struct ProposalTests {
           + #"step fails on db { run `fails` rollback `-fails` } step put on db { upload "$name.conf" to "/etc/a" }"#,
         "old"
       ),
+      (
+        skipped.replacing("output lines", with: #"output name = "app" from `pick` output lines"#)
+          + #"step fails on db { run `fails` rollback `-fails` } step put on db { upload "$name.conf" to "/etc/a" }"#,
+        "old"
+      ),
     ] as [(String, String?)])
   func aFileThatAppearsOrIsNamedLateCountsToo(_ steps: String, _ content: String?) async throws {
     desk.content.withLock { $0 = content }
@@ -313,6 +318,29 @@ struct ProposalTests {
   @Test func aFileThatALocalOutputWritesBeforeAnyQuestionIsNoCorrection() async throws {
     let (run, sent) = try uploading(Self.skipped.replacing("`lines`", with: "`build`") + Self.put)
     #expect(try await run.drive() == .ended(.succeeded) && sent() == ["built"])
+  }
+
+  @Test func aLocalOutputAfterTheQuestionExemptsNoChange() async throws {
+    let (run, sent) = try uploading(
+      Self.skipped + #"step token { output token = "" from `build` } "# + Self.put)
+    #expect(try await run.drive() == .ended(.failed) && sent() == [])
+  }
+
+  @Test func aLocalOutputExemptsNoChangeWhileTheRunIsStopped() async throws {
+    let steps = Self.skipped.replacing(
+      "step go", with: #"step token { output token = "" from `token` } step go"#)
+    for count in 1...100 {
+      desk.content.withLock { $0 = "old" }
+      let (run, sent) = try uploading(steps + Self.put)
+      await run.journal.crash(at: count)
+      _ = try await run.drive()
+      await run.journal.crash(at: nil)
+      if await run.state.tasks[TaskID("token")]?.attempts.isEmpty != false { continue }
+      desk.content.withLock { $0 = "new" }
+      #expect(try await run.drive() == .ended(.failed) && sent() == [])
+      return
+    }
+    Issue.record("`token` never starts")
   }
 
   @Test func aPreviewApprovesItsFiles() async throws {

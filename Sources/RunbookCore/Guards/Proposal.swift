@@ -88,7 +88,7 @@ extension RunState {
     guard id.target == .local, owner.filesRead != .sinceLastAttempt,
       index.namedQuestions.contains(where: guardsUpload)
     else { return false }
-    return isUnread
+    return isUnread || mayHaveBuiltFiles && !isActingOnThisMachine
       || !uploadedPaths(from: description?.directory ?? ".").isSubset(of: proposedFiles.keys)
   }
 }

@@ -92,20 +92,26 @@ extension RunState {
   }
 
   var isActingOnThisMachine: Bool {
-    inFlight.contains { key in attempts[key].map { actsOnThisMachine($0.task) } ?? false }
+    inFlight.contains { key in
+      attempts[key].map { actsOnThisMachine($0.task) || measuresFiles($0.task) } ?? false
+    }
   }
 
-  /// Whether the task may write files on the engine's machine.
+  /// Whether the task's action may write files on the engine's machine.
   func actsOnThisMachine(_ id: TaskID) -> Bool {
-    guard let step = index.step(id.step) else { return false }
-    // Until someone has seen the files, they count from the last step that may have made or measured them.
-    guard step.changesHost else {
-      return step.group == nil && !step.outputs.isEmpty && !hasShownFiles
-    }
+    guard let step = index.step(id.step), step.changesHost else { return false }
     return step.group == nil || step.action?.localPath != nil && step.action?.transfer == nil
   }
 
-  private var hasShownFiles: Bool {
-    isPreviewed || steps.contains { !$1.isLeftOut && index.step($0.path)?.question != nil }
+  /// Whether the task may name, write or measure files for the condition of a named question. Until an approver has seen
+  /// them, they count as this task has left them.
+  func measuresFiles(_ id: TaskID) -> Bool {
+    guard id.target == .local, !isPreviewed, !index.namedQuestions.isEmpty,
+      let step = index.step(id.step), !step.changesHost, !step.outputs.isEmpty,
+      index.namedQuestions.contains(where: {
+        guardsUpload($0) && index.follows(Instance(index[$0].name, batch: id.batch), id.instance)
+      })
+    else { return false }
+    return !steps.contains { !$1.isLeftOut && index.step($0.path)?.answerers != nil }
   }
 }

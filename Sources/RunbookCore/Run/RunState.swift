@@ -40,6 +40,7 @@ package struct RunState: Sendable {
       precondition(epoch > owner.epoch, "owner \(epoch) took a run of owner \(owner.epoch)")
       parts.owner = Owner(epoch: epoch, process: process, since: time, name: name, only: only)
       for host in abandonedHosts.keys { parts.owner.leaveBehind(host) }
+      parts.proposalLedger.forgetMeasuring()
       takeOver(at: time)
     case .hostAbandoned(let host, let by):
       if by != DispensableHosts.decider { parts.proposalLedger.add(.hostLeftBehind(host, by: by)) }
@@ -111,6 +112,7 @@ package struct RunState: Sendable {
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer == nil {
         parts.proposalLedger.noteLocalAction()
       }
+      if measuresFiles(id) { parts.proposalLedger.noteMeasuring() }
       parts.owner.apply(fact)
       parts.attemptLedger.start(attempt, of: id, on: parts.hostLedger.hosts[site], at: time)
       let condition = index.part(of: id.step) { $0.condition }

@@ -24,7 +24,10 @@ struct ProposalLedger: Codable, Sendable {
   /// The run has started from a preview, which approves its files even if no question does.
   private(set) var isPreviewed: Bool = false
   /// The run has acted on this machine since it read the files, so a change may be its own work.
-  private(set) var mayHaveBuilt: Bool = false
+  var mayHaveBuilt: Bool { hasActed || hasMeasured }
+  private var hasActed: Bool = false
+  /// Unlike an action, this excuses no change that a later owner finds.
+  private var hasMeasured: Bool = false
   /// Grows with each such action.
   private(set) var localActions: Int = 0
   /// How many edits there were when a step, phase or loop was last decided; absent before the first.
@@ -41,7 +44,11 @@ struct ProposalLedger: Codable, Sendable {
 
   mutating func add(_ edit: ProposalEdit) { edits.append(edit) }
 
-  mutating func noteLocalAction() { (mayHaveBuilt, localActions) = (true, localActions + 1) }
+  mutating func noteLocalAction() { (hasActed, localActions) = (true, localActions + 1) }
+
+  mutating func noteMeasuring() { (hasMeasured, localActions) = (true, localActions + 1) }
+
+  mutating func forgetMeasuring() { hasMeasured = false }
 
   /// Returns the files that someone else has changed.
   ///
@@ -57,7 +64,7 @@ struct ProposalLedger: Codable, Sendable {
       if !old.isEmpty { changed.append(path) }
     }
     if reading == .preview { isPreviewed = true }
-    if reading != .upload { mayHaveBuilt = isBuilding }
+    if reading != .upload { (hasActed, hasMeasured) = (isBuilding, false) }
     return changed
   }
 
