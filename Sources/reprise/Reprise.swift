@@ -145,6 +145,7 @@ enum Main {
         REPRISE_TOKEN           An invitation's link, to answer under that name.
         REPRISE_SUDO_PASSWORD   Answers the prompt of --ask-sudo-password.
         REPRISE_SECRET_SECONDS  The time limit of a secret's command; default 60.
+        REPRISE_LOGINS          The most SSH logins at a time; default 128.
         NO_COLOR                If not empty, --color auto means no colours.
         SSH_AUTH_SOCK           The SSH agent.
         XDG_STATE_HOME          Replaces ~/.local/state; each host has its own.

@@ -67,7 +67,7 @@ struct ConnectionTests {
         """)
       let process = try site.start(["run", "work"])
       #expect(await waitUntil(.seconds(60)) { site.marks.count == 24 })
-      // Four for input and output, and those of the runtime and the journal; the sixteen that connect
+      // Four for input and output, and those of the runtime and the journal; those that connect
       // have nothing left to do.
       let tasks = "/proc/\(process.pid)/task"
       let areFew = await waitUntil(.seconds(20)) {

@@ -16,8 +16,11 @@ final class HostConnections {
     /// When the current series of tries began.
     var since: Timestamp
     var tries: Int = 0
-    var isTrying: Bool = false
+    /// The try that is underway.
+    var dial: DialTimer?
     var nextTry: Timestamp?
+
+    var isTrying: Bool { dial != nil }
   }
 
   /// A host that the run has never reached is given up sooner than one that went away.
@@ -35,9 +38,8 @@ final class HostConnections {
   private var connecting: [Target: Reconnection] = [:]
   /// Links that are no longer used and only need closing: the host misbehaved or has lost the run's state.
   private var retiredLinks: [any HostLink] = []
-  /// Hosts that an earlier owner reached and that have not answered yet. Awaited until `handshakeDeadline`.
+  /// Hosts that an earlier owner reached and that have not answered yet.
   private var hostsToMeet: Set<Target> = []
-  private var handshakeDeadline: Timestamp = .init(milliseconds: 0)
   private var linkCount: Int = 0
   /// Distinguishes this owner from an owner with the same epoch that drives a copy of the journal.
   private let ownerNonce: String = String(UInt64.random(in: .min ... .max), radix: 36)
@@ -59,7 +61,13 @@ final class HostConnections {
   func isCurrent(_ number: Int, to host: Target) -> Bool { links[host]?.number == number }
 
   /// Whether a new owner still waits for the hosts that earlier owners reached.
-  var awaitsKnownHosts: Bool { !hostsToMeet.isEmpty && context.clock.now() < handshakeDeadline }
+  var awaitsKnownHosts: Bool {
+    let now = context.clock.now()
+    return hostsToMeet.contains { host in
+      guard let dial = connecting[host]?.dial else { return false }
+      return dial.startedAt.map { now < $0 + Self.lastWord } ?? true
+    }
+  }
 
   // A retry whose time has passed is not counted: no effect asks for that host.
   func nextRetry(after now: Timestamp) -> Timestamp? {
@@ -84,15 +92,10 @@ final class HostConnections {
   }
 
   /// A new owner first connects to all hosts that earlier owners reached, because any of them may know that
-  /// this journal is an old copy. It waits ten seconds; a silent host does not block the run.
-  ///
-  /// - Returns: when that wait ends; nil if there are no such hosts.
-  func reconnectKnownHosts(_ group: inout DiscardingTaskGroup) -> Timestamp? {
+  /// this journal is an old copy. Each gets ten seconds from its own dial; a silent host does not block the run.
+  func reconnectKnownHosts(_ group: inout DiscardingTaskGroup) {
     hostsToMeet = knownHosts
-    guard !hostsToMeet.isEmpty else { return nil }
-    handshakeDeadline = context.clock.now() + Self.lastWord
     for host in hostsToMeet { connect(host, &group) }
-    return handshakeDeadline
   }
 
   func connect(_ host: Target, _ group: inout DiscardingTaskGroup) {
@@ -101,14 +104,15 @@ final class HostConnections {
     var reconnection = connecting[host] ?? Reconnection(since: now)
     guard !reconnection.isTrying else { return }
     if let next = reconnection.nextTry, now < next { return }
-    reconnection.isTrying = true
+    let timer = DialTimer(context.clock)
+    reconnection.dial = timer
     reconnection.nextTry = nil
     reconnection.tries += 1
     connecting[host] = reconnection
     context.observe(.connecting(host: host))
     let dial = dialer(for: host)
     group.addTask { [context] in
-      context.mailbox.put(await dial())
+      context.mailbox.put(await DialTimer.$current.withValue(timer) { await dial() })
     }
   }
 
@@ -178,7 +182,8 @@ final class HostConnections {
   func notConnected(_ host: Target, _ error: TransportError) {
     let now = context.clock.now()
     guard var reconnection = connecting[host] else { return }
-    reconnection.isTrying = false
+    if reconnection.tries == 1 { reconnection.since = reconnection.dial?.startedAt ?? now }
+    reconnection.dial = nil
     if let detail = error.outdated {
       // Closing a run needs nothing from this host, so an outdated journal does not stop it.
       if run.state.closedBy == nil { run.stopAsOutdated(host, detail) }

@@ -71,7 +71,7 @@ package actor RunDriver {
         if !hosts.knownHosts.isEmpty, let failed = await run.commit() {
           return .journalFailed(failed)
         }
-        if let deadline = hosts.reconnectKnownHosts(&group) { timer.wake(at: deadline, &group) }
+        hosts.reconnectKnownHosts(&group)
         secrets.tellChangedSecrets()
       }
       while true {

@@ -2,7 +2,7 @@ import RunbookCore
 import RunbookSystem
 import Synchronization
 
-/// Up to sixteen threads for blocking work: name look-up, connecting, handshakes, agents, processes.
+/// Threads for blocking work: name look-up, connecting, handshakes, agents, processes.
 ///
 /// Threads start on demand and exit when idle; jobs beyond the limit are queued. A class because dialers
 /// share the queue and the limit.
@@ -16,7 +16,7 @@ final class ConnectorPool: Sendable {
   private let state = Mutex(State())
 
   /// - Parameter limit: the most threads; lowered if the limit on open files is low.
-  init(limit: Int = 16) {
+  init(limit: Int) {
     precondition(limit > 0, "connectors: a limit of \(limit)")
     self.limit = min(limit, ProcessLimits.connectors)
   }

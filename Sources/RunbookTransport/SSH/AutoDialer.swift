@@ -31,14 +31,10 @@ package final class AutoDialer: Dialer {
   package init(
     options: SSHOptions = SSHOptions(), notice: @escaping @Sendable (String) -> Void = { _ in }
   ) {
-    let configurations = OpenSSHConfigurationReader(options: options)
-    let connectors = ConnectorPool()
+    let connector = SSHConnector(options: options)
     let threads = IOThreads()
-    libssh2 = SSHDialer(
-      options: options, configurations: configurations, connectors: connectors, threads: threads,
-      defersToOpenSSH: true)
-    openSSH = OpenSSHDialer(
-      options: options, configurations: configurations, connectors: connectors, threads: threads)
+    libssh2 = SSHDialer(connector: connector, threads: threads, defersToOpenSSH: true)
+    openSSH = OpenSSHDialer(connector: connector, threads: threads)
     prompter = options.prompter
     self.notice = notice
   }

@@ -15,20 +15,15 @@ package final class OpenSSHDialer: Dialer {
     var mayPrompt: Bool = true
   }
 
-  private let options: SSHOptions
-  private let configurations: OpenSSHConfigurationReader
-  private let connectors: ConnectorPool
+  private let connector: SSHConnector
   private let threads: IOThreads
   private let logs = OpenSSHLogs()
 
   init(
-    options: SSHOptions = SSHOptions(), configurations: OpenSSHConfigurationReader? = nil,
-    connectors: ConnectorPool = ConnectorPool(),
+    options: SSHOptions = SSHOptions(), connector: SSHConnector? = nil,
     threads: IOThreads = IOThreads()
   ) {
-    self.options = options
-    self.configurations = configurations ?? OpenSSHConfigurationReader(options: options)
-    self.connectors = connectors
+    self.connector = connector ?? SSHConnector(options: options)
     self.threads = threads
   }
 
@@ -49,17 +44,18 @@ package final class OpenSSHDialer: Dialer {
     receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     guard case .remote(let host) = host else { preconditionFailure("ssh: asked to dial the local machine") }
-    return try await connectors.run(
-      cancelled: TransportError.unreachable("connecting to \(host.address) was cancelled"),
-      discard: { (channel: IOChannel) in channel.close() },
-      work: { () -> Result<IOChannel, TransportError> in
-        if let reason = ProcessLimits.descriptorShortage { return .failure(.unreachable(reason)) }
+    do throws(SSHFailure) {
+      let target = try await connector.target(for: host)
+      return try await connector.connect(to: target, sharing: [.openSSH]) { () throws(SSHFailure) in
         do throws(TransportError) {
-          return .success(try self.connect(host, command: command, manner, receive: receive))
+          return try self.connect(host, target, command: command, manner, receive: receive)
         } catch {
-          return .failure(error)
+          throw SSHFailure(error)
         }
-      })
+      }
+    } catch {
+      throw error.error
+    }
   }
 
   package func shutDown() async {
@@ -69,12 +65,9 @@ package final class OpenSSHDialer: Dialer {
 
   /// Runs on a connector thread.
   private func connect(
-    _ host: Host, command: String, _ manner: Manner,
+    _ host: Host, _ target: SSHTarget, command: String, _ manner: Manner,
     receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) throws(TransportError) -> IOChannel {
-    let configuration = try configurations.configuration(
-      for: host, by: Deadline(after: max(options.connectTimeout, .seconds(5))))
-    let target = SSHTarget(host: host, configuration: configuration, options: options)
     guard let log = logs.make() else {
       throw .unreachable("can't create a log for ssh: \(systemMessage())")
     }

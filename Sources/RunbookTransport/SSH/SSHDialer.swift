@@ -8,10 +8,8 @@ import RunbookSystem
 /// `connectTimeout`; the session then moves to one of at most four I/O threads, which
 /// call `receive`: it must not block, and must not be the place for long work.
 package final class SSHDialer: Dialer {
-  private let options: SSHOptions
-  private let configurations: OpenSSHConfigurationReader
   private let knownHosts = KnownHosts()
-  private let connectors: ConnectorPool
+  private let connector: SSHConnector
   private let threads: IOThreads
   private let sendBuffer: Int32?
   /// Refuses, before connecting, every host that `ssh` would treat differently.
@@ -20,13 +18,10 @@ package final class SSHDialer: Dialer {
   /// - Parameter sendBuffer: a small one makes the system take bytes slowly, as a bad network
   ///   does.
   init(
-    options: SSHOptions = SSHOptions(), configurations: OpenSSHConfigurationReader? = nil,
-    connectors: ConnectorPool = ConnectorPool(),
+    options: SSHOptions = SSHOptions(), connector: SSHConnector? = nil,
     threads: IOThreads = IOThreads(), sendBuffer: Int32? = nil, defersToOpenSSH: Bool = false
   ) {
-    self.options = options
-    self.configurations = configurations ?? OpenSSHConfigurationReader(options: options)
-    self.connectors = connectors
+    self.connector = connector ?? SSHConnector(options: options)
     self.threads = threads
     self.sendBuffer = sendBuffer
     self.defersToOpenSSH = defersToOpenSSH
@@ -47,28 +42,18 @@ package final class SSHDialer: Dialer {
     _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(SSHFailure) -> any ByteChannel {
     guard case .remote(let host) = host else { preconditionFailure("SSH: asked to dial the local machine") }
-    return try await connectors.run(
-      cancelled: SSHFailure(.unreachable("connecting to \(host.address) was cancelled")),
-      discard: { (channel: IOChannel) in channel.close() },
-      work: { () -> Result<IOChannel, SSHFailure> in
-        if let reason = ProcessLimits.descriptorShortage {
-          return .failure(SSHFailure(.unreachable(reason)))
-        }
-        do throws(SSHFailure) {
-          return .success(try self.connect(host, command: command, receive: receive))
-        } catch {
-          return .failure(error)
-        }
-      })
+    let target = try await target(for: host)
+    return try await connector.connect(to: target) { () throws(SSHFailure) in
+      try self.connect(target, command: command, receive: receive)
+    }
   }
 
   package func shutDown() async { await threads.shutDown() }
 
   /// Runs on a connector thread.
   private func connect(
-    _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ target: SSHTarget, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) throws(SSHFailure) -> IOChannel {
-    let target = try target(for: host, by: Deadline(after: options.connectTimeout))
     let deadline = Deadline(after: target.options.connectTimeout)
     var keys = LoginKeys(target: target, deadline: deadline)
     if defersToOpenSSH, let gap = gap(for: target, &keys, by: deadline) {
@@ -103,14 +88,8 @@ package final class SSHDialer: Dialer {
     return keys.gap ?? (try? knownHosts.keys(for: target, by: deadline)).flatMap(LibSSH2Support.gap)
   }
 
-  private func target(for host: Host, by deadline: Deadline) throws(SSHFailure) -> SSHTarget {
-    let configuration: OpenSSHConfiguration
-    do {
-      configuration = try configurations.configuration(for: host, by: deadline)
-    } catch {
-      throw SSHFailure(error)
-    }
-    let target = SSHTarget(host: host, configuration: configuration, options: options)
+  private func target(for host: Host) async throws(SSHFailure) -> SSHTarget {
+    let target = try await connector.target(for: host)
     if let reason = target.beyondLibSSH2 {
       throw SSHFailure(
         .refused(

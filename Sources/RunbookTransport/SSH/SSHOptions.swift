@@ -23,6 +23,8 @@ package struct SSHOptions: Sendable {
   package var configurationFile: String?
   /// Asks for passwords and passphrases; nil if nobody is at a terminal.
   package var prompter: LoginPrompter?
+  package var concurrentLogins: Int = Self.maxLogins
+  package static let maxLogins: Int = 128
 
   package init(
     identities: [String] = [], knownHostsFile: String? = nil, acceptNewHostKeys: Bool = false,

@@ -29,8 +29,20 @@ struct HostOptions: ParsableArguments {
   var access: HostAccess { HostAccess(transport: transport, ssh: ssh, verbose: verbose) }
 
   var ssh: SSHOptions {
-    SSHOptions(
+    var options = SSHOptions(
       identities: identity, knownHostsFile: knownHosts, acceptNewHostKeys: acceptNewHostKeys)
+    if let logins = Self.logins { options.concurrentLogins = logins }
+    return options
+  }
+
+  /// Nil if the variable is not valid.
+  private static var logins: Int? {
+    guard let text = Terminal.environment("REPRISE_LOGINS") else { return SSHOptions.maxLogins }
+    return Int(text).flatMap { (1...SSHOptions.maxLogins).contains($0) ? $0 : nil }
+  }
+
+  func validate() throws {
+    if Self.logins == nil { throw ValidationError("REPRISE_LOGINS must be a number from 1 to \(SSHOptions.maxLogins)") }
   }
 
   /// These options as command-line words, which a later `resume` needs too.

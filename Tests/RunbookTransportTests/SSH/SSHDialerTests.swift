@@ -127,9 +127,7 @@ import Testing
     let options = LoopbackSSHD.Options(configuration: ["RekeyLimit 1M"])
     try await LoopbackSSHD.run(options: options) { servers in
       let options = servers[0].options
-      let dialer = SSHDialer(
-        options: options, configurations: OpenSSHConfigurationReader(options: options),
-        connectors: ConnectorPool(), threads: IOThreads(), sendBuffer: 4096)
+      let dialer = SSHDialer(options: options, sendBuffer: 4096)
       let recorder = ChannelRecorder()
       let channel = try await dialer.dial(
         servers[0].host("a"), command: "exec cat", receive: recorder.receive)
