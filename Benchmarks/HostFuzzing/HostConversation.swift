@@ -38,6 +38,8 @@ package struct HostConversation: CustomStringConvertible {
   /// A conversation without a lie; the first word of each is its stream.
   private static let honest: [Line] = [
     "o Welcome\n", "o N G\n", "o N H boot directory 200000\n", "o N C 1_1\n", "o N R\n",
+    "e \nN D 1_1 o 1234Nhello\n", "e \nN D 1_1 e oops\n",
+    "e \nN D 1_1 l =R c 2 h 0 0 3 1 0 30NabcdN.N=R o 0 d 1 0 7 0 0 9N1234567N.N\n",
     "e sh: 1: Killed\n", "e \nN E 1_1 k 2 0 0 0 10 4 60 \n",
     "o N L 1_1 boot p 0 - 5 0 0 10 4 60 5 4 60 E k 2 0 0 0 10 4 60 \n",
     "o hello\nN.\n", "o oops\nN.\n",
@@ -123,6 +125,10 @@ package struct HostConversation: CustomStringConvertible {
         if case .violation = message { isOver = true }
         if !isFit(message) { throw Failure(description: "let pass: \(message)") }
       }
+    }
+    for var request in Self.looks {
+      request.isAfterEnd = true
+      if let report = reader.attachedAnswer(to: request), !isFit(report) { throw Failure(description: "let pass: \(report)") }
     }
   }
 

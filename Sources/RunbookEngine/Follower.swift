@@ -183,7 +183,7 @@ struct Inquiry {
 
   mutating func requestStatus(now: Timestamp) -> Step {
     follower.beginRequest(now: now)
-      ? .send(.requestStatus(StatusRequest(key: exchange.key, logOffset: logOffset))) : .wait
+      ? .send(.requestStatus(StatusRequest(key: exchange.key, logOffset: logOffset, isAfterEnd: follower.isOver))) : .wait
   }
 
   private mutating func step(_ step: Follower.Step, now: Timestamp) -> Step {

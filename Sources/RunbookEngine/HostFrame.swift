@@ -137,4 +137,6 @@ package struct StatusRequest: Hashable, Sendable {
   package var limit: Int = 131_072
   /// Also look for living members of the process group (costs a walk over the process table).
   package var asksAlive = false
+  /// Only output and answers are wanted, so the link may answer with what came with the end.
+  package var isAfterEnd: Bool = false
 }

@@ -73,7 +73,8 @@ extension LoopbackSSHD {
   package func lie(_ lie: Lie) async throws {
     let script = "\(directory)/lie.sed"
     let program = "\(directory)/liar"
-    try lie.script.write(toFile: script, atomically: true, encoding: .utf8)
+    // Without the attached files, the engine has to ask for the status report that most lies are about.
+    try ("/^[^ ]* D /d\n" + lie.script).write(toFile: script, atomically: true, encoding: .utf8)
     guard !FileManager.default.fileExists(atPath: program) else { return }
     try """
     #!/bin/bash

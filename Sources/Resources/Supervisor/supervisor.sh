@@ -746,6 +746,8 @@ _end() {
     else
       printf '%-240.240s' "E $_record" 2>/dev/null 1<>"$_key.w"
     fi
+    # Without FIFOs, a daemon may still be adding to the files.
+    [ "$_unmeasured" ] || [ ! "$_pipe" ] || _attach "$_output_file" "$_error_file" "$_key.l"
   else
     _record="$1 ${2:-0} - 0 0 0 0 0 ${3-}"
   fi
@@ -753,6 +755,18 @@ _end() {
   printf '\n%s E %s %s\n' "$_nonce" "$_key" "$_named$_record" >&2 2>/dev/null
   return 1
 }
+
+# _attach FILE…: sends the measured files ahead of the end record if they are small, which saves a status request.
+# The nonce stands for a newline. The engine ignores a file of the wrong length: `read` drops NUL bytes.
+_attach() {
+  for _file; do
+    [ $((_output_size + _error_size + _log_size)) -le 2048 ] && [ -s "$_file" ] || continue
+    _text=''
+    while IFS= read -r _more && [ ${#_text} -lt 4096 ]; do _text=$_text$_more$_nonce; done <"$_file"
+    printf '\n%s D %s\n' "$_nonce" "$_key ${_file##*.} $_text$_more"
+  done
+  _text='' _more=''
+} >&2 2>/dev/null
 
 # _u [REASON]: ends an exchange that has not started. Without a reason, finds out why a file could not be written.
 _u() { _end n 0 "${1-$(_why)}"; }

@@ -64,6 +64,7 @@ package struct SupervisorDecoder {
   private var questions: [Question] = []
   /// Exchanges that the host was given on this link.
   private var exchanges: [String: GivenExchange] = [:]
+  private var attachments: [String: Attachments] = [:]
   /// How many questions were answered.
   private(set) var answered = 0
   private(set) var hasRejectedPassword: Bool = false
@@ -88,8 +89,15 @@ package struct SupervisorDecoder {
     case .exchange(let exchange): exchanges[exchange.key] = GivenExchange(exchange)
     case .requestStatus(let request): questions.append(.requestStatus(request))
     case .ping(let number): questions.append(.ping(number))
-    case .cancel, .discard, .punch, .cleanUp: break
+    case .discard(let keys): for key in keys { attachments[key] = nil }
+    case .cancel, .punch, .cleanUp: break
     }
+  }
+
+  /// The answer to the request, if it has come with the end of the exchange.
+  package mutating func attachedAnswer(to request: StatusRequest) -> StatusReport? {
+    guard request.isAfterEnd else { return nil }
+    return attachments.removeValue(forKey: request.key)?.report(for: request, bootID: facts.bootID)
   }
 
   /// Takes bytes of standard output.
@@ -243,6 +251,10 @@ package struct SupervisorDecoder {
     let words = try words(of: line, most: 3)
     // A wrapper found out that a newer owner exists.
     if words[0] == "S", let message = stale(words) { return message }
+    if words[0] == "D" {
+      attach(line.dropFirst(mark.count))
+      return nil
+    }
     if words == ["W"] {
       hasRejectedPassword = true
       return nil
@@ -254,9 +266,19 @@ package struct SupervisorDecoder {
     exchanges[key]?.isUnderWay = record.end.verdict == .alreadyClaimed
     // Ignore a repeated announcement.
     guard exchange.isUnderWay else { return nil }
+    attachments[key] = attachments[key]?.completed(by: record)
     return .report(
       .ended(
         key: key, record.end, hasOutput: record.mayHaveOutput, hasLog: record.mayHaveLog))
+  }
+
+  /// Takes `D KEY KIND TEXT`. A malformed line is no violation: another wrapper's write may have cut it in two.
+  private mutating func attach(_ line: ArraySlice<UInt8>) {
+    let words = line.split(separator: UInt8(ascii: " "), maxSplits: 3, omittingEmptySubsequences: false)
+    guard words.count == 4, line.count <= Self.lineLimit, let key = Self.key(Self.text(words[1])[...]),
+      exchanges[key]?.isUnderWay == true
+    else { return }
+    attachments[key, default: Attachments()].add(words[3], kind: Self.text(words[2])[...], newline: mark.dropLast())
   }
 
   private func stale(_ words: [Substring]) -> Message? {

@@ -97,9 +97,12 @@ package final class SupervisorLink: HostLink {
   }
 
   package func send(_ frame: HostFrame) {
-    let refused: HostReport? = state.withLock { state in
+    let answer: HostReport? = state.withLock { state in
       state.isReleased = true
       guard case .open = state.phase else { return nil }
+      if case .requestStatus(let request) = frame, let report = state.decoder.attachedAnswer(to: request) {
+        return .status(report)
+      }
       do throws(SupervisorEncoder.Refusal) {
         // Write under the lock, so that frames are sent in the order in which they were encoded.
         let bytes = try state.encoder.encode(frame)
@@ -112,7 +115,7 @@ package final class SupervisorLink: HostLink {
         return .notStarted(key: error.key, error.reason)
       }
     }
-    deliver(refused.map { [$0] } ?? [])
+    deliver(answer.map { [$0] } ?? [])
   }
 
   package func close() async {
