@@ -1153,7 +1153,7 @@ _runner() {
   _setsid=setsid
   _serve
   [ "$_parent" != "$_hatched_by" ] || kill -s KILL "$_hatched_by"
-  while IFS= read -r _line <&5; do
+  while _read_frame <&5; do
     eval "$_line"
     _line='' _sec='' _yo='' _pw=''
   done
@@ -1187,7 +1187,7 @@ _t() {
 _give() {
   if [ "$2" ] && [ "$_has_runner" ]; then
     _given=$1.0
-    printf '%s\n' "$_line" 2>/dev/null >&3 && return
+    printf '%s\n' "$_header$_line" 2>/dev/null >&3 && return
     _has_runner=''
   fi
   _bury
@@ -1398,7 +1398,27 @@ _survive() {
   _loop
 }
 
-_loop() { while IFS= read -r _line; do eval "$_line"; done; }
+_loop() { while _read_frame; do eval "$_line"; done; }
+
+# Sets _line to the next frame. `read` takes a system call for each byte, so a long frame follows a line `#LENGTH`,
+# which _header keeps, and is read by a fork of dd. That dd must not read ahead. A frame is whole if it has its newline.
+_read_frame() {
+  _header=''
+  IFS= read -r _line || return
+  case $_line in '#'*) _header=$_line$_n ;; *) return 0 ;; esac
+  [ "$_bulk" ] || _bulk=$(echo ab | { _read_bytes 1; cat; })
+  if [ "$_bulk" = a.b ]; then
+    _line=$(_read_bytes "${_line#?}")
+    case $_line in *"$_n.") _line=${_line%??} ;; *) return 1 ;; esac
+  else
+    IFS= read -r _line
+  fi
+}
+
+_read_bytes() {
+  dd bs="$1" count=1 iflag=fullblock 2>/dev/null
+  printf .
+}
 
 _unfit() {
   printf '%s U %s\n' "$_nonce" "$*"
@@ -1430,7 +1450,7 @@ _ends_with_session() {
 # the engine already knows of that end. LIMIT is `--output-limit`.
 _hello() {
   _nonce=$1 _shell=$2 _epoch=$5 _wrapper='' _user='' _sec='' _yo=''
-  _forking='' _forked='' _has_runner=1 _knows_env='' _setsid=setsid _unblocked=''
+  _forking='' _forked='' _has_runner=1 _knows_env='' _setsid=setsid _unblocked='' _bulk=''
   _pw='' _no='' _verified='' _given='' _trimmed=' ' _kept=$9 _head=$(($9 / 2 + 1048576))
   printf '\n%s G\n' "$_nonce"
   _boot_file=${REPRISE_BOOT_ID_FILE:-/proc/sys/kernel/random/boot_id}

@@ -76,6 +76,21 @@ struct SupervisorEncoder {
     }
   }
 
+  /// From this length on, starting `dd` costs a host less than reading a line byte by byte.
+  private static let bulkLength: Int = 8 << 10
+
+  /// Puts `#LENGTH` before each long line.
+  static func announcingLengths(_ lines: [UInt8]) -> [UInt8] {
+    guard lines.count > bulkLength else { return lines }
+    var announced: [UInt8] = []
+    for line in lines.split(separator: UInt8(ascii: "\n")) {
+      if line.count >= bulkLength { announced += "#\(line.count + 1)\n".utf8 }
+      announced += line
+      announced.append(UInt8(ascii: "\n"))
+    }
+    return announced
+  }
+
   /// Ends the loop.
   static let leave = Array("_x\n".utf8)
 

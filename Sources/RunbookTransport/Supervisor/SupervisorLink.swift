@@ -108,7 +108,7 @@ package final class SupervisorLink: HostLink {
         let bytes = try state.encoder.encode(frame)
         let preparation = state.encoder.preparation(for: frame)
         log.sent(frame, bytes: preparation.count + bytes.count)
-        state.channel?.write(preparation + (sudo.map { $0.prefix(for: frame) + bytes } ?? bytes))
+        state.channel?.write(SupervisorEncoder.announcingLengths(preparation + (sudo?.prefix(for: frame) ?? []) + bytes))
         state.expect(frame, timing)
         return nil
       } catch {
