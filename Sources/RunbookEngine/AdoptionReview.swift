@@ -20,6 +20,9 @@ package struct AdoptionReview: Sendable {
   /// Changes that `rollback at end` has undone, and that are made again because added hosts need them.
   package private(set) var repeated: [TaskID] = []
 
+  /// The tasks, by their new names, whose action stands and whose edited checks start afresh.
+  private(set) var rechecked: [TaskID] = []
+
   /// What rollbacks will get as their actions had it, although the edit changes it.
   package var keptValues: [KeptValues] { problems.isEmpty ? KeptValues.all(in: state.assuming([.adopted(adoption)])) : [] }
 
@@ -161,8 +164,22 @@ package struct AdoptionReview: Sendable {
     let removed = edit.removedHosts.subtracting(adoption.binding.groups.values.joined())
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
+    let changesOnlyChecks = edit.changesOnlyChecks(of: step)
     for task in tasks {
+      let renamed = StepRenaming(names: adoption.renamed)(task.id)
       switch standing(task, isGone: isGone) {
+      case .polling where task.isAskingUndo:
+        if changesOnlyChecks { isKept = true } else { problems.append(.underway(task.id)) }
+      case .polling:
+        let isDecided = isNamed(task.id, isGone: false)
+        if startsAgain(task.id) || state.index.step(step)?.changesHost == false {
+          adoption.rerun.append(renamed)
+        } else if isDecided || changesOnlyChecks {
+          isKept = true
+          rechecked.append(renamed)
+        } else {
+          open.append(task.id)
+        }
       // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
       case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
       case .underway: problems.append(.underway(task.id))
@@ -174,7 +191,7 @@ package struct AdoptionReview: Sendable {
         }
         if !isGone, startsAgain(task.id) {
           if task.id.host.map(removed.contains) == true { continue }
-          adoption.rerun.append(StepRenaming(names: adoption.renamed)(task.id))
+          adoption.rerun.append(renamed)
         } else {
           isKept = true
           checkOutputs(task.id)
@@ -208,11 +225,16 @@ package struct AdoptionReview: Sendable {
     return again.contains { $0.host != nil } || !again.isEmpty && !kept.contains { $0.host != nil }
   }
 
-  private enum Standing { case free, underway, inDoubt, ran }
+  private enum Standing { case free, underway, polling, inDoubt, ran }
 
   private func standing(_ task: TaskState, isGone: Bool) -> Standing {
+    // Checks can be corrected only where they are.
+    var polling: Standing {
+      isGone || edit.moves(newName(of: task.id.step)) || task.id.host.map(edit.removedHosts.contains) == true ? .underway : .polling
+    }
     switch task.undo {
-    case .inFlight, .polling: return .underway
+    case .inFlight: return .underway
+    case .polling: return polling
     case .inDoubt, .settling: return .inDoubt
     // `checkRollbacks` decides for the whole scope whether an undone step may change.
     case .ended: return .free
@@ -222,8 +244,8 @@ package struct AdoptionReview: Sendable {
     switch task.phase {
     // The next attempt uses the edited step.
     case .toCome, .pausing: return isGone && task.isTouched ? .ran : .free
-    case .inFlight, .polling(_, .afterAction), .polling(_, .interrupted), .polling(_, .accepted):
-      return .underway
+    case .inFlight, .polling(_, .accepted): return .underway
+    case .polling(_, .afterAction), .polling(_, .interrupted): return polling
     case .inDoubt, .polling(_, .settling): return .inDoubt
     case .ended(.failed), .ended(.abandoned): return isGone && task.isTouched ? .ran : .free
     case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.satisfied), .ended(.partlyUndone): return .ran

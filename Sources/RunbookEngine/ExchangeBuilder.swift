@@ -180,6 +180,12 @@ package struct ExchangeBuilder {
     for (name, value) in targets(id, step, isUndoing: isUndoing) { environment[name] = value }
     environment.merge(actionValues(id, step)) { $1 }
     environment.merge(applyValues(id, step)) { $1 }
+    let table = state.plan.environments[step.environment]
+    if table.shellCallers?[GiveUp.variable] != nil
+      || (isUndoing ? step.rollbackChecks : step.checks).contains(where: { GiveUp.isNamed(by: $0, table) })
+    {
+      environment[GiveUp.variable] = String(GiveUp.status)
+    }
     var exchange = Exchange(
       key: key, items: items, environment: environment, user: state.user(of: id),
       directory: id.target == .local ? state.description?.localDirectory : nil)

@@ -591,6 +591,21 @@ components:
                   type: {type: string, description: "`confirm`, or the type of the value that is asked for"}
                   mayAnswer: {type: boolean}
                   deadline: {type: string, format: date-time, description: "With a `timeout`: when it stops accepting answers"}
+            waitingChecks:
+              type: array
+              description: Up to 100 checks of a running run that do not hold yet, with what their last try got
+              items:
+                type: object
+                required: [task, check, isRollback, exitStatus, isInconclusive, deadline]
+                properties:
+                  task: {$ref: "#/components/schemas/Task"}
+                  check: {type: string}
+                  isRollback: {type: boolean}
+                  exitStatus: {type: integer}
+                  isInconclusive: {type: boolean}
+                  found: {type: string}
+                  remedy: {type: string}
+                  deadline: {type: string, format: date-time}
             proposal:
               type: object
               description: What a yes approves, while a question is open

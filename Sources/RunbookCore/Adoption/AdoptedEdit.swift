@@ -52,6 +52,11 @@ package struct AdoptedEdit {
     }.map(\.name)
   }
 
+  /// - Parameter step: its old path.
+  package func changesOnlyChecks(of step: StepPath) -> Bool {
+    after.changesOnlyChecks(of: renaming(step), from: step, in: before)
+  }
+
   package func isLocal(_ step: StepPath) -> Bool { after.index.step(step)?.group == nil }
 
   func gainsHosts(_ group: GroupID) -> Bool {

@@ -209,3 +209,13 @@ extension UndoPlan.Pass {
     }
   }
 }
+
+extension RunState {
+  /// The step as the task's present attempt runs it. A rollback may undo an action that an adoption has since replaced.
+  package func step(of id: TaskID, _ purpose: Attempt.Purpose) -> Step? {
+    switch purpose {
+    case .forward: index.step(id.step)
+    case .rollback: UndoPlan(of: id, in: self).passes.first?.step ?? index.step(id.step)
+    }
+  }
+}

@@ -454,6 +454,13 @@ package struct RunState: Sendable {
         parts.taskLedger.update(new(old)) { $0.confirmedBy = nil }
       }
     }
+    // An answer names its check by position.
+    for task in before.unfinishedTasks {
+      guard case .polling = task.phase,
+        before.index.step(task.id.step)?.checks.map(\.text) != index.step(new(task.id).step)?.checks.map(\.text)
+      else { continue }
+      parts.taskLedger.update(new(task.id)) { $0.lastAnswers.removeAll { $0.stage == .check } }
+    }
     parts.removedSteps = (removedSteps + before.index.steps).filter {
       index.step($0.path) == nil && adoption.renamed[$0.path] == nil
     }

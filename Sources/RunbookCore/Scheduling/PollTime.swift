@@ -10,12 +10,11 @@ extension RunState {
     of checks: [Check], at position: Int, _ environment: Int, _ task: TaskState,
     answers: [ProbeAnswer], since: Timestamp, atOnce: Bool, now: Timestamp
   ) -> PollTime {
+    if task.failedCheck.flatMap(task.answer(ofCheck:))?.hasGivenUp == true { return .over }
     let check = position < checks.count ? checks[position] : nil
-    let within = amount(check?.within, environment: environment) ?? 0
     let length = amount(check?.length, environment: environment) ?? 0
     let every = pause(after: check, environment: environment)
-    // A check with `for` must start holding early enough to finish inside `within`.
-    let deadline = since + max(0, within - length)
+    let deadline = lastTry(of: check, since: since, environment: environment)
     // The check timed out, using up all of `within`. Another poll could take just as long.
     let wasLate =
       length == 0
@@ -28,5 +27,11 @@ extension RunState {
     }
     return last >= deadline || wasLate && now >= deadline
       ? .over : .at(min(last + every, deadline))
+  }
+
+  /// A check with `for` must start holding early enough to finish inside `within`.
+  func lastTry(of check: Check?, since: Timestamp, environment: Int) -> Timestamp {
+    let within = amount(check?.within, environment: environment) ?? 0
+    return since + max(0, within - (amount(check?.length, environment: environment) ?? 0))
   }
 }

@@ -56,12 +56,12 @@ enum TaskRollback {
       }
       pass.record(.doubtRaised(id, .changed))
       return .active
-    case .polling(let since, let position):
+    case .polling(let since, let first):
+      // A later check without a `within` of its own shares that of the one that was waited for first.
+      let position = task.failedCheck.flatMap { step.rollbackChecks.dropFirst($0).first?.within == nil ? nil : $0 } ?? first
       return poll(id, step, task, since: since, at: position, settling: nil, &pass)
     case .settling(let since, let doubt):
-      var position = 0
-      if case .checkFailed(let failed)? = task.lastPoll?.verdict { position = failed }
-      return poll(id, step, task, since: since, at: position, settling: doubt, &pass)
+      return poll(id, step, task, since: since, at: task.failedCheck ?? 0, settling: doubt, &pass)
     }
   }
 
@@ -83,7 +83,7 @@ enum TaskRollback {
         since: since, atOnce: true, now: pass.now)
     switch asking {
     case .over:
-      guard let doubt else { return fail(id, .check(position), &pass) }
+      guard let doubt else { return fail(id, .check(task.failedCheck ?? position), &pass) }
       pass.record(.doubtRaised(id, doubt))
       return .active
     case .at(let due):

@@ -79,7 +79,7 @@ final class SecretKeeper {
       return answers.map(vault.redactor.redact)
     }
     return answers.map { answer in
-      let answer = step.kept(of: answer)
+      let answer = step.kept(of: run.state.interpreting(answer, of: id))
       guard answer.stage == .output, answer.index < step.outputs.count else {
         return vault.redactor.redact(answer)
       }

@@ -38,6 +38,9 @@ struct NameTableBuilder: FilePass {
         callers[word] = library.callers(of: word)
       }
     }
+    if library.mentions[GiveUp.variable] != nil {
+      callers[GiveUp.variable] = library.callers(of: GiveUp.variable)
+    }
     table.shellCallers = callers
     if !library.textNames.isEmpty { table.shellTexts = library.textNames }
     return table

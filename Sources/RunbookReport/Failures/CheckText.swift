@@ -39,7 +39,7 @@ struct CheckText {
   /// Suggests a rewritten check that maps its exit status to 1. Only 1 means "no" here, since any other
   /// status may be a failure of the tool. But many tools have their own: systemctl gives 3 for a stopped
   /// unit, pg_isready 2. Nil if the check gave an answer, or is not a one-line command.
-  private static func translation(_ check: Check, _ answer: ProbeAnswer) -> String? {
+  static func translation(_ check: Check, _ answer: ProbeAnswer) -> String? {
     guard answer.answer == .cannotTell, !answer.timedOut, (2...125).contains(answer.status),
       case .code(let code, _) = check.subject, code.isShell,
       !code.text.contains("\n"), !code.text.contains("exit ")
@@ -100,12 +100,12 @@ struct CheckText {
   /// `exit status 0, 0.1s, asked 3 times in 10s`
   private func remarks(_ check: Check, _ answer: ProbeAnswer, _ task: TaskState) -> String {
     var parts = [
-      answer.timedOut ? "timed out" : FailureWords.statusText(answer.status)
+      answer.timedOut ? "timed out" : answer.hasGivenUp ? "it gave up" : FailureWords.statusText(answer.status)
     ]
     // The HTTP status was as expected, so the body decided.
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
     if let duration = answer.duration { parts.append(DurationText.of(duration)) }
-    if task.pollCount > 0, let last = task.lastPollAt, answer.stage == .check,
+    if task.pollCount > 0, !task.isAskingUndo, let last = task.lastPollAt, answer.stage == .check,
       let began = state.lastForwardAttempt(of: task)?.endedAt
     {
       let span = last.milliseconds - began.milliseconds

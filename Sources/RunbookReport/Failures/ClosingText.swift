@@ -33,7 +33,9 @@ package struct ClosingText {
 
   private var status: [Line] {
     switch situation.status {
-    case .running: leftBehind.hosts + owed + questions.asked(state.questions)
+    case .running:
+      leftBehind.hosts + owed + WaitingText(state: state, commands: commands).lines(situation.waitingChecks, now: now)
+        + questions.asked(state.questions)
     case .interrupted:
       leftBehind.lines + failures + owed + last("was interrupted", ": its process died. To continue:  ")
     case .stopped(let reason): lines(stopped: reason)

@@ -8,6 +8,7 @@ package struct PlainLog: Sendable {
   /// How many lines of each task's output have been logged.
   private var told: [TaskID: Int] = [:]
   private var lastAsking: [TaskID: Timestamp] = [:]
+  private var toldChecks: Set<String> = []
   private var lastBringing: [TaskID: Timestamp] = [:]
   private var lastReason: [Target: String] = [:]
   /// Doubts already logged. A check that can't resolve a doubt raises it again.
@@ -69,7 +70,23 @@ package struct PlainLog: Sendable {
         lines.append(line)
       }
     }
-    return lines + groups.map(told)
+    return lines + groups.map(told) + inconclusiveChecks(facts)
+  }
+
+  /// Explains each inconclusive status of a step's check once, when it first comes.
+  private mutating func inconclusiveChecks(_ facts: [Fact]) -> [Line] {
+    let waiting = facts.compactMap { fact -> WaitingCheck? in
+      let id: TaskID? =
+        switch fact.event {
+        case .exchangeEnded(let key, _, _): state.attempts[key]?.task
+        case .polled(let id, _, _): id
+        default: nil
+        }
+      return id.flatMap { state.tasks[$0] }.flatMap { WaitingCheck($0, in: state) }
+    }.filter { $0.isInconclusive && !toldChecks.contains($0.likeness) }
+    guard !waiting.isEmpty, let time = facts.last?.time else { return [] }
+    toldChecks.formUnion(waiting.map(\.likeness))
+    return WaitingText(state: state, commands: commands).lines(waiting, now: time).map { stamped($0, time) }
   }
 
   /// The task that starts or ends with this fact. A retry is no start: it was announced with the failure.

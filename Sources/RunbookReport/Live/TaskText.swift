@@ -40,9 +40,15 @@ package struct TaskText {
     }
   }
 
+  /// For the first of the tasks that waits for an inconclusive check.
+  package func remedy(for tasks: [TaskState]) -> String? {
+    tasks.lazy.filter { state.shown($0) == .running }.compactMap { WaitingCheck($0, in: state)?.remedy(in: state, words) }.first
+  }
+
   /// On a line of its own under the step, while it runs.
   package func detail(of task: TaskState, _ step: Step) -> String? {
     guard state.shown(task) == .running else { return nil }
+    if let waiting = WaitingCheck(task, in: state) { return self.waiting(waiting) }
     switch task.phase {
     case .polling(_, .accepted): return words("reading outputs", "demande ses résultats")
     case .polling(let since, let polling): return asking(task, step, since: since, polling)
@@ -58,7 +64,15 @@ package struct TaskText {
     }
   }
 
-  /// `waiting for findmnt … says "xfs" (got "ext4"; try 3; 9s left)`
+  private func waiting(_ one: WaitingCheck) -> String {
+    let tries = one.isRollback ? 0 : one.task.pollCount
+    guard one.isInconclusive else { return waiting(for: one.check, got: one.found, polls: tries, until: one.deadline) }
+    let status = one.answer.timedOut ? words("timed out", "délai dépassé") : words(FailureWords.statusText(one.answer.status), "code \(one.answer.status)")
+    // First, so that a narrow screen cuts the check's code instead.
+    return words("inconclusive", "non concluant") + " (\(status)\(one.found.map { ": " + $0 } ?? "")); "
+      + waiting(for: one.check, got: nil, polls: tries, until: one.deadline)
+  }
+
   private func asking(
     _ task: TaskState, _ step: Step, since: Timestamp, _ polling: TaskState.Polling
   ) -> String {
@@ -76,14 +90,19 @@ package struct TaskText {
     }
     let check = step.checks[position]
     let within = state.amount(check.within, environment: step.environment) ?? 0
-    let left = since.milliseconds + within - now.milliseconds
-    var notes: [String] = []
     let answer = task.lastAnswers.last { $0.stage == .check && $0.index == position }
-    if let said = answer.map({ Printable.firstLine($0.text).text }), !said.isEmpty {
+    return waiting(for: check, got: answer.map { Printable.firstLine($0.text).text }, polls: task.pollCount, until: since + within)
+  }
+
+  /// `waiting for findmnt … says "xfs" (got "ext4"; try 3; 9s left)`
+  private func waiting(for check: Check, got said: String?, polls: Int, until deadline: Timestamp) -> String {
+    let left = deadline.milliseconds - now.milliseconds
+    var notes: [String] = []
+    if let said, !said.isEmpty {
       notes.append(words("got \"\(said)\"", "reçu « \(said) »"))
     }
-    if task.pollCount > 0 {
-      notes.append(words("try \(task.pollCount + 1)", "essai \(task.pollCount + 1)"))
+    if polls > 0 {
+      notes.append(words("try \(polls + 1)", "essai \(polls + 1)"))
     }
     if left > 0 {
       let left = DurationText.elapsed(left + 999)

@@ -9,6 +9,7 @@ package struct RunSituation: Sendable {
   package let result: StatedResult?
   /// In the order of the steps.
   package let failures: [TaskFailure]
+  package let waitingChecks: [WaitingCheck]
   package let stillChanged: StillChanged
   package let leftBehind: [HostLeftBehind]
   /// The steps that `--limit` leaves without hosts. They are not done, whatever the outcome.
@@ -27,6 +28,7 @@ package struct RunSituation: Sendable {
     result = status == .running && state.questions.isEmpty ? nil : stated
     failures = TaskFailure.all(in: state, evidence ?? RunEvidence(), hasResult: stated != nil)
     stillChanged = StillChanged(state, isRunning: status == .running, evidence)
+    waitingChecks = status == .running ? WaitingCheck.all(in: state) : []
     leftBehind = state.hostsLeftBehind
     skippedByLimit = Narrowing(state).skippedSteps
     let isOver = if case .ended(let outcome) = status { outcome.isFinal } else { false }

@@ -86,6 +86,8 @@ package struct Commands: Hashable, Sendable {
 
   package func gc() -> String { "reprise gc" + stateFlags + hostFlags }
 
+  func stop(_ run: String) -> String { "reprise stop \(run)" + stateFlags }
+
   package func cancel(_ run: String) -> String { "reprise cancel \(run)" + stateFlags }
 
   package func approve(_ run: String, _ step: String) -> String {

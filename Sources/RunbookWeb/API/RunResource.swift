@@ -27,6 +27,7 @@ struct RunResource: Encodable {
       failures: situation.failures.filter { !$0.isCancelled }.prefix(Self.mostFailures).map {
         Failure($0, result: situation.result)
       },
+      waitingChecks: situation.waitingChecks.prefix(Self.mostFailures).map { Waiting($0, state) },
       notUndoneYet: situation.stillChanged.temporary.map(\.description),
       notAppliedYet: situation.stillChanged.unapplied.map(\.description),
       leftHalfDone: situation.stillChanged.dropped.map(\.description),
@@ -50,6 +51,7 @@ struct RunResource: Encodable {
     let proposal: Proposed?
     let doubts: [Doubt]
     let failures: [Failure]
+    let waitingChecks: [Waiting]
     let notUndoneYet: [String]
     let notAppliedYet: [String]
     let leftHalfDone: [String]
@@ -128,6 +130,24 @@ struct RunResource: Encodable {
       reason = failure.reason
       isRollback = failure.isRollback
       remedy = failure.remedy ?? (failure.isVerdict ? result?.text : nil)
+    }
+  }
+
+  private struct Waiting: Encodable {
+    let task: String
+    let check: String
+    let isRollback: Bool
+    let exitStatus: Int
+    let isInconclusive: Bool
+    let found: String?
+    let remedy: String?
+    let deadline: String
+
+    init(_ waiting: WaitingCheck, _ state: RunState) {
+      (task, check, isRollback) = (waiting.task.id.description, waiting.check.text, waiting.isRollback)
+      (exitStatus, isInconclusive, found) = (waiting.answer.status, waiting.isInconclusive, waiting.found)
+      remedy = waiting.remedy(in: state, ReportWords(.en))
+      deadline = waiting.deadline.rfc3339
     }
   }
 

@@ -42,7 +42,9 @@ extension TaskState {
   mutating func ended(
     _ end: ExchangeEnd, _ purpose: Attempt.Purpose, checks: [Check], at time: Timestamp
   ) {
-    let polled = Self.polledCheck(end, among: checks)
+    let polled = Self.polledCheck(end, among: checks).flatMap {
+      answer(ofCheck: $0)?.hasGivenUp == true ? nil : $0
+    }
     let isHolding = polled != nil && end.verdict == .complete
     let isInterrupted = end.wasInterrupted
     switch purpose {

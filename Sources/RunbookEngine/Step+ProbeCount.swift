@@ -1,15 +1,5 @@
 import RunbookCore
 
-extension RunState {
-  /// The step as the task's present attempt runs it. A rollback may undo an action that an adoption has since replaced.
-  func step(of id: TaskID, _ purpose: Attempt.Purpose) -> Step? {
-    switch purpose {
-    case .forward: index.step(id.step)
-    case .rollback: UndoPlan(of: id, in: self).passes.first?.step ?? index.step(id.step)
-    }
-  }
-}
-
 extension Step {
   var mayAskForPendingApply: Bool { changesFiles && unless.contains(where: \.isAskedOnHost) }
 
