@@ -168,7 +168,10 @@ package struct Rehearsal: Sendable {
     let fleet = SimulatedFleet(world.fleet) { call, _ in hosts.answer(call) }
     let trace = Mutex(Trace(journal: interruption == nil ? world.journal : nil))
     await journal.setWatch { contents, entries in
-      trace.withLock { trace in
+      if interruption != nil, let state = contents.state, let end = FutileWait.end(in: state, after: entries, test) {
+        clock.advance(by: max(0, end.milliseconds - clock.now().milliseconds))
+      }
+      return trace.withLock { trace in
         if var before = trace.journal {
           let first = before.facts.count
           before.facts = []

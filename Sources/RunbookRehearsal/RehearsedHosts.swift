@@ -237,7 +237,7 @@ extension TestCase.Place {
 
 extension TestCase.Answer {
   /// The delay before the answer becomes good.
-  fileprivate var milliseconds: Int { if case .good(let time) = self { time } else { 0 } }
+  var milliseconds: Int { if case .good(let time) = self { time } else { 0 } }
 }
 
 /// An output that a run needs and for which neither the runbook nor the test has a value.

@@ -51,6 +51,16 @@ struct RehearsalTests {
     #expect(long < 6 * short, "\(short) and \(long) events")
   }
 
+  @Test func aFailingCheckIsInterruptedAtEveryTryButWaitedOutOnce() async throws {
+    let runbook = try TestRunbook("step a on db { run `a` check `c` within 100s no rollback \"a test\" }", hosts: 1)
+    let file = SourceFile(name: "test.test", text: "test t { step a { check fails } expect failed }")
+    let test = try #require(TestCompiler.compile(file, for: runbook.plan, hosts: ["db1"]).0.first)
+    let examination = try await Examination(Rehearsal(test, runbook.plan, runbook.binding))
+    let polls = examination.run.facts.count { if case .polled = $0.event { true } else { false } }
+    #expect(examination.findings == [] && polls > 20 && examination.interruptions > 2 * polls)
+    #expect(examination.events < 15 * examination.interruptions)
+  }
+
   @Test(arguments: ["db1", "db2"])
   func anExpectedCheckFailureIsNoFinding(on host: String) async throws {
     let runbook = try TestRunbook(
