@@ -21,7 +21,7 @@ def write(status):
     return (401, 401, 403, 404, 403, status)
 
 
-DECISIONS = "answer stop cancel resume rollback close accept rerun skip-rollback".split()
+DECISIONS = "answer stop cancel resume rollback close accept rerun skip-rollback continue".split()
 PAGES = """/step?step=a /history /report /graph /graph.svg /output?task=a /download?task=a /events
   /log?step=a""".split()
 RESOURCES = "/tasks /history /events /report /rollback /output?task=a".split()
@@ -47,7 +47,7 @@ ROUTES = {
     # These don't apply to the run, so their confirmation pages lead back to it.
     **{
         ("GET", f"/run/RUN/{path}"): (401, 401, 403, 404, 303, 303)
-        for path in ("stop", "accept?task=go", "rerun?task=go", "skip-rollback?task=go")
+        for path in ("stop", "accept?task=go", "rerun?task=go", "skip-rollback?task=go", "continue?without=db")
     },
     **{("POST", f"/run/RUN/{name}"): write(303) for name in DECISIONS},
     **{("GET", f"/api/run/RUN{path}"): READ for path in ("", "/history", "/events")},
@@ -77,7 +77,7 @@ def roles_for(method, route):
         return set(ROLES)
     if name == "answer":
         return {"approve"}
-    return {"force"} if name in ("accept", "rerun", "skip-rollback") else {"operate", "force"}
+    return {"force"} if name in ("accept", "rerun", "skip-rollback", "continue") else {"operate", "force"}
 
 
 def request_body(path, secret):
@@ -87,6 +87,8 @@ def request_body(path, secret):
         fields["task"] = "go"
     if name == "answer":
         fields["answer"] = "yes"
+    if name == "continue":
+        fields["without"] = ["db"] if path.startswith("/api/") else "db"
     if name == "alertmanager":
         fields = {"groupKey": "", "alerts": []}
     if path.startswith("/api/"):

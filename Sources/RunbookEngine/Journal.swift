@@ -67,6 +67,8 @@ package struct OperatorRequest: Codable, Hashable, Sendable {
     case cancelSeen(watermark: Int)
     /// Detach, as after Ctrl-C.
     case stop
+    /// Refused unless none of these hosts answers.
+    case continueWithout([String])
   }
   package var id: Int
   package var kind: Kind

@@ -33,7 +33,7 @@ enum Projection {
         adoption.plan.title, adoption.binding.hosts.count, run)
     case .stopRequested, .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .featureUsed,
-      .hostLost,
+      .hostLost, .hostAwaited, .hostNoLongerAwaited,
       .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepStarted, .stepFailed,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .rollbackStarted, .rollbackEnded,
       .attemptStarted,

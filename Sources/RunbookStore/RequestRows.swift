@@ -33,6 +33,7 @@ enum RequestRows {
     case .cancelSeen(let watermark): (word, step, comment) = ("cancel", nil, String(watermark))
     case .cancel: (word, step, comment) = ("cancel", nil, nil)
     case .stop: (word, step, comment) = ("stop", nil, nil)
+    case .continueWithout(let hosts): (word, step, comment) = ("without", nil, hosts.joined(separator: " "))
     }
     let id = try db.first(
       "INSERT INTO request (run, kind, step, by, comment) VALUES (?, ?, ?, ?, ?) RETURNING id",
@@ -71,6 +72,7 @@ enum RequestRows {
       case ("cancel", nil):
         kind = comment.flatMap { Int($0) }.map { .cancelSeen(watermark: $0) } ?? .cancel
       case ("stop", nil): kind = .stop
+      case ("without", nil): kind = .continueWithout((comment ?? "").split(separator: " ").map(String.init))
       default: throw Damage(detail: "request \(id)")
       }
       return OperatorRequest(id: id, kind: kind, by: try row.text(3))

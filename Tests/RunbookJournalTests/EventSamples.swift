@@ -24,6 +24,8 @@ enum EventSamples {
     case .closeRequested: "closeRequested"
     case .hostGreeted: "hostGreeted"
     case .hostLost: "hostLost"
+    case .hostAwaited: "hostAwaited"
+    case .hostNoLongerAwaited: "hostNoLongerAwaited"
     case .hostGivenUp: "hostGivenUp"
     case .scopeEntered: "scopeEntered"
     case .scopeLeftOut: "scopeLeftOut"
@@ -236,6 +238,7 @@ enum EventSamples {
     .rediscovered(task, name: "leader", value: .string("db-2")),
     .roundBegun(task, .checks),
     .overridden(.lastingCheck, by: "root"), .waitEnded, .approvalLapsed(task),
+    .hostAwaited(host: "db-1", reason: "no route", until: Timestamp(milliseconds: 1_700_000_300_000)), .hostNoLongerAwaited(host: "db-1"),
     .filesRead(["/srv/a": "00ff", "/srv/b/": ""], .approval), .filesRead([:], .upload),
     .questionAsked(task, until: Timestamp(milliseconds: 1_700_000_000_000)),
     .refreshed(task, values: ["state": .string("paused"), "lag": .int(3)]),

@@ -177,7 +177,7 @@ import Testing
     let journal = try await file.begin(sampleSource("7f3c"))
     let kinds: [OperatorRequest.Kind] = [
       .approve(Instance("phase/go", batch: [2, 1]), comment: "12", mark: "00000012"),
-      .deny(Instance("go"), mark: "89abcdef"), .cancelSeen(watermark: 0),
+      .deny(Instance("go"), mark: "89abcdef"), .cancelSeen(watermark: 0), .continueWithout(["db-1", "db-2"]),
     ]
     for kind in kinds { _ = try await file.request(kind, of: "7f3c", by: "ada") }
     #expect(try await journal.requests().map(\.kind) == kinds)

@@ -396,6 +396,23 @@ paths:
       summary: Leave the change of a task whose rollback is stuck, and resume
       requestBody: {$ref: "#/components/requestBodies/SeenTask"}
       responses: *decided
+  /runs/{run}/continue:
+    parameters: *run
+    post:
+      operationId: continueWithout
+      summary: Let a running run continue without hosts that do not answer
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [seen, without]
+              additionalProperties: false
+              properties:
+                seen: {$ref: "#/components/schemas/Revision"}
+                without: {$ref: "#/components/schemas/Without"}
+      responses: *decided
 components:
   securitySchemes:
     token: {type: http, scheme: bearer}
@@ -591,6 +608,17 @@ components:
                   type: {type: string, description: "`confirm`, or the type of the value that is asked for"}
                   mayAnswer: {type: boolean}
                   deadline: {type: string, format: date-time, description: "With a `timeout`: when it stops accepting answers"}
+            awaitedHosts:
+              type: array
+              description: The hosts that a running run needs, and that do not answer
+              items:
+                type: object
+                required: [reason, since, deadline]
+                properties:
+                  host: {type: string}
+                  reason: {type: string}
+                  since: {type: string, format: date-time}
+                  deadline: {type: string, format: date-time, description: When the run expects to give the host up}
             waitingChecks:
               type: array
               description: Up to 100 checks of a running run that do not hold yet, with what their last try got
@@ -673,7 +701,7 @@ components:
                 properties:
                   decision:
                     type: string
-                    enum: [stop, cancel, resume, rollback, close, accept, rerun, skip-rollback]
+                    enum: [stop, cancel, resume, rollback, close, accept, rerun, skip-rollback, continue]
                   task: {$ref: "#/components/schemas/Task"}
                   override: {type: array, items: {type: string}, description: "The safeguards in the way. Post this without `ignoreDrift`, which overrides more."}
                   ignoreDrift: {type: boolean}

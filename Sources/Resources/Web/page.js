@@ -15,8 +15,9 @@
     return (hours ? `${hours}:${two(minutes)}` : minutes) + ":" + two(seconds % 60);
   };
   const tick = () => {
-    for (const time of document.querySelectorAll("time[data-since]")) {
-      const seconds = Math.max(0, Math.floor((Date.now() + ahead - time.dataset.since) / 1000));
+    for (const time of document.querySelectorAll("time[data-since], time[data-until]")) {
+      const { since = Date.now() + ahead, until = Date.now() + ahead } = time.dataset;
+      const seconds = Math.max(0, Math.floor((until - since) / 1000));
       const text = (time.className === "clock" ? clock : elapsed)(seconds);
       if (time.textContent !== text) time.textContent = text;
     }

@@ -52,6 +52,7 @@ package struct OwnerRequest {
     if state.outcome != nil || state.owner.epoch != epoch ?? state.owner.epoch { return false }
     switch kind {
     case .stop: return state.owner.stopReason == nil
+    case .continueWithout(let hosts): return state.mayContinue(without: hosts)
     case .cancel: return state.cancelledBy == nil
     case .cancelSeen(let watermark):
       return state.cancelledBy == nil && !state.isChanging(after: watermark)

@@ -91,6 +91,14 @@ import RunbookSystem
     }
     let request = OwnerRequest(
       store: store, run: id, patience: Self.patience, epoch: state.owner.epoch)
+    if case .continueWithout(let hosts) = decision {
+      // An editor is recorded with a machine, since a name may itself contain `@`.
+      switch try await request.make(.continueWithout(hosts), by: person + "@" + Person.current.machine) {
+      case .taken: return .recorded
+      case .none: return .pending
+      case .refused, .ownerLeft: throw Refusal.stale
+      }
+    }
     let cancel: OperatorRequest.Kind = seen?.watermark.map { .cancelSeen(watermark: $0) } ?? .cancel
     switch try await request.make(decision == .stop ? .stop : cancel, by: person) {
     case .taken:

@@ -12,6 +12,7 @@ extension RunDecision {
     case .skipRollback(let task):
       return all.contains { $0.name == name } && !task.fitting(state.skippableRollbacks).isEmpty
     case .resume, .resumeOnAllHosts: return all.contains { $0.name == name }
+    case .continueWithout(let hosts): return all.contains(.stop) && state.mayContinue(without: hosts)
     case .stop, .cancel, .rollback, .close: return all.contains(self)
     case .without(_, let decision): return decision.applies(to: run, state)
     }
@@ -23,7 +24,7 @@ extension RunDecision {
     switch self {
     case .rollback(let isPast): !isPast
     case .resume, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
-    case .stop, .cancel, .close: false
+    case .stop, .cancel, .close, .continueWithout: false
     case .without(_, let decision): decision.obeysOverrideFiles(in: state)
     }
   }
@@ -38,6 +39,7 @@ extension RunDecision {
     case .resumeOnAllHosts: return [name]
     case .accept(let task), .rerun(let task), .skipRollback(let task):
       return ["resume", "--\(name)=\(task)"] + limit
+    case .continueWithout(let hosts): return Self.without(hosts, .resume(ignoresDrift: false)).arguments(for: state)
     case .without(let hosts, let decision):
       return decision.arguments(for: state) + hosts.map { "--without=" + $0 }
     }

@@ -189,7 +189,7 @@ package struct RunSession {
   }
 
   /// Whether the run's rollback was requested by an operator, and not triggered by a failure.
-  private static func isRollbackRequested(_ facts: [Fact]) -> Bool {
+  package static func isRollbackRequested(_ facts: [Fact]) -> Bool {
     guard let start = facts.lastIndex(where: { $0.event == .rollbackStarted(Instance("")) }) else {
       return false
     }

@@ -35,6 +35,10 @@ package enum Event: Hashable, Sendable {
   /// Another run, perhaps from another state file, holds one of this run's locks on the host.
   case hostLockRefused(host: String, holder: String)
   case hostLost(host: Target, reason: String)
+  /// The run needs a host that does not answer, and will give it up at about that time. Only views read this event.
+  case hostAwaited(host: Target, reason: String, until: Timestamp)
+  /// That host has answered on its old connection, or is no longer needed.
+  case hostNoLongerAwaited(host: Target)
   /// The owner stopped trying to reach the host: the time limit passed, or retrying is useless.
   ///
   /// - Parameters:

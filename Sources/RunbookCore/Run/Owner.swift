@@ -38,6 +38,8 @@ package struct Owner: Codable, Sendable {
   package private(set) var stopReason: StopReason?
   /// Hosts that were not tried yet have no entry.
   package private(set) var connections: [Target: Connection] = [:]
+  package private(set) var awaited: [Target: AwaitedHost] = [:]
+  private(set) var hasAwaited: Bool = false
   /// Why each host was given up.
   package private(set) var giveUpCauses: [Target: GiveUpCause] = [:]
   /// A `confirm` was denied: nothing starts until another owner asks again.
@@ -85,7 +87,11 @@ package struct Owner: Codable, Sendable {
     switch fact.event {
     case .ownerLeft(let reason): stopReason = reason
     case .closeRequested: toRecheck = []
-    case .hostGreeted(let host, _, _, _): connections[host] = .up
+    case .hostGreeted(let host, _, _, _): (connections[host], awaited[host]) = (.up, nil)
+    case .hostAwaited(let host, let reason, let until):
+      awaited[host] = AwaitedHost(host: host, reason: reason, since: awaited[host]?.since ?? fact.time, until: until)
+      hasAwaited = true
+    case .hostNoLongerAwaited(let host): awaited[host] = nil
     case .hostLocked(let host):
       lockedHosts.insert(host)
     case .hostUnlocked(let host, _):
@@ -98,6 +104,7 @@ package struct Owner: Codable, Sendable {
     case .hostGivenUp(let host, let reason, let remedy, let cause):
       connections[host] = .givenUp(reason: reason, remedy: remedy)
       giveUpCauses[host] = cause
+      awaited[host] = nil
     case .rechecked(let id, let end, let answers):
       toRecheck.remove(id)
       if end.verdict != .complete { drifted[id] = answers }
@@ -124,6 +131,7 @@ package struct Owner: Codable, Sendable {
   mutating func leaveBehind(_ host: String) {
     connections[.host(host)] = .givenUp(reason: "the run continues without it", remedy: nil)
     giveUpCauses[.host(host)] = nil
+    awaited[.host(host)] = nil
   }
 
   mutating func foundChanged(_ paths: [String]) { unapprovedFiles.formUnion(paths) }

@@ -60,7 +60,7 @@ package struct RunState: Sendable {
       parts.owner.apply(fact)
       parts.lockLedger.unlocked(host, problem: problem)
     case .ownerLeft, .cancelRequested, .closeRequested, .hostLockRefused, .hostLost, .hostGivenUp,
-      .rechecked, .refreshed, .stopRequested:
+      .rechecked, .refreshed, .stopRequested, .hostAwaited, .hostNoLongerAwaited:
       parts.owner.apply(fact)
     case .denied:
       parts.owner.apply(fact)
@@ -400,15 +400,14 @@ package struct RunState: Sendable {
   }
 
   private func hostsLost(since id: TaskID) -> [String] {
-    guard let key = lastAction(of: id)?.attempt.key, let epoch = key.split(separator: ".").last.flatMap({ Int($0) })
-    else { return [] }
-    return parts.hostLedger.lostUnder.filter { $0.value > epoch }.map(\.key)
+    guard let ordinal = lastAction(of: id)?.attempt.key.ordinal else { return [] }
+    return parts.hostLedger.lostAfter.filter { $0.value >= ordinal }.map(\.key)
   }
 
   /// Ends whatever is underway on the host. The scheduler abandons the tasks that have yet to start, since a
   /// repeated discovery may still move them elsewhere.
   private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
-    parts.hostLedger.abandon(host, by: person, epoch: owner.epoch)
+    parts.hostLedger.abandon(host, by: person, watermark: watermark)
     parts.owner.leaveBehind(host)
     for id in lastingDiscoveries(includingGone: true)
     where id.host == host || index.step(id.step)?.isOnAnyHost == true && Participation(of: id.target, in: self).isLeftBehind {
@@ -467,7 +466,7 @@ package struct RunState: Sendable {
     let edit = AdoptedEdit(from: before, to: self, renaming: new)
     parts.hostLedger.adopted(
       removing: edit.removedHosts, readdressed: edit.readdressedHosts, by: adoption.by,
-      epoch: owner.epoch)
+      watermark: watermark)
     parts.hostLedger.remember(edit.removedRows)
     let settled = adoption.reconcilesHosts ? edit.settledSkips : []
     let skipped = steps.filter { settled.contains($0.key) }

@@ -273,6 +273,9 @@ final class AttemptTracker {
     uploads.forget(on: host)
   }
 
+  /// Stops following the attempts that were abandoned with their host.
+  func forget(_ keys: Set<AttemptKey>) { for key in keys { forget(key) } }
+
   private func recover(
     _ key: AttemptKey, _ attempt: AttemptState, _ follower: inout Follower,
     _ statusReport: StatusReport,

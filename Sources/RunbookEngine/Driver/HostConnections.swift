@@ -19,6 +19,7 @@ final class HostConnections {
     /// The try that is underway.
     var dial: DialTimer?
     var nextTry: Timestamp?
+    var lastFailure: (reason: String, until: Timestamp)?
 
     var isTrying: Bool { dial != nil }
   }
@@ -38,6 +39,8 @@ final class HostConnections {
   private var connecting: [Target: Reconnection] = [:]
   /// Links that are no longer used and only need closing: the host misbehaved or has lost the run's state.
   private var retiredLinks: [any HostLink] = []
+  /// Closed at once, so that a host which returns gets no frames that are still queued here.
+  private var abandonedLinks: [any HostLink] = []
   /// Hosts that an earlier owner reached and that have not answered yet.
   private var hostsToMeet: Set<Target> = []
   private var linkCount: Int = 0
@@ -153,6 +156,7 @@ final class HostConnections {
   func connected(_ host: Target, _ link: any HostLink, _ facts: HostFacts, number: Int) {
     connecting[host] = nil
     hostsToMeet.remove(host)
+    if Participation(of: host, in: run.state).isLeftBehind { return retiredLinks.append(link) }
     if run.state.cancelledBy != nil, hasForgotten(host, facts) {
       // A cancel starts nothing, so skip the host. Its new directory must not be journaled as the known one.
       retiredLinks.append(link)
@@ -195,11 +199,8 @@ final class HostConnections {
       context.observe(.notMet(host: host, reason: error.reason))
       return
     }
-    let usual =
-      isKnown(host)
-      ? context.options.reconnectFor : min(context.options.reconnectFor, Self.firstContact)
     let outage = run.state.expectedOutage(of: host)
-    let patience = outage ?? usual
+    let patience = outage ?? patience(for: host)
     let mayPass: Bool =
       switch error {
       // A booting host may refuse logins (pam_nologin), or not have mounted the home directory yet.
@@ -209,10 +210,26 @@ final class HostConnections {
     if !mayPass || now >= reconnection.since + patience { return giveUp(host, error) }
     let pause = min(10_000, 250 << min(reconnection.tries, 6))
     reconnection.nextTry = min(now + pause, reconnection.since + patience)
+    reconnection.lastFailure = (error.reason, reconnection.since + patience)
     connecting[host] = reconnection
     context.observe(
       .reconnecting(
         host: host, reason: error.reason, after: pause, until: reconnection.since + patience))
+  }
+
+  /// Milliseconds for which the host is tried.
+  func patience(for host: Target) -> Int {
+    isKnown(host) ? context.options.reconnectFor : min(context.options.reconnectFor, Self.firstContact)
+  }
+
+  /// Why the last try has failed, and when the host is given up.
+  func lastFailure(of host: Target) -> (reason: String, until: Timestamp)? { connecting[host]?.lastFailure }
+
+  /// Sends the host nothing further. The result of a try that is underway is ignored.
+  func leaveBehind(_ host: Target) {
+    connecting[host] = nil
+    if let link = links.removeValue(forKey: host) { abandonedLinks.append(link.link) }
+    onLoss(host)
   }
 
   private func giveUp(_ host: Target, _ error: TransportError) {
@@ -260,6 +277,11 @@ final class HostConnections {
     run.record(.hostLost(host: host, reason: error.reason))
   }
 
+  func closeAbandonedLinks(_ group: inout DiscardingTaskGroup) {
+    for link in abandonedLinks { group.addTask { await link.close() } }
+    abandonedLinks = []
+  }
+
   /// Stops using a link that is still open.
   func drop(_ host: Target, _ error: TransportError) {
     if let link = links[host] { retiredLinks.append(link.link) }
@@ -293,7 +315,7 @@ final class HostConnections {
         link.link.send(.discard(keys: link.finished))
       }
     }
-    let open = retiredLinks + links.values.map(\.link)
+    let open = retiredLinks + abandonedLinks + links.values.map(\.link)
     await withTaskGroup(of: Void.self) { group in
       for link in open { group.addTask { await link.close() } }
     }

@@ -60,6 +60,8 @@ final class InquiryTracker {
   /// The host of the open exchange with this key.
   func host(of key: String) -> Target? { questions[key]?.host }
 
+  var askedHosts: [Target] { questions.values.map(\.host) }
+
   var nextDeadline: Timestamp? {
     questions.values.lazy.compactMap {
       $0.inquiry.follower.nextPoll ?? $0.inquiry.follower.statusDeadline
@@ -79,6 +81,13 @@ final class InquiryTracker {
 
   func forget(on host: Target) {
     questions = questions.filter { $0.value.host != host }
+  }
+
+  /// Drops the questions for tasks that the run has left behind, also those that run on a delegate.
+  func forgetLeftBehind() {
+    questions = questions.filter { _, question in
+      if case .poll(let id) = question.subject { !run.state.isLeftBehind(id) } else { true }
+    }
   }
 
   func ask(_ subject: Subject) {

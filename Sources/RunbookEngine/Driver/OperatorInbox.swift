@@ -10,12 +10,16 @@ final class OperatorInbox {
   private var answeredFromOptions: Set<TaskID> = []
   private let context: DriverContext
   private let run: RunRecorder
+  private let hosts: HostConnections
   private let attempts: AttemptTracker
+  private let inquiries: InquiryTracker
 
-  init(_ context: DriverContext, _ run: RunRecorder, _ attempts: AttemptTracker) {
+  init(_ context: DriverContext, _ run: RunRecorder, _ hosts: HostConnections, _ attempts: AttemptTracker, _ inquiries: InquiryTracker) {
     self.context = context
     self.run = run
+    self.hosts = hosts
     self.attempts = attempts
+    self.inquiries = inquiries
     presets = context.options.answers
     nextPoll = context.clock.now() + 1000
   }
@@ -64,6 +68,7 @@ final class OperatorInbox {
     case .cancelSeen(let watermark):
       if run.state.isChanging(after: watermark) { return refusedRequests.append(request.id) }
       handle(.cancel(by: request.by), request: request.id)
+    case .continueWithout(let names): leaveBehind(names, request)
     case .stop:
       guard run.state.outcome == nil, run.end == nil else { return }
       run.record(.stopRequested(by: request.by), request: request.id)
@@ -86,6 +91,16 @@ final class OperatorInbox {
           request: request.id)
       }
     }
+  }
+
+  private func leaveBehind(_ names: [String], _ request: OperatorRequest) {
+    guard run.state.outcome == nil, run.end == nil else { return }
+    guard run.state.mayContinue(without: names) else { return refusedRequests.append(request.id) }
+    let running = run.state.inFlight
+    for event in run.state.abandoning(names, by: request.by) { run.record(event, request: request.id) }
+    for name in names { hosts.leaveBehind(.host(name)) }
+    attempts.forget(running.subtracting(run.state.inFlight))
+    inquiries.forgetLeftBehind()
   }
 
   func handle(_ command: OperatorCommand, request: Int?) {

@@ -21,6 +21,7 @@ package actor RunDriver {
   private let inbox: OperatorInbox
   private let reports: ReportWriter
   private let commands: AsyncStream<OperatorCommand>
+  private var watch: HostWatch
   private var timer: DriverTimer
   private var pacer: TurnPacer = .init()
 
@@ -47,7 +48,8 @@ package actor RunDriver {
     self.files = ProposedFiles(context, run)
     output = OutputCollector(context, run, self.secrets, hosts)
     attempts = AttemptTracker(context, run, self.secrets, hosts, uploads, output)
-    inbox = OperatorInbox(context, run, attempts)
+    inbox = OperatorInbox(context, run, hosts, attempts, inquiries)
+    watch = HostWatch(run, hosts, inquiries)
     reports = ReportWriter(context, run, self.secrets, hosts, inquiries, reporter: reporter)
     hosts.onLoss = { [weak attempts, weak inquiries] host in
       attempts?.forget(on: host)
@@ -91,6 +93,7 @@ package actor RunDriver {
     -> DriveEnd?
   {
     for input in inputs { take(input) }
+    timer.tick(at: context.clock.now())
     if run.end == nil, let later = pacer.pause(after: inputs, at: context.clock.now()) {
       timer.wake(at: later, &group)
       return nil
@@ -111,6 +114,9 @@ package actor RunDriver {
       await secrets.read(for: decisions.effects, fresh: fresh, isTracked: attempts.isTracked)
     }
     if run.end == nil, let stop = stopReason(decisions) { leave(stop) }
+    if run.end == nil, run.state.outcome == nil {
+      watch.update(for: decisions.effects, at: context.clock.now(), awakeSince: timer.awakeSince)
+    }
     let last = run.withholdFinalEvent()
     if let failed = await run.commit() { return .journalFailed(failed) }
     if let failed = await inbox.refuseRequests() { return .journalFailed(failed) }
@@ -254,6 +260,7 @@ package actor RunDriver {
     let now = context.clock.now()
     timer.tick(at: now)
     inbox.pollRequests(&group)
+    hosts.closeAbandonedLinks(&group)
     dropSilentHosts(at: now)
     attempts.endOverdueAttempts(awakeSince: timer.awakeSince)
     attempts.requestDueStatuses()

@@ -34,8 +34,11 @@ package struct ClosingText {
   private var status: [Line] {
     switch situation.status {
     case .running:
-      leftBehind.hosts + owed + WaitingText(state: state, commands: commands).lines(situation.waitingChecks, now: now)
-        + questions.asked(state.questions)
+      [
+        awaited.lines(now: now), leftBehind.hosts, owed,
+        WaitingText(state: state, commands: commands).lines(situation.waitingChecks, now: now), alternatives,
+        questions.asked(state.questions),
+      ].flatMap(\.self)
     case .interrupted:
       leftBehind.lines + failures + owed + last("was interrupted", ": its process died. To continue:  ")
     case .stopped(let reason): lines(stopped: reason)
@@ -60,6 +63,7 @@ package struct ClosingText {
     state.copiedTo.map { [Line("Run \(run) was copied to \($0); only the copy can act.")] } ?? []
   }
 
+  private var awaited: AwaitedText { AwaitedText(state: state, commands: commands) }
   private var leftBehind: LeftBehindText { LeftBehindText(situation, state) }
   private var questions: QuestionText { QuestionText(state: state, clock: clock, commands: commands) }
   private var notUndone: [Line] { StillChangedText(changed: situation.stillChanged, state: state).notUndone }
@@ -153,11 +157,7 @@ package struct ClosingText {
     case .rollbackPastPointOfNoReturn: return NoReturnText(state, commands: commands).overrideHint
     case .skipRollback: return offer("To leave that change in place and continue")
     case .close: return offer("To leave everything as it is")
-    case .resumeWithout(let hosts), .rollbackWithout(let hosts):
-      let skipped = command == .resumeWithout(hosts) ? state.stepsWithNoOtherHost(than: hosts) : []
-      let warning = Line("  That skips \(Words.list(skipped)), for which there is no other host.")
-      return offer("If \(hosts.count == 1 ? "\(hosts[0]) is" : "they are") gone for good")
-        + (skipped.isEmpty ? [] : [warning])
+    case .resumeWithout, .rollbackWithout: return awaited.offer(command)
     case .resumeOverriding([.skippedGuard]) where state.lacksApproval: return offer("To continue without that approval")
     case .resumeOverriding([.missedStep]), .resumeOverriding([.skippedGuard]): return offer("To continue without that step")
     case .resumeOverriding([.shortList]): return offer("To continue with the list of the other hosts")

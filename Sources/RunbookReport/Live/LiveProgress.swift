@@ -58,7 +58,8 @@ package struct LiveProgress: Sendable {
   /// Drops the progress that `event` makes obsolete.
   package mutating func take(_ event: Event) {
     switch event {
-    case .hostGreeted(let host, _, _, _), .hostGivenUp(let host, _, _, _): connecting[host] = nil
+    case .hostGreeted(let host, _, _, _), .hostGivenUp(let host, _, _, _), .hostNoLongerAwaited(let host): connecting[host] = nil
+    case .hostAbandoned(let host, _): connecting[.host(host)] = nil
     case .taskEnded(let id, _), .rollbackTaskEnded(let id, _): lastLines[id] = nil
     case .attemptStarted(let id, _): lastLines[id] = nil
     default: break

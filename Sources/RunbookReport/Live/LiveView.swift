@@ -69,6 +69,7 @@ package struct LiveView: Sendable {
     if isOver { return [] }
     var lines = ConnectionLines(state, liveProgress, now: now).lines
     guard state.outcome == nil else { return lines }
+    if state.owner.awaited.values.contains(where: \.isLongWait) { lines += AwaitedText(state: state, commands: commands).offer }
     let command = commands.resume(state)
     if isDetaching {
       lines.append(

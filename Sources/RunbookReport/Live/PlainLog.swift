@@ -8,6 +8,7 @@ package struct PlainLog: Sendable {
   /// How many lines of each task's output have been logged.
   private var told: [TaskID: Int] = [:]
   private var lastAsking: [TaskID: Timestamp] = [:]
+  private var offered: Set<Target> = []
   private var toldChecks: Set<String> = []
   private var lastBringing: [TaskID: Timestamp] = [:]
   private var lastReason: [Target: String] = [:]
@@ -70,7 +71,16 @@ package struct PlainLog: Sendable {
         lines.append(line)
       }
     }
-    return lines + groups.map(told) + inconclusiveChecks(facts)
+    return lines + groups.map(told) + inconclusiveChecks(facts) + offer(after: facts)
+  }
+
+  /// How to go on without the hosts that are newly awaited.
+  private mutating func offer(after facts: [Fact]) -> [Line] {
+    let hosts = Set(state.owner.awaited.keys)
+    defer { offered = hosts }
+    guard let time = facts.last?.time, state.owner.awaited.values.contains(where: { $0.isLongWait && !offered.contains($0.host) })
+    else { return [] }
+    return AwaitedText(state: state, commands: commands).offer.map { stamped($0, time) }
   }
 
   /// Explains each inconclusive status of a step's check once, when it first comes.
@@ -164,10 +174,11 @@ package struct PlainLog: Sendable {
   }
 
   package mutating func failedToConnect(
-    to host: Target, reason: String, at now: Timestamp
+    to host: Target, reason: String, until: Timestamp? = nil, at now: Timestamp
   ) -> [Line] {
     guard lastReason.updateValue(reason, forKey: host) != reason else { return [] }
-    return [stamped(Line("no connection to \(Words.host(host)): \(reason); retrying"), now)]
+    let countdown = until.map { ", " + AwaitedText.countdown(to: $0, now: now) } ?? ""
+    return [stamped(Line("no connection to \(Words.host(host)): \(reason); retrying" + countdown), now)]
   }
 
   /// The prompt for a question, when the operator can type the answer here.
@@ -238,8 +249,10 @@ package struct PlainLog: Sendable {
       state(
         .failed, Words.host(host) + (cause == .distrusted ? ": " : " can't be reached: ") + reason)
     case .hostAbandoned(let host, let by): state(.abandoned, "\(host) is left behind, by \(by)")
-    case .hostGreeted(let host, _, _, _):
-      guard lastReason.removeValue(forKey: host) != nil else { return nil }
+    case .hostAwaited(let host, let reason, let until):
+      return failedToConnect(to: host, reason: reason, until: until, at: fact.time).first
+    case .hostGreeted(let host, _, _, _), .hostNoLongerAwaited(let host):
+      guard self.state.owner.connections[host] == .up, lastReason.removeValue(forKey: host) != nil else { return nil }
       line.append("connected to \(Words.host(host))")
     case .scopeLeftOut(let instance), .stepLeftOut(let instance):
       let place = self.state.place([TaskID(instance.path, batch: instance.batch)])

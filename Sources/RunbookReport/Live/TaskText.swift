@@ -48,6 +48,7 @@ package struct TaskText {
   /// On a line of its own under the step, while it runs.
   package func detail(of task: TaskState, _ step: Step) -> String? {
     guard state.shown(task) == .running else { return nil }
+    if state.isCutOff(task) { return words("no connection", "pas de connexion") }
     if let waiting = WaitingCheck(task, in: state) { return self.waiting(waiting) }
     switch task.phase {
     case .polling(_, .accepted): return words("reading outputs", "demande ses résultats")
@@ -120,7 +121,10 @@ struct ConnectionLines {
   init(_ state: RunState, _ liveProgress: LiveProgress, now: Timestamp) {
     var fresh: [String] = []
     var failing: [String: [(host: String, known: LiveProgress.Connecting)]] = [:]
-    for (host, connecting) in liveProgress.connecting {
+    let silent = state.owner.awaited.mapValues {
+      LiveProgress.Connecting(since: $0.since, tries: 0, reason: $0.reason, until: $0.until)
+    }
+    for (host, connecting) in liveProgress.connecting.merging(silent, uniquingKeysWith: { $0.reason == nil ? $1 : $0 }) {
       let name = Words.host(host)
       if let reason = connecting.reason {
         failing[state.withoutPlace(reason, of: host), default: []].append((name, connecting))

@@ -3,7 +3,7 @@ import RunbookCore
 /// One notification about a run, for people who are not watching it.
 package struct Notice: Hashable, Sendable {
   package enum Kind: String, Hashable, Sendable {
-    case begins, asks, fails, stops, ends
+    case begins, asks, waits, continues, fails, stops, ends
   }
   /// The number of the event reported, so that a receiver can detect duplicates.
   package var event: Int
@@ -20,6 +20,8 @@ package struct Notices: Sendable {
   /// The number of events taken so far.
   package private(set) var event = 0
   private var asked: Set<TaskID> = []
+  /// When a lost connection was last announced; nil once the wait is over.
+  private var lastOutage: Timestamp?
   /// The event with which the last process took the run over.
   private var took = 0
   /// A process has just taken over the run, so a rollback that starts now is the operator's request.
@@ -49,7 +51,14 @@ package struct Notices: Sendable {
     let onlyAnswered = onlyAnswers
     onlyAnswers = false
     switch fact.event {
+    case .hostAwaited: announceOutage(fact)
+    case .hostGivenUp: lastOutage = nil
+    case .hostGreeted, .hostNoLongerAwaited, .hostAbandoned:
+      guard lastOutage != nil, state.owner.awaited.isEmpty else { break }
+      lastOutage = nil
+      tell(.continues, "▶ running again" + Words.without(state.namesLeftBehind), fact)
     case .ownerTook:
+      lastOutage = nil
       hasJustOpened = true
       onlyAnswers = true
       took = event
@@ -105,6 +114,18 @@ package struct Notices: Sendable {
     case .polled(let id, _, _): ask(id.step, fact)
     default: break
     }
+  }
+
+  /// Hosts that fail together get at most one message a minute. A loss after "running again" is always announced.
+  private mutating func announceOutage(_ fact: Fact) {
+    guard lastOutage.map({ fact.time >= $0 + 60_000 }) ?? true else { return }
+    let hosts = state.awaitedHosts.filter(\.isLongWait)
+    guard let end = hosts.map(\.until).min() else { return }
+    lastOutage = fact.time
+    let names = Words.list(hosts.map { Words.host($0.host) })
+    tell(
+      .waits, "⚠️ no connection to \(names); " + AwaitedText.countdown(to: end, now: fact.time) + pending(RunSituation(asJournaled: state)),
+      fact)
   }
 
   /// Announces a question that opens with this event, that is, once all checks before it hold.

@@ -18,7 +18,9 @@ package struct NextCommands: Sendable {
     // A resume would judge the same findings again.
     case .ended(.failed) where hasVerdict && !state.isRollbackHalted:
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
-    case .running: answers = state.questionSteps.flatMap { [.approve($0), .deny($0)] }
+    case .running:
+      answers = state.questionSteps.flatMap { [.approve($0), .deny($0)] }
+      alternatives = Self.continuing(state).map { [$0] } ?? []
     case .interrupted: main = .resume
     case .stopped(let reason): choose(stopped: reason, state)
     case .ended(let outcome): choose(ended: outcome, state)
@@ -87,6 +89,16 @@ package struct NextCommands: Sendable {
     }
   }
 
+  /// Without the hosts that a running run waits for.
+  static func continuing(_ state: RunState) -> NextCommand? {
+    let hosts = state.hostsToContinueWithout.filter { state.owner.awaited[.host($0)] != nil }
+    return isWorthLeaving(hosts, state) ? .resumeWithout(hosts) : nil
+  }
+
+  private static func isWorthLeaving(_ hosts: [String], _ state: RunState) -> Bool {
+    (1...20).contains(hosts.count) && (hosts.count < state.hostCount || state.hasTouchedHosts)
+  }
+
   private static func overriding(_ state: RunState) -> [NextCommand] {
     let needed = state.neededOverrides
     return needed.isEmpty ? [] : [.resumeOverriding(needed)]
@@ -107,8 +119,7 @@ package struct NextCommands: Sendable {
         state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil
           || state.hasTouchedHosts
       }
-    guard (1...20).contains(hosts.count), hosts.count < state.hostCount || state.hasTouchedHosts
-    else { return [] }
+    guard isWorthLeaving(hosts, state) else { return [] }
     let isRollingBack = state.rollbacks[Instance("")] != nil && !state.isRollbackHalted
     return [isRollingBack ? .rollbackWithout(hosts) : .resumeWithout(hosts)]
   }

@@ -18,17 +18,24 @@ package enum RunDecision: Hashable, Sendable {
   /// A resume or a rollback that leaves these hosts behind for good.
   indirect case without([String], RunDecision)
 
+  /// The same for a run that is running. It has a name of its own, since a program may take any `resume` that is offered.
+  case continueWithout([String])
+
   /// A variant of a decision that the person must ask for explicitly.
   package enum Option: String, CaseIterable, Sendable {
     case ignoreDrift, allHosts, pastPointOfNoReturn
   }
 
   package static let names: [String] = [
-    "stop", "cancel", "resume", "rollback", "close", "accept", "rerun", "skip-rollback",
+    "stop", "cancel", "resume", "rollback", "close", "accept", "rerun", "skip-rollback", "continue",
   ]
 
   /// Nil unless the task, the options and the hosts are those that a decision of this name takes.
   package init?(name: String, task: String?, options: Set<Option>, without hosts: [String] = []) {
+    if name == "continue", task == nil, options.isEmpty, !hosts.isEmpty {
+      self = .continueWithout(Set(hosts).sorted())
+      return
+    }
     let task = task.map { TaskName($0) }
     let all: [RunDecision] =
       task.map { [.accept($0), .rerun($0), .skipRollback($0)] } ?? [
@@ -56,6 +63,7 @@ package enum RunDecision: Hashable, Sendable {
     case .accept: "accept"
     case .rerun: "rerun"
     case .skipRollback: "skip-rollback"
+    case .continueWithout: "continue"
     case .without(_, let decision): decision.name
     }
   }
@@ -63,7 +71,7 @@ package enum RunDecision: Hashable, Sendable {
   package var task: TaskName? {
     switch self {
     case .accept(let task), .rerun(let task), .skipRollback(let task): task
-    case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close, .without: nil
+    case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close, .without, .continueWithout: nil
     }
   }
 
@@ -79,7 +87,10 @@ package enum RunDecision: Hashable, Sendable {
 
   /// The hosts that it leaves behind.
   package var hostsToLeave: [String] {
-    if case .without(let hosts, _) = self { hosts } else { [] }
+    switch self {
+    case .without(let hosts, _), .continueWithout(let hosts): hosts
+    default: []
+    }
   }
 
   /// The decisions to offer now, the most specific first. `without` also applies to hosts that are not offered.
@@ -90,7 +101,8 @@ package enum RunDecision: Hashable, Sendable {
   static func available(in state: RunState, isOver: Bool, owner: RunOwner?) -> [RunDecision] {
     if let owner {
       if owner.isStopped { return [] }
-      return state.cancelledBy == nil ? [.stop, .cancel] : [.stop]
+      let lost = owner.process == state.owner.process ? state.hostsToContinueWithout : []
+      return (state.cancelledBy == nil ? [.stop, .cancel] : [.stop]) + choices(among: lost).map(continueWithout)
     }
     if state.copiedTo != nil { return [] }
     var decisions: [RunDecision] = []

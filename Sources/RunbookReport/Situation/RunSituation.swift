@@ -9,6 +9,8 @@ package struct RunSituation: Sendable {
   package let result: StatedResult?
   /// In the order of the steps.
   package let failures: [TaskFailure]
+  /// These two are empty unless the run is running.
+  package let awaitedHosts: [AwaitedHost]
   package let waitingChecks: [WaitingCheck]
   package let stillChanged: StillChanged
   package let leftBehind: [HostLeftBehind]
@@ -28,6 +30,7 @@ package struct RunSituation: Sendable {
     result = status == .running && state.questions.isEmpty ? nil : stated
     failures = TaskFailure.all(in: state, evidence ?? RunEvidence(), hasResult: stated != nil)
     stillChanged = StillChanged(state, isRunning: status == .running, evidence)
+    awaitedHosts = status == .running ? state.awaitedHosts : []
     waitingChecks = status == .running ? WaitingCheck.all(in: state) : []
     leftBehind = state.hostsLeftBehind
     skippedByLimit = Narrowing(state).skippedSteps

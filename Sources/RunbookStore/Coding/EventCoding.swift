@@ -97,6 +97,8 @@ extension Event {
         host: json("host"), bootID: json("bootID"), directoryID: json("directoryID"),
         freeBytes: json("freeBytes"))
     case "hostLost": self = try .hostLost(host: json("host"), reason: json("reason"))
+    case "hostAwaited": self = try .hostAwaited(host: json("host"), reason: json("reason"), until: Timestamp(milliseconds: json("until")))
+    case "hostNoLongerAwaited": self = try .hostNoLongerAwaited(host: json("host"))
     case "hostGivenUp":
       let implied = try ImpliedFields.cause(
         reason: json("reason"), isDistrusted: json("distrusted") ?? false)
@@ -219,6 +221,9 @@ extension JSONWriter {
         ("freeBytes", freeBytes))
     case .hostLost(let host, let reason):
       fields(("event", "hostLost"), ("host", host), ("reason", reason))
+    case .hostAwaited(let host, let reason, let until):
+      fields(("event", "hostAwaited"), ("host", host), ("reason", reason), ("until", until.milliseconds))
+    case .hostNoLongerAwaited(let host): fields(("event", "hostNoLongerAwaited"), ("host", host))
     case .hostGivenUp(let host, let reason, let remedy, let cause):
       let implied = ImpliedFields.cause(reason: reason, isDistrusted: cause == .distrusted)
       fields(

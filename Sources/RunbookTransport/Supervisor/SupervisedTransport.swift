@@ -89,6 +89,8 @@ package struct LinkTiming: Sendable {
   package var ping = Duration.seconds(20)
   /// For any sign of life after a ping; also the interval between later pings.
   package var answer = Duration.seconds(20)
+  /// Without a byte in answer to a request, until the host is shown as silent. The link stays open.
+  package var silence: Duration = .seconds(5)
   /// For the answer to the oldest request, even while bytes keep arriving. Restarts with each answer.
   package var status = Duration.seconds(120)
   /// For an upload's first answer, and for each further sign of progress.

@@ -30,6 +30,7 @@ package final class SupervisorLink: HostLink {
     var deadline: Deadline?
     /// The deadline for the answer to the oldest request.
     var patience = Deadline(after: .zero)
+    var silentAt: Deadline = .init(after: .zero)
     var outbox: [HostReport] = []
     var isDelivering = false
     /// Reports are held back until the first `send` or ping. Before `connect` has returned, the engine does
@@ -38,7 +39,7 @@ package final class SupervisorLink: HostLink {
 
     /// Records that `frame` is being sent, so that the host may answer it.
     mutating func expect(_ frame: HostFrame, _ timing: LinkTiming) {
-      if !decoder.isAsked { patience = Deadline(after: timing.status) }
+      if !decoder.isAsked { (patience, silentAt) = (Deadline(after: timing.status), Deadline(after: timing.silence)) }
       decoder.expect(frame)
     }
   }
@@ -118,6 +119,14 @@ package final class SupervisorLink: HostLink {
     deliver(answer.map { [$0] } ?? [])
   }
 
+  package var timeUntilLoss: Int? {
+    state.withLock { state in
+      guard state.decoder.isAsked, state.silentAt.hasPassed, let deadline = state.deadline else { return nil }
+      // The next ping has yet to be sent and to time out.
+      return Int(deadline.milliseconds) + (state.isAwaitingAnswer ? 0 : Int(timing.answer / .milliseconds(1)))
+    }
+  }
+
   package func close() async {
     await withCheckedContinuation { continuation in
       let isOver = state.withLock { state in
@@ -146,6 +155,7 @@ extension SupervisorLink {
   func take(_ event: ByteChannelEvent) {
     let (messages, loss): ([SupervisorDecoder.Message], String?) = state.withLock { state in
       state.isAwaitingAnswer = false
+      state.silentAt = Deadline(after: timing.silence)
       let answered = state.decoder.answered
       defer {
         if state.decoder.hasRejectedPassword { sudo?.markRejected() }

@@ -27,6 +27,9 @@ struct RunResource: Encodable {
       failures: situation.failures.filter { !$0.isCancelled }.prefix(Self.mostFailures).map {
         Failure($0, result: situation.result)
       },
+      awaitedHosts: situation.awaitedHosts.map {
+        Awaited(host: $0.host.name, reason: $0.reason, since: $0.since.rfc3339, deadline: $0.until.rfc3339)
+      },
       waitingChecks: situation.waitingChecks.prefix(Self.mostFailures).map { Waiting($0, state) },
       notUndoneYet: situation.stillChanged.temporary.map(\.description),
       notAppliedYet: situation.stillChanged.unapplied.map(\.description),
@@ -51,6 +54,7 @@ struct RunResource: Encodable {
     let proposal: Proposed?
     let doubts: [Doubt]
     let failures: [Failure]
+    let awaitedHosts: [Awaited]
     let waitingChecks: [Waiting]
     let notUndoneYet: [String]
     let notAppliedYet: [String]
@@ -131,6 +135,13 @@ struct RunResource: Encodable {
       isRollback = failure.isRollback
       remedy = failure.remedy ?? (failure.isVerdict ? result?.text : nil)
     }
+  }
+
+  private struct Awaited: Encodable {
+    let host: String?
+    let reason: String
+    let since: String
+    let deadline: String
   }
 
   private struct Waiting: Encodable {

@@ -171,7 +171,8 @@ private struct EventFilter {
       .conditionReopened(let step):
       return (step.path, nil)
     case .fileFixed(let step, _, _, _): return (step, nil)
-    case .hostGreeted(let host, _, _, _), .hostLost(let host, _), .hostGivenUp(let host, _, _, _):
+    case .hostGreeted(let host, _, _, _), .hostLost(let host, _), .hostGivenUp(let host, _, _, _),
+      .hostAwaited(let host, _, _), .hostNoLongerAwaited(let host):
       return (nil, host.name)
     case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)

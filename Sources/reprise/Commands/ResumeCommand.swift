@@ -115,6 +115,11 @@ struct ResumeCommand: Command {
       let state = try await store.state(of: summary.id)
       try without.check(against: state)
       try Person.current.mayEdit(state)
+      if asksNothingElse, only ?? state.owner.only == state.owner.only,
+        let status = try await RunningRun(store: store, summary: summary, manner: manner).proceed(without: without.hosts)
+      {
+        return status
+      }
     }
     var edited: EditedRunbook?
     var options = manner.driveOptions
@@ -218,6 +223,12 @@ struct ResumeCommand: Command {
     return try await WatchedRun(
       session: session, expected: earlier.lengths, introduction: introduction(session.opening)
     ).drive(manner)
+  }
+
+  /// The process that drives a run can be told to leave hosts behind, but takes no other option.
+  private var asksNothingElse: Bool {
+    [rerun, accept, approve, skipRollback, override.given].allSatisfy(\.isEmpty) && answers.presets.isEmpty
+      && !adopt && !ignoreDrift && !json && driving.expectedEvents == nil
   }
 
   /// Without `--adopt`, says if the runbook has been edited since the run started.

@@ -28,8 +28,8 @@ struct PlainRenderer: Renderer {
       switch update {
       case .facts(let facts): lines += log.take(facts)
       case .state(let state): log.state = state
-      case .reconnecting(let host, let reason, _, _):
-        lines += log.failedToConnect(to: host, reason: reason, at: now)
+      case .reconnecting(let host, let reason, _, let until):
+        lines += log.failedToConnect(to: host, reason: reason, until: until, at: now)
       case .notMet(let host, let reason):
         let words = "\(Words.host(host)) is not responding: \(reason); will retry when needed"
         lines.append(log.notice(words, at: now))

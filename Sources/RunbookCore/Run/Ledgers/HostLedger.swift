@@ -5,8 +5,8 @@ struct HostLedger: Codable, Sendable {
   private(set) var abandoned: [String: String] = [:]
   /// Hosts that an adoption has taken out of the group of some step or `rolling`, and whose adoption it was.
   private(set) var removed: [String: String] = [:]
-  /// For each of these two kinds, the epoch of the first owner that did without the host.
-  private(set) var lostUnder: [String: Int] = [:]
+  /// For each of these two kinds, how many attempts had started while the run still had the host.
+  private(set) var lostAfter: [String: Int] = [:]
   /// By inventory group, the last rows of the removed hosts. They tell whom a `where` was meant for.
   private(set) var removedRows: [GroupID: Set<Host>] = [:]
   /// Steps that ran nowhere, and that an operator has chosen to do without.
@@ -28,21 +28,21 @@ struct HostLedger: Codable, Sendable {
     sites = Dictionary(sites.map { (new($0), $1) }) { $1 }
   }
 
-  mutating func abandon(_ host: String, by person: String, epoch: Int) {
+  mutating func abandon(_ host: String, by person: String, watermark: Int) {
     abandoned[host] = person
-    lostUnder[host] = lostUnder[host] ?? epoch
+    lostAfter[host] = lostAfter[host] ?? watermark
   }
 
   /// Forgets that the hosts were lost.
   mutating func restore(_ hosts: [String]) {
-    for host in hosts { (abandoned[host], removed[host], lostUnder[host]) = (nil, nil, nil) }
+    for host in hosts { (abandoned[host], removed[host], lostAfter[host]) = (nil, nil, nil) }
   }
 
   mutating func adopted(
-    removing hosts: Set<String>, readdressed: [String], by person: String, epoch: Int
+    removing hosts: Set<String>, readdressed: [String], by person: String, watermark: Int
   ) {
     for host in hosts { removed[host] = person }
-    for host in hosts where abandoned[host] == nil { lostUnder[host] = epoch }
+    for host in hosts where abandoned[host] == nil { lostAfter[host] = watermark }
     for host in readdressed { self.hosts[.host(host)]?.isReaddressed = true }
   }
 

@@ -70,6 +70,7 @@ struct ConfirmationPage {
       let preview = view.state.assuming(view.state.abandoning(hosts, by: ""))
         .rollbackPreview(pastPointOfNoReturn: isOverride)
       return left + RollbackList(view: view, preview: preview).markup
+    case .continueWithout(let hosts): return LeftBehindCards(view: view).preview(without: hosts)
     case .cancel, .close:
       let running = view.state.inFlight.compactMap { view.state.attempts[$0]?.task }
       return list(words("Will be killed", "Sera tué"), running) + StillChangedCard(view: view).facts

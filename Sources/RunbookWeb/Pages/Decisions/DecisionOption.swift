@@ -63,7 +63,7 @@ struct DecisionOption {
     switch decision {
     case .stop, .accept, .resumeOnAllHosts: false
     case .resume(let ignoresDrift): ignoresDrift
-    case .cancel, .rollback, .close, .rerun, .skipRollback, .without: true
+    case .cancel, .rollback, .close, .rerun, .skipRollback, .without, .continueWithout: true
     }
   }
 

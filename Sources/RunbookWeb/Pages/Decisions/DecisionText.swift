@@ -73,6 +73,7 @@ struct DecisionText {
           )
         )
       case .without(let hosts, let decision): Self.without(hosts, decision, words)
+      case .continueWithout(let hosts): Self.without(hosts, decision, words)
       case .accept: Self.accept(task, view)
       case .rerun: Self.rerun(task, view)
       case .skipRollback:
@@ -158,7 +159,7 @@ struct DecisionText {
     let names = words.list(hosts, most: 3)
     guard case .rollback = decision else {
       return (
-        words("Resume without \(names)", "Reprendre sans \(names)"),
+        decision == .continueWithout(hosts) ? words("Continue without \(names)", "Continuer sans \(names)") : words("Resume without \(names)", "Reprendre sans \(names)"),
         words(
           "Continues on the other hosts. This run never contacts \(names) again.",
           "Continue sur les autres hôtes. Cette exécution ne contactera plus jamais \(names).")

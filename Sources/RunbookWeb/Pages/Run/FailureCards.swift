@@ -110,6 +110,7 @@ struct FailureCards {
 
   private var unreachable: Markup {
     let options = withoutOptions
+    if !view.situation.awaitedHosts.isEmpty { return awaited(options) }
     guard case .stopped(.hostUnreachable(let hosts)) = view.summary.state else {
       let names = words.list(state.abandonable, most: 6)
       let title = words("Gave up on \(names)", "Sans nouvelles de \(names)")
@@ -125,6 +126,16 @@ struct FailureCards {
     return card(
       words("Can't reach \(count)", "Impossible de joindre \(count)"), key: "unreachable",
       Markup.definitions(items) + options)
+  }
+
+  private func awaited(_ options: Markup) -> Markup {
+    let hosts = view.situation.awaitedHosts
+    let items = hosts.prefix(Self.most).map { one -> (term: String, value: Markup) in
+      let end: Markup = "\(words("Giving up in", "Abandon dans")) \(view.countdown(to: one.until))"
+      return (Words.host(one.host), "<p>\(one.reason)</p><p class=\"quiet\">\(end)</p>")
+    }
+    let count = words.count(hosts.count, "host")
+    return card(words("Waiting for \(count)", "En attente de \(count)"), key: "unreachable", Markup.definitions(items) + options)
   }
 
   /// With several hosts, the choices for a single one are folded away.

@@ -115,6 +115,11 @@ struct RunView {
     """
   }
 
+  func countdown(to end: Timestamp) -> Markup {
+    let text = DurationText.elapsed(max(0, end.milliseconds - context.now.milliseconds))
+    return "<time data-until=\"\(end.milliseconds)\">\(hasClocks ? "" : text)</time>"
+  }
+
   /// A timer that counts up from `start`.
   func timer(since start: Timestamp, isClock: Bool = false) -> Markup {
     let length = context.now.milliseconds - start.milliseconds

@@ -96,6 +96,10 @@ struct StatusBanner {
         sentence: words("The time to answer has ended", "Le délai de réponse est écoulé"),
         since: deadline)
     }
+    if let since = view.situation.awaitedHosts.map(\.since).min() {
+      let names = words.list(view.situation.awaitedHosts.map { Words.host($0.host) }, most: 4)
+      return Status(shown: .unwatched, tone: .bad, sentence: words("No connection to \(names)", "Pas de connexion à \(names)"), since: since)
+    }
     if view.state.question != nil {
       return Status(
         shown: .waiting, tone: .attention,
