@@ -23,6 +23,8 @@ package struct AdoptionReview: Sendable {
   /// The tasks, by their new names, whose action stands and whose edited checks start afresh.
   private(set) var rechecked: [TaskID] = []
 
+  private(set) var reopenedPhases: [Instance] = []
+
   /// What rollbacks will get as their actions had it, although the edit changes it.
   package var keptValues: [KeptValues] { problems.isEmpty ? KeptValues.all(in: state.assuming([.adopted(adoption)])) : [] }
 
@@ -65,6 +67,11 @@ package struct AdoptionReview: Sendable {
       state.index.steps.map(\.path).filter { begun.contains($0) && edit.moves(newName(of: $0)) }
       + difference.added.filter(begun.contains)
     for step in changed + others.filter({ !changed.contains($0) }) { judge(step, isGone: false) }
+    let guards = edit.dependentGuards
+    reopenedPhases = guards.phases
+    for step in guards.steps where begun.contains(step) && !(changed + others).contains(step) && isSettledWork(step) {
+      judge(step, isGone: false)
+    }
     for step in difference.removed { judge(step, isGone: true) }
     for names in difference.renamed where begun.contains(names.new) {
       problems.append(.nameTaken(names.new))
@@ -106,6 +113,13 @@ package struct AdoptionReview: Sendable {
       }
     }
     repeated = found.sorted { $0.description < $1.description }
+  }
+
+  /// False for an action that was skipped or is underway: a correction must neither start it late nor wait for it.
+  private func isSettledWork(_ step: StepPath) -> Bool {
+    guard state.index.step(step)?.changesHost == true else { return true }
+    let standings = state.tasks { $0.id.step == step }.map { standing($0, isGone: false) }
+    return standings.contains(.ran) && standings.allSatisfy { $0 == .ran || $0 == .free }
   }
 
   private func newName(of step: StepPath) -> StepPath { adoption.renamed[step] ?? step }

@@ -98,6 +98,7 @@ package struct RunOpening: Sendable {
     if let review = resumeOptions.review, !review.difference.isEmpty {
       for feature in review.adoption.plan.features { record(.featureUsed(feature), opener) }
       record(.adopted(review.adoption), opener)
+      for phase in review.reopenedPhases where self.state.leftOutScopes.contains(phase) { record(.conditionReopened(phase), opener) }
       for id in review.rechecked { record(.roundBegun(id, .outputs), opener) }
       // An operator who edits the runbook of a failing run wants the failed tasks retried.
       if state.inFlight.isEmpty { triesAgain = true }

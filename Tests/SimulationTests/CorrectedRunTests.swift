@@ -197,6 +197,20 @@ struct CorrectedRunTests {
     #expect(world.log == [])
   }
 
+  @Test func aStepThatWasUnderwayHasReadTheOldAmount() async throws {
+    func text(_ amount: Int) -> String {
+      """
+      input amount = \(amount) shell `size() { count $amount; }` step size { output n from `size` }
+      step go when n != "" { \(Self.ask) } \(Self.pay)
+      """
+    }
+    let (_, run) = try await Simulation.killed({ (world, try world.simulate(text(5))) }, after: {
+      if case .probeAnswered = $0 { true } else { false }
+    })
+    #expect(try await ending(run, .init(review: run.review(text(900)))) == .needsOverride)
+    #expect(world.log == [])
+  }
+
   @Test func theBatchesAroundAChangeMayLackTheHostThatAsks() async throws {
     let body = """
       step who { output big from `who $amount` }

@@ -57,6 +57,16 @@ package struct AdoptedEdit {
     after.changesOnlyChecks(of: renaming(step), from: step, in: before)
   }
 
+  /// The steps, by their old paths, that count as changed because a guard rests on a corrected input, and the skipped
+  /// phases that are decided again for that reason.
+  package var dependentGuards: (steps: [StepPath], phases: [Instance]) {
+    guard before.rollbacks[Instance("")] == nil else { return ([], []) }
+    let guards = DependentGuards(from: before.binding, to: after)
+    let skipped = before.leftOutScopes.filter { guards.phases.contains($0.path) }
+    let open = skipped.isEmpty ? [] : skipped.subtracting(settledSkips)
+    return (guards.steps.map(oldName(of:)), open.sorted { "\($0)" < "\($1)" })
+  }
+
   package func isLocal(_ step: StepPath) -> Bool { after.index.step(step)?.group == nil }
 
   func gainsHosts(_ group: GroupID) -> Bool {

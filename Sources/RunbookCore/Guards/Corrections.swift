@@ -148,7 +148,7 @@ struct Corrections {
     return read
   }
 
-  /// The plan does not say which `shell` function reads which input, so all of them count.
+  /// An older plan does not say which `shell` function reads which input, so all of them count.
   private func addInputs(readBy code: Code, in environment: Int, to read: inout Sources) {
     let table = state.plan.environments[environment]
     let words = SecretFlow.words(of: code.isShell ? table.shell + "\n" + code.text : code.text)

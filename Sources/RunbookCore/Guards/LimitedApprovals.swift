@@ -65,6 +65,7 @@ package struct LimitedApprovals {
   }
 
   private func mayBeSkipped(_ question: Step) -> Bool {
+    if narrowing.isRuledOutByInputs(question) { return false }
     let groups = narrowing.groups(of: question.path)
     if groups.contains(where: narrowing.isEmptied) { return true }
     // Which hosts an output will select is not known yet, so any that the limit removes may be the one.

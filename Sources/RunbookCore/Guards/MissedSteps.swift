@@ -72,13 +72,14 @@ extension RunState {
   }
 
   /// A step that has lost its hosts, such as a backup, counts if it comes before this point of no return, or was itself
-  /// the point that this change builds on. It also counts if no person has decided to do without its hosts.
+  /// the point that this change builds on. It also counts if it names approvers, or if no person has decided to do
+  /// without its hosts.
   private func stepsWithoutHosts(before id: TaskID, _ step: Step) -> [StepPath] {
     let hasDroppedHosts = abandonedHosts.values.contains(DispensableHosts.decider)
-    guard hasLostHosts, hasDroppedHosts || !index.pointsOfNoReturn.isEmpty else { return [] }
+    guard hasLostHosts, hasDroppedHosts || !index.pointsOfNoReturn.isEmpty || !index.namedQuestions.isEmpty else { return [] }
     return steps.keys.filter {
       (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)
-        || hasDroppedHosts && isMeantForDroppedHost($0))
+        || index.part(of: $0.path) { $0.answerers } != nil || hasDroppedHosts && isMeantForDroppedHost($0))
         && hasNoHostLeft($0) && index.follows(id.instance, $0)
         && !isUndone(TaskID($0.path, batch: $0.batch))
     }.map(\.path)

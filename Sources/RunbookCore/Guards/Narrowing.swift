@@ -31,6 +31,7 @@ package struct Narrowing {
 
   /// Whether a `when`, or an alternative that has succeeded, keeps the step from running anyway.
   private func isUnwanted(_ step: Step) -> Bool {
+    if isRuledOutByInputs(step) { return true }
     let isOver = isPassed(step) || state.outcome == .succeeded
     if !isOver, isDecidedDuringRun(step) {
       return nodes(around: step.path).contains { node in
@@ -41,6 +42,20 @@ package struct Narrowing {
       }
     }
     return state.selects(nil, for: Instance(step.path)) == false || isOver && !isPassed(step)
+  }
+
+  /// Whether a `when` or an `unless` that reads only inputs skips the step, with any hosts.
+  func isRuledOutByInputs(_ step: Step) -> Bool {
+    func value(_ expression: Expression, _ environment: Int) -> Value? {
+      expression.evaluate { reference in
+        guard case .name(let name) = reference else { return nil }
+        return state.plan.environments[environment].meanings[name]?.value(given: state.binding.inputs)
+      }
+    }
+    return nodes(around: step.path).compactMap(\.when).contains { value($0, $1) == .bool(false) }
+      || step.requires.isEmpty && step.unless.contains {
+        if case .expression(let expression) = $0.subject { value(expression, step.environment) == .bool(!$0.isNegated) } else { false }
+      }
   }
 
   /// Whether the run has come to the step, or to a `rolling` around it that has no batch.

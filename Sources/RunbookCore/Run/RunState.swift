@@ -40,7 +40,7 @@ package struct RunState: Sendable {
       precondition(epoch > owner.epoch, "owner \(epoch) took a run of owner \(owner.epoch)")
       parts.owner = Owner(epoch: epoch, process: process, since: time, name: name, only: only)
       for host in abandonedHosts.keys { parts.owner.leaveBehind(host) }
-      parts.proposalLedger.forgetMeasuring()
+      parts.proposalLedger.changeOwner()
       takeOver(at: time)
     case .hostAbandoned(let host, let by):
       if by != DispensableHosts.decider { parts.proposalLedger.add(.hostLeftBehind(host, by: by)) }
@@ -78,7 +78,8 @@ package struct RunState: Sendable {
       parts.owner.apply(fact)
     case .filesRead(let checksums, let reading):
       let isBuilding = isActingOnThisMachine
-      let changed = parts.proposalLedger.read(checksums, reading, isBuilding: isBuilding)
+      let doubted = parts.proposalLedger.wasUnwatched ? approvedFilesOfNoLocalAction(among: checksums.keys) : []
+      let changed = parts.proposalLedger.read(checksums, reading, isBuilding: isBuilding, doubted: doubted)
       parts.owner.foundChanged(changed)
       parts.owner.apply(fact)
     case .waitEnded:
@@ -103,6 +104,7 @@ package struct RunState: Sendable {
     case .attemptStarted(let id, let attempt):
       if attempt.purpose == .forward {
         closeChanges(of: id)
+        if case let edits = proposalEdits.count, edits > 0 { parts.taskLedger.update(id) { $0.editsAtStart = edits } }
         if ChangeLog.sharesOutputs(of: id, in: self) {
           parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true }
         }
@@ -167,7 +169,7 @@ package struct RunState: Sendable {
       if outcome == .abandoned { loseOutputs(of: id) }
       if datesWork, tasks[id]?.confirmedBy == nil {
         let edits = proposalEdits.count
-        parts.taskLedger.update(id) { $0.knownEdits = edits }
+        parts.taskLedger.update(id) { $0.knownEdits = $0.attemptsInSeries > 0 ? $0.editsAtStart : edits }
       }
       // An upload to this machine counts only now: it has read its own file when it started.
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer != nil {

@@ -11,6 +11,7 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var confirmedBy: String?
     var approvedValues: String?
     var knownEdits: Int = 0
+    var editsAtStart: Int = 0
     var hasLapsed: Bool = false
     var outputsSet: Set<String> = []
     var secretChecks: [String: Int] = [:]
@@ -92,10 +93,16 @@ extension TaskState {
     set { if newValue != approvedValues { details.change { $0.approvedValues = newValue } } }
   }
 
-  /// How many edits the proposal had when the question was answered, or else when the task ended.
+  /// How many edits the proposal had when the question was answered, or else when the work began that ended the task.
   package var knownEdits: Int {
     get { details.read { $0.knownEdits } }
     set { if newValue != knownEdits { details.change { $0.knownEdits = newValue } } }
+  }
+
+  /// How many edits the proposal had when the last forward attempt started.
+  var editsAtStart: Int {
+    get { details.read { $0.editsAtStart } }
+    set { if newValue != editsAtStart { details.change { $0.editsAtStart = newValue } } }
   }
 
   /// The question is asked again because of an edit. Its checks have held, and the run may since have made them false.

@@ -41,7 +41,7 @@ struct TaskScheduler {
       guard !isUndoing else { return pass.end(id, .failed(failure)) }
       // An adoption has reset the step, or a phase around it, so its conditions decide about the next attempt.
       if pass.state.steps[id.instance]?.hosts.contains(id.target) != true
-        || pass.values(of: id).isInSkippedPhase
+        || pass.values(of: id).isInSkippedPhase || pass.values(of: id).predatesCorrection
       {
         pass.reopen(id)
         return .idle
@@ -57,6 +57,7 @@ struct TaskScheduler {
     case .inDoubt:
       guard pass.state.isRerunByItself(id), !pass.gate.isBarred, !isUndoing else { return .active }
       pass.record(.doubtSettled(id, .rerun, by: .runbook))
+      if pass.values(of: id).predatesCorrection { return .idle }
       return AttemptStarter.start(id, .forward, &pass)
     }
   }

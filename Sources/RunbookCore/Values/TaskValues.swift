@@ -34,8 +34,16 @@ package struct TaskValues {
   /// For an action that is journaled, but has not reached its host.
   package var asJournaled: ValueStatus {
     if state.tasks[id]?.earlierOutputs.isEmpty == false { return .stale(.reading) }
+    if predatesCorrection { return .stale(.reading) }
     if Participation(of: id, in: state).isGone { return .stale(.decision("its host is gone")) }
     return isInSkippedPhase ? .stale(.decision("its phase is skipped")) : asApproved
+  }
+
+  /// Whether an input was corrected after the task's last attempt had started. The next one has to wait its turn
+  /// again, behind the guards that run again.
+  var predatesCorrection: Bool {
+    let edits = state.proposalEdits
+    return !edits.isEmpty && edits.dropFirst(state.tasks[id]?.editsAtStart ?? 0).contains { if case .inputs = $0 { true } else { false } }
   }
 
   /// Whether an adoption has put the task's step into a phase whose `when` is false.

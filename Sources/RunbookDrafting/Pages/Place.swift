@@ -29,7 +29,8 @@ enum Place: CaseIterable {
         moves.contains(previous) && ["to", "into"].contains(word)
         || previous == "log" && word == "into"
       let isAs: Bool = ["as", "become", "que"].contains(word)
-      guard isMove || isAs || prepositions.contains(word) || word == "locally" else { return nil }
+      let isAgent: Bool = previous == "repeat" && word == "for" || (orders + ["done"]).contains(previous) && word == "by"
+      guard isMove || isAs || isAgent || prepositions.contains(word) || word == "locally" else { return nil }
       if words[index...index + 2].contains(where: local.contains) { return isRemote ? .host : nil }
       if isRemote, local.contains(words[index + 3]) { return .host }
       if let end = (index + 1...index + 4).first(where: { nouns[words[$0]] != nil }) {
@@ -43,7 +44,7 @@ enum Place: CaseIterable {
         return nouns[words[end]]
       }
       let isName: Bool =
-        index == 1 || previous == "this"
+        index == 1 || ["this", "shell", "terminal"].contains(previous)
         || words[..<index].suffix(12).contains(where: orders.contains)
         || written[index + 1].wholeMatch(of: /`?[a-z][\w-]*(?::|`.?)/) != nil
       if isAs { return isName && !manners.contains(next) ? .user : nil }
@@ -100,7 +101,7 @@ enum Place: CaseIterable {
     .directory: "checkout dir directory dossier folder repo repository répertoire",
   ])
   private static let prepositions: [String] =
-    "at dans depuis from in inside into on onto sur under within working".words
+    "against at dans depuis from in inside into on onto sur under within working".words
   private static let moves: [String] = "change connect go in login navigate on switch".words
   private static let orders: [String] = "execute executed exécuter exécutez run running".words
   private static let quantifiers: [String] = "all both each every everything".words

@@ -30,8 +30,8 @@ struct NameTableBuilder: FilePass {
     for (name, meaning) in table.meanings {
       switch meaning {
       case .group(let id) where builder.plan.group(id)?.within != nil: break
-      case .literal, .input, .group, .item: continue
-      case .secret, .output, .joined: break
+      case .literal, .group, .item: continue
+      case .input, .secret, .output, .joined: break
       }
       for word in [name, name + "_by_host", name + "_addresses"] where library.mentions[word] != nil
       {

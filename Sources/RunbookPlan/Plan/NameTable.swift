@@ -18,9 +18,9 @@ package struct NameTable: Codable, Hashable, Sendable {
   package var meanings: [String: Meaning] = [:]
   /// The `shell` declarations in scope, prepended to every piece of shell code.
   package var shell = ""
-  /// For each secret, output or directory, the `shell` functions that mention it, directly or through calls.
+  /// For each input, secret, output or directory, the `shell` functions that mention it, directly or through calls.
   /// "" means a mention outside any function, which reaches all shell code. Nil in older plans: there every
-  /// function counts as called.
+  /// function counts as called. Plans up to f26babda list no inputs.
   package var shellCallers: [String: [String]]?
   /// The variables that `shell NAME from file` declares.
   package var shellTexts: [String]?

@@ -39,13 +39,13 @@ package struct NextCommands: Sendable {
     case .failed where state.hasFinalMisselection:
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
     case .failed:
-      main =
-        state.binding.lost != nil
-          && state.neededOverrides.contains { $0 == .skippedGuard || $0 == .shortList }
-        ? .startAgain(on: [])
-        : state.lacksApproval
-          ? .startAgain(on: nil)
-          : state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
+      if state.lacksApproval {
+        main = .startAgain(on: nil)
+      } else if state.binding.lost != nil, state.neededOverrides.contains(where: { $0 == .skippedGuard || $0 == .shortList }) {
+        main = .startAgain(on: [])
+      } else {
+        main = state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
+      }
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
         + Self.overriding(state) + Self.skipping(state)

@@ -88,7 +88,9 @@ package struct DifferenceText {
     var line = Line()
     line.append(ShownState.inDoubt.glyph)
     line.append(" " + step + Words.place(tasks.map(\.host)), .strong)
-    line.append(isGone ? " ran, but is not in the edited runbook" : " ran before it was changed")
+    let isEdited = difference.changed.contains { $0.step == step } || difference.added.contains(step)
+    line.append(
+      isGone ? " ran, but is not in the edited runbook" : isEdited ? " ran before it was changed" : " ran before the edit, and its result may no longer hold")
     var lines = [line]
     let name = state.commandName(of: TaskID(step))
     var choices = [

@@ -81,6 +81,7 @@ extension EffectRunbook {
       has(.lock)
         ? "lock \"cluster\(setting.directory)\" on g\(has(.yieldingLock) ? " yielding" : "")" : nil,
       needsLeader ? "step find on any g { output leader from `leader 0` lasting }" : nil,
+      prelude,
     ]
     // The last step keeps the run open until the operator is done with it.
     let last = "step last on any g { check `opened 0 $tag` }"

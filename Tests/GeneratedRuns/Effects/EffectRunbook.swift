@@ -32,6 +32,8 @@ package struct EffectRunbook: Sendable {
   var tag = "x"
   /// `--limit`
   var limit: String?
+  /// Statements before all blocks.
+  var prelude: String?
 
   package var steps: [Step] { Array(blocks.joined()) }
   func step(_ id: Int) -> Step? { steps.first { $0.id == id } }

@@ -6,12 +6,16 @@ struct GuardOracle {
   enum Deed: Sendable {
     case action(Site)
     case requirementHeld(Site)
+    case vetted(tag: String)
   }
 
   private struct Approval {
     var tag: String
     var edits: Int
   }
+
+  /// A requirement that the input reaches only through an output.
+  static let prelude = "step source { output seen from `echo $tag` }\nstep vet { require `vet $seen` }"
 
   /// These come before all other steps, in this order.
   let guards: [EffectRunbook.Step]
@@ -23,6 +27,7 @@ struct GuardOracle {
   /// How often the operator has adopted an edit or left a host behind.
   private var edits = 0
   private var approvals: [Int: Approval] = [:]
+  private var vettedTags: Set<String> = []
   private var held: Set<Site> = []
 
   init(_ runbook: EffectRunbook, guards: [EffectRunbook.Step]) {
@@ -34,6 +39,7 @@ struct GuardOracle {
   mutating func note(_ command: EffectCommand, approved: [Int]) {
     if command.verb == .resume, let edited = command.runbook {
       (runbook, edits) = (edited, edits + 1)
+      if command.options.accepted.contains(where: { ["source", "vet"].contains($0.step) }) { vettedTags.insert(edited.tag) }
     }
     for host in command.options.without
     where leftBehind.insert(host).inserted && !(runbook.has(.dispensable) && host == unreachable) {
@@ -49,6 +55,11 @@ struct GuardOracle {
       case .requirementHeld(let site):
         held.insert(site)
         return []
+      case .vetted(let tag):
+        vettedTags.insert(tag)
+        return []
+      case .action(let site) where !vettedTags.contains(runbook.tag):
+        return ["\(site) ran although nothing has vetted \(runbook.tag)"]
       case .action(let site):
         return guards.filter { !isPassed($0, for: site) }.map {
           "\(site) ran without its guard \($0.name)"

@@ -37,6 +37,7 @@ package struct GuardTrial {
   private init(seed: UInt64, cheat: Cheat?) throws {
     var choices = Choices(scrambling: seed &* 5)
     var runbook = EffectRunbook(seed: seed, without: [.asks, .runContinues, .lock, .yieldingLock])
+    runbook.prelude = GuardOracle.prelude
     let places: [Set<EffectForm>] = [[], [.local], [.onOneHost]]
     let guards = [
       EffectRunbook.Step(
@@ -90,19 +91,22 @@ package struct GuardTrial {
         .map(\.id))
   }
 
-  private func correctInput(in command: inout EffectCommand, _ state: RunState) {
+  private mutating func correctInput(in command: inout EffectCommand, _ state: RunState) {
     var edited = runbook
     edited.tag = runbook.tag + "x"
     guard let compiled = try? edited.compile() else { return }
-    func review(accepting names: [TaskName]) -> AdoptionReview {
+    func review(accepting names: [TaskName], repeating: [TaskName] = []) -> AdoptionReview {
       AdoptionReview(
         state, plan: compiled.plan, binding: compiled.binding, sources: [:],
-        rerun: command.options.rerun, accepted: names,
+        rerun: command.options.rerun + repeating, accepted: names,
         without: command.options.without, by: "test")
     }
-    let accepted = review(accepting: []).undecided.flatMap(\.tasks).map { TaskName($0.description) }
-    let settled = review(accepting: accepted)
+    let open = review(accepting: []).undecided.flatMap(\.tasks).map { TaskName($0.description) }
+    let repeated = choices.chance(3, in: 4) ? open.filter { ["source", "vet"].contains($0.step) } : []
+    let accepted = open.filter { !repeated.contains($0) }
+    let settled = review(accepting: accepted, repeating: repeated)
     if settled.isSettled {
+      command.options.rerun += repeated
       (command.runbook, command.options.review, command.options.accepted) = (
         edited, settled, accepted
       )

@@ -28,6 +28,8 @@ struct ProposalLedger: Codable, Sendable {
   private var hasActed: Bool = false
   /// Unlike an action, this excuses no change that a later owner finds.
   private var hasMeasured: Bool = false
+  /// That action is an earlier owner's, and may have ended long ago.
+  private(set) var wasUnwatched: Bool = false
   /// Grows with each such action.
   private(set) var localActions: Int = 0
   /// How many edits there were when a step, phase or loop was last decided; absent before the first.
@@ -48,23 +50,24 @@ struct ProposalLedger: Codable, Sendable {
 
   mutating func noteMeasuring() { (hasMeasured, localActions) = (true, localActions + 1) }
 
-  mutating func forgetMeasuring() { hasMeasured = false }
+  mutating func changeOwner() { (hasMeasured, wasUnwatched) = (false, hasActed) }
 
   /// Returns the files that someone else has changed.
   ///
   /// - Parameter isBuilding: an action on this machine is in flight.
-  mutating func read(_ checksums: [String: String], _ reading: FileReading, isBuilding: Bool)
+  /// - Parameter doubted: files whose change no action excuses.
+  mutating func read(_ checksums: [String: String], _ reading: FileReading, isBuilding: Bool, doubted: Set<String>)
     -> [String]
   {
     var changed: [String] = []
     for (path, checksum) in checksums.sorted(by: { $0.key < $1.key }) {
-      guard let old = files.updateValue(checksum, forKey: path), old != checksum, !mayHaveBuilt
+      guard let old = files.updateValue(checksum, forKey: path), old != checksum, !mayHaveBuilt || doubted.contains(path) && !old.isEmpty
       else { continue }
       edits.append(.file(path, wasMissing: old.isEmpty))
       if !old.isEmpty { changed.append(path) }
     }
     if reading == .preview { isPreviewed = true }
-    if reading != .upload { (hasActed, hasMeasured) = (isBuilding, false) }
+    if reading != .upload { (hasActed, hasMeasured, wasUnwatched) = (isBuilding, false, false) }
     return changed
   }
 

@@ -1,0 +1,123 @@
+"""A guard that has passed for one input or file says nothing about another."""
+
+import re
+
+from peers import Host
+from served import REPRISE, Place, ServedTest, eventually
+
+GATE = "step gate { check `test -e open` }"
+PAY = 'step pay { run `echo "$amount" > paid` no rollback "a test" }'
+COUNT = 'step count { output rows: int from `echo "$amount"` }'
+SMALL = 'shell `small() { test "$amount" -le 100; }; other() { true; }`'
+ASK = 'confirm "Go?" by "dba"'
+CORRECT = ("resume", "work", "--adopt", "--yes", "--input=amount=900")
+LOGIN = ("--identity=key", "--known-hosts=known")
+
+
+class CorrectedGuards(ServedTest):
+    def file(self, name):
+        return self.place.runbooks / name
+
+    def stop_at_gate(self, steps, *options):
+        self.place.write("work", "input amount = 5 " + steps)
+        self.place.reprise("run", "work", *options, status=1)
+        self.file("open").touch()
+
+    def become_dba(self):
+        self.place.environment["REPRISE_TOKEN"] = self.place.reprise("invite", "dba", "--token").strip()
+
+    def test_a_requirement_or_question_is_passed_again(self):
+        copy = 'step copy { output size: int from `echo "$rows"` }'
+        for steps, named, status in (
+            (f"{COUNT} step cap {{ require rows <= 100 }}", ["count", "cap"], 1),
+            (f"{COUNT} {copy} step cap {{ check size <= 100 }}", ["count", "copy", "cap"], 1),
+            (f"{SMALL} step idle {{ require `other` }} step cap {{ require `small` }}", ["cap"], 1),
+            (f"{SMALL} step cap {{ require `small` run `date` rollback `date` }}", ["cap"], 1),
+            (f"{COUNT} step cap when rows > 100 {{ require `false` }}", ["count"], 1),
+            (f'{COUNT} step go when rows > 100 {{ confirm "Go?" }}', ["count"], 75),
+            (f'{COUNT} phase big when rows > 100 {{ step go {{ confirm "Go?" }} }}', ["count"], 75),
+        ):
+            self.place = Place(self)
+            self.stop_at_gate(f"{steps} {GATE} {PAY}")
+            offered = re.findall(r"--rerun (\w+)", self.place.reprise(*CORRECT, status=75))
+            self.place.reprise(*CORRECT, *(f"--rerun={step}" for step in offered), status=status)
+            self.assertEqual((offered, self.file("paid").exists()), (named, False), steps)
+
+    def test_accepting_it_by_name_goes_on(self):
+        self.stop_at_gate(f"{SMALL} step cap {{ require `small` }} {GATE} {PAY}")
+        self.place.reprise(*CORRECT, "--accept=cap")
+        self.assertEqual(self.file("paid").read_text(), "900\n")
+
+    def test_a_retry_waits_for_the_requirement(self):
+        self.place.write(
+            "work",
+            """input amount = 5 shell `pay() { test -e open; echo "$amount" > paid; }`
+            step cap { require `test "$amount" -le 100` }
+            step pay { run `pay` retry 100 every 5s no rollback "a test" }""",
+        )
+        engine = self.place.spawn(REPRISE, "run", "work")
+        eventually(lambda: "retryScheduled" in self.place.reprise("history", "--events", "--json", status=None))
+        engine.kill()
+        engine.wait()
+        self.file("open").touch()
+        self.place.reprise(*CORRECT, "--rerun=cap", status=1)
+        self.assertFalse(self.file("paid").exists())
+
+    def propose_file(self, steps):
+        self.file("app.conf").write_text("good\n")
+        self.place.write("work", f'{steps} step put {{ upload "app.conf" to "{self.file("live")}" }}')
+        self.become_dba()
+        self.place.reprise("run", "work", status=75)
+
+    def test_a_changed_file_is_checked_again(self):
+        lint = "require `grep -q good app.conf`"
+        for steps in f"step lint {{ {lint} }} step go {{ {ASK} }}", f"step go {{ {lint} {ASK} }}":
+            self.place = Place(self)
+            self.propose_file(steps)
+            self.file("app.conf").write_text("broken\n")
+            self.place.reprise("resume", "work", status=75)
+            self.place.reprise("resume", "work", "--yes", status=1)
+            self.assertFalse(self.file("live").exists())
+            self.file("app.conf").write_text("good again\n")
+            self.place.reprise("resume", "work", "--yes")
+            self.assertEqual(self.file("live").read_text(), "good again\n")
+
+    def test_a_kill_during_an_unrelated_action_excuses_no_change(self):
+        wait = "touch held; while [ -e held ]; do sleep 0.1; done"
+        self.propose_file(f'step go {{ {ASK} }} step backup {{ run `{wait}` no rollback "a test" }}')
+        engine = self.place.spawn(REPRISE, "resume", "work", "--approve=go")
+        eventually(self.file("held").exists)
+        engine.kill()
+        engine.wait()
+        self.file("held").unlink()
+        self.file("app.conf").write_text("pulled\n")
+        self.place.reprise("resume", "work", status=75)
+        self.assertFalse(self.file("live").exists())
+
+    def hosts(self):
+        Host(self.place, "web"), Host(self.place, "db")
+        return 'inventory "hosts.ini" hosts both where name != "" step look on both { check `true` }'
+
+    def test_a_question_that_an_input_rules_out_is_not_blamed_on_the_limit(self):
+        hosts = self.hosts()
+        for question in (
+            f"step go {{ unless amount < 100 {ASK} }}",
+            f"phase big when amount > 100 {{ step go {{ unless `false` {ASK} }} }}",
+        ):
+            self.place.write("work", f"input amount = 5 {hosts} {question} {PAY}")
+            self.place.reprise("run", "work", "--limit=web", *LOGIN)
+            self.file("paid").unlink()
+
+    def test_the_advice_after_a_correction_keeps_the_limit(self):
+        steps = f"{COUNT} step go when rows > 100 {{ {ASK} }} {self.hosts()} {GATE} {PAY}"
+        self.stop_at_gate(steps, "--limit=web", *LOGIN)
+        closing = self.place.reprise(*CORRECT, "--accept=count", status=1)
+        self.assertRegex(closing, "reprise run .*--limit web")
+
+    def test_a_named_question_is_not_lost_with_all_its_batches(self):
+        question = f'hosts db is "db" rolling db by 1 {{ step go on db {{ {ASK} }} }}'
+        self.stop_at_gate(f"{self.hosts()} {GATE} {question} {PAY}", *LOGIN)
+        self.place.reprise("resume", "work", "--without=db", status=1)
+        self.assertFalse(self.file("paid").exists())
+        self.place.reprise("resume", "work", "--override=missed-step")
+        self.assertTrue(self.file("paid").exists())

@@ -1,0 +1,83 @@
+/// Finds the guards that rest on a corrected input without naming it. An adoption treats them as changed, so each is
+/// passed again or accepted by name. If `amount` changes, that holds for `cap` and, because it feeds `cap`, for `copy`:
+///
+///     step count { output rows: int from `count $amount` }
+///     step copy { output size: int from `size $rows` }
+///     step cap { require size <= 100 }
+///
+/// `DueQuestions` has stricter rules for the conditions of named approvers.
+struct DependentGuards {
+  /// In the order of the plan.
+  private(set) var steps: [StepPath] = []
+  /// The phases around a guard whose `when` rests on the input.
+  private(set) var phases: Set<String> = []
+
+  private let state: RunState
+  private let inputs: Set<String>
+  /// For each step whose outputs may differ now, the steps through which the input reaches it, and itself.
+  private var routes: [StepPath: Set<StepPath>] = [:]
+
+  /// - Parameter state: any state with the new plan and binding.
+  init(from old: Binding, to state: RunState) {
+    self.state = state
+    inputs = Set(state.binding.inputs.filter { old.inputs[$0.key] ?? $0.value != $0.value }.keys)
+    if inputs.isEmpty { return }
+    var needed: Set<StepPath> = []
+    for step in state.index.steps {
+      let whole = route(to: names(readBy: step), in: step.environment)?.union([step.path])
+      if !step.outputs.isEmpty { routes[step.path] = whole }
+      if step.changesHost || step.question != nil {
+        needed.formUnion(route(to: names(readBy: step.onlyGuards), in: step.environment)?.union([step.path]) ?? [])
+      } else if step.isGuard {
+        needed.formUnion(whole ?? [])
+      }
+      if step.isGuard, step.answerers == nil { needed.formUnion(routes(toPhasesAround: step)) }
+    }
+    steps = state.index.steps.map(\.path).filter(needed.contains)
+  }
+
+  private mutating func routes(toPhasesAround step: Step) -> Set<StepPath> {
+    var needed: Set<StepPath> = []
+    let index = state.index
+    for id in sequence(first: index.node(of: step.path) ?? index.root, next: { index[$0].parent }).dropFirst() {
+      guard !index.isAlternative(id), let (when, environment) = index[id].when,
+        let route = route(to: Set(when.names), in: environment)
+      else { continue }
+      phases.insert(index[id].name)
+      needed.formUnion(route)
+    }
+    return needed
+  }
+
+  private func names(readBy step: Step) -> Set<String> {
+    let table = state.plan.environments[step.environment]
+    let (reads, known) = (StepReads(step, table), Set(table.meanings.keys.flatMap(NameTable.forms)))
+    return known.filter { reads.reads($0, evenWithFallback: true) }.union(reads.readByScripts(known, in: state.plan))
+      .union((step.requires + step.unless + step.checks).flatMap(\.names))
+      .union([step.when, step.condition].flatMap { $0?.names ?? [] })
+  }
+
+  /// Nil if no corrected input reaches these names.
+  private func route(to names: Set<String>, in environment: Int) -> Set<StepPath>? {
+    let through = state.outputs(named: names, in: environment).flatMap(\.writers).compactMap { routes[$0] }
+    let isDirect = names.flatMap { state.plan.environments[environment].meanings[$0]?.pieces ?? [] }.contains {
+      if case .input(let input) = $0 { inputs.contains(input) } else { false }
+    }
+    return isDirect || !through.isEmpty ? Set(through.joined()) : nil
+  }
+}
+
+extension Step {
+  /// It changes nothing, and can keep later steps from running.
+  var isGuard: Bool { !changesHost && (question != nil && askedValue == nil || !requires.isEmpty || !checks.isEmpty) }
+
+  /// The requirements of an action. For a question also its checks and, unless it names approvers, its conditions.
+  fileprivate var onlyGuards: Step {
+    var step = self
+    (step.action, step.validate, step.apply, step.user, step.outputs) = (nil, nil, nil, nil, [])
+    (step.rollback, step.builtInRollbackChecks) = (.notNeeded, nil)
+    if changesHost { step.checks = [] }
+    if !isGuard || answerers != nil { (step.when, step.condition, step.unless) = (nil, nil, []) }
+    return step
+  }
+}
