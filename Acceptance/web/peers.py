@@ -36,7 +36,9 @@ class Host:
             "StrictModes=no",
             "PidFile=none",
         )
-        self.sshd = self.place.spawn("/usr/sbin/sshd", "-Df/dev/null", *(f"-o{s}" for s in settings))
+        self.sshd = self.place.spawn(
+            "/usr/sbin/sshd", "-Df/dev/null", *(f"-o{s}" for s in settings)
+        )
         self.place.test.addCleanup(self.signal, signal.SIGKILL)
         eventually(lambda: is_listening(self.port))
 

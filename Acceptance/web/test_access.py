@@ -47,7 +47,13 @@ ROUTES = {
     # These don't apply to the run, so their confirmation pages lead back to it.
     **{
         ("GET", f"/run/RUN/{path}"): (401, 401, 403, 404, 303, 303)
-        for path in ("stop", "accept?task=go", "rerun?task=go", "skip-rollback?task=go", "continue?without=db")
+        for path in (
+            "stop",
+            "accept?task=go",
+            "rerun?task=go",
+            "skip-rollback?task=go",
+            "continue?without=db",
+        )
     },
     **{("POST", f"/run/RUN/{name}"): write(303) for name in DECISIONS},
     **{("GET", f"/api/run/RUN{path}"): READ for path in ("", "/history", "/events")},
@@ -77,7 +83,11 @@ def roles_for(method, route):
         return set(ROLES)
     if name == "answer":
         return {"approve"}
-    return {"force"} if name in ("accept", "rerun", "skip-rollback", "continue") else {"operate", "force"}
+    return (
+        {"force"}
+        if name in ("accept", "rerun", "skip-rollback", "continue")
+        else {"operate", "force"}
+    )
 
 
 def request_body(path, secret):

@@ -25,7 +25,9 @@ class Awaited(ServedTest):
         (place.directory / "hold").touch()
         self.screen = place.directory / "screen"
         with self.screen.open("w") as file:
-            self.engine = place.spawn(REPRISE, "run", "work", "--identity=key", "--known-hosts=known", stdout=file)
+            self.engine = place.spawn(
+                REPRISE, "run", "work", "--identity=key", "--known-hosts=known", stdout=file
+            )
         eventually(lambda: len(self.files("began.*")) == 2)
         place.serve()
         self.ada = place.invite("ada")
@@ -49,7 +51,12 @@ class Awaited(ServedTest):
         self.assertEqual(run["decisions"][2:], [{"decision": "continue", "without": ["web-2"]}])
         eventually(lambda: "--without web-2" in self.screen.read_text())
         page = self.ada.send("GET", f"/run/{run['run']}").text
-        for view in self.screen.read_text(), self.place.reprise("show"), page, self.chat.text("waits"):
+        for view in (
+            self.screen.read_text(),
+            self.place.reprise("show"),
+            page,
+            self.chat.text("waits"),
+        ):
             self.assertRegex(view, "(?is)no connection to web-2.*giving up in")
         self.assertIn("Continue without web-2", page)
         self.ada.decide(run, "continue", 409, without=["web-1"])
@@ -63,7 +70,9 @@ class Awaited(ServedTest):
         run = self.lose(signal.SIGSTOP)
         self.assertEqual(run["awaitedHosts"][0]["reason"], "it has stopped responding")
         self.place.reprise("resume", "work", "--without=web-1", status=76)
-        self.assertIn("web-2 was left behind", self.place.reprise("resume", "work", "--without=web-2"))
+        self.assertIn(
+            "web-2 was left behind", self.place.reprise("resume", "work", "--without=web-2")
+        )
         self.expect_end("web-1")
 
     def test_a_host_that_has_answered_is_not_left_behind(self):

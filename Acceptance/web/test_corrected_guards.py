@@ -24,7 +24,9 @@ class CorrectedGuards(ServedTest):
         self.file("open").touch()
 
     def become_dba(self):
-        self.place.environment["REPRISE_TOKEN"] = self.place.reprise("invite", "dba", "--token").strip()
+        self.place.environment["REPRISE_TOKEN"] = self.place.reprise(
+            "invite", "dba", "--token"
+        ).strip()
 
     def test_a_requirement_or_question_is_passed_again(self):
         copy = 'step copy { output size: int from `echo "$rows"` }'
@@ -56,7 +58,11 @@ class CorrectedGuards(ServedTest):
             step pay { run `pay` retry 100 every 5s no rollback "a test" }""",
         )
         engine = self.place.spawn(REPRISE, "run", "work")
-        eventually(lambda: "retryScheduled" in self.place.reprise("history", "--events", "--json", status=None))
+        eventually(
+            lambda: (
+                "retryScheduled" in self.place.reprise("history", "--events", "--json", status=None)
+            )
+        )
         engine.kill()
         engine.wait()
         self.file("open").touch()
@@ -65,7 +71,9 @@ class CorrectedGuards(ServedTest):
 
     def propose_file(self, steps):
         self.file("app.conf").write_text("good\n")
-        self.place.write("work", f'{steps} step put {{ upload "app.conf" to "{self.file("live")}" }}')
+        self.place.write(
+            "work", f'{steps} step put {{ upload "app.conf" to "{self.file("live")}" }}'
+        )
         self.become_dba()
         self.place.reprise("run", "work", status=75)
 
@@ -84,7 +92,9 @@ class CorrectedGuards(ServedTest):
 
     def test_a_kill_during_an_unrelated_action_excuses_no_change(self):
         wait = "touch held; while [ -e held ]; do sleep 0.1; done"
-        self.propose_file(f'step go {{ {ASK} }} step backup {{ run `{wait}` no rollback "a test" }}')
+        self.propose_file(
+            f'step go {{ {ASK} }} step backup {{ run `{wait}` no rollback "a test" }}'
+        )
         engine = self.place.spawn(REPRISE, "resume", "work", "--approve=go")
         eventually(self.file("held").exists)
         engine.kill()
@@ -96,7 +106,9 @@ class CorrectedGuards(ServedTest):
 
     def hosts(self):
         Host(self.place, "web"), Host(self.place, "db")
-        return 'inventory "hosts.ini" hosts both where name != "" step look on both { check `true` }'
+        return (
+            'inventory "hosts.ini" hosts both where name != "" step look on both { check `true` }'
+        )
 
     def test_a_question_that_an_input_rules_out_is_not_blamed_on_the_limit(self):
         hosts = self.hosts()

@@ -37,7 +37,9 @@ class WaitingChecks(ServedTest):
             for words in "inconclusive", "exit status 4", "|| exit 1", "check the name":
                 self.assertIn(words, view)
         [check] = ada.api(f"/runs/{run}")["waitingChecks"]
-        self.assertEqual((check["task"], check["exitStatus"], check["found"]), ("act", 4, "no such unit"))
+        self.assertEqual(
+            (check["task"], check["exitStatus"], check["found"]), ("act", 4, "no such unit")
+        )
 
     def test_a_corrected_check_must_hold_and_the_action_runs_once(self):
         self.write("check `true` " + WRONG)
@@ -50,7 +52,10 @@ class WaitingChecks(ServedTest):
         self.write("check `grep -q act log`")
         self.place.reprise("resume", "--adopt", "--yes")
         self.assertEqual(self.log(), ["act", "next"])
-        self.assertNotIn("no such unit", json.dumps(json.loads(self.place.reprise("report", "work", "--format=json"))["tasks"]))
+        self.assertNotIn(
+            "no such unit",
+            json.dumps(json.loads(self.place.reprise("report", "work", "--format=json"))["tasks"]),
+        )
 
     def change_the_action_too(self, check):
         self.write(WRONG)

@@ -7,7 +7,8 @@ import Testing
 
 @Suite("A running run continues without a host")
 struct ContinueWithoutTests {
-  private static let install = "step install on db { run `slow $db` check `up` rollback `-install $db` }"
+  private static let install =
+    "step install on db { run `slow $db` check `up` rollback `-install $db` }"
   private static let drain = "step drain { run `drain $db` rollback at end `enable $db` }"
   private static let start = "step start on db { run `start $db` rollback `-start $db` }"
 
@@ -22,11 +23,15 @@ struct ContinueWithoutTests {
     let world = ChangingWorld()
     let usual = try world.simulate(body)
     var binding = usual.binding
-    for position in binding.hosts.indices { binding.hosts[position].address = binding.hosts[position].name }
+    for position in binding.hosts.indices {
+      binding.hosts[position].address = binding.hosts[position].name
+    }
     var run = Simulation(usual.plan, binding: binding, fleet: usual.fleet)
     run.options.reconnectFor = 60_000
     await run.journal.setWatch { contents, _ in
-      let starts = contents.facts.count { if case .attemptStarted(let id, _) = $0.event { id.host == "db2" } else { false } }
+      let starts = contents.facts.count {
+        if case .attemptStarted(let id, _) = $0.event { id.host == "db2" } else { false }
+      }
       if starts == number { usual.fleet.lose(address: "db2") }
       return true
     }
@@ -38,7 +43,8 @@ struct ContinueWithoutTests {
       try #require(try await run.drive() == .stopped(.hostUnreachable(["db2"])))
     }
     let ends = [try await run.drive(ResumeOptions(without: ["db2"])), try await run.rollBack()]
-    return Result(ends: ends, actions: world.log.sorted(), leftBehind: await run.state.hostsLeftBehind)
+    return Result(
+      ends: ends, actions: world.log.sorted(), leftBehind: await run.state.hostsLeftBehind)
   }
 
   @Test(

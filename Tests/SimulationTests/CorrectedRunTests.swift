@@ -204,9 +204,11 @@ struct CorrectedRunTests {
       step go when n != "" { \(Self.ask) } \(Self.pay)
       """
     }
-    let (_, run) = try await Simulation.killed({ (world, try world.simulate(text(5))) }, after: {
-      if case .probeAnswered = $0 { true } else { false }
-    })
+    let (_, run) = try await Simulation.killed(
+      { (world, try world.simulate(text(5))) },
+      after: {
+        if case .probeAnswered = $0 { true } else { false }
+      })
     #expect(try await ending(run, .init(review: run.review(text(900)))) == .needsOverride)
     #expect(world.log == [])
   }

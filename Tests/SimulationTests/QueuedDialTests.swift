@@ -41,7 +41,8 @@ struct QueuedDialTests {
       resuming: await run.state, ResumeOptions(approving: ["go"]),
       by: .init(process: 1, epoch: 2, operator: "test", now: run.clock.now()))
     let driver = RunDriver(
-      opening: opening, journal: run.journal, transport: QueuingTransport(run: run), clock: run.clock,
+      opening: opening, journal: run.journal, transport: QueuingTransport(run: run),
+      clock: run.clock,
       commands: AsyncStream { $0.finish() })
     let end = try await OneThread.run { await driver.drive() }
     #expect(end == .journalFailed(.outdated(run: "sim", detail: "db2 has recorded that it ended")))

@@ -6,7 +6,8 @@ import Testing
 
 @Suite("Logging in to many hosts")
 struct ConcurrentLoginTests {
-  private static let mark = #"step mark on all { run `echo x >> "$marks/$host"` no rollback "a test" }"#
+  private static let mark =
+    #"step mark on all { run `echo x >> "$marks/$host"` no rollback "a test" }"#
 
   private func list(_ ports: [Int], in site: Site) throws {
     let rows = ports.enumerated().map { "n\($0)\t127.0.0.1\t\($1)\n" }
@@ -37,6 +38,7 @@ struct ConcurrentLoginTests {
 
   @Test(arguments: ["0", "129", "many"]) func aBadLimitIsRefused(_ text: String) async throws {
     let ended = try await Workplace().shell("REPRISE_LOGINS=\(text) \"$reprise\" run hello 2>&1")
-    #expect(ended.status == 64 && ended.text.contains("REPRISE_LOGINS must be a number from 1 to 128"))
+    #expect(
+      ended.status == 64 && ended.text.contains("REPRISE_LOGINS must be a number from 1 to 128"))
   }
 }

@@ -93,7 +93,9 @@ import RunbookSystem
       store: store, run: id, patience: Self.patience, epoch: state.owner.epoch)
     if case .continueWithout(let hosts) = decision {
       // An editor is recorded with a machine, since a name may itself contain `@`.
-      switch try await request.make(.continueWithout(hosts), by: person + "@" + Person.current.machine) {
+      switch try await request.make(
+        .continueWithout(hosts), by: person + "@" + Person.current.machine)
+      {
       case .taken: return .recorded
       case .none: return .pending
       case .refused, .ownerLeft: throw Refusal.stale

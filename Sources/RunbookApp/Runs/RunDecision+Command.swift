@@ -12,7 +12,8 @@ extension RunDecision {
     case .skipRollback(let task):
       return all.contains { $0.name == name } && !task.fitting(state.skippableRollbacks).isEmpty
     case .resume, .resumeOnAllHosts: return all.contains { $0.name == name }
-    case .continueWithout(let hosts): return all.contains(.stop) && state.mayContinue(without: hosts)
+    case .continueWithout(let hosts):
+      return all.contains(.stop) && state.mayContinue(without: hosts)
     case .stop, .cancel, .rollback, .close: return all.contains(self)
     case .without(_, let decision): return decision.applies(to: run, state)
     }
@@ -39,7 +40,8 @@ extension RunDecision {
     case .resumeOnAllHosts: return [name]
     case .accept(let task), .rerun(let task), .skipRollback(let task):
       return ["resume", "--\(name)=\(task)"] + limit
-    case .continueWithout(let hosts): return Self.without(hosts, .resume(ignoresDrift: false)).arguments(for: state)
+    case .continueWithout(let hosts):
+      return Self.without(hosts, .resume(ignoresDrift: false)).arguments(for: state)
     case .without(let hosts, let decision):
       return decision.arguments(for: state) + hosts.map { "--without=" + $0 }
     }

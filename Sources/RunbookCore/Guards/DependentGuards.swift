@@ -27,7 +27,8 @@ struct DependentGuards {
       let whole = route(to: names(readBy: step), in: step.environment)?.union([step.path])
       if !step.outputs.isEmpty { routes[step.path] = whole }
       if step.changesHost || step.question != nil {
-        needed.formUnion(route(to: names(readBy: step.onlyGuards), in: step.environment)?.union([step.path]) ?? [])
+        needed.formUnion(
+          route(to: names(readBy: step.onlyGuards), in: step.environment)?.union([step.path]) ?? [])
       } else if step.isGuard {
         needed.formUnion(whole ?? [])
       }
@@ -39,7 +40,9 @@ struct DependentGuards {
   private mutating func routes(toPhasesAround step: Step) -> Set<StepPath> {
     var needed: Set<StepPath> = []
     let index = state.index
-    for id in sequence(first: index.node(of: step.path) ?? index.root, next: { index[$0].parent }).dropFirst() {
+    for id in sequence(first: index.node(of: step.path) ?? index.root, next: { index[$0].parent })
+      .dropFirst()
+    {
       guard !index.isAlternative(id), let (when, environment) = index[id].when,
         let route = route(to: Set(when.names), in: environment)
       else { continue }
@@ -52,24 +55,31 @@ struct DependentGuards {
   private func names(readBy step: Step) -> Set<String> {
     let table = state.plan.environments[step.environment]
     let (reads, known) = (StepReads(step, table), Set(table.meanings.keys.flatMap(NameTable.forms)))
-    return known.filter { reads.reads($0, evenWithFallback: true) }.union(reads.readByScripts(known, in: state.plan))
-      .union((step.requires + step.unless + step.checks).flatMap(\.names))
-      .union([step.when, step.condition].flatMap { $0?.names ?? [] })
+    return known.filter { reads.reads($0, evenWithFallback: true) }.union(
+      reads.readByScripts(known, in: state.plan)
+    )
+    .union((step.requires + step.unless + step.checks).flatMap(\.names))
+    .union([step.when, step.condition].flatMap { $0?.names ?? [] })
   }
 
   /// Nil if no corrected input reaches these names.
   private func route(to names: Set<String>, in environment: Int) -> Set<StepPath>? {
-    let through = state.outputs(named: names, in: environment).flatMap(\.writers).compactMap { routes[$0] }
-    let isDirect = names.flatMap { state.plan.environments[environment].meanings[$0]?.pieces ?? [] }.contains {
-      if case .input(let input) = $0 { inputs.contains(input) } else { false }
+    let through = state.outputs(named: names, in: environment).flatMap(\.writers).compactMap {
+      routes[$0]
     }
+    let isDirect = names.flatMap { state.plan.environments[environment].meanings[$0]?.pieces ?? [] }
+      .contains {
+        if case .input(let input) = $0 { inputs.contains(input) } else { false }
+      }
     return isDirect || !through.isEmpty ? Set(through.joined()) : nil
   }
 }
 
 extension Step {
   /// It changes nothing, and can keep later steps from running.
-  var isGuard: Bool { !changesHost && (question != nil && askedValue == nil || !requires.isEmpty || !checks.isEmpty) }
+  var isGuard: Bool {
+    !changesHost && (question != nil && askedValue == nil || !requires.isEmpty || !checks.isEmpty)
+  }
 
   /// The requirements of an action. For a question also its checks and, unless it names approvers, its conditions.
   fileprivate var onlyGuards: Step {

@@ -75,7 +75,8 @@ struct DueQuestions {
     return .decision(
       "the change of \(corrected.map { "`\($0)`" }.joined(separator: ", ")) may need the approval "
         + "\(questions.joined(separator: ", ")), which this run can no longer ask for"
-        + (state.proposedFiles.keys.contains(where: corrected.contains) ? "; if the run builds that file, do so with `run`" : ""))
+        + (state.proposedFiles.keys.contains(where: corrected.contains)
+          ? "; if the run builds that file, do so with `run`" : ""))
   }
 
   private mutating func note(_ needs: [Need], of question: StepPath, isApproved: Bool) {

@@ -76,10 +76,13 @@ extension RunState {
   /// without its hosts.
   private func stepsWithoutHosts(before id: TaskID, _ step: Step) -> [StepPath] {
     let hasDroppedHosts = abandonedHosts.values.contains(DispensableHosts.decider)
-    guard hasLostHosts, hasDroppedHosts || !index.pointsOfNoReturn.isEmpty || !index.namedQuestions.isEmpty else { return [] }
+    guard hasLostHosts,
+      hasDroppedHosts || !index.pointsOfNoReturn.isEmpty || !index.namedQuestions.isEmpty
+    else { return [] }
     return steps.keys.filter {
       (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)
-        || index.part(of: $0.path) { $0.answerers } != nil || hasDroppedHosts && isMeantForDroppedHost($0))
+        || index.part(of: $0.path) { $0.answerers } != nil
+        || hasDroppedHosts && isMeantForDroppedHost($0))
         && hasNoHostLeft($0) && index.follows(id.instance, $0)
         && !isUndone(TaskID($0.path, batch: $0.batch))
     }.map(\.path)

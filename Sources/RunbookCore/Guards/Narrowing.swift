@@ -49,13 +49,19 @@ package struct Narrowing {
     func value(_ expression: Expression, _ environment: Int) -> Value? {
       expression.evaluate { reference in
         guard case .name(let name) = reference else { return nil }
-        return state.plan.environments[environment].meanings[name]?.value(given: state.binding.inputs)
+        return state.plan.environments[environment].meanings[name]?.value(
+          given: state.binding.inputs)
       }
     }
     return nodes(around: step.path).compactMap(\.when).contains { value($0, $1) == .bool(false) }
-      || step.requires.isEmpty && step.unless.contains {
-        if case .expression(let expression) = $0.subject { value(expression, step.environment) == .bool(!$0.isNegated) } else { false }
-      }
+      || step.requires.isEmpty
+        && step.unless.contains {
+          if case .expression(let expression) = $0.subject {
+            value(expression, step.environment) == .bool(!$0.isNegated)
+          } else {
+            false
+          }
+        }
   }
 
   /// Whether the run has come to the step, or to a `rolling` around it that has no batch.

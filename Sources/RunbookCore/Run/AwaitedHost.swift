@@ -14,7 +14,9 @@ extension RunState {
   /// The hosts that a running run can be told to continue without.
   package var hostsToContinueWithout: [String] {
     // An owner of an earlier release awaits no host, and would not understand the request.
-    guard outcome == nil, owner.stopReason == nil, closedBy == nil, owner.hasAwaited else { return [] }
+    guard outcome == nil, owner.stopReason == nil, closedBy == nil, owner.hasAwaited else {
+      return []
+    }
     return (owner.awaited.keys.compactMap(\.name) + abandonable).sorted()
   }
 

@@ -29,7 +29,8 @@ package struct WaitingCheck: Sendable {
   }
 
   package static func all(in state: RunState) -> [WaitingCheck] {
-    state.tasks { $0.outcome == nil || $0.isAskingUndo }.compactMap { WaitingCheck($0, in: state) }.sorted { $0.task.id.description < $1.task.id.description }
+    state.tasks { $0.outcome == nil || $0.isAskingUndo }.compactMap { WaitingCheck($0, in: state) }
+      .sorted { $0.task.id.description < $1.task.id.description }
   }
 }
 

@@ -58,7 +58,10 @@ enum TaskRollback {
       return .active
     case .polling(let since, let first):
       // A later check without a `within` of its own shares that of the one that was waited for first.
-      let position = task.failedCheck.flatMap { step.rollbackChecks.dropFirst($0).first?.within == nil ? nil : $0 } ?? first
+      let position =
+        task.failedCheck.flatMap {
+          step.rollbackChecks.dropFirst($0).first?.within == nil ? nil : $0
+        } ?? first
       return poll(id, step, task, since: since, at: position, settling: nil, &pass)
     case .settling(let since, let doubt):
       return poll(id, step, task, since: since, at: task.failedCheck ?? 0, settling: doubt, &pass)

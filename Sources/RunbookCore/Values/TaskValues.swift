@@ -43,7 +43,10 @@ package struct TaskValues {
   /// again, behind the guards that run again.
   var predatesCorrection: Bool {
     let edits = state.proposalEdits
-    return !edits.isEmpty && edits.dropFirst(state.tasks[id]?.editsAtStart ?? 0).contains { if case .inputs = $0 { true } else { false } }
+    return !edits.isEmpty
+      && edits.dropFirst(state.tasks[id]?.editsAtStart ?? 0).contains {
+        if case .inputs = $0 { true } else { false }
+      }
   }
 
   /// Whether an adoption has put the task's step into a phase whose `when` is false.

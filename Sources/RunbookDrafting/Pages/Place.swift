@@ -29,8 +29,12 @@ enum Place: CaseIterable {
         moves.contains(previous) && ["to", "into"].contains(word)
         || previous == "log" && word == "into"
       let isAs: Bool = ["as", "become", "que"].contains(word)
-      let isAgent: Bool = previous == "repeat" && word == "for" || (orders + ["done"]).contains(previous) && word == "by"
-      guard isMove || isAs || isAgent || prepositions.contains(word) || word == "locally" else { return nil }
+      let isAgent: Bool =
+        previous == "repeat" && word == "for"
+        || (orders + ["done"]).contains(previous) && word == "by"
+      guard isMove || isAs || isAgent || prepositions.contains(word) || word == "locally" else {
+        return nil
+      }
       if words[index...index + 2].contains(where: local.contains) { return isRemote ? .host : nil }
       if isRemote, local.contains(words[index + 3]) { return .host }
       if let end = (index + 1...index + 4).first(where: { nouns[words[$0]] != nil }) {

@@ -105,7 +105,8 @@ final class AttemptTracker {
         StatusRequest(
           key: key, outputOffset: output.offset(attempt.output, isOver: follower.isOver),
           errorOffset: output.offset(attempt.error, isOver: follower.isOver),
-          logOffset: attempt.logOffset, asksAlive: follower.asksAlive, isAfterEnd: follower.isOver)))
+          logOffset: attempt.logOffset, asksAlive: follower.asksAlive, isAfterEnd: follower.isOver))
+    )
   }
 
   /// The hosts that have not answered a status request in time.

@@ -219,11 +219,14 @@ final class HostConnections {
 
   /// Milliseconds for which the host is tried.
   func patience(for host: Target) -> Int {
-    isKnown(host) ? context.options.reconnectFor : min(context.options.reconnectFor, Self.firstContact)
+    isKnown(host)
+      ? context.options.reconnectFor : min(context.options.reconnectFor, Self.firstContact)
   }
 
   /// Why the last try has failed, and when the host is given up.
-  func lastFailure(of host: Target) -> (reason: String, until: Timestamp)? { connecting[host]?.lastFailure }
+  func lastFailure(of host: Target) -> (reason: String, until: Timestamp)? {
+    connecting[host]?.lastFailure
+  }
 
   /// Sends the host nothing further. The result of a try that is underway is ignored.
   func leaveBehind(_ host: Target) {

@@ -14,7 +14,10 @@ final class OperatorInbox {
   private let attempts: AttemptTracker
   private let inquiries: InquiryTracker
 
-  init(_ context: DriverContext, _ run: RunRecorder, _ hosts: HostConnections, _ attempts: AttemptTracker, _ inquiries: InquiryTracker) {
+  init(
+    _ context: DriverContext, _ run: RunRecorder, _ hosts: HostConnections,
+    _ attempts: AttemptTracker, _ inquiries: InquiryTracker
+  ) {
     self.context = context
     self.run = run
     self.hosts = hosts
@@ -97,7 +100,9 @@ final class OperatorInbox {
     guard run.state.outcome == nil, run.end == nil else { return }
     guard run.state.mayContinue(without: names) else { return refusedRequests.append(request.id) }
     let running = run.state.inFlight
-    for event in run.state.abandoning(names, by: request.by) { run.record(event, request: request.id) }
+    for event in run.state.abandoning(names, by: request.by) {
+      run.record(event, request: request.id)
+    }
     for name in names { hosts.leaveBehind(.host(name)) }
     attempts.forget(running.subtracting(run.state.inFlight))
     inquiries.forgetLeftBehind()

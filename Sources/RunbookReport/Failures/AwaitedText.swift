@@ -11,7 +11,9 @@ struct AwaitedText {
   private static let mostReasons: Int = 6
 
   func lines(now: Timestamp) -> [Line] {
-    let groups = Dictionary(grouping: state.awaitedHosts) { state.withoutPlace($0.reason, of: $0.host) }
+    let groups = Dictionary(grouping: state.awaitedHosts) {
+      state.withoutPlace($0.reason, of: $0.host)
+    }
     return groups.sorted { $0.key < $1.key }.prefix(Self.mostReasons).map { reason, hosts in
       var line = Line()
       line.append(ShownState.failed.glyph)
@@ -22,7 +24,9 @@ struct AwaitedText {
   }
 
   static func countdown(to end: Timestamp, now: Timestamp) -> String {
-    end > now ? "giving up in " + DurationText.elapsed(end.milliseconds - now.milliseconds + 999) : "last try"
+    end > now
+      ? "giving up in " + DurationText.elapsed(end.milliseconds - now.milliseconds + 999)
+      : "last try"
   }
 
   var offer: [Line] { NextCommands.continuing(state).map(offer) ?? [] }

@@ -41,7 +41,9 @@ package struct NextCommands: Sendable {
     case .failed:
       if state.lacksApproval {
         main = .startAgain(on: nil)
-      } else if state.binding.lost != nil, state.neededOverrides.contains(where: { $0 == .skippedGuard || $0 == .shortList }) {
+      } else if state.binding.lost != nil,
+        state.neededOverrides.contains(where: { $0 == .skippedGuard || $0 == .shortList })
+      {
         main = .startAgain(on: [])
       } else {
         main = state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume

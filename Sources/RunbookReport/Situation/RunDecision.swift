@@ -71,7 +71,8 @@ package enum RunDecision: Hashable, Sendable {
   package var task: TaskName? {
     switch self {
     case .accept(let task), .rerun(let task), .skipRollback(let task): task
-    case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close, .without, .continueWithout: nil
+    case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close, .without, .continueWithout:
+      nil
     }
   }
 
@@ -102,7 +103,8 @@ package enum RunDecision: Hashable, Sendable {
     if let owner {
       if owner.isStopped { return [] }
       let lost = owner.process == state.owner.process ? state.hostsToContinueWithout : []
-      return (state.cancelledBy == nil ? [.stop, .cancel] : [.stop]) + choices(among: lost).map(continueWithout)
+      return (state.cancelledBy == nil ? [.stop, .cancel] : [.stop])
+        + choices(among: lost).map(continueWithout)
     }
     if state.copiedTo != nil { return [] }
     var decisions: [RunDecision] = []

@@ -17,7 +17,8 @@ extension WaitingCheck {
     guard isInconclusive, let step = state.index.step(task.id.step) else { return nil }
     let own = check.remedy.map { state.text($0, for: task.id, environment: step.environment) }
     let rewrite = CheckText.translation(check, answer).map {
-      words("if \(answer.status) means no, write ", "si \(answer.status) veut dire non, écrire ") + $0
+      words("if \(answer.status) means no, write ", "si \(answer.status) veut dire non, écrire ")
+        + $0
     }
     return [own, rewrite].compactMap(\.self).unlessEmpty?.joined(separator: "; ")
   }
@@ -36,7 +37,9 @@ struct WaitingText {
 
   func lines(_ checks: [WaitingCheck], now: Timestamp) -> [Line] {
     let groups = Dictionary(grouping: checks, by: \.likeness)
-    let lines = groups.keys.sorted().prefix(Self.mostGroups).flatMap { block(groups[$0] ?? [], now) }
+    let lines = groups.keys.sorted().prefix(Self.mostGroups).flatMap {
+      block(groups[$0] ?? [], now)
+    }
     guard checks.contains(where: \.isInconclusive) else { return lines }
     let command = commands.stop(state.runID) + " && " + commands.text(of: .resumeAdopting, state)
     return lines + Line("If the check is wrong, edit it, then:  ").ending(with: command)

@@ -57,7 +57,9 @@ import RunbookReport
     let body = try JSONBody(visit, fields: fields)
     let options = try Set(possible.filter { try body.flag($0.rawValue) })
     let seen = try body.required("seen")
-    if name == "continue", try body.strings("without").isEmpty { throw JSONBody.invalid("`without` is required.") }
+    if name == "continue", try body.strings("without").isEmpty {
+      throw JSONBody.invalid("`without` is required.")
+    }
     guard
       let decision = try RunDecision(
         name: name, task: takesTask ? body.required("task") : nil, options: options,

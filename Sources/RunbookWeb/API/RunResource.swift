@@ -28,7 +28,9 @@ struct RunResource: Encodable {
         Failure($0, result: situation.result)
       },
       awaitedHosts: situation.awaitedHosts.map {
-        Awaited(host: $0.host.name, reason: $0.reason, since: $0.since.rfc3339, deadline: $0.until.rfc3339)
+        Awaited(
+          host: $0.host.name, reason: $0.reason, since: $0.since.rfc3339, deadline: $0.until.rfc3339
+        )
       },
       waitingChecks: situation.waitingChecks.prefix(Self.mostFailures).map { Waiting($0, state) },
       notUndoneYet: situation.stillChanged.temporary.map(\.description),
@@ -155,8 +157,12 @@ struct RunResource: Encodable {
     let deadline: String
 
     init(_ waiting: WaitingCheck, _ state: RunState) {
-      (task, check, isRollback) = (waiting.task.id.description, waiting.check.text, waiting.isRollback)
-      (exitStatus, isInconclusive, found) = (waiting.answer.status, waiting.isInconclusive, waiting.found)
+      (task, check, isRollback) = (
+        waiting.task.id.description, waiting.check.text, waiting.isRollback
+      )
+      (exitStatus, isInconclusive, found) = (
+        waiting.answer.status, waiting.isInconclusive, waiting.found
+      )
       remedy = waiting.remedy(in: state, ReportWords(.en))
       deadline = waiting.deadline.rfc3339
     }

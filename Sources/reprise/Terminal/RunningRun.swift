@@ -15,7 +15,9 @@ import RunbookSystem
   func proceed(without hosts: [String]) async throws -> ExitStatus? {
     guard let owner = summary.owner else { return nil }
     let state = try await store.state(of: summary.id)
-    guard !owner.isStopped, !summary.isBeingTakenOver(state) else { throw summary.isOwned(by: owner) }
+    guard !owner.isStopped, !summary.isBeingTakenOver(state) else {
+      throw summary.isOwned(by: owner)
+    }
     let request = OwnerRequest(store: store, run: summary.id, epoch: state.owner.epoch)
     let answer: OwnerRequest.Answer =
       state.mayContinue(without: hosts)
@@ -28,7 +30,9 @@ import RunbookSystem
       say("Nothing was changed: run \(summary.id) is not waiting for \(Words.list(others)).")
       throw summary.isOwned(by: owner)
     case .none:
-      say("Process \(owner.process) has not responded yet, and may still leave \(Words.list(hosts)) behind.")
+      say(
+        "Process \(owner.process) has not responded yet, and may still leave \(Words.list(hosts)) behind."
+      )
       return .stopped
     case .taken:
       say("Run \(summary.id) continues without \(Words.list(hosts)), in process \(owner.process).")

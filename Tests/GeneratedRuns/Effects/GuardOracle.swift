@@ -15,7 +15,8 @@ struct GuardOracle {
   }
 
   /// A requirement that the input reaches only through an output.
-  static let prelude = "step source { output seen from `echo $tag` }\nstep vet { require `vet $seen` }"
+  static let prelude =
+    "step source { output seen from `echo $tag` }\nstep vet { require `vet $seen` }"
 
   /// These come before all other steps, in this order.
   let guards: [EffectRunbook.Step]
@@ -39,7 +40,9 @@ struct GuardOracle {
   mutating func note(_ command: EffectCommand, approved: [Int]) {
     if command.verb == .resume, let edited = command.runbook {
       (runbook, edits) = (edited, edits + 1)
-      if command.options.accepted.contains(where: { ["source", "vet"].contains($0.step) }) { vettedTags.insert(edited.tag) }
+      if command.options.accepted.contains(where: { ["source", "vet"].contains($0.step) }) {
+        vettedTags.insert(edited.tag)
+      }
     }
     for host in command.options.without
     where leftBehind.insert(host).inserted && !(runbook.has(.dispensable) && host == unreachable) {

@@ -102,7 +102,8 @@ package struct GuardTrial {
         without: command.options.without, by: "test")
     }
     let open = review(accepting: []).undecided.flatMap(\.tasks).map { TaskName($0.description) }
-    let repeated = choices.chance(3, in: 4) ? open.filter { ["source", "vet"].contains($0.step) } : []
+    let repeated =
+      choices.chance(3, in: 4) ? open.filter { ["source", "vet"].contains($0.step) } : []
     let accepted = open.filter { !repeated.contains($0) }
     let settled = review(accepting: accepted, repeating: repeated)
     if settled.isSettled {

@@ -10,7 +10,9 @@ struct LoginQueueTests {
   private final class Silent: Sendable {
     let count = Mutex(0)
 
-    func start(_ number: Int, _ queue: LoginQueue, _ way: LoginQueue.Bottleneck) -> [Task<Void, Never>] {
+    func start(_ number: Int, _ queue: LoginQueue, _ way: LoginQueue.Bottleneck) -> [Task<
+      Void, Never
+    >] {
       (0..<number).map { _ in
         Task {
           await queue.run(through: [way]) {
@@ -30,7 +32,9 @@ struct LoginQueueTests {
     let (queue, silent) = (LoginQueue(prompter: nil, proxyTime: .zero), Silent())
     let logins = silent.start(30, queue, .server(address: "a", port: 22))
     #expect(await silent.reach(8))
-    let seen = await queue.run(through: [.server(address: "b", port: 22)]) { silent.count.withLock { $0 } }
+    let seen = await queue.run(through: [.server(address: "b", port: 22)]) {
+      silent.count.withLock { $0 }
+    }
     #expect(seen == 8)
     for login in logins { login.cancel() }
     #expect(await silent.reach(30))

@@ -8,11 +8,17 @@ import Testing
 
 @Suite("Output that travels with the end of an exchange")
 struct AttachmentTests {
-  @Test(arguments: Flavour.allCases) func needsNoFurtherWordFromTheHost(_ flavour: Flavour) async throws {
+  @Test(arguments: Flavour.allCases) func needsNoFurtherWordFromTheHost(_ flavour: Flavour)
+    async throws
+  {
     try await Stand.run(flavour) { stand in
       let station = try await stand.connect()
       _ = try await station.exchange(
-        "k", [.ask(.require, "echo ready"), .run(#"printf ' a\\\n\n* '; echo oops >&2"#), .ask(.check, "exit 3")])
+        "k",
+        [
+          .ask(.require, "echo ready"), .run(#"printf ' a\\\n\n* '; echo oops >&2"#),
+          .ask(.check, "exit 3"),
+        ])
       var request = StatusRequest(key: "k", outputOffset: 1)
       let fromHost = try await station.look(request)
       #expect(fromHost.output == Array("a\\\n\n* ".utf8) && fromHost.answers.count == 2)
@@ -25,8 +31,10 @@ struct AttachmentTests {
   @Test(arguments: Flavour.allCases, ["C", "C.UTF-8"])
   func isWhatTheActionPrinted(_ flavour: Flavour, locale: String) async throws {
     let samples: [[UInt8]] = [
-      Array(0...255), Array(1...255), Array(1...255).reversed(), [0], [0xC3, 10, 0xE2, 0x82, 10, 0xC3, 1, 0x7F],
-      Array(repeating: 10, count: 2048), Array(repeating: 97, count: 2048), Array(repeating: 97, count: 2049),
+      Array(0...255), Array(1...255), Array(1...255).reversed(), [0],
+      [0xC3, 10, 0xE2, 0x82, 10, 0xC3, 1, 0x7F],
+      Array(repeating: 10, count: 2048), Array(repeating: 97, count: 2048),
+      Array(repeating: 97, count: 2049),
     ]
     try await Stand.run(flavour) { stand in
       let station = try await stand.connect(environment: ["LC_ALL": locale])
@@ -37,7 +45,9 @@ struct AttachmentTests {
       }
       for (number, bytes) in samples.enumerated() {
         _ = try await station.look("k\(number)") { $0.end != nil }
-        #expect(try await station.look(StatusRequest(key: "k\(number)", isAfterEnd: true)).output == bytes)
+        #expect(
+          try await station.look(StatusRequest(key: "k\(number)", isAfterEnd: true)).output == bytes
+        )
       }
     }
   }

@@ -56,12 +56,15 @@ struct ProposalLedger: Codable, Sendable {
   ///
   /// - Parameter isBuilding: an action on this machine is in flight.
   /// - Parameter doubted: files whose change no action excuses.
-  mutating func read(_ checksums: [String: String], _ reading: FileReading, isBuilding: Bool, doubted: Set<String>)
+  mutating func read(
+    _ checksums: [String: String], _ reading: FileReading, isBuilding: Bool, doubted: Set<String>
+  )
     -> [String]
   {
     var changed: [String] = []
     for (path, checksum) in checksums.sorted(by: { $0.key < $1.key }) {
-      guard let old = files.updateValue(checksum, forKey: path), old != checksum, !mayHaveBuilt || doubted.contains(path) && !old.isEmpty
+      guard let old = files.updateValue(checksum, forKey: path), old != checksum,
+        !mayHaveBuilt || doubted.contains(path) && !old.isEmpty
       else { continue }
       edits.append(.file(path, wasMissing: old.isEmpty))
       if !old.isEmpty { changed.append(path) }

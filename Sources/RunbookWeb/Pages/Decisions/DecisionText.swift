@@ -159,7 +159,9 @@ struct DecisionText {
     let names = words.list(hosts, most: 3)
     guard case .rollback = decision else {
       return (
-        decision == .continueWithout(hosts) ? words("Continue without \(names)", "Continuer sans \(names)") : words("Resume without \(names)", "Reprendre sans \(names)"),
+        decision == .continueWithout(hosts)
+          ? words("Continue without \(names)", "Continuer sans \(names)")
+          : words("Resume without \(names)", "Reprendre sans \(names)"),
         words(
           "Continues on the other hosts. This run never contacts \(names) again.",
           "Continue sur les autres hôtes. Cette exécution ne contactera plus jamais \(names).")

@@ -135,7 +135,9 @@ struct FailureCards {
       return (Words.host(one.host), "<p>\(one.reason)</p><p class=\"quiet\">\(end)</p>")
     }
     let count = words.count(hosts.count, "host")
-    return card(words("Waiting for \(count)", "En attente de \(count)"), key: "unreachable", Markup.definitions(items) + options)
+    return card(
+      words("Waiting for \(count)", "En attente de \(count)"), key: "unreachable",
+      Markup.definitions(items) + options)
   }
 
   /// With several hosts, the choices for a single one are folded away.

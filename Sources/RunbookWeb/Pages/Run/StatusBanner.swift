@@ -98,7 +98,9 @@ struct StatusBanner {
     }
     if let since = view.situation.awaitedHosts.map(\.since).min() {
       let names = words.list(view.situation.awaitedHosts.map { Words.host($0.host) }, most: 4)
-      return Status(shown: .unwatched, tone: .bad, sentence: words("No connection to \(names)", "Pas de connexion à \(names)"), since: since)
+      return Status(
+        shown: .unwatched, tone: .bad,
+        sentence: words("No connection to \(names)", "Pas de connexion à \(names)"), since: since)
     }
     if view.state.question != nil {
       return Status(

@@ -104,7 +104,9 @@ struct StepGrid {
       let host = tasks.count > 1 ? state.hostName(task.id) + "  " : ""
       lines.append("<p class=\"remark detail\">\(host)\(detail)</p>")
     }
-    if let remedy = text.remedy(for: tasks) { lines.append("<p class=\"remark attention\">\(remedy)</p>") }
+    if let remedy = text.remedy(for: tasks) {
+      lines.append("<p class=\"remark attention\">\(remedy)</p>")
+    }
     return lines
   }
 }

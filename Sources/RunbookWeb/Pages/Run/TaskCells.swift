@@ -75,7 +75,8 @@ struct TaskCells {
       return ""
     }
     switch state.shown(task) {
-    case .running where state.isCutOff(task): return "<span class=\"time bad\">\(words("offline", "hors ligne"))</span>"
+    case .running where state.isCutOff(task):
+      return "<span class=\"time bad\">\(words("offline", "hors ligne"))</span>"
     case .running:
       let expected = view.context.liveProgress.expected[task.id.step] ?? 0
       let usual = expected >= 2000 ? " / ~" + DurationText.elapsed(expected) : ""
