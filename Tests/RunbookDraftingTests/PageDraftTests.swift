@@ -85,6 +85,14 @@ import Testing
   }
 
   @Test(arguments: [
+    "Repeat for every web server:", "Run against db-2:", "This is done by the oracle account:",
+    "Open a shell on gandalf.",
+  ])
+  func lessCommonWordsForAPlaceLeaveAChoice(_ sentence: String) throws {
+    #expect(try draft(sentence + "\n~~~sh\ntouch /b\n~~~").contains("choose-place"))
+  }
+
+  @Test(arguments: [
     "Log in to the primary:\n~~~sh\nssh 127.0.0.8\ntouch a\nexit\n~~~",
     "As the database user:\n~~~sh\nsudo -iu postgres\ntouch a\n~~~",
     "If it fails:\n~~~sh\nssh 127.0.0.8\ntouch a\nexit\n~~~\nClean up:",

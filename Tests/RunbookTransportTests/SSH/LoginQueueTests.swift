@@ -17,7 +17,9 @@ struct LoginQueueTests {
         Task {
           await queue.run(through: [way]) {
             count.withLock { $0 += 1 }
-            for await _ in AsyncStream<Void>({ _ in }) {}
+            let (stream, end) = AsyncStream.makeStream(of: Void.self)
+            for await _ in stream {}
+            end.finish()
           }
         }
       }
