@@ -69,6 +69,40 @@ class CorrectedGuards(ServedTest):
         self.place.reprise(*CORRECT, "--rerun=cap", status=1)
         self.assertFalse(self.file("paid").exists())
 
+    def test_a_skipped_change_does_not_start_late(self):
+        wipe = 'step safe { check `true` } step wipe { run `rm open` no rollback "a test" }'
+        self.stop_at_gate(f"{COUNT} phase reset when rows > 100 {{ {wipe} }} {GATE} {PAY}")
+        self.place.reprise(*CORRECT, "--rerun=count")
+        self.assertTrue(self.file("open").exists())
+
+    def test_a_requirement_that_was_underway_is_repeated(self):
+        hold = "[ -e open ] || touch held; while [ -e held ]; do sleep 0.1; done"
+        self.place.write(
+            "work", f"input amount = 5 {SMALL} step cap {{ require `{hold}; small` }} {PAY}"
+        )
+        engine = self.place.spawn(REPRISE, "run", "work")
+        eventually(self.file("held").exists)
+        engine.kill()
+        engine.wait()
+        self.file("held").rename(self.file("open"))
+        self.place.reprise(*CORRECT, status=1)
+        self.assertFalse(self.file("paid").exists())
+
+    def test_a_check_that_the_run_has_made_false_can_be_overridden(self):
+        self.propose_file(
+            f"""on failure rollback
+            step other {{ require `test ! -e release` }}
+            step lint {{ require `test -s app.conf && test ! -e release` }}
+            step prepare {{ run `mkdir release` rollback `rmdir release` }} step go {{ {ASK} }}"""
+        )
+        self.file("app.conf").write_text("better\n")
+        self.assertIn(
+            "--override skipped-guard", self.place.reprise("resume", "work", "--yes", status=1)
+        )
+        self.assertTrue(self.file("release").exists())
+        self.place.reprise("resume", "work", "--yes", "--override=skipped-guard")
+        self.assertEqual(self.file("live").read_text(), "better\n")
+
     def propose_file(self, steps):
         self.file("app.conf").write_text("good\n")
         self.place.write(
@@ -79,7 +113,12 @@ class CorrectedGuards(ServedTest):
 
     def test_a_changed_file_is_checked_again(self):
         lint = "require `grep -q good app.conf`"
-        for steps in f"step lint {{ {lint} }} step go {{ {ASK} }}", f"step go {{ {lint} {ASK} }}":
+        loop = 'for name in ["app"] { step lint { require `grep -q good "$name".conf` } }'
+        for steps in (
+            f"step lint {{ {lint} }} step go {{ {ASK} }}",
+            f"step go {{ {lint} {ASK} }}",
+            f"{loop} step go {{ {ASK} }}",
+        ):
             self.place = Place(self)
             self.propose_file(steps)
             self.file("app.conf").write_text("broken\n")

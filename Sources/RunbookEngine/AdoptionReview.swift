@@ -69,8 +69,8 @@ package struct AdoptionReview: Sendable {
     for step in changed + others.filter({ !changed.contains($0) }) { judge(step, isGone: false) }
     let guards = edit.dependentGuards
     reopenedPhases = guards.phases
-    for step in guards.steps where begun.contains(step) && !(changed + others).contains(step) && isSettledWork(step) {
-      judge(step, isGone: false)
+    for step in guards.steps where begun.contains(step) && !(changed + others).contains(step) {
+      judge(step, isGone: false, isEdited: false)
     }
     for step in difference.removed { judge(step, isGone: true) }
     for names in difference.renamed where begun.contains(names.new) {
@@ -113,13 +113,6 @@ package struct AdoptionReview: Sendable {
       }
     }
     repeated = found.sorted { $0.description < $1.description }
-  }
-
-  /// False for an action that was skipped or is underway: a correction must neither start it late nor wait for it.
-  private func isSettledWork(_ step: StepPath) -> Bool {
-    guard state.index.step(step)?.changesHost == true else { return true }
-    let standings = state.tasks { $0.id.step == step }.map { standing($0, isGone: false) }
-    return standings.contains(.ran) && standings.allSatisfy { $0 == .ran || $0 == .free }
   }
 
   private func newName(of step: StepPath) -> StepPath { adoption.renamed[step] ?? step }
@@ -172,9 +165,12 @@ package struct AdoptionReview: Sendable {
   }
 
   /// Decides what becomes of the tasks of a step that is changed or gone.
-  private mutating func judge(_ step: StepPath, isGone: Bool) {
+  ///
+  /// - Parameter isEdited: false if it only rests on a corrected input. Then a skipped action stays skipped, and work that is
+  ///   underway goes on; the scheduler repeats it if it is read-only.
+  private mutating func judge(_ step: StepPath, isGone: Bool, isEdited: Bool = true) {
     var open: [TaskID] = []
-    var isKept = false
+    var isKept = !isEdited && state.index.step(step)?.changesHost == true
     let removed = edit.removedHosts.subtracting(adoption.binding.groups.values.joined())
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
@@ -182,6 +178,7 @@ package struct AdoptionReview: Sendable {
     for task in tasks {
       let renamed = StepRenaming(names: adoption.renamed)(task.id)
       switch standing(task, isGone: isGone) {
+      case .underway where !isEdited, .polling where !isEdited, .inDoubt where !isEdited: isKept = true
       case .polling where task.isAskingUndo:
         if changesOnlyChecks { isKept = true } else { problems.append(.underway(task.id)) }
       case .polling:

@@ -200,7 +200,8 @@ struct CorrectedRunTests {
   @Test func aStepThatWasUnderwayHasReadTheOldAmount() async throws {
     func text(_ amount: Int) -> String {
       """
-      input amount = \(amount) shell `size() { count $amount; }` step size { output n from `size` }
+      input amount = \(amount) shell `size() { count $amount; }`
+      step size { run `prepare` output n from `size` rollback `-prepare` }
       step go when n != "" { \(Self.ask) } \(Self.pay)
       """
     }
@@ -210,7 +211,7 @@ struct CorrectedRunTests {
         if case .probeAnswered = $0 { true } else { false }
       })
     #expect(try await ending(run, .init(review: run.review(text(900)))) == .needsOverride)
-    #expect(world.log == [])
+    #expect(payments(of: 900) == [])
   }
 
   @Test func theBatchesAroundAChangeMayLackTheHostThatAsks() async throws {

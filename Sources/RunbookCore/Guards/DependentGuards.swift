@@ -9,7 +9,7 @@
 struct DependentGuards {
   /// In the order of the plan.
   private(set) var steps: [StepPath] = []
-  /// The phases around a guard whose `when` rests on the input.
+  /// The read-only phases around a guard whose `when` rests on the input.
   private(set) var phases: Set<String> = []
 
   private let state: RunState
@@ -25,7 +25,8 @@ struct DependentGuards {
     var needed: Set<StepPath> = []
     for step in state.index.steps {
       let whole = route(to: names(readBy: step), in: step.environment)?.union([step.path])
-      if !step.outputs.isEmpty { routes[step.path] = whole }
+      // An answer rests on the person who gave it, and a repeated `ask` repeats its readers.
+      if !step.outputs.isEmpty, step.askedValue == nil { routes[step.path] = whole }
       if step.changesHost || step.question != nil {
         needed.formUnion(
           route(to: names(readBy: step.onlyGuards), in: step.environment)?.union([step.path]) ?? [])
@@ -46,6 +47,8 @@ struct DependentGuards {
       guard !index.isAlternative(id), let (when, environment) = index[id].when,
         let route = route(to: Set(when.names), in: environment)
       else { continue }
+      // Its changes must not start after the steps that follow it.
+      if index.paths(in: id).contains(where: { index.step($0)?.changesHost == true }) { continue }
       phases.insert(index[id].name)
       needed.formUnion(route)
     }

@@ -5,6 +5,8 @@ struct MissedStep: Codable, Hashable, Sendable {
   var safeguard: Safeguard
   /// That correction, as a count of edits.
   var correction: Int?
+  /// It is a guard that has failed when it ran again for a changed file.
+  var isRecheck: Bool = false
 }
 
 /// A change does not start after a missed step, until an operator overrides that by name.
@@ -51,10 +53,18 @@ extension RunState {
   }
 
   /// Whether a change has failed because a correction may need an approval that the run can't ask for.
-  package var lacksApproval: Bool { missedStepsShown.contains { $0.correction != nil } }
+  package var lacksApproval: Bool {
+    missedStepsShown.contains { $0.correction != nil && !$0.isRecheck }
+  }
+
+  /// Whether a change has failed because `--limit` has left out its guard.
+  package var lacksLimitedGuard: Bool {
+    missedStepsShown.contains { $0.safeguard == .skippedGuard && $0.correction == nil }
+  }
 
   private func obstacles(to id: TaskID) -> [MissedStep] {
     missedSteps(before: id) + (DueQuestions(before: id, in: self)?.bypassed ?? [])
+      + [fileRecheck(of: id)].compactMap(\.self)
   }
 
   private func missedSteps(before id: TaskID) -> [MissedStep] {
@@ -81,11 +91,18 @@ extension RunState {
     else { return [] }
     return steps.keys.filter {
       (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)
-        || index.part(of: $0.path) { $0.answerers } != nil
+        || isWantedApproval($0.path)
         || hasDroppedHosts && isMeantForDroppedHost($0))
         && hasNoHostLeft($0) && index.follows(id.instance, $0)
         && !isUndone(TaskID($0.path, batch: $0.batch))
     }.map(\.path)
+  }
+
+  private func isWantedApproval(_ path: StepPath) -> Bool {
+    guard index.part(of: path, { $0.answerers }) != nil, let step = index.step(path) else {
+      return false
+    }
+    return !Narrowing(self).isRuledOutByInputs(step)
   }
 
   /// Older plans count on a host that lacks the values for a `where` not being meant.

@@ -64,6 +64,11 @@ struct TaskScheduler {
 
   private func begin(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     if pass.state.tasks[id]?.hasLapsed == true { return takeAnswer(id, &pass) }
+    if let recheck = pass.state.fileRecheck(of: id), pass.state.waivedSteps.contains(recheck) {
+      guard step.question != nil else { return pass.end(id, .accepted(by: pass.state.owner.name)) }
+      pass.record(.approvalLapsed(id))
+      return .active
+    }
     if let outcome = pass.state.outcomeWithoutHost(id) { return pass.end(id, outcome) }
     for (when, environment, place) in pass.state.conditionsMissed(by: id) {
       if case .success(false) = pass.state.decide(when, environment: environment, at: place) {
@@ -291,6 +296,12 @@ struct TaskScheduler {
 
   /// All checks on the host hold. What remains: outputs, expressions and a person's answer.
   private func conclude(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    if !step.changesHost, !isUndoing, pass.state.tasks[id]?.phase != .toCome,
+      pass.values(of: id).predatesCorrection
+    {
+      pass.reopen(id)
+      return .active
+    }
     // What an earlier owner's attempt discovered may be out of date.
     let isComparing = step.hasAgreedOutputs && outputs.isIncomplete(id, pass.state)
     if step.isLastingDiscovery || isComparing,

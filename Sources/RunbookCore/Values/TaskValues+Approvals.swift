@@ -23,22 +23,8 @@ extension TaskValues {
     return outdated.isEmpty ? .current : .stale(.approval(outdated))
   }
 
-  /// A guard on this machine that names a file runs again once that file has changed. One with outputs does not, since
-  /// later steps have used them.
   private var fileChecks: ValueStatus.Staleness? {
-    let edits = state.proposalEdits
-    guard edits.contains(where: { $0.path != nil }), state.index.step(id.step)?.changesHost == true
-    else { return nil }
-    let guards = state.index.steps.filter {
-      $0.isGuard && $0.group == nil && $0.outputs.isEmpty && !$0.codes.isEmpty
-    }
-    let outdated = questions(among: guards.compactMap { state.index.node(of: $0.path) }).filter {
-      task in
-      guard task.outcome == .done, let step = state.index.step(task.id.step) else { return false }
-      return edits.dropFirst(task.editsAtStart).compactMap(\.path).contains {
-        state.names(file: $0, in: step)
-      }
-    }
+    let outdated = state.outdatedFileChecks(before: id)
     if let restless = outdated.first(where: { $0.attempts.count > 20 }) {
       return .decision("a file keeps changing after `\(restless.id.step)` has checked it")
     }
@@ -88,8 +74,6 @@ extension TaskValues {
 }
 
 extension ProposalEdit {
-  fileprivate var path: String? { if case .file(let path, _) = self { path } else { nil } }
-
   /// A file that was missing may be what the question has asked a person to supply.
   var changesWhatIsApplied: Bool {
     switch self {

@@ -42,7 +42,7 @@ package struct NextCommands: Sendable {
       if state.lacksApproval {
         main = .startAgain(on: nil)
       } else if state.binding.lost != nil,
-        state.neededOverrides.contains(where: { $0 == .skippedGuard || $0 == .shortList })
+        state.lacksLimitedGuard || state.neededOverrides.contains(.shortList)
       {
         main = .startAgain(on: [])
       } else {

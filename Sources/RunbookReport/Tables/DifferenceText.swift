@@ -97,6 +97,9 @@ package struct DifferenceText {
       ("--rerun", "rerun it as edited"),
       ("--accept", "keep its result; a rollback uses the edited step"),
     ]
+    if !isEdited, state.index.step(step)?.changesHost == true {
+      choices = [("--accept", "keep its result"), ("--rerun", "check again, and repeat its action")]
+    }
     if isGone { choices = [("--accept", "keep its result; nothing will undo it")] }
     for (position, (flag, meaning)) in choices.enumerated() {
       var line = CheckText.line(

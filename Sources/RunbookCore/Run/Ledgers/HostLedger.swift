@@ -23,7 +23,9 @@ struct HostLedger: Codable, Sendable {
   mutating func rename(_ new: StepRenaming) {
     waivedSteps = Set(
       waivedSteps.map {
-        MissedStep(path: new($0.path), safeguard: $0.safeguard, correction: $0.correction)
+        MissedStep(
+          path: new($0.path), safeguard: $0.safeguard, correction: $0.correction,
+          isRecheck: $0.isRecheck)
       })
     sites = Dictionary(sites.map { (new($0), $1) }) { $1 }
   }
