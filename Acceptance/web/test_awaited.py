@@ -82,3 +82,20 @@ class Awaited(ServedTest):
         self.ada.decide(run, "continue", 409, without=["web-2"])
         (self.place.directory / "hold").unlink()
         self.expect_end("web-1", "web-2")
+
+    def test_a_rollback_continues_without_it(self):
+        run = self.lose(signal.SIGKILL)
+        self.place.reprise("stop", "work")
+        self.place.spawn(REPRISE, "rollback", "work")
+        self.ada.wait(run, lambda run: run["awaitedHosts"])
+        self.place.reprise("rollback", "work", "--without=web-2")
+        self.assertEqual(self.files("drained") + self.files("started.*"), [])
+
+    def test_a_cancel_is_offered_no_resume(self):
+        run = self.lose(signal.SIGKILL)
+        self.place.spawn(REPRISE, "cancel", "work")
+        run = self.ada.wait(run, lambda run: {"decision": "cancel"} not in run["decisions"])
+        self.assertNotIn("reprise resume", self.place.reprise("show"))
+        self.ada.decide(run, "continue", without=["web-2"])
+        self.ada.wait(run, "cancelled")
+        self.assertEqual(self.files("started.*"), [])

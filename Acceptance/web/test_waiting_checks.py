@@ -34,7 +34,7 @@ class WaitingChecks(ServedTest):
         ada, run = self.place.invite("ada"), self.place.runs()[0]["run"]
         page = ada.send("GET", f"/run/{run}").text
         for view in screen, self.place.reprise("show"), page:
-            for words in "inconclusive", "exit status 4", "|| exit 1", "check the name":
+            for words in "inconclusive", "exit status 4", "|| exit 1", "check the name", "--adopt":
                 self.assertIn(words, view)
         [check] = ada.api(f"/runs/{run}")["waitingChecks"]
         self.assertEqual(

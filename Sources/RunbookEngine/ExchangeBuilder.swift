@@ -182,7 +182,7 @@ package struct ExchangeBuilder {
     environment.merge(applyValues(id, step)) { $1 }
     let table = state.plan.environments[step.environment]
     if table.shellCallers?[GiveUp.variable] != nil
-      || (isUndoing ? step.rollbackChecks : step.checks).contains(where: { GiveUp.isNamed(by: $0, table) })
+      || (isUndoing ? step.rollbackChecks : step.requires + step.unless + step.checks).contains(where: { GiveUp.isNamed(by: $0, table) })
     {
       environment[GiveUp.variable] = String(GiveUp.status)
     }

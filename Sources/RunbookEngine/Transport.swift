@@ -32,12 +32,15 @@ package protocol HostLink: Sendable {
   func send(_ frame: HostFrame)
   /// Ends the loop on the host; actions in flight keep running. Returns in bounded time; no report follows.
   func close() async
+  /// Drops the connection at once, with the frames that this process still has queued.
+  func abort()
   /// If the host has owed an answer for some seconds and sent nothing: the milliseconds until the link counts as lost.
   var timeUntilLoss: Int? { get }
 }
 
 extension HostLink {
   package var timeUntilLoss: Int? { nil }
+  package func abort() {}
 }
 
 /// Why no link could be made.

@@ -39,8 +39,6 @@ final class HostConnections {
   private var connecting: [Target: Reconnection] = [:]
   /// Links that are no longer used and only need closing: the host misbehaved or has lost the run's state.
   private var retiredLinks: [any HostLink] = []
-  /// Closed at once, so that a host which returns gets no frames that are still queued here.
-  private var abandonedLinks: [any HostLink] = []
   /// Hosts that an earlier owner reached and that have not answered yet.
   private var hostsToMeet: Set<Target> = []
   private var linkCount: Int = 0
@@ -231,7 +229,7 @@ final class HostConnections {
   /// Sends the host nothing further. The result of a try that is underway is ignored.
   func leaveBehind(_ host: Target) {
     connecting[host] = nil
-    if let link = links.removeValue(forKey: host) { abandonedLinks.append(link.link) }
+    links.removeValue(forKey: host)?.link.abort()
     onLoss(host)
   }
 
@@ -280,11 +278,6 @@ final class HostConnections {
     run.record(.hostLost(host: host, reason: error.reason))
   }
 
-  func closeAbandonedLinks(_ group: inout DiscardingTaskGroup) {
-    for link in abandonedLinks { group.addTask { await link.close() } }
-    abandonedLinks = []
-  }
-
   /// Stops using a link that is still open.
   func drop(_ host: Target, _ error: TransportError) {
     if let link = links[host] { retiredLinks.append(link.link) }
@@ -318,7 +311,7 @@ final class HostConnections {
         link.link.send(.discard(keys: link.finished))
       }
     }
-    let open = retiredLinks + abandonedLinks + links.values.map(\.link)
+    let open = retiredLinks + links.values.map(\.link)
     await withTaskGroup(of: Void.self) { group in
       for link in open { group.addTask { await link.close() } }
     }

@@ -260,7 +260,6 @@ package actor RunDriver {
     let now = context.clock.now()
     timer.tick(at: now)
     inbox.pollRequests(&group)
-    hosts.closeAbandonedLinks(&group)
     dropSilentHosts(at: now)
     attempts.endOverdueAttempts(awakeSince: timer.awakeSince)
     attempts.requestDueStatuses()

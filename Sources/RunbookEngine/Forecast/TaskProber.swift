@@ -234,7 +234,7 @@ actor TaskProber {
     let key = state.tasks[id]?.attempts.last ?? ""
     var events: [Event] = []
     for answer in reply.answers {
-      var shown = vault.redactor.redact(step.kept(of: answer))
+      var shown = vault.redactor.redact(step.kept(of: state.interpreting(answer, of: id)))
       if answer.stage == .output, step.outputs.indices.contains(answer.index) {
         let name = step.outputs[answer.index].name
         if state.index.secretFlow.contains(step.path, name) {

@@ -30,7 +30,8 @@ struct VariableRules: FilePass {
           nameResolver.reportNoHost(name, range)
         }
       } else if !["reprise_run", "reprise_step", "reprise_attempt", "reprise_item"].contains(name),
-        name != "reprise_partly", name != GiveUp.variable,
+        name != "reprise_partly",
+        name != GiveUp.variable || ![.check, .openGuard, .shell].contains(context.role),
         !shell.setsAnything, !library.setsAnything, !symbols.isDoubtful(name)
       {
         reportUnknown(name, range, shell, onHost: context.group != nil)

@@ -18,7 +18,7 @@ struct CheckText {
     if answer == nil, let values = values(in: check, step, task.id) {
       lines.append(Self.line("found", values))
     }
-    if let answer, let line = Self.translation(check, answer) {
+    if let answer, let line = Self.translation(check, answer)?.line {
       lines.append(Self.line("write", line, remark: "where \(answer.status) means no"))
     }
     if let answer, answer.answer == .cannotTell, step.user != nil {
@@ -39,7 +39,7 @@ struct CheckText {
   /// Suggests a rewritten check that maps its exit status to 1. Only 1 means "no" here, since any other
   /// status may be a failure of the tool. But many tools have their own: systemctl gives 3 for a stopped
   /// unit, pg_isready 2. Nil if the check gave an answer, or is not a one-line command.
-  static func translation(_ check: Check, _ answer: ProbeAnswer) -> String? {
+  static func translation(_ check: Check, _ answer: ProbeAnswer) -> (line: String, ending: String)? {
     guard answer.answer == .cannotTell, !answer.timedOut, (2...125).contains(answer.status),
       case .code(let code, _) = check.subject, code.isShell,
       !code.text.contains("\n"), !code.text.contains("exit ")
@@ -54,7 +54,7 @@ struct CheckText {
     // If a false "no" would let an action run, map only this one status to 1.
     let isOpen = answer.stage == .unless || check.isNegated
     let exit = isOpen ? "exit $(($? == \(answer.status) ? 1 : $?))" : "exit 1"
-    return keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`"
+    return (keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`", "|| " + exit)
   }
 
   /// `    asked   findmnt …        runbooks/parts/precheck.runbook:14`

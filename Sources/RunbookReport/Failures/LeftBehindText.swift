@@ -95,8 +95,8 @@ extension HostLeftBehind {
     var facts: [(label: String, text: String)] = []
     if !unknown.isEmpty {
       let why = words(
-        "may have run in part, or still be running",
-        "peut-être exécuté en partie, ou encore en cours")
+        "may have run in part, or still be running; it may even start if the host returns",
+        "peut-être exécuté en partie, ou encore en cours ; peut même démarrer si l'hôte revient")
       facts.append((words("unknown", "inconnu"), steps(unknown) + words.colon + " " + why))
     }
     if !failed.isEmpty { facts.append((words("failed", "échec"), steps(failed))) }

@@ -163,7 +163,7 @@ struct LiveTree {
     if told.count > most, detail == .full {
       lines.append(Line(blanks(indent) + "and " + Words.count(told.count - most, "other host"), .quiet))
     }
-    if let remedy = text.remedy(for: tasks) { lines.append(Line(blanks(indent) + remedy, .attention)) }
+    lines += text.remedies(for: tasks).map { Line(blanks(indent) + $0, .attention) }
     return lines
   }
 }

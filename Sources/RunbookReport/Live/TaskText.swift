@@ -41,8 +41,8 @@ package struct TaskText {
   }
 
   /// For the first of the tasks that waits for an inconclusive check.
-  package func remedy(for tasks: [TaskState]) -> String? {
-    tasks.lazy.filter { state.shown($0) == .running }.compactMap { WaitingCheck($0, in: state)?.remedy(in: state, words) }.first
+  package func remedies(for tasks: [TaskState]) -> [String] {
+    tasks.lazy.filter { state.shown($0) == .running }.compactMap { WaitingCheck($0, in: state)?.remedies(in: state, words).unlessEmpty }.first ?? []
   }
 
   /// On a line of its own under the step, while it runs.
@@ -69,9 +69,10 @@ package struct TaskText {
     let tries = one.isRollback ? 0 : one.task.pollCount
     guard one.isInconclusive else { return waiting(for: one.check, got: one.found, polls: tries, until: one.deadline) }
     let status = one.answer.timedOut ? words("timed out", "délai dépassé") : words(FailureWords.statusText(one.answer.status), "code \(one.answer.status)")
-    // First, so that a narrow screen cuts the check's code instead.
-    return words("inconclusive", "non concluant") + " (\(status)\(one.found.map { ": " + $0 } ?? "")); "
-      + waiting(for: one.check, got: nil, polls: tries, until: one.deadline)
+    let left = DurationText.elapsed(max(0, one.deadline.milliseconds - now.milliseconds) + 999)
+    // The check's code comes last, where a narrow screen cuts the line.
+    return words("inconclusive, \(left) left: ", "non concluant, encore \(left) : ") + status + (one.found.map { ", " + $0 } ?? "")
+      + "; " + words("waiting for ", "attend ") + one.check.text
   }
 
   private func asking(

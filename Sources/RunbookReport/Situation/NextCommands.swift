@@ -93,6 +93,8 @@ package struct NextCommands: Sendable {
 
   /// Without the hosts that a running run waits for.
   static func continuing(_ state: RunState) -> NextCommand? {
+    // Pasted just after the cancel has finished, a resume would restart the run.
+    guard state.cancelledBy == nil else { return nil }
     let hosts = state.hostsToContinueWithout.filter { state.owner.awaited[.host($0)] != nil }
     return isWorthLeaving(hosts, state) ? .resumeWithout(hosts) : nil
   }

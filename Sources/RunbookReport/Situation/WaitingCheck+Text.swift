@@ -13,14 +13,17 @@ extension WaitingCheck {
   }
 
   /// What to do about an inconclusive status.
-  package func remedy(in state: RunState, _ words: ReportWords) -> String? {
-    guard isInconclusive, let step = state.index.step(task.id.step) else { return nil }
+  package func remedies(in state: RunState, _ words: ReportWords) -> [String] {
+    guard isInconclusive, let step = state.index.step(task.id.step) else { return [] }
     let own = check.remedy.map { state.text($0, for: task.id, environment: step.environment) }
     let rewrite = CheckText.translation(check, answer).map {
-      words("if \(answer.status) means no, write ", "si \(answer.status) veut dire non, écrire ")
-        + $0
+      words("if \(answer.status) means no, add", "si \(answer.status) veut dire non, ajouter")
+        + " `\($0.ending)`"
     }
-    return [own, rewrite].compactMap(\.self).unlessEmpty?.joined(separator: "; ")
+    let edit = words(
+      "if the check is wrong: stop, edit it, and resume with --adopt",
+      "si le contrôle est faux : arrêter, le corriger, reprendre avec --adopt")
+    return [own, rewrite, edit].compactMap(\.self)
   }
 }
 

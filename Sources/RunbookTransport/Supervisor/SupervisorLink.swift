@@ -127,6 +127,8 @@ package final class SupervisorLink: HostLink {
     }
   }
 
+  package func abort() { abandon() }
+
   package func close() async {
     await withCheckedContinuation { continuation in
       let isOver = state.withLock { state in

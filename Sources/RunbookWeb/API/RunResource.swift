@@ -163,7 +163,7 @@ struct RunResource: Encodable {
       (exitStatus, isInconclusive, found) = (
         waiting.answer.status, waiting.isInconclusive, waiting.found
       )
-      remedy = waiting.remedy(in: state, ReportWords(.en))
+      remedy = waiting.remedies(in: state, ReportWords(.en)).unlessEmpty?.joined(separator: "; ")
       deadline = waiting.deadline.rfc3339
     }
   }

@@ -62,6 +62,12 @@ struct RollbackCommand: Command {
     }
     var state = try await store.state(of: summary.id)
     try without.check(against: state)
+    if !without.hosts.isEmpty, state.rollbacks[Instance("")] == .underway, state.cancelledBy == nil, overrides.isEmpty,
+      !dryRun, !json, !pastPointOfNoReturn, driving.expectedEvents == nil,
+      let status = try await RunningRun(store: store, summary: summary, manner: manner, wantsRollback: true).proceed(without: without.hosts)
+    {
+      return status
+    }
     let leaving = state.abandoning(without.hosts, by: Person.current.description)
     state = state.assuming(leaving)
     let override = pastPointOfNoReturn ? .flag : state.fileOverride

@@ -4,12 +4,13 @@ import RunbookEngine
 import RunbookReport
 import RunbookSystem
 
-/// `resume --without` for a run that another process drives. That process keeps the run, with its terminal and its
-/// secrets. This one waits for the result, so that its exit status means what that of any resume does.
+/// `--without` for a run that another process drives. That process keeps the run, with its terminal and its
+/// secrets. This one waits for the result, so that its exit status means what it always does.
 @MainActor struct RunningRun {
   let store: any RunStore
   let summary: RunSummary
   let manner: WatchedRun.Manner
+  var wantsRollback: Bool = false
 
   /// Nil if the owner has left meanwhile.
   func proceed(without hosts: [String]) async throws -> ExitStatus? {
@@ -54,6 +55,7 @@ import RunbookSystem
       now: clock.now(), evidence: await store.evidence(of: state))
     manner.output.write(text.lines.rendered(manner.style))
     switch run.state {
+    case .ended(.rolledBack) where wantsRollback: return .done
     case .ended(.rolledBack):
       let facts = try await store.facts(of: run.id, after: 0, limit: run.eventCount).map(\.fact)
       return RunSession.isRollbackRequested(facts) ? .done : .failed

@@ -104,7 +104,7 @@ struct StepGrid {
       let host = tasks.count > 1 ? state.hostName(task.id) + "  " : ""
       lines.append("<p class=\"remark detail\">\(host)\(detail)</p>")
     }
-    if let remedy = text.remedy(for: tasks) {
+    for remedy in text.remedies(for: tasks) {
       lines.append("<p class=\"remark attention\">\(remedy)</p>")
     }
     return lines
