@@ -84,7 +84,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 66
+  static let caseCount = 68
 
   private static let runs: [Event] =
     [
