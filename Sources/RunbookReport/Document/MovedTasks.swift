@@ -6,8 +6,16 @@ struct MovedTasks {
   typealias LastResult = (state: RunDocument.RowState, time: Timestamp)
 
   private var byStep: [Instance: [(task: TaskState, result: LastResult)]] = [:]
+  private var tried: [Instance: [TaskState]] = [:]
 
   init(_ state: RunState, facts: [Fact]) {
+    let onAny = Set(state.index.steps.filter { $0.isOnAnyHost == true }.map(\.path))
+    for task in state.tasks.values
+    where onAny.contains(task.id.step) && !task.attempts.isEmpty
+      && Participation(of: task.id, for: .result, in: state) == .notChosen
+    {
+      tried[task.id.instance, default: []].append(task)
+    }
     guard !state.changedDiscoveries.isEmpty else { return }
     var results: [TaskID: LastResult] = [:]
     for fact in facts {
@@ -25,6 +33,13 @@ struct MovedTasks {
       guard let task = state.tasks[id], task.isTouched else { continue }
       byStep[id.instance, default: []].append((task, result))
     }
+  }
+
+  /// The other tasks that an `on any` step had begun before it moved to its present host.
+  func passedOver(by step: Instance) -> [TaskState] {
+    let listed = Set(tasks(of: step).map(\.task.id))
+    return (tried[step] ?? []).filter { !listed.contains($0.id) }
+      .sorted { ($0.id.host ?? "") < ($1.id.host ?? "") }
   }
 
   func tasks(of step: Instance) -> [(task: TaskState, result: LastResult)] {

@@ -213,6 +213,11 @@ package struct RunDocument: Sendable {
         }
         rows.append(earlier)
       }
+      for task in moved.passedOver(by: instance) {
+        var earlier = row(task.id, step, task, task.outcome == .satisfied ? .leftOut : rowState(task), state)
+        earlier.hasMovedAway = true
+        rows.append(earlier)
+      }
       for host in known.hosts {
         let id = TaskID(step.path, on: host, batch: instance.batch)
         guard let task = state.tasks[id] else { continue }
