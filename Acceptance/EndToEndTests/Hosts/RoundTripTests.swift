@@ -10,10 +10,10 @@ struct RoundTripTests {
         "work",
         """
         step say on all { run `echo said` check `echo fine` output word from `echo word` no rollback "a test" }
-        step keep on all { write "$marks/file" content "$word" }
+        step keep on all { write "$marks/file" { content "$word" } }
         """)
       let result = try await site.reprise("run", "work", "--verbose")
-      #expect(site.mark("file")?.hasPrefix("word") == true, "\(result.text)")
+      #expect(site.mark("file")?.hasPrefix("word") == true, "\(result.errorText)")
       #expect(try await site.reprise("logs", "work", "say@h1").text == "said\n")
       for key in ["1.1", "2.1"] {
         let lines = result.errorText.split(separator: "\n").filter { $0.contains(" \(key)") }
