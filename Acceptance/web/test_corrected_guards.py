@@ -76,17 +76,25 @@ class CorrectedGuards(ServedTest):
         self.assertTrue(self.file("open").exists())
 
     def test_a_requirement_that_was_underway_is_repeated(self):
+        self.kill_during_requirement(amount=5)
+        self.place.reprise(*CORRECT, status=1)
+        self.assertFalse(self.file("paid").exists())
+
+    def test_its_failure_for_the_former_input_does_not_count(self):
+        self.kill_during_requirement(amount=900)
+        self.place.reprise("resume", "work", "--adopt", "--yes", "--input=amount=5")
+        self.assertEqual(self.file("paid").read_text(), "5\n")
+
+    def kill_during_requirement(self, amount):
         hold = "[ -e open ] || touch held; while [ -e held ]; do sleep 0.1; done"
         self.place.write(
-            "work", f"input amount = 5 {SMALL} step cap {{ require `{hold}; small` }} {PAY}"
+            "work", f"input amount = {amount} {SMALL} step cap {{ require `{hold}; small` }} {PAY}"
         )
         engine = self.place.spawn(REPRISE, "run", "work")
         eventually(self.file("held").exists)
         engine.kill()
         engine.wait()
         self.file("held").rename(self.file("open"))
-        self.place.reprise(*CORRECT, status=1)
-        self.assertFalse(self.file("paid").exists())
 
     def test_a_check_that_the_run_has_made_false_can_be_overridden(self):
         self.propose_file(
@@ -103,6 +111,39 @@ class CorrectedGuards(ServedTest):
         self.place.reprise("resume", "work", "--yes", "--override=skipped-guard")
         self.assertEqual(self.file("live").read_text(), "better\n")
 
+    def test_an_override_covers_one_item(self):
+        lint = "step lint { require `grep -q $word app.conf` }"
+        self.propose_file(f'for word in ["go", "od"] {{ {lint} }} step go {{ {ASK} }}')
+        self.file("app.conf").write_text("better\n")
+        for options in ([], ["--override=skipped-guard"], []):
+            self.place.reprise("resume", "work", "--yes", *options, status=1)
+        self.assertFalse(self.file("live").exists())
+        self.place.reprise("resume", "work", "--yes", "--override=skipped-guard")
+        self.assertEqual(self.file("live").read_text(), "better\n")
+
+    def test_an_override_does_not_cover_the_edited_guard(self):
+        gate = 'step gate { run `test -e open` no rollback "a test" }'
+        self.propose_file(
+            f"step lint {{ require `grep good app.conf` }} step go {{ {ASK} }} {gate}"
+        )
+        self.file("app.conf").write_text("better\n")
+        self.place.reprise("resume", "work", "--yes", status=1)
+        self.place.reprise("resume", "work", "--yes", "--override=skipped-guard", status=1)
+        self.file("open").touch()
+        runbook = self.file("work.runbook")
+        runbook.write_text(runbook.read_text().replace("grep good", "touch ran; grep best"))
+        self.place.reprise("resume", "work", "--adopt", "--yes", "--rerun=lint", status=1)
+        self.assertEqual((self.file("ran").exists(), self.file("live").exists()), (True, False))
+
+    def test_an_unrelated_correction_repeats_no_requirement(self):
+        swap = 'step swap { require `test ! -e disk` confirm "Insert the disk" }'
+        self.place.write("work", f"input amount = 5 {swap} {PAY}")
+        self.place.reprise("run", "work", status=75)
+        self.file("disk").touch()
+        self.place.reprise(*CORRECT, status=75)
+        self.place.reprise("resume", "work", "--approve=swap")
+        self.assertEqual(self.file("paid").read_text(), "900\n")
+
     def propose_file(self, steps):
         self.file("app.conf").write_text("good\n")
         self.place.write(
@@ -118,6 +159,7 @@ class CorrectedGuards(ServedTest):
             f"step lint {{ {lint} }} step go {{ {ASK} }}",
             f"step go {{ {lint} {ASK} }}",
             f"{loop} step go {{ {ASK} }}",
+            f'input c = "app.conf" step go {{ require `grep -q good "${{c:?}}"` {ASK} }}',
         ):
             self.place = Place(self)
             self.propose_file(steps)

@@ -19,8 +19,13 @@ struct DependentGuards {
 
   /// - Parameter state: any state with the new plan and binding.
   init(from old: Binding, to state: RunState) {
+    let changed = state.binding.inputs.filter { old.inputs[$0.key] ?? $0.value != $0.value }
+    self.init(of: Set(changed.keys), in: state)
+  }
+
+  init(of inputs: Set<String>, in state: RunState) {
     self.state = state
-    inputs = Set(state.binding.inputs.filter { old.inputs[$0.key] ?? $0.value != $0.value }.keys)
+    self.inputs = inputs
     if inputs.isEmpty { return }
     var needed: Set<StepPath> = []
     for step in state.index.steps {
@@ -37,6 +42,9 @@ struct DependentGuards {
     }
     steps = state.index.steps.map(\.path).filter(needed.contains)
   }
+
+  /// Whether the step's guards or outputs rest on one of the inputs.
+  func reaches(_ step: StepPath) -> Bool { routes[step] != nil || steps.contains(step) }
 
   private mutating func routes(toPhasesAround step: Step) -> Set<StepPath> {
     var needed: Set<StepPath> = []

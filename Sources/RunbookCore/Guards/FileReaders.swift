@@ -24,7 +24,14 @@ extension RunState {
       namesChangedFile(id, since: 0)
     else { return nil }
     return MissedStep(
-      path: id.step, safeguard: .skippedGuard, correction: lastCorrection, isRecheck: true)
+      path: id.step, safeguard: .skippedGuard, correction: proposalEdits.count,
+      recheck: tasks[id]?.attempts.last)
+  }
+
+  /// An override covers the one failure that the operator was shown, until the next edit.
+  func isRecheckWaived(_ id: TaskID) -> Bool {
+    fileRecheck(of: id).map(waivedSteps.contains) == true
+      && !namesChangedFile(id, since: tasks[id]?.editsAtStart ?? 0)
   }
 
   /// The files that a named approver has seen, and that no action on this machine names.
@@ -55,10 +62,14 @@ extension RunState {
       texts.append(action.source)
     }
     let values = environmentValues(for: id, environment: step.environment, attempt: 1)
-    return texts.joined(separator: "\n").replacing(/\$\{(\w+)\}|\$(\w+)/) {
-      values[String($0.1 ?? $0.2 ?? "")] ?? ""
+    let text = texts.joined(separator: "\n")
+    // `${conf:?}`, `$conf`, or another language's `environ["conf"]`.
+    let filled = text.replacing(/\$\{(\w+)[^}$]*\}|\$(\w+)|[\[({]["'](\w+)["']/) {
+      match -> String in
+      let variable: Substring = match.1 ?? match.2 ?? match.3 ?? ""
+      return values[String(variable)] ?? ""
     }
-    .filter { $0 != "\"" }.contains(name)
+    return text.contains(name) || filled.filter { $0 != "\"" }.contains(name)
   }
 }
 

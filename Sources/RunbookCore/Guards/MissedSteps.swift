@@ -5,8 +5,8 @@ struct MissedStep: Codable, Hashable, Sendable {
   var safeguard: Safeguard
   /// That correction, as a count of edits.
   var correction: Int?
-  /// It is a guard that has failed when it ran again for a changed file.
-  var isRecheck: Bool = false
+  /// The attempt with which a guard has failed when it ran again for a changed file.
+  var recheck: AttemptKey?
 }
 
 /// A change does not start after a missed step, until an operator overrides that by name.
@@ -54,7 +54,7 @@ extension RunState {
 
   /// Whether a change has failed because a correction may need an approval that the run can't ask for.
   package var lacksApproval: Bool {
-    missedStepsShown.contains { $0.correction != nil && !$0.isRecheck }
+    missedStepsShown.contains { $0.correction != nil && $0.recheck == nil }
   }
 
   /// Whether a change has failed because `--limit` has left out its guard.

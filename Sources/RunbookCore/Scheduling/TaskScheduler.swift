@@ -64,7 +64,7 @@ struct TaskScheduler {
 
   private func begin(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     if pass.state.tasks[id]?.hasLapsed == true { return takeAnswer(id, &pass) }
-    if let recheck = pass.state.fileRecheck(of: id), pass.state.waivedSteps.contains(recheck) {
+    if pass.state.isRecheckWaived(id) {
       guard step.question != nil else { return pass.end(id, .accepted(by: pass.state.owner.name)) }
       pass.record(.approvalLapsed(id))
       return .active
@@ -129,6 +129,7 @@ struct TaskScheduler {
       return .active
     }
     if RebootRule.defersFailure(of: attempt, &pass) { return .active }
+    if end.verdict != .complete, repeatIfCorrected(id, &pass) { return .active }
     switch end.verdict {
     case .complete: return conclude(id, &pass)
     case .satisfied:
@@ -294,14 +295,18 @@ struct TaskScheduler {
     return .active
   }
 
+  /// A read-only task starts again if its result, good or bad, is about an input that has been corrected since.
+  private func repeatIfCorrected(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    guard !step.changesHost, !isUndoing, pass.state.tasks[id]?.phase != .toCome,
+      pass.values(of: id).restsOnCorrectedInput
+    else { return false }
+    pass.reopen(id)
+    return true
+  }
+
   /// All checks on the host hold. What remains: outputs, expressions and a person's answer.
   private func conclude(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
-    if !step.changesHost, !isUndoing, pass.state.tasks[id]?.phase != .toCome,
-      pass.values(of: id).predatesCorrection
-    {
-      pass.reopen(id)
-      return .active
-    }
+    if repeatIfCorrected(id, &pass) { return .active }
     // What an earlier owner's attempt discovered may be out of date.
     let isComparing = step.hasAgreedOutputs && outputs.isIncomplete(id, pass.state)
     if step.isLastingDiscovery || isComparing,
@@ -380,6 +385,7 @@ struct TaskScheduler {
 
   /// Schedules another attempt if `retry` allows one and nothing of the last is left running; otherwise fails the task.
   private func fail(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass) -> Advancement {
+    if repeatIfCorrected(id, &pass) { return .active }
     let policy = pass.state.retryPolicy(step)
     if pass.waits, pass.state.cancelledBy == nil, !isUndoing, pass.state.survivors(of: id).isEmpty,
       // There has been no attempt if an `unless` expression rules the action out.

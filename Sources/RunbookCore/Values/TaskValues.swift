@@ -41,12 +41,20 @@ package struct TaskValues {
 
   /// Whether an input was corrected after the task's last attempt had started. The next one has to wait its turn
   /// again, behind the guards that run again.
-  var predatesCorrection: Bool {
+  var predatesCorrection: Bool { !inputsCorrectedSinceStart.isEmpty }
+
+  /// Whether what that attempt has found rests on such an input.
+  var restsOnCorrectedInput: Bool {
+    predatesCorrection
+      && DependentGuards(of: Set(inputsCorrectedSinceStart), in: state).reaches(id.step)
+  }
+
+  private var inputsCorrectedSinceStart: [String] {
     let edits = state.proposalEdits
-    return !edits.isEmpty
-      && edits.dropFirst(state.tasks[id]?.editsAtStart ?? 0).contains {
-        if case .inputs = $0 { true } else { false }
-      }
+    if edits.isEmpty { return [] }
+    return edits.dropFirst(state.tasks[id]?.editsAtStart ?? 0).flatMap { edit -> [String] in
+      if case .inputs(let names, _) = edit { names } else { [] }
+    }
   }
 
   /// Whether an adoption has put the task's step into a phase whose `when` is false.

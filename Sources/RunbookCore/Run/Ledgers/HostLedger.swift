@@ -25,7 +25,7 @@ struct HostLedger: Codable, Sendable {
       waivedSteps.map {
         MissedStep(
           path: new($0.path), safeguard: $0.safeguard, correction: $0.correction,
-          isRecheck: $0.isRecheck)
+          recheck: $0.recheck)
       })
     sites = Dictionary(sites.map { (new($0), $1) }) { $1 }
   }
