@@ -130,7 +130,11 @@ struct StreamsTests {
     try FileManager.default.copyItem(
       atPath: place.directory + "/state", toPath: place.directory + "/newer")
     // Through SQLite: what lies in the log counts for more than what stands in the file.
-    let made = try await place.shell("sqlite3 newer/reprise.sqlite 'PRAGMA user_version = 99'")
+    let made = try await place.shell(
+      """
+      /usr/bin/python3 -c 'import sqlite3
+      sqlite3.connect("newer/reprise.sqlite").execute("PRAGMA user_version = 99")'
+      """)
     #expect(made.status == 0, "\(made.text)")
     let cases = [
       ("damaged", "is damaged"), ("newer", "newer reprise"), ("/proc/none", "can't be created"),
