@@ -51,6 +51,11 @@ struct SurvivorTests {
       station.link.send(.cancel(key: "k", graceSeconds: 1))
       let end = try #require(try await station.look("k") { $0.end != nil }.end)
       #expect(end.verdict == .actionFailed && end.cancelled)
+      // sudo-rs relays the signal whatever its settings.
+      if ProcessInfo.processInfo.environment["LAB_HOST"] == "uutils" {
+        #expect(end.survivors == [] && stand.living == [])
+        return
+      }
       #expect(end.survivors == ["\(pid) (sleep)"])
       #expect((end.status == nil) == (exec == "exec"))
 
@@ -80,13 +85,13 @@ struct SurvivorTests {
     }
   }
 
-  /// PAM clears its tag, and it leaves its parent, its session and the script's output.
+  /// It loses its tag, as older versions of PAM make it do, and leaves its parent, its session and the script's output.
   @Test(.enabled(if: canIsolate), arguments: Flavour.allCases)
   func aDaemonStartedThroughSuIsNamed(_ flavour: Flavour) async throws {
     try await Stand.withProcesses(flavour) { stand in
       let station = try await connect(stand, allowing: "NOPASSWD: ALL")
       func start(_ name: String) -> String {
-        "sudo su daemon -s /bin/sh -c 'setsid sh stay \(name) </dev/null >/dev/null 2>&1 &'"
+        "sudo su daemon -s /bin/sh -c 'setsid prlimit --locks=unlimited sh stay \(name) </dev/null >/dev/null 2>&1 &'"
       }
       #expect(try await station.run(start("earlier"), key: "j").status == 0)
       _ = try await stand.pids(["earlier"])
