@@ -16,7 +16,8 @@ _bring() {
     _say F 'its state directory is gone'
   _have=0
   [ ! -e "$_f" ] || _have=$(stat -c %s "$_f") || _say F "$_f can't be read"
-  [ "$_have" -le "$_size" ] || _have=0
+  # An earlier engine may have begun with a longer version of the file.
+  [ "$_have" -le "$_size" ] || { _have=0 && rm -f -- "$_f"; }
   _have=$((_have / 65536))
   _rest=$((_size - _have * 65536))
   set -- $(LC_ALL=C df -Pk . 2>/dev/null)

@@ -5,6 +5,7 @@
 # The base directory is normally in the home. If that is full, read-only or missing, it is reprise-state-UID in
 # one of the fallback directories. State never moves: a run must always find its own claims.
 
+_null=/dev/null
 _home_base=${XDG_STATE_HOME:-${HOME:+$HOME/.local/state}}
 _home_base=${_home_base:+$_home_base/reprise}
 _fallbacks=${REPRISE_STATE_FALLBACKS-/var/tmp /tmp /run /dev/shm}

@@ -76,6 +76,7 @@ _reject_password() {
 # _run_as_user CLAIM STREAMS: for _with_password. The shell behind sudo reads two lines: `_yo`, which prepares
 # the script, and, immediately before it runs the script, a second one. So if either is still in the pipe
 # afterwards, the script never started, whatever the exit status. The file named by _unread records that.
+# Long code travels between the two lines, at the end of `_yo`.
 _run_as_user() {
   {
     exec 5<&- 6>&- 7>&- 8<&-

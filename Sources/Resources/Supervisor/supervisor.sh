@@ -6,10 +6,11 @@
 # Rules for this file, which SupervisorProgram sends without indentation and whole-line comments:
 # - Blanks and line breaks that the shell does not need are dropped as well, even inside quotes: see
 #   `SupervisorProgram.tightened`. So are the quotes of an empty value.
+# - In a redirection, `/dev/null` is sent as `$_null`, so code for another shell must set that.
 # - POSIX sh for dash, bash and BusyBox ash. The loop forks only where a comment says so.
 # - Every name of ours begins with an underscore: the others belong to the runbook's values,
 #   which loop and runner keep exported. Nothing of ours is ever exported.
-# - Frames use `_sec` and names of up to two letters after the underscore; the others are shortened.
+# - Frames use `_sec`, `_k` with a number, and names of up to two letters after the underscore; the others are shortened.
 # - Never put a redirection that may fail on a special builtin: dash would exit.
 # - Unquoted variables are split on purpose; they hold only numbers and our own words.
 
@@ -379,20 +380,31 @@ _find_output() {
 }
 
 # _measure OUTPUT ERRORS LOG: sizes of these files, into _output_size _error_size _log_size. Forks only
-# if one is not empty.
+# if one is neither empty nor in _sizes.
 _measure() {
-  _output_size=0 _error_size=0 _log_size=0
+  _output_size=0 _error_size=0 _log_size=0 _more=''
   for _file; do
-    [ ! -s "$_file" ] || set -- "$@" "$_file"
     shift
+    [ -s "$_file" ] || continue
+    _text=${_sizes#*" $_file:"}
+    if [ "$_text" = "$_sizes" ]; then set -- "$@" "$_file"; else _more="$_more ${_text%% *} $_file"; fi
   done
-  [ $# -gt 0 ] || return 0
-  set -- $(stat -c '%s %n' "$@" 2>/dev/null || wc -c "$@" 2>/dev/null)
+  [ $# = 0 ] || _more="$_more $(stat -c '%s %n' "$@" || wc -c "$@")"
+  set -- $_more
   while [ $# -gt 1 ]; do
     case $2 in *.o) _output_size=$1 ;; *.e) _error_size=$1 ;; *.l) _log_size=$1 ;; esac
     shift 2
   done
-}
+} 2>/dev/null
+
+# _note_size PID FILE: that process has just appended the last bytes to FILE, so the offset of its standard output is
+# the size. Adds it to _sizes, or else forgets them all.
+_note_size() {
+  [ -s "$2" ] || return 0
+  [ "/proc/$1/fd/1" -ef "$2" ] && read -r _more _text <"/proc/$1/fdinfo/1" &&
+    case $_more$_text in pos:[1-9]*) _sizes=" $2:$_text$_sizes" && return ;; esac
+  _sizes=''
+} 2>/dev/null
 
 # _send FILE OFFSET COUNT: prints at most COUNT bytes, then the end marker. dd only seeks the shared offset.
 _send() {
@@ -456,6 +468,7 @@ _take_turn() { { command exec 6<>"$_fifos.$_turn.o" 7<>"$_fifos.$_turn.e"; } 2>/
 # Stops our copiers and removes the FIFOs. Any remaining reader exits when the last writer does.
 _release_fifos() {
   _end_copiers
+  _sizes=''
   [ "$_fifos" ] || return 0
   exec 6>&- 7>&-
   rm -f -- "$_fifos".*
@@ -521,6 +534,8 @@ _close_streams() {
     fi
     _nap 0.05
   done
+  _note_size "$_copier_o" "$_printed"
+  _note_size "$_copier_e" "$_complained"
   [ -e "/proc/$_copier_o/exe" ] && [ -e "/proc/$_copier_e/exe" ] && return
   # A copier has died. Its replacement (_unblock) must not swallow the next script's output.
   _mark=-
@@ -634,7 +649,7 @@ _serve() {
   _on_exit _fail
   _stat self
   _wrapper=$_pid.$_start _is_over=1 _question=0
-  _count=0 _turns=0 _fifos='' _copier_o='' _copier_e='' _pipe=''
+  _count=0 _turns=0 _fifos='' _copier_o='' _copier_e='' _pipe='' _idle_timer=''
 }
 
 # _r KEY FREE USER: in a wrapper, begins an exchange. In the loop, passes the frame to a wrapper: to the
@@ -648,7 +663,7 @@ _r() {
   fi
   _key=$1 _user=$3 _owns='' _exit=- _timed_out=0 _cancelled=0 _satisfied='' _claimed=''
   _unmeasured='' _cd='' _in='' _timer='' _input=/dev/null
-  _output_file=- _error_file=- _output_mark=''
+  _output_file=- _error_file=- _output_mark='' _sizes=''
   _guard
   case $? in
     0) ;;
@@ -775,6 +790,7 @@ _u() { _end n 0 "${1-$(_why)}"; }
 # status is already recorded, no end is written, and the engine runs the checks again. So the runner must
 # exit, or it would appear to be still running them.
 _fail() {
+  _stop_idle_timer
   if [ "$_is_over" ]; then
     # The copiers would exit by themselves, but only later.
     kill -s KILL $_copier_o $_copier_e 2>/dev/null
@@ -787,24 +803,37 @@ _fail() {
 
 # _limit MILLISECONDS FILE MARK: starts a background timer, its pid in _timer. On expiry it creates the file
 # MARK and ends the script with the claim FILE.
+# A timer that is still asleep serves the next script with the same limit, which saves starting `sleep`. When it wakes,
+# it finds its latest orders in a file, and sleeps for the rest of that script's time.
 # The TERM trap is unset around the fork: a new child briefly keeps our handler and would swallow a TERM.
 _limit() {
   _timer=''
   [ "$1" != 0 ] || return 0
+  _read_clock
+  _due=$((${_now#0} + $1 / 10))
+  if [ -e "/proc/$_idle_timer/exe" ] && [ "$_timer_kind" = "$1${_pw:+p}$_no" ] && _tell_timer "$_due $2 $3 $_key"; then
+    _timer=$_idle_timer _idle_timer=''
+    return
+  fi
+  _stop_idle_timer
+  _timer_kind=$1${_pw:+p}$_no _wakes=$_due _count=$((_count + 1)) _orders=o$_wrapper.$_count
   trap - TERM
   {
     exec 5<&- 6>&- 7>&-
+    _line='' _sec='' _yo=''
     trap - EXIT
     # The trap uses `$!`, which is set as soon as `sleep` is forked; until then it is the wrapper's last job.
     _before=$!
     # KILL: a child that is not `sleep` yet still has our handler and would swallow a TERM.
     trap '[ "$!" = "$_before" ] || kill -s KILL "$!" 2>/dev/null; exit 0' TERM
-    _text=$((1000 + $1 % 1000))
-    sleep "$(($1 / 1000)).${_text#1}" 2>/dev/null &
-    wait "$!" || {
-      sleep $(($1 / 1000 + 1)) &
-      wait "$!"
-    }
+    _sleep "$1"
+    if read -r _text 2>/dev/null <"$_orders"; then
+      [ "$_text" ] || exit 0
+      set -- $_text
+      _key=$4
+      _read_clock
+      [ "$1" -lt "$_now" ] || _sleep $((($1 - _now + 2) * 10))
+    fi
     trap '' TERM
     _create "$3"
     _tries=30
@@ -817,9 +846,32 @@ _limit() {
   _on_signals "$_held"
 }
 
-# Stops the timer, and waits for any killer: up to two minutes for a cancel. Succeeds if the timer ended the script.
+# _sleep MILLISECONDS: in the background, so that a trap can run meanwhile.
+_sleep() {
+  _text=$((1000 + $1 % 1000))
+  sleep "$(($1 / 1000)).${_text#1}" 2>/dev/null &
+  wait "$!" || {
+    sleep $(($1 / 1000 + 1)) &
+    wait "$!"
+  }
+}
+
+# _tell_timer ORDERS: succeeds if the timer is certain to read them. It is not told in its last second, so that it
+# does not read a line that is being overwritten.
+_tell_timer() { _has_time 100 && echo "$1" 2>/dev/null 1<>"$_orders" && _has_time 0; }
+
+_has_time() { _read_clock && [ "$_now" -gt 0 ] && [ "$_now" -lt $((_wakes - $1)) ]; }
+
+# After its time, the timer may be gone and its pid a stranger's.
+_stop_idle_timer() {
+  [ "$_idle_timer" ] && _stat "$_idle_timer" && [ "$_parent" = "${_wrapper%.*}" ] && kill "$_pid" 2>/dev/null
+  _idle_timer=''
+}
+
+# Takes the timer off the script, and waits for any killer: up to two minutes for a cancel. Succeeds if the timer ended the script.
 _unlimit() {
   _timer_code=0 _tries=1200
+  if [ "$_timer" ] && _tell_timer ''; then _idle_timer=$_timer _timer=''; fi
   [ ! "$_timer" ] || kill "$_timer" 2>/dev/null
   while [ "$_timer" ]; do
     wait "$_timer"
@@ -874,7 +926,7 @@ _launch() {
 # -w comes first: BusyBox before 1.31 has it too, and exits with 0 on an unknown option.
 # Exit statuses: 95 the start directory is gone; 96 no such interpreter; 97 already claimed; 98 no space to
 # write the claim; 99 the claim can't be created.
-_PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _ask=${9-} _start= _tag=
+_PROLOGUE='_claim=$1 _wrapper=$2 _boot=$3 _umask=$4 _code=$PWD/$5 _user=$6 _in=$7 _cd=$8 _ask=${9-} _start= _tag= _null=/dev/null
 [ "$_user" ] || exec 2>&9 9>&-
 if [ "$_cd" ] && [ ! -x "$_cd/." ]; then
   echo "the directory of the runbook is gone: $_cd" >&2
@@ -1081,7 +1133,7 @@ _q() {
   _unlimit && _late=1
   _close_streams
   _judge "$5"
-  [ ! "$_reason" ] || { _create "$_printed" && _store "$_complained" "$_reason"; }
+  [ ! "$_reason" ] || { _sizes='' && _create "$_printed" && _store "$_complained" "$_reason"; }
   case $4$_answer in 1h) _answer=d ;; 1d) _answer=h ;; esac
   _read_clock
   _measure "$_printed" "$_complained"
@@ -1093,8 +1145,8 @@ _q() {
     printf '=R %s\n' "$_text" &&
       { [ "$_output_size" = 0 ] || head -c "$_output_size" "$_printed"; } &&
       { [ "$_error_size" = 0 ] || head -c "$_error_size" "$_complained"; } &&
-      printf '\n.\n'
-  } 2>/dev/null >>"$_key.l" || _mark=-
+      printf '\n.\n' && _note_size self "$_key.l"
+  } 2>/dev/null >>"$_key.l" || _mark=- _sizes=''
   [ "$1$_mark" != o- ] || _answer=c
   if [ "$_mark" = + ]; then
     rm -f -- "$_printed" "$_complained"
@@ -1401,13 +1453,14 @@ _survive() {
 _loop() { while _read_frame; do eval "$_line"; done; }
 
 # Sets _line to the next frame. `read` takes a system call for each byte, so a long frame follows a line `#LENGTH`,
-# which _header keeps, and is read by a fork of dd. That dd must not read ahead. A frame is whole if it has its newline.
+# which _header keeps, and is read by a fork of dd. That dd must not read ahead: _bk is `a.b` if it has passed the test.
+# A frame is whole if it has its newline.
 _read_frame() {
   _header=''
   IFS= read -r _line || return
   case $_line in '#'*) _header=$_line$_n ;; *) return 0 ;; esac
-  [ "$_bulk" ] || _bulk=$(echo ab | { _read_bytes 1; cat; })
-  if [ "$_bulk" = a.b ]; then
+  [ "$_bk" ] || _bk=$(echo ab | { _read_bytes 1; cat; })
+  if [ "$_bk" = a.b ]; then
     _line=$(_read_bytes "${_line#?}")
     case $_line in *"$_n.") _line=${_line%??} ;; *) return 1 ;; esac
   else
@@ -1450,7 +1503,7 @@ _ends_with_session() {
 # the engine already knows of that end. LIMIT is `--output-limit`.
 _hello() {
   _nonce=$1 _shell=$2 _epoch=$5 _wrapper='' _user='' _sec='' _yo=''
-  _forking='' _forked='' _has_runner=1 _knows_env='' _setsid=setsid _unblocked='' _bulk=''
+  _forking='' _forked='' _has_runner=1 _knows_env='' _setsid=setsid _unblocked='' _bk='' _sizes=''
   _pw='' _no='' _verified='' _given='' _trimmed=' ' _kept=$9 _head=$(($9 / 2 + 1048576))
   printf '\n%s G\n' "$_nonce"
   _boot_file=${REPRISE_BOOT_ID_FILE:-/proc/sys/kernel/random/boot_id}

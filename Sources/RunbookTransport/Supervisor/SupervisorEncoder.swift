@@ -22,13 +22,14 @@ struct SupervisorEncoder {
   private static let codeLimit = 1000
 
   /// A frame for the runner has to fit into its pipe, or the loop would wait for it.
-  private static let runnerLimit = 32 << 10
+  private static let runnerLimit = 56 << 10
 
   private var exported: [String: [UInt8]] = [:]
   private var exportedInRunner: [String: [UInt8]] = [:]
   private var runnerKey: String?
   private var codes: [String: Int] = [:]
   private var codeCount = 0
+  private var pieces: CodePieces = .init()
   private var copies = DirectoryCopies()
 
   /// Updates from a report whether the runner is free and which code the host has.
@@ -77,7 +78,7 @@ struct SupervisorEncoder {
   }
 
   /// From this length on, starting `dd` costs a host less than reading a line byte by byte.
-  private static let bulkLength: Int = 8 << 10
+  static let bulkLength: Int = 8 << 10
 
   /// Puts `#LENGTH` before each long line.
   static func announcingLengths(_ lines: [UInt8]) -> [UInt8] {
@@ -107,22 +108,26 @@ struct SupervisorEncoder {
     // Names like PATH or IFS would affect the loop's own shell, so they are set only for the scripts.
     let kept = exchange.user == nil ? values.filter { Self.isKept($0.key) } : [:]
     let others = values.filter { kept[$0.key] == nil }
+    pieces.beginFrame()
     let code = exchange.user == nil ? newCode(exchange.scripts) : []
     var coder = ItemCoder(
       user: exchange.user, keepsDirectory: exchange.directory != nil, values: others, codes: codes)
-    var items = exchange.items.flatMap { coder.encode($0) }
+    var items = exchange.items.flatMap { coder.encode($0, &pieces) }
     if !exchange.beginsWithAction { items = "_w&&".utf8 + items }
     items = DirectoryCopies.lookup(for: exchange) + items
-    let export = delta(kept, from: [exported, exportedInRunner])
-    let isForRunner =
-      runnerKey == nil && export.count + code.count + items.count < Self.runnerLimit
-    var line = isForRunner ? export : delta(kept, from: [exported])
+    let export = delta(kept, from: [exported, exportedInRunner]) + pieces.assignments(forRunner: true)
+    // Only the loop stores code, so long code gets a line that the runner need not read.
+    let isCodeApart = code.count >= CodePieces.shortestScript
+    let isForRunner = runnerKey == nil && export.count + items.count < Self.runnerLimit
+    var line = isCodeApart ? code + [UInt8(ascii: "\n")] : []
+    line += isForRunner ? export : delta(kept, from: [exported]) + pieces.assignments(forRunner: false)
+    pieces.markSent(toRunner: isForRunner)
     exported = kept
     if isForRunner {
       exportedInRunner = kept
       runnerKey = exchange.key
     }
-    line += code
+    if !isCodeApart { line += code }
     line += "_r \(key) \(isForRunner ? "1" : "''") ".utf8
     line += ShellWord.quote(exchange.user ?? "")
     line += "&&".utf8
@@ -142,10 +147,11 @@ struct SupervisorEncoder {
       codeCount += 1
       codes[script.text] = codeCount
       line += "_t \(codeCount) ".utf8
-      line += ShellWord.quote(script.text)
+      line += pieces.word(for: script.text)
       line += ";".utf8
     }
-    return line
+    defer { pieces.markSent(toRunner: false) }
+    return pieces.assignments(forRunner: false) + line
   }
 
   /// The commands that change the exported values of each shell in `olds` to `values`.

@@ -47,7 +47,21 @@ package enum SupervisorProgram {
       result += code
       result.append(UInt8(ascii: "\n"))
     }
-    return shortened(tightened(result))
+    return shortened(abbreviated(tightened(result)))
+  }
+
+  /// Puts `$_null` for each `/dev/null` of a redirection.
+  private static func abbreviated(_ program: [UInt8]) -> [UInt8] {
+    let path = Array("/dev/null".utf8)
+    var result: [UInt8] = []
+    var rest = program[...]
+    while let byte = rest.popFirst() {
+      result.append(byte)
+      guard byte == UInt8(ascii: "<") || byte == UInt8(ascii: ">"), rest.starts(with: path) else { continue }
+      result += "$_null".utf8
+      rest = rest.dropFirst(path.count)
+    }
+    return result
   }
 
   /// Drops what the shell does not need. It ignores quoting, so no message may contain these forms.
