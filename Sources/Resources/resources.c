@@ -45,6 +45,9 @@ static const struct {
   {"Actions/lot.sh", (Text){
 #embed "Actions/lot.sh" suffix(, 0)
   }},
+  {"Actions/plain.sh", (Text){
+#embed "Actions/plain.sh" suffix(, 0)
+  }},
   {"Actions/report.sh", (Text){
 #embed "Actions/report.sh" suffix(, 0)
   }},

@@ -180,6 +180,7 @@ package struct ExchangeBuilder {
     for (name, value) in targets(id, step, isUndoing: isUndoing) { environment[name] = value }
     environment.merge(actionValues(id, step)) { $1 }
     environment.merge(applyValues(id, step)) { $1 }
+    environment["reprise_sums"] = NoteNames.table(for: environment)
     let table = state.plan.environments[step.environment]
     if table.shellCallers?[GiveUp.variable] != nil
       || (isUndoing ? step.rollbackChecks : step.requires + step.unless + step.checks).contains(where: { GiveUp.isNamed(by: $0, table) })

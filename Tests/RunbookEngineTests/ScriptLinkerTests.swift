@@ -41,7 +41,7 @@ import Testing
   @Test func theShellSeesTheSameFunctionsInTheEnginesFiles() async throws {
     let files = [
       Resource.files, Resource.acl, Resource.inode,
-      Resource.write,
+      Resource.write, Resource.plain,
       Resource.upload, Resource.tree, Resource.line,
       Resource.difference, Resource.stash, Resource.lock,
       Resource.history, Resource.compare, Resource.undo,

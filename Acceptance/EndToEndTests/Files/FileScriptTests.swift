@@ -12,7 +12,7 @@ struct FileScriptTests {
   private static let directory =
     Repository.endToEndTests + "/Fixtures/files"
 
-  @Test(arguments: ["service-account", "metadata", "cleanup", "large-upload", "tools"])
+  @Test(arguments: ["service-account", "metadata", "cleanup", "large-upload", "tools", "plain"])
   func everyCasePasses(_ name: String) async throws {
     let file = "\(Self.directory)/\(name).sh"
     let cases = try String(contentsOfFile: file, encoding: .utf8)

@@ -3,7 +3,7 @@
 # Two rules. First, no other user can redirect root: root follows no link that such a user could have placed,
 # and reaches a directory that they could swap through an open descriptor (reprise_pin). Second, a new file is
 # built in a private ("closed") directory and renamed into place: nobody sees it before it has its mode, and a
-# rename follows no link.
+# rename follows no link. Only plain.sh does without that directory, where no other user can write.
 #
 # An action that changes files has four duties; write.sh is the model.
 #   - Before a change it calls `reprise_owe PATH changed`. Otherwise `apply` does not run.
@@ -54,8 +54,16 @@ reprise_digest() {
 # Sets _digest to the checksum of the file $1.
 reprise_digest_file() { reprise_set_digest "$("$reprise_summer" < "$1")"; }
 
-# Sets _digest to the checksum of two lines. The latest one is cached.
+# Sets _digest to the checksum of two lines. The latest one is cached, and the engine sends some (NoteNames.swift).
 reprise_digest_lines() {
+  _digest=$_newline$1$_newline$2$_newline=
+  case $reprise_summer${reprise_sums-} in
+    cksum*"$_digest"*)
+      _digest=${reprise_sums#*"$_digest"}
+      reprise_set_digest "${_digest%%"$_newline"*}"
+      return
+      ;;
+  esac
   if [ "$_digested" != "${#1} $1$2" ]; then
     _lines_sum=$(printf '%s\n' "$1" "$2" | "$reprise_summer")
     _digested="${#1} $1$2"

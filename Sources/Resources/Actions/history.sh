@@ -117,6 +117,11 @@ reprise_record() {
   elif reprise_any_exists "../$_name"; then
     reprise_abandon_record "$_path was created while the step was writing it"
   fi
+  reprise_complete_record
+}
+
+# Writes the rest of the record _kept, for a change from _state to _left.
+reprise_complete_record() {
   echo "$_state" > "$_kept/before"
   echo "$_left" > "$_kept/left"
   if [ -n "${reprise_edits-}" ]; then

@@ -1,5 +1,5 @@
 # Edits lines of a file: a `write` whose content is computed from the file itself. Needs files.sh, inode.sh,
-# history.sh, write.sh and edit.sh before it.
+# history.sh, write.sh, plain.sh and edit.sh before it.
 #
 # In:  reprise_edit_count   the number of edits in reprise_edits
 

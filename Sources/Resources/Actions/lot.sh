@@ -177,7 +177,7 @@ reprise_write_odd_entry() {
     reprise_local=${reprise_local%/}/$_lot_name$_entry_name reprise_closed=${_entry_closed:+$_entry_closed-rwx}
     reprise_unchanged='' reprise_owed='' reprise_is_here=''
     reprise_size=$_entry_size reprise_sha256=$_entry_sum
-    reprise_write
+    reprise_write_any
   ) < "./$_entry_name"
   rm -f -- "./$_entry_name"
 }

@@ -32,13 +32,15 @@ reprise_sha256_of() {
   fi
 }
 
+reprise_has_its_size() { [ -f "$1" ] && [ "$(stat -L -c %s -- "$1")" -eq "$reprise_size" ]; }
+
 # Whether $1 has the expected content. Compares the size first, because hashing a large file is slow.
 reprise_is_it() {
   if [ -f "$1" ] && [ ! -r "$1" ]; then
     echo "$1 can't be read" >&2
     exit 77
   fi
-  [ -f "$1" ] && [ "$(stat -L -c %s -- "$1")" -eq "$reprise_size" ] || return 1
+  reprise_has_its_size "$1" || return 1
   # shellcheck disable=SC2119
   sum=$(reprise_sha256_of < "$1") || exit 69
   [ "${sum%% *}" = "$reprise_sha256" ]
@@ -113,15 +115,16 @@ reprise_upload() {
     fi
     reprise_is_here=yes
   fi
-  reprise_write
+  reprise_write_any
 }
 
 # Exits with 0 if the file must be transferred. Fails if the target already has the content, or if the action
-# would refuse it anyway; the action then runs without the file, and says why.
+# would refuse it anyway; the action then runs without the file, and says why. While the engine is still hashing,
+# reprise_sha256 is empty, and only another size proves that the file is needed.
 reprise_upload_wanted() {
   reprise_target
   reprise_no_strangers
-  if reprise_is_it "$_file"; then exit 1; fi
+  if [ -z "$reprise_sha256" ] && reprise_has_its_size "$_file" || reprise_is_it "$_file"; then exit 1; fi
   reprise_directory
   [ -w "$_parent" ]
 }

@@ -59,6 +59,7 @@ reprise_begin() {
     _attributes=${_attributes#"$_newline"}
   fi
   _attributes=${_attributes%% *}
+  reprise_remove "./.reprise-$reprise_run-$reprise_key.new"
   reprise_clear_closed ".reprise-$reprise_run-$reprise_key"
   reprise_enter_closed ".reprise-$reprise_run-$reprise_key"
   reprise_leave_closed_at_exit
@@ -189,7 +190,8 @@ reprise_leave_as_it_is() {
   reprise_exit_unchanged
 }
 
-reprise_write() {
+# Writes any file. `reprise_write` (plain.sh) has a shorter path for most.
+reprise_write_any() {
   _measured_store=
   reprise_target
   reprise_directory
@@ -202,8 +204,13 @@ reprise_write() {
   reprise_require_valid
   reprise_count_records
   reprise_record
+  reprise_install reprise_finish
+}
+
+# Puts the new file in place with the function $1, which syncs the record first.
+reprise_install() {
   reprise_note_owed "$reprise_path" changed
-  reprise_with "$_unsynced" reprise_finish ${_before:+"$_kept/was/$_name" "$_kept/was" "$_kept/flags"} \
+  reprise_with "$_unsynced" "$1" ${_before:+"$_kept/was/$_name" "$_kept/was" "$_kept/flags"} \
     ${reprise_edits:+"$_kept/edits" "$_kept/rights"} "$_kept/before" "$_kept/left" "$_kept/path" "$_kept" "${_kept%/*}.log"
   if [ -n "$_before" ]; then
     echo "wrote $_path, the old one is $_kept/was/$_name"

@@ -3,7 +3,7 @@ struct FileDestination: Sendable {
   static let library: [[UInt8]] = [
     Resource.files, Resource.acl, Resource.inode,
     Resource.history,
-    Resource.write,
+    Resource.write, Resource.plain,
     Resource.edit, Resource.compare, Resource.undo,
   ]
   static let rollback: BuiltInRollback = BuiltInRollback(

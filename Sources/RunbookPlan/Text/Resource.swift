@@ -14,6 +14,7 @@ package enum Resource {
   package static let line: [UInt8] = bytes(of: "Actions/line.sh")
   package static let lock: [UInt8] = bytes(of: "Actions/lock.sh")
   package static let lot: [UInt8] = bytes(of: "Actions/lot.sh")
+  package static let plain: [UInt8] = bytes(of: "Actions/plain.sh")
   package static let report: [UInt8] = bytes(of: "Actions/report.sh")
   package static let stash: [UInt8] = bytes(of: "Actions/stash.sh")
   package static let survey: [UInt8] = bytes(of: "Actions/survey.sh")
