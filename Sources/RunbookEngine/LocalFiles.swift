@@ -8,6 +8,8 @@ import RunbookCore
 package protocol LocalFiles: Sendable {
   /// Size and checksum; reads the whole file in bounded pieces.
   func digest(of path: String) async throws(LocalFileProblem) -> FileDigest
+  /// Nil unless it is a regular file that can be read.
+  func size(of path: String) async -> Int?
   /// At most `count` bytes from `offset` on; fewer only at the end of the file.
   func read(
     _ path: String, at offset: Int, count: Int
@@ -23,6 +25,8 @@ package protocol LocalFiles: Sendable {
 }
 
 extension LocalFiles {
+  package func size(of path: String) async -> Int? { nil }
+
   package func names(matching source: RemoteFile) async throws(DownloadProblem) -> [String] {
     try await source.matches()
   }

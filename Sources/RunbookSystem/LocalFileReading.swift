@@ -14,6 +14,10 @@ package struct LocalFileReading: LocalFiles {
     try await source(at: path).digest
   }
 
+  package func size(of path: String) async -> Int? {
+    try? await perform(path) { (descriptor) throws(LocalFileProblem) in lseek(descriptor, 0, SEEK_END) }
+  }
+
   package func source(at path: String) async throws(LocalFileProblem) -> UploadSource {
     try await Self.offPool { () throws(LocalFileProblem) in
       if path.hasSuffix("/") { return try LocalDirectory.read(path) }

@@ -39,8 +39,7 @@ final class InquiryTracker {
     var host: Target
   }
 
-  /// The entries of the directory that an attempt uploads.
-  var listing: (AttemptKey) -> DirectoryListing? = { _ in nil }
+  var upload: (AttemptKey) -> Upload? = { _ in nil }
   private var questions: [String: Question] = [:]
   private var questionCount: Int = 0
   private let context: DriverContext
@@ -139,7 +138,11 @@ final class InquiryTracker {
     case .lock(let host): return builder.lock(on: host, key: key, isRelease: false)
     case .unlock(let host): return builder.lock(on: host, key: key, isRelease: true)
     case .upload(let attempt, let id):
-      return builder.uploadQuestions(for: id, key: key, listing: listing(attempt))
+      var exchange = builder.uploadQuestions(for: id, key: key, listing: upload(attempt)?.listing)
+      if let size = upload(attempt)?.earlySize {
+        exchange?.environment.merge(["reprise_size": String(size), "reprise_sha256": ""]) { $1 }
+      }
+      return exchange
     }
   }
 

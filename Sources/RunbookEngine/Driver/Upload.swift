@@ -4,17 +4,24 @@ import Synchronization
 /// A file transfer that precedes its attempt's exchange. Only the file's digest is journaled; a new owner
 /// asks the host how much has arrived.
 struct Upload {
+  /// The local file is to be read for its checksum, is being read, or its checksum is journaled.
+  enum Checksum { case toHash, hashing, pinned }
+
   enum Stage: Hashable {
-    /// The local file is to be read, or is being read, for its checksum.
-    case toHash, hashing
+    /// Nothing can be done without the checksum.
+    case waiting
     /// The host is asked whether it needs the bytes.
     case asking
     /// The entries of a directory that differ are to be read, or are being read, for the checksum of their parcel.
     case toPack, packing
     case toBring(at: Timestamp)
     case moving
+    case arrived
   }
-  var stage: Stage = .toHash
+  var checksum: Checksum = .toHash
+  var stage: Stage = .waiting
+  /// Set if the host is asked, and gets the file, by its size alone, because the checksum was not known yet.
+  var earlySize: Int?
   /// Absolute.
   var path: String
   var task: TaskID

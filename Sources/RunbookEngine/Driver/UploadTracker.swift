@@ -1,7 +1,8 @@
 import RunbookCore
 
 /// `upload`: the driver pins the file by its checksum, asks the host whether it needs the file, and transfers
-/// it on a separate channel. After that the attempt runs like any other.
+/// it on a separate channel. After that the attempt runs like any other. A large file is sent while it is hashed,
+/// unless the host has one of that size.
 ///
 /// These preparations only write to the run's state directory on the host, so they are safe to repeat. The
 /// action itself starts once, like that of any other step.
@@ -23,7 +24,7 @@ final class UploadTracker {
     self.context = context
     self.run = run
     self.inquiries = inquiries
-    inquiries.listing = { [weak self] in self?.uploads[$0]?.listing }
+    inquiries.upload = { [weak self] in self?.uploads[$0] }
   }
 
   func contains(_ key: AttemptKey) -> Bool { uploads[key] != nil }
@@ -46,19 +47,27 @@ final class UploadTracker {
   func startDueWork(_ group: inout DiscardingTaskGroup) {
     let now = context.clock.now()
     for (key, upload) in uploads {
+      if upload.checksum == .toHash { hash(key, upload.path, &group) }
       switch upload.stage {
-      case .toHash: hash(key, upload.path, &group)
       case .toBring(let time) where time <= now: bring(key, upload, &group)
       case .toPack: pack(key, upload, &group)
-      case .hashing, .asking, .packing, .toBring, .moving: break
+      case .waiting, .asking, .packing, .toBring, .moving, .arrived: break
       }
     }
   }
 
   private func hash(_ key: AttemptKey, _ path: String, _ group: inout DiscardingTaskGroup) {
     // Hash a file only once when several hosts get it at the same time.
-    let isUnderWay = uploads.values.contains { $0.stage == .hashing && $0.path == path }
-    uploads[key]?.stage = .hashing
+    let isUnderWay = uploads.values.contains { $0.checksum == .hashing && $0.path == path }
+    uploads[key]?.checksum = .hashing
+    // No byte of a file that is part of a proposal leaves before it is compared. A standby may have an older copy.
+    if run.state.proposedFiles[path] == nil, !context.options.isStandby {
+      group.addTask { [context] in
+        guard let size = await context.files?.size(of: path), size >= UploadTracker.leastEarlySize
+        else { return }
+        context.mailbox.put(.sized(key: key, size))
+      }
+    }
     guard !isUnderWay else { return }
     group.addTask { [context] in
       do throws(LocalFileProblem) {
@@ -72,13 +81,27 @@ final class UploadTracker {
     }
   }
 
+  /// A smaller file is hashed within a round trip.
+  private static let leastEarlySize: Int = 8_000_000
+
+  func sized(_ key: AttemptKey, _ size: Int) {
+    guard let upload = uploads[key], upload.checksum == .hashing, upload.stage == .waiting else {
+      return
+    }
+    uploads[key]?.earlySize = size
+    uploads[key]?.parcel = parcel(of: upload.path, FileDigest(size: size, sha256: ""))
+    advance(key)
+  }
+
   func hashed(_ path: String, _ result: Result<UploadSource, LocalFileProblem>) {
     for (key, upload) in uploads
-    where upload.stage == .hashing && upload.path == path {
+    where upload.checksum == .hashing && upload.path == path {
       switch result {
       case .failure(let problem):
         guard !context.options.isStandby else { return run.leave(.lacking(problem.text)) }
         giveUp(key, problem.text)
+      case .success(let source) where upload.earlySize ?? source.digest.size != source.digest.size:
+        giveUp(key, "\(path) can't be copied: it changed during the upload")
       case .success(let source):
         guard isApproved(source.digest, for: upload) else {
           giveUp(
@@ -98,17 +121,29 @@ final class UploadTracker {
           )
           continue
         }
-        uploads[key]?.stage = .asking
+        uploads[key]?.checksum = .pinned
         uploads[key]?.listing = source.listing
-        if source.listing == nil, let files = context.files {
-          uploads[key]?.parcel = Parcel(digest: source.digest) {
-            (offset, count) async throws(LocalFileProblem) in
-            try await files.read(path, at: offset, count: count)
-          }
-        }
-        let id = upload.task
-        run.afterCommit { self.inquiries.ask(.upload(key, id)) }
+        if source.listing == nil { uploads[key]?.parcel = parcel(of: path, source.digest) }
+        advance(key)
       }
+    }
+  }
+
+  /// Takes the step that has waited for the size or the checksum. The action always waits for the checksum.
+  private func advance(_ key: AttemptKey) {
+    guard let upload = uploads[key] else { return }
+    if upload.stage == .waiting, upload.checksum == .pinned || upload.earlySize != nil {
+      uploads[key]?.stage = .asking
+      run.afterCommit { self.inquiries.ask(.upload(key, upload.task)) }
+    } else if upload.stage == .arrived, upload.checksum == .pinned {
+      onEnd(key, .ready(upload.values))
+    }
+  }
+
+  private func parcel(of path: String, _ digest: FileDigest) -> Parcel? {
+    guard let files = context.files else { return nil }
+    return Parcel(digest: digest) { (offset, count) async throws(LocalFileProblem) in
+      try await files.read(path, at: offset, count: count)
     }
   }
 
@@ -127,7 +162,7 @@ final class UploadTracker {
     if let fixed = run.state.pinnedContent(of: slot), !fixed.hasContent(of: digest) {
       let isBeingSent = run.state.inFlight.contains { key in
         guard let id = run.state.attempts[key]?.task, id.step == slot.step else { return false }
-        return uploads[key]?.stage != .hashing && uploads[key]?.stage != .toHash
+        return uploads[key]?.checksum ?? .pinned == .pinned
           && run.state.fileSlot(of: id, path: slot.path) == slot
       }
       // A standby's copy of the file may simply be an older one.
@@ -146,6 +181,11 @@ final class UploadTracker {
   func asked(_ key: AttemptKey, _ verdict: ExchangeEnd.Verdict, _ answer: ProbeAnswer?) {
     guard var upload = uploads[key], upload.stage == .asking else {
       return
+    }
+    if upload.earlySize != nil, verdict != .complete {
+      uploads[key]?.earlySize = nil
+      uploads[key]?.stage = .waiting
+      return advance(key)
     }
     if upload.listing != nil, let step = run.state.index.step(upload.task.step),
       verdict == .requireFailed(step.guardPosition)
@@ -223,7 +263,9 @@ final class UploadTracker {
     }
     let now = context.clock.now()
     switch problem {
-    case nil: onEnd(key, .ready(upload.values))
+    case nil:
+      uploads[key]?.stage = .arrived
+      advance(key)
     case .local(let problem)?: giveUp(key, problem.text)
     case .refused(let reason)?: giveUp(key, "the host can't store the file: \(reason)")
     case .interrupted(let reason)?:
