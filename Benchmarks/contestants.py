@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import os
 import pathlib
+import pwd
 import shutil
 import subprocess
 import sys
@@ -56,6 +57,7 @@ class Site:
 
     def __init__(self, server: Server, user: str, hosts: int, name: str):
         self.server, self.user, self.hosts = server, user, hosts
+        self.group = pwd.getpwnam(user).pw_gid
         self.directory = server.directory / name
         self.directory.mkdir()
         # A directory that the hosts' user can write to.
@@ -63,7 +65,7 @@ class Site:
         self.on_host.mkdir()
         shutil.chown(self.on_host, user)
         self._tally = self.on_host / "tally"
-        self._count = f"printf . >>{self._tally}"
+        self.count = f"printf . >>{self._tally}"
         self.names = [f"h{number:02}" for number in range(1, hosts + 1)]
         lines = [f"{host}\t{ADDRESS}\t{user}\t{server.port}" for host in self.names]
         (self.directory / "servers.tsv").write_text(
@@ -74,11 +76,12 @@ class Site:
         return ["--identity", self.server.identity, "--known-hosts", self.server.known_hosts,
                 "--state", "state"]
 
-    def step(self, name: str, code: str) -> str:
-        return f"step {name} on all {{ run `{code}` no rollback \"a measurement\" }}\n"
+    def step(self, name: str, code: str, check: str = "") -> str:
+        checked = check and f"check `{check}` "
+        return f"step {name} on all {{ run `{code}` {checked}no rollback \"a measurement\" }}\n"
 
     def counted_steps(self, count: int) -> str:
-        return "".join(self.step(f"s{number}", self._count) for number in range(1, count + 1))
+        return "".join(self.step(f"s{number}", self.count) for number in range(1, count + 1))
 
     @contextlib.contextmanager
     def counting(self, expected: int) -> Iterator[None]:
@@ -100,11 +103,11 @@ class Site:
         timed([REPRISE, "logs", run, task, "--state", "state"], self.directory, output)
         return self.directory / output
 
-    def parallel_ssh(self, steps: int) -> tuple[Taken, float]:
+    def parallel_ssh(self, steps: int, command: str = "") -> tuple[Taken, float]:
         """The whole process, and its own time without Python's start."""
         taken = self.served(
             [sys.executable, str(HERE / "parallel_ssh_steps.py"), ADDRESS, str(self.server.port),
-             self.user, self.server.identity, str(self.hosts), str(steps), self._count],
+             self.user, self.server.identity, str(self.hosts), str(steps), command or self.count],
             "parallel-ssh.log")
         return taken, float(taken.output.split()[-1])
 

@@ -1,41 +1,15 @@
-"""Hosts that are 40 ms away, behind `relay.py`: a directory, several files, and plain steps."""
+"""Hosts that are 40 ms away, behind `relay.py`: a directory, several files, and many steps."""
 
-import contextlib
-import copy
 import os
-import statistics
 import subprocess
-import sys
-from collections.abc import Callable, Iterator
-from pathlib import Path
+from collections.abc import Callable
 
 import job
 import rows
 import tree
 from contestants import Site, Taken
-from loopback import ADDRESS, Server
-
-ROUND_TRIP = 0.040
-
-
-@contextlib.contextmanager
-def far(server: Server) -> Iterator[Server]:
-    """The same server, reached through a relay."""
-    command = [
-        sys.executable,
-        str(Path(__file__).with_name("relay.py")),
-        str(server.port),
-        str(ROUND_TRIP),
-    ]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as relay:
-        assert relay.stdout
-        distant = copy.copy(server)
-        distant.port = int(relay.stdout.readline())
-        known = Path(server.known_hosts)
-        key = known.read_text().splitlines()[0].split(maxsplit=1)[1]
-        with known.open("a") as file:
-            file.write(f"[{ADDRESS}]:{distant.port} {key}\n")
-        yield distant
+from loopback import Server
+from network import far
 
 
 def measure(server: Server, user: str, rounds: int) -> list[rows.Row]:
@@ -43,7 +17,7 @@ def measure(server: Server, user: str, rounds: int) -> list[rows.Row]:
         return [
             tree.against_rsync(Site(distant, user, 1, "far-tree"), rounds),
             writes(Site(distant, user, 3, "far-writes"), rounds),
-            round_trips(Site(distant, user, 1, "far-steps"), rounds),
+            printing_steps(Site(distant, user, 1, "far-steps"), rounds),
         ]
 
 
@@ -75,20 +49,24 @@ def writes(site: Site, rounds: int) -> rows.Row:
         lambda: verified(lambda: job.deploy(site, deploy)),
     )
     return rows.compared(
-        "far", "10 `write` steps on 3 hosts 40 ms away", ours, "pyinfra", theirs, "0.25"
+        "far", "10 `write` steps on 3 hosts 40 ms away", ours, "pyinfra", theirs, "0.22"
     )
 
 
-def round_trips(site: Site, rounds: int) -> rows.Row:
-    """From the difference between two runs, which leaves out the login and the cleanup."""
+def printing_steps(site: Site, rounds: int) -> rows.Row:
+    """parallel-ssh runs the action and its check as one command."""
+    steps, check = 100, f"test -d {site.on_host}"
+    action = f"echo done; {site.count}"
+    site.write_body("steps", "".join(site.step(f"s{n}", action, check) for n in range(steps)))
 
-    def seconds(steps: int) -> float:
-        site.write_body("steps", site.counted_steps(steps))
-        with site.counting(steps):
-            return site.reprise("steps").seconds
+    def counted(contestant: Callable[[], Taken]) -> float:
+        with site.counting(steps * site.hosts):
+            return contestant().seconds
 
-    short, long = rows.in_turn(rounds, lambda: seconds(10), lambda: seconds(60))
-    each = (statistics.median(long) - statistics.median(short)) / 50
-    return rows.compared(
-        "far", "each plain step, 40 ms away", [each], "a round trip", [ROUND_TRIP], "1.25"
+    ours, theirs = rows.in_turn(
+        rounds,
+        lambda: counted(lambda: site.reprise("steps")),
+        lambda: counted(lambda: site.parallel_ssh(steps, f"{action} && {check}")[0]),
     )
+    work = "100 steps that print and check, 40 ms away"
+    return rows.compared("far", work, ours, "parallel-ssh", theirs, "0.6")

@@ -12,7 +12,9 @@ import shutil
 import statistics
 import subprocess
 import sys
+import sysconfig
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import rows
@@ -33,8 +35,53 @@ def check_command(directory: str) -> str:
 
 
 def measure(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row]:
-    site = Site(server, user, hosts, "job")
-    account = pwd.getpwnam(user)
+    contestants: dict[str, Callable[[Site], Taken]] = {
+        "reprise": reprise,
+        "reprise with `run`": without_safeguards,
+        "Ansible": ansible,
+        "Ansible with Mitogen": partial(ansible, has_mitogen=True),
+        "pyinfra": pyinfra,
+    }
+    seconds = race(Site(server, user, hosts, "job"), user, rounds, contestants)
+    work, floor = f"{hosts} hosts: write a file, reload, check", seconds["reprise with `run`"]
+    return [
+        rows.compared("job", work, seconds["reprise"], name, seconds[name], goal)
+        for name, goal in (("Ansible", "0.5"), ("Ansible with Mitogen", ""), ("pyinfra", "0.7"))
+    ] + [
+        rows.compared(
+            "job", "the same as one `run`, with no backup", floor, "pyinfra", seconds["pyinfra"]
+        )
+    ]
+
+
+def measure_through_sudo(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row]:
+    """The files are root's, and so are all directories above them, as in /etc."""
+    site = Site(server, user, hosts, "sudo")
+    site.on_host = server.home_of(user).with_name("etc")
+    site.on_host.mkdir()
+    contestants: dict[str, Callable[[Site], Taken]] = {
+        "reprise": partial(reprise, as_root=True),
+        "pyinfra": partial(pyinfra, as_root=True),
+    }
+    # Root's backups belong on the hosts' filesystem, and go with it.
+    variables = site.directory / "variables"
+    variables.write_text(f"XDG_STATE_HOME={site.on_host}/state\n")
+    rule = Path("/etc/sudoers.d", user)
+    try:
+        rule.write_text(
+            f"Defaults:{user} !fqdn, env_file={variables}\n{user} ALL=(root) NOPASSWD: ALL\n"
+        )
+        seconds = race(site, "root", rounds, contestants)
+    finally:
+        rule.unlink(missing_ok=True)
+    work = f"{hosts} hosts: write a file, reload, check, through sudo"
+    return [rows.compared("sudo", work, seconds["reprise"], "pyinfra", seconds["pyinfra"], "0.7")]
+
+
+def race(
+    site: Site, owner: str, rounds: int, contestants: dict[str, Callable[[Site], Taken]]
+) -> dict[str, list[float]]:
+    account = pwd.getpwnam(owner)
 
     def verified(contestant: Callable[[Site], Taken]) -> Taken:
         for host in site.names:
@@ -52,31 +99,20 @@ def measure(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row
                 rows.require(str(path), path.read_text(), content(host))
         return taken
 
-    results = rows.in_turn(
-        rounds,
-        lambda: verified(reprise),
-        lambda: verified(without_safeguards),
-        lambda: verified(ansible),
-        lambda: verified(pyinfra),
-    )
-    names = ["reprise", "reprise with `run`", "Ansible", "pyinfra"]
-    print(f"\nthe job on {hosts} hosts, processor time")
-    for name, series in zip(names, results):
+    results = rows.in_turn(rounds, *(partial(verified, one) for one in contestants.values()))
+    print(f"\nthe job on {site.hosts} hosts as {owner}, processor time")
+    for name, series in zip(contestants, results):
         in_all = statistics.median(taken.processor_in_all or 0 for taken in series)
         print(f"  {name:<24} {in_all:6.2f} s with sshd and its shells")
-    ours, floor, *others = [[taken.seconds for taken in series] for series in results]
-    work = f"{hosts} hosts: write a file, reload, check"
-    return [
-        rows.compared("job", work, ours, name, theirs, goal)
-        for name, theirs, goal in zip(names[2:], others, ("0.5", "0.7"))
-    ] + [rows.compared("job", "the same as one `run`, with no backup", floor, names[3], others[1])]
+    return {name: [taken.seconds for taken in series] for name, series in zip(contestants, results)}
 
 
-def reprise(site: Site) -> Taken:
+def reprise(site: Site, as_root: bool = False) -> Taken:
     directory = f"{site.on_host}/$host"
     site.write_body(
         "job",
         f"""step configure on all {{
+          {'as "root"' if as_root else ""}
           write "{directory}/app.conf" {{ content {json.dumps(content("$host"))} }}
           apply `{reload_command(f'"{directory}"')}`
           check `{check_command(f'"{directory}"')}`
@@ -95,7 +131,7 @@ def without_safeguards(site: Site) -> Taken:
     return site.reprise("plain")
 
 
-def ansible(site: Site) -> Taken:
+def ansible(site: Site, has_mitogen: bool = False) -> Taken:
     """With pipelining, a fork for each host, and neither facts nor interpreter discovery."""
     host = "{{ inventory_hostname }}"
     directory = f"{site.on_host}/{host}"
@@ -109,10 +145,16 @@ def ansible(site: Site) -> Taken:
         ],
         "handlers": [{"name": "load", "shell": reload_command(directory)}],
     }
-    # By default, hosts with one address would share one connection.
+    # By default, hosts with one address would share one connection. Mitogen goes by the arguments.
     sockets = {name: site.directory / f"{name}.socket" for name in site.names}
     inventory = {
-        "hosts": {name: {"ansible_control_path": str(path)} for name, path in sockets.items()},
+        "hosts": {
+            name: {
+                "ansible_control_path": str(path),
+                "ansible_ssh_extra_args": f"-oControlPath={path}",
+            }
+            for name, path in sockets.items()
+        },
         "vars": {
             "ansible_host": ADDRESS,
             "ansible_port": site.server.port,
@@ -123,9 +165,11 @@ def ansible(site: Site) -> Taken:
     }
     (site.directory / "play.json").write_text(json.dumps([play]))
     (site.directory / "inventory.json").write_text(json.dumps({"all": inventory}))
+    plugins = f"{sysconfig.get_path('purelib')}/ansible_mitogen/plugins/strategy"
+    strategy = f"strategy = mitogen_linear\nstrategy_plugins = {plugins}\n" if has_mitogen else ""
     (site.directory / "ansible.cfg").write_text(
         f"[defaults]\nforks = {site.hosts}\nhome = {site.directory}/ansible\ntimeout = 60\n"
-        "[ssh_connection]\npipelining = True\n"
+        f"{strategy}[ssh_connection]\npipelining = True\n"
     )
 
     def disconnect() -> None:
@@ -137,10 +181,11 @@ def ansible(site: Site) -> Taken:
     return site.served(command, "ansible.log", then=disconnect)
 
 
-def pyinfra(site: Site) -> Taken:
+def pyinfra(site: Site, as_root: bool = False) -> Taken:
     directory = f"{site.on_host}/{{host.name}}"
     return deploy(
         site,
+        f"config.SUDO = {as_root}\n"
         f"written = files.put(StringIO(f{content('{host.name}')!r}), f'{directory}/app.conf')\n"
         f"server.shell(f{reload_command(directory)!r}, _if=written.did_change)\n"
         f"server.shell(f{check_command(directory)!r})\n",
@@ -165,7 +210,7 @@ def deploy(site: Site, operations: str) -> Taken:
     )
     (site.directory / "deploy.py").write_text(
         "from io import StringIO\n"
-        "from pyinfra import host\n"
+        "from pyinfra import config, host\n"
         "from pyinfra.operations import files, server\n" + operations
     )
     program = str(Path(sys.executable).with_name("pyinfra"))

@@ -76,7 +76,9 @@ def _home(directory: pathlib.Path, shell: str) -> pathlib.Path:
 
 @contextlib.contextmanager
 def server(shells: list[str], group: accounting.Group):
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="reprise-bench-", dir="/var/tmp"))
+    # In /var/tmp, reprise would protect its backups from cleanups, which it need not do in a home.
+    parent = "/var/lib" if os.getuid() == 0 else "/var/tmp"
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="reprise-bench-", dir=parent))
     directory.chmod(0o755)
     made: list[str] = []
     process = None
@@ -125,7 +127,7 @@ def _mount(directory: pathlib.Path) -> bool:
     for command in (["mkfs.ext4", "-q", "-F", image],
                     ["mount", "-o", "loop", image, directory / "homes"]):
         if subprocess.run(command, stderr=subprocess.DEVNULL, check=False).returncode:
-            print("homes are on the file system of /var/tmp: none of their own can be mounted")
+            print(f"homes are on the file system of {directory.parent}: none of their own can be mounted")
             return False
     return True
 

@@ -17,9 +17,12 @@ import sys
 import accounting
 import contestants
 import distance
+import fleet
 import job
 import large_run
 import loopback
+import rehearsal
+import round_trips
 import rows
 import scaling
 import server_work
@@ -29,9 +32,9 @@ import viewers
 
 HOSTS = 30
 PLAIN, SLOW = "/bin/sh", "/bin/bash"
-CASES = ["20", "100", "slow", "busy", "job", "upload", "far", "tree", "hosts", "rolling", "large", "memory",
-         "viewers", "help"]
-GOALS = {"20": (0.7, 1.0), "100": (0.6, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
+CASES = ["20", "100", "slow", "busy", "job", "sudo", "upload", "limited", "far", "trips", "fleet", "tree",
+         "hosts", "rolling", "large", "memory", "viewers", "test", "help"]
+GOALS = {"20": (0.7, 1.0), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
 START_UP = 0.2
 # Start-up files that take so many seconds: one sleeps, one computes until it has used that much.
 START_UPS = {
@@ -51,6 +54,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--megabytes", type=int, default=50, help="that each host prints in `memory`")
     parser.add_argument("--hosts", type=int, default=500, help="for `hosts` and `rolling`")
+    parser.add_argument("--fleet", type=int, default=1000, help="hosts, for `fleet`")
     parser.add_argument("--tasks", type=int, default=30_000, help="for `large`")
     parser.add_argument("--stored", type=int, default=10_000, help="runs, for `viewers`")
     parser.add_argument("--upload-megabytes", type=int, default=500)
@@ -64,6 +68,8 @@ def main() -> None:
         parser.error("it takes at least 1 round and 10 hosts")
     if "job" in cases and not shutil.which("ansible-playbook"):
         parser.error("`job` needs Ansible: apt-get install ansible-core")
+    if "sudo" in cases and (os.getuid() != 0 or not shutil.which("sudo")):
+        parser.error("`sudo` needs root, and sudo: apt-get install sudo")
     if "far" in cases and not shutil.which("rsync"):
         parser.error("`far` needs rsync: apt-get install rsync")
     print(f"{platform.system()} {platform.release()}, {os.cpu_count()} cores, "
@@ -93,6 +99,16 @@ def measure(server: loopback.Server, user: str, case: str,
         return job.measure(server, user, HOSTS, rounds)
     if case == "upload":
         return upload.measure(server, user, options.upload_megabytes, rounds)
+    if case == "sudo":
+        return job.measure_through_sudo(server, user, HOSTS, rounds)
+    if case == "limited":
+        return upload.measure_limited(server, user, options.upload_megabytes, rounds)
+    if case == "trips":
+        return round_trips.measure(server, user, rounds)
+    if case == "fleet":
+        return fleet.measure(server, user, options.fleet, rounds)
+    if case == "test":
+        return rehearsal.measure(server.directory)
     if case == "far":
         return distance.measure(server, user, rounds)
     if case == "tree":
@@ -146,9 +162,10 @@ def compare(server: loopback.Server, user: str, title: str, case: str, steps: in
     row("  without Python's start", bare, "s")
     processor("reprise", ours)
     processor("parallel-ssh", theirs)
-    goal, limit = GOALS[case]
-    ratio("whole processes", ours, [taken.seconds for taken in theirs], goal, limit)
-    ratio("against parallel-ssh without Python's start", ours, bare, goal, limit)
+    goal, limit = GOALS.get(case, ("", ""))
+    if goal:
+        ratio("whole processes", ours, [taken.seconds for taken in theirs], goal, limit)
+        ratio("against parallel-ssh without Python's start", ours, bare, goal, limit)
     if case in ("slow", "100"):
         floor(site, steps, ours, theirs, START_UP if case == "slow" else 0)
     return [rows.compared(case, title, [taken.seconds for taken in ours], "parallel-ssh",

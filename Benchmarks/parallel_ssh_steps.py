@@ -18,6 +18,9 @@ def main() -> int:
     for _ in range(int(steps)):
         output = client.run_command(command)
         client.join(output)
+        # A command that prints has no status until its output is read.
+        if any(host.exit_code is None for host in output):
+            client.join(output, consume_output=True)
         if any(host.exit_code != 0 for host in output):
             return 1
     print(time.monotonic() - start)

@@ -50,7 +50,7 @@ def against_rsync(site: Site, rounds: int) -> rows.Row:
         lambda: verified(site, lambda: site.served(rsync, "rsync.log")).seconds,
     )
     return rows.compared(
-        "far", "300 files of 4 KB to one host 40 ms away", ours, "`rsync --fsync`", theirs, "2"
+        "far", "300 files of 4 KB to one host 40 ms away", ours, "`rsync --fsync`", theirs, "1.5"
     )
 
 

@@ -1,0 +1,22 @@
+"""parallel_ssh_fleet.py ADDRESS USER KEY COMMAND PORT…: runs one command on a host for each port."""
+
+import sys
+
+from pssh.clients import ParallelSSHClient  # type: ignore[import-not-found]
+from pssh.config import HostConfig  # type: ignore[import-not-found]
+
+
+def main(address: str, user: str, key: str, command: str, *ports: str) -> None:
+    client = ParallelSSHClient(
+        [address] * len(ports),
+        host_config=[HostConfig(port=int(port)) for port in ports],
+        user=user,
+        pkey=key,
+        allow_agent=False,
+        timeout=30,
+    )
+    client.join(client.run_command(command, stop_on_errors=False))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
