@@ -25,6 +25,19 @@ struct DirectoryUploadTests {
       """#)
   }
 
+  @Test(arguments: ["/usr/bin/awk", "busybox awk"]) func smallFilesKeepEveryByte(awk: String)
+    async throws
+  {
+    try await Workplace().expect(
+      Self.step,
+      #"""
+      mkdir -p new/more bin; printf '#!/bin/sh\nexec \#(awk) "$@"\n' > bin/awk; chmod +x bin/awk
+      for n in $(seq 0 12); do head -c $((n * 700)) /bin/sh > "new/$n"; seq "$n" > "new/more/$n"; done
+      printf '\n\n' > new/lines; printf 'no end' > 'new/a=b'; : > new/z; : > new/more/z
+      (PATH=$PWD/bin:$PATH "$reprise" run work); diff -r new live
+      """#)
+  }
+
   @Test func onlyWhatDiffersIsPlannedAndSent() async throws {
     try await Workplace().expect(
       Self.step,

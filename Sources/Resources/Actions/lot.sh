@@ -113,6 +113,34 @@ reprise_copy_bytes() {
   if [ "$(($1 % 1048576))" -gt 0 ]; then dd bs="$(($1 % 1048576))" count=1 <&4 2> /dev/null; fi
 }
 
+reprise_list_file() {
+  [ "$_entry_kind" = f ] || return 0
+  _total=$((_total + _entry_size)) _all=$_all./$_entry_name$_newline _sizes="$_sizes $_entry_size"
+  _sums=${_sums:+$_sums$_newline}$_entry_sum
+}
+
+# Creates all files of a lot of small ones with one awk instead of a dd for each, and then sets _is_split. Not every awk
+# passes all bytes, so the checksums decide. Otherwise descriptor 4 still has the lot's contents.
+reprise_split_lot() {
+  _is_split='' _total=0 _all='' _sizes='' _sums=''
+  reprise_with "$_lot" reprise_for_entries reprise_list_file
+  [ "$_lot_size" -gt 8 ] && [ "$_total" -gt 0 ] && [ "$_total" -lt "$((_lot_size * 32768))" ] || return 0
+  reprise_copy_bytes "$_total" > "$_tree/lot" || reprise_refuse "$_directory could not be unpacked: is the disk full?"
+  if _all=$_all LC_ALL=C awk -v list="$_sizes" '
+    BEGIN { count = split(list, left, " "); split(ENVIRON["_all"], name, "\n"); ORS = ""; n = 1 }
+    {
+      for (rest = $0 "\n"; n <= count && length(rest) >= left[n] + 0; close(name[n++])) {
+        print substr(rest, 1, left[n]) > name[n]
+        rest = substr(rest, left[n] + 1)
+      }
+      if (n <= count) { print rest > name[n]; left[n] -= length(rest) }
+    }' < "$_tree/lot" 2> /dev/null &&
+    [ "$(reprise_size=0 && reprise_with "$_all" reprise_sha256_of 2> /dev/null | cut -c 1-64)" = "$_sums" ]; then
+    _is_split=yes
+  fi
+  exec 4< "$_tree/lot"
+}
+
 # Creates the entry in the private directory, and puts it on a list: _new, _old, _symbolic or _odd.
 reprise_unpack_entry() {
   _path=$_directory/$_entry_name
@@ -123,7 +151,8 @@ reprise_unpack_entry() {
     if reprise_any_exists "../$_entry_name"; then _displaced=$_displaced./$_entry_name$_newline; fi
     return
   fi
-  reprise_copy_bytes "$_entry_size" > "./$_entry_name" || reprise_refuse "$_path could not be unpacked: is the disk full?"
+  [ -n "$_is_split" ] || reprise_copy_bytes "$_entry_size" > "./$_entry_name" ||
+    reprise_refuse "$_path could not be unpacked: is the disk full?"
   if ! reprise_any_exists "../$_entry_name"; then
     _new=$_new./$_entry_name$_newline
   elif [ -L "../$_entry_name" ] || [ ! -f "../$_entry_name" ] || [ -k .. ]; then
@@ -258,6 +287,7 @@ reprise_install_lot() {
   reprise_open_lot "$_lot_path"
   reprise_note_entry c "$_lot_path"
   reprise_begin
+  reprise_split_lot
   reprise_with "$_lot" reprise_for_entries reprise_unpack_entry
   rm -rf -- "$_kept/was"
   if [ -n "$_old$_displaced" ]; then

@@ -114,7 +114,7 @@ reprise_upload_tree() {
     if [ -s "$_tree/begun" ]; then exit 0; fi
     reprise_exit_unchanged
   fi
-  trap 'rm -f -- "$_tree/archive"' EXIT
+  trap 'rm -f -- "$_tree/archive" "$_tree/lot"' EXIT
   cat > "$_tree/archive"
   if ! reprise_is_it "$_tree/archive"; then
     echo "$reprise_local changed or was damaged during the upload; nothing was installed" >&2
