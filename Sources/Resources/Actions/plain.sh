@@ -1,8 +1,8 @@
 # The short path of `write` and `line`. It gives the same file and the same record as write.sh with half the programs.
 # Needs files.sh, inode.sh, history.sh and write.sh before it.
 #
-# It is for a small file without links, flags, ACL or label, in a directory that nobody else can change, on a host with
-# GNU's tools. The new file is built beside the old one, and nobody else can open it until it has its final mode.
+# It is for a small file of our own without links, flags, ACL or label, in a directory that nobody else can change, on a
+# host with GNU's tools. The new file, the draft, is built beside the old one, and is private until it has its final mode.
 # Everything else is left to write.sh, and so is every refusal.
 
 # shellcheck disable=SC3013,SC3067 # all shells have -ef, -O and -G
@@ -14,9 +14,9 @@ reprise_write() {
 
 # Enters the file's directory, and sets what reprise_target and reprise_examine would.
 reprise_is_plain() {
-  [ -z "${reprise_validate-}" ] && [ ! -d /sys/fs/selinux ] || return 1
-  # A secret must not get the old file's mode first.
-  [ -z "$reprise_closed" ] || [ -n "$reprise_mode" ] || return 1
+  # Code of the runbook would see the draft, and could take long enough to outdate what is found here.
+  [ -n "${reprise_content+text}${reprise_edits-}" ] && [ -z "${reprise_validate-}$reprise_closed" ] || return 1
+  [ ! -d /sys/fs/selinux ] || return 1
   case $reprise_owner in :* | *: | *.*) return 1 ;; esac
   case $reprise_path in *"$_newline"* | */) return 1 ;; /[!/]*/*) ;; *) return 1 ;; esac
   _path=$reprise_path _file=$reprise_path _name=${reprise_path##*/} _directory=${reprise_path%/*}
@@ -44,9 +44,10 @@ reprise_is_plain_entry() {
   # shellcheck disable=SC2086 # split on purpose
   set -- "$1" $2
   set +f
+  [ "$4" -eq "$reprise_uid" ] || return 1
   case $1:$2 in
     # In a sticky directory, no other user can replace an entry of root's.
-    .:d????-??-? | /*:d????-??-? | /*:d????????t) [ "$4" -eq "$reprise_uid" ] ;;
+    .:d????-??-? | /*:d????-??-? | /*:d????????t) ;;
     ./*:-??[-x]??[-x]??[-x])
       _before="$2 $4 $5" _ids=$4:$5
       [ "$3" -eq 1 ] && [ "$6" -lt 1000000 ] && [ -r "$1" ] && { [ "$reprise_uid" -eq 0 ] || reprise_is_ours "$1"; }
@@ -80,13 +81,11 @@ reprise_write_plain() {
     return
   fi
   trap 'reprise_remove "$_draft"' EXIT
-  # The final mode may not let us open it.
-  exec 6< "$_draft"
   if [ -n "$_before" ] && [ -n "${reprise_edits-}" ]; then
     reprise_digest_file "./$_name"
     _seen=$_digest
   fi
-  reprise_call content > "$_draft" 6<&-
+  reprise_call content > "$_draft"
   [ "$_status" -eq 0 ] || exit "$_status"
   reprise_count_records
   if ! { reprise_set_plain_rights && reprise_begin_plain_record; } 2> /dev/null; then
@@ -126,13 +125,16 @@ reprise_set_plain_rights() {
 # Begins the task's next record, and sets _state and _left for it.
 reprise_begin_plain_record() {
   reprise_find_key "$reprise_key-$((_records + 1))"
-  [ -z "$_is_found" ] && reprise_find_store make && reprise_prefer_free_store && [ "$_measured_store" = "$_store" ] || return 1
+  [ ! -e "$_kept" ] && reprise_find_store make && reprise_prefer_free_store && [ "$_measured_store" = "$_store" ] || return 1
   _inside=${_before:+was}
   reprise_make_kept || return
   reprise_keep_plain_file && return
-  reprise_forget
+  reprise_drop_plain_record
   return 1
 }
+
+# The store must stay, even if it is empty: `line` has locked it.
+reprise_drop_plain_record() { rm -rf -- "$_kept"; }
 
 # The old file is copied before it is compared: then one process checksums both the copy and the draft.
 reprise_keep_plain_file() {
@@ -141,8 +143,8 @@ reprise_keep_plain_file() {
     ! reprise_any_exists "./$_name" && _sums=$(cksum -- "$_draft") || return
   else
     true > "$_kept/had" && echo > "$_kept/flags" || return
-    reprise_copy_exactly -a --preserve=xattr -- "./$_name" "$_kept/was/" && [ ! -L "$_copy" ] && [ -f "$_copy" ] || return
-    if [ "${_ids%:*}" = "$reprise_uid" ]; then [ -O "$_copy" ]; else [ "$(stat -c %u -- "$_copy")" = "${_ids%:*}" ]; fi || return
+    reprise_copy_exactly -a --preserve=xattr -- "./$_name" "$_kept/was/" || return
+    [ ! -L "$_copy" ] && [ -f "$_copy" ] && [ -O "$_copy" ] || return
     _sums=$(cksum -- "$_draft" - < "$_copy") || return
     _line=${_sums#*"$_newline"}
     reprise_set_digest "${_line% -}"
@@ -163,15 +165,13 @@ reprise_finish_plain() {
 
 reprise_leave_plain_as_it_is() {
   _now=$_state
-  reprise_forget
+  reprise_drop_plain_record
   if reprise_is_left_by_another; then reprise_leave_plain; else reprise_leave_as_it_is; fi
 }
 
-# Hands over to write.sh. The runbook's code must not run twice, so the draft supplies the content. Edits are made again.
+# Hands over to write.sh, which starts again.
 reprise_leave_plain() {
   rm -f -- "$_draft"
   trap - EXIT
-  # shellcheck disable=SC2317 # write.sh calls it
-  if [ -z "${reprise_edits-}" ]; then content() { cat <&6; }; fi
   reprise_write_any
 }

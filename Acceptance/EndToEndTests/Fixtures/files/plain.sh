@@ -2,6 +2,7 @@
 # shellcheck shell=sh disable=SC2154,SC2034,SC2016 # the harness sets and exports the variables
 
 file=$top/etc/file reprise_path=$top/etc/file
+export reprise_content=new
 
 # Everything that a write leaves, beside the file and in the store.
 outcome() {
@@ -45,7 +46,8 @@ case_ordinary_files() {
 }
 
 case_owners() {
-  takes short 'chown 12345:12346 "$file"; setcap cap_net_bind_service=ep "$file"'
+  takes general 'chown 12345 "$file"; reprise_owner=0:0'
+  takes short 'chgrp 12346 "$file"; setcap cap_net_bind_service=ep "$file"'
   takes short 'chgrp 12346 "$file"; reprise_owner=12345 reprise_mode=0750'
   takes short 'rm "$file"; chgrp 12346 etc; chmod g+s etc'
   uid=65534
@@ -59,6 +61,7 @@ case_unusual_files() {
   takes general 'chattr +d "$file"'
   takes general 'chmod u+s "$file"'
   takes general 'reprise_closed=o-rwx'
+  takes general 'unset reprise_content; code="content() { find etc -maxdepth 1 -type f; }"'
   mount -o bind "$file" "$file"
   refused reprise_write 'mount point'
 }
@@ -70,10 +73,18 @@ case_directories_that_others_can_change() {
   takes general 'chown 12345 .'
 }
 
-case_the_content_is_made_once() {
+case_handing_over_halfway() {
   uid=65534
-  takes general 'setcap cap_net_bind_service=ep "$file"; code="content() { echo made >&2; echo new; }"'
-  takes general 'act "reprise_key=t0; reprise_write"; code="content() { echo made >&2; echo new; }"'
+  takes general 'setcap cap_net_bind_service=ep "$file"'
+  takes general 'act "reprise_key=t0; reprise_write"'
+}
+
+# Parallel line edits wait for each other by a lock on that directory.
+case_an_unchanged_file_leaves_the_store_in_place() {
+  mkdir -p etc state/reprise/kept-files && echo new > "$file"
+  exec 7< state/reprise/kept-files
+  act reprise_write
+  equal "$(readlink /proc/self/fd/7)" "$top/state/reprise/kept-files"
 }
 
 case_a_killed_write_leaves_nothing() {
