@@ -9,7 +9,7 @@ package protocol LocalFiles: Sendable {
   /// Size and checksum; reads the whole file in bounded pieces.
   func digest(of path: String) async throws(LocalFileProblem) -> FileDigest
   /// Nil unless it is a regular file that can be read.
-  func size(of path: String) async -> Int?
+  func stamp(of path: String) async -> FileStamp?
   /// At most `count` bytes from `offset` on; fewer only at the end of the file.
   func read(
     _ path: String, at offset: Int, count: Int
@@ -25,7 +25,7 @@ package protocol LocalFiles: Sendable {
 }
 
 extension LocalFiles {
-  package func size(of path: String) async -> Int? { nil }
+  package func stamp(of path: String) async -> FileStamp? { nil }
 
   package func names(matching source: RemoteFile) async throws(DownloadProblem) -> [String] {
     try await source.matches()
@@ -40,6 +40,18 @@ extension LocalFiles {
 
   package func parcel(of listing: DirectoryListing, in directory: String) async throws(LocalFileProblem) -> Parcel {
     throw LocalFileProblem(path: directory, reason: "no directories can be read here")
+  }
+}
+
+/// What is known of a file without reading it.
+package struct FileStamp: Sendable {
+  package var size: Int
+  /// A word that changes whenever the file does.
+  package var version: String
+
+  package init(size: Int, version: String) {
+    self.size = size
+    self.version = version
   }
 }
 
@@ -93,6 +105,8 @@ package struct UploadData: Sendable {
   package var progress: @Sendable (_ count: Int) -> Bool
   /// Called before sending, with the number of bytes that the host already has.
   package var begins: @Sendable (_ count: Int) -> Void = { _ in }
+  /// The host discards bytes that came with another version. Empty if all that it has are right.
+  package var version: String = ""
 }
 
 /// Why a file transfer failed.

@@ -14,8 +14,13 @@ package struct LocalFileReading: LocalFiles {
     try await source(at: path).digest
   }
 
-  package func size(of path: String) async -> Int? {
-    try? await perform(path) { (descriptor) throws(LocalFileProblem) in lseek(descriptor, 0, SEEK_END) }
+  package func stamp(of path: String) async -> FileStamp? {
+    try? await perform(path) { (descriptor) throws(LocalFileProblem) in
+      var status = stat()
+      guard fstat(descriptor, &status) == 0 else { throw Self.problem(path) }
+      let changed = status.st_ctim
+      return FileStamp(size: status.st_size, version: "\(status.st_ino).\(changed.tv_sec).\(changed.tv_nsec)")
+    }
   }
 
   package func source(at path: String) async throws(LocalFileProblem) -> UploadSource {

@@ -16,7 +16,7 @@ struct EarlyUploadTests {
 
     init(finalSize: Int) { self.finalSize = finalSize }
 
-    func size(of path: String) async -> Int? { 9_000_000 }
+    func stamp(of path: String) async -> FileStamp? { FileStamp(size: 9_000_000, version: "1") }
     func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
       #expect(await waitUntil(.seconds(30)) { transfers.load(ordering: .relaxed) > 0 })
       #expect(fleet.started.isEmpty)

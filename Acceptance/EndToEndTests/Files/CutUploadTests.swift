@@ -23,6 +23,7 @@ struct CutUploadTests {
     for word; do
       case $word in seek=*) seek=${word#seek=} ;; of=*) of=${word#of=} ;; count=*) count=${word#count=} ;; esac
     done
+    exec 3<> "$of"; of=/proc/self/fd/3
     /usr/bin/dd bs=65536 seek="$seek" conv=notrunc of="$of" count=64 iflag=fullblock
     while test -d "\(bin)" && ! test -e "\(bin)/go"; do sleep 0.1; done
     exec /usr/bin/dd bs=65536 seek=$((seek + 64)) conv=notrunc of="$of" \\
@@ -64,6 +65,22 @@ struct CutUploadTests {
       #expect((1..<150_000).contains(memory), "the file has 200 MB")
       let result = try await process.wait()
       #expect(result.status == 0, "\(result.text) \(result.errorText)")
+    }
+  }
+
+  @Test(.timeLimit(.minutes(3)))
+  func bytesFromBeforeTheChecksumAreNotMixedIntoAnotherVersion() async throws {
+    try await Self.run(size: 1) { site, directory in
+      // A sparse file, which takes seconds to hash.
+      try site.shell("truncate -s 4G runbooks/app.bin")
+      let process = try site.start(["run", "work"])
+      #expect(await waitUntil(.seconds(30)) { UploadTests.arrived(site, in: directory) == Self.lot })
+      process.kill()
+      _ = try await process.wait()
+      try #require(await !site.events(site.newestRun()).contains { $0["event"] as? String == "fileFixed" })
+      try site.shell("head -c 20000000 /dev/urandom > runbooks/app.bin")
+      #expect(FileManager.default.createFile(atPath: "\(directory)/go", contents: nil))
+      #expect(try await site.reprise("resume").status == 0)
     }
   }
 

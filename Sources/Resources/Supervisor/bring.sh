@@ -6,8 +6,8 @@
 # Whole blocks that have already arrived are not sent again. Every byte is written at its own offset, so late
 # bytes from an earlier engine only overwrite identical data.
 
-# _bring NONCE RUN HOST KEY SIZE. Answers O OFFSET (send from there), then D (complete), F REASON (refused) or
-# B (interrupted).
+# _bring NONCE RUN HOST KEY SIZE VERSION. Answers O OFFSET (send from there), then D (complete), F REASON (refused) or
+# B (interrupted). Unless VERSION is empty, bytes that came with another one are discarded; KEY.tv has theirs.
 _bring() {
   _N=$1 _f=$4.tu _size=$5
   umask 077
@@ -15,8 +15,12 @@ _bring() {
   _find_base "$2/$3/id" && cd "$_base/$2/$3" 2>/dev/null ||
     _say F 'its state directory is gone'
   _have=0
+  read -r _said 2>/dev/null <"$4.tv"
+  if [ "$6" ] && [ "$6" != "${_said-}" ]; then
+    [ ! -e "$_f" ] || rm -f -- "$_f"
+    echo "$6" 2>/dev/null >"$4.tv"
+  fi
   [ ! -e "$_f" ] || _have=$(stat -c %s "$_f") || _say F "$_f can't be read"
-  # An earlier engine may have begun with a longer version of the file.
   [ "$_have" -le "$_size" ] || { _have=0 && rm -f -- "$_f"; }
   _have=$((_have / 65536))
   _rest=$((_size - _have * 65536))

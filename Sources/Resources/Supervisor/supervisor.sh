@@ -72,6 +72,8 @@ _on_signals() { trap "$1" HUP INT TERM PIPE; }
 
 _nap() { sleep "$1" 2>/dev/null || sleep 1; }
 
+_may_retry() { [ $((_tries -= 1)) -ge 0 ]; }
+
 # Hundredths of a second since the boot, into _now.
 _read_clock() {
   _now=0
@@ -195,7 +197,7 @@ _settle() {
   _read_clock
   _utmost=$((_now + $1 * 100)) _tries=$(($1 * 10)) _signalled=''
   while [ "$_members" != ' ' ]; do
-    [ "$_now" -le "$_utmost" ] && [ $((_tries -= 1)) -ge 0 ] || return 1
+    [ "$_now" -le "$_utmost" ] && _may_retry || return 1
     [ ! "${2-}" ] || [ "$_groups" = "$_signalled" ] || _signal "$2"
     _signalled=$_groups
     _nap 0.1
@@ -604,7 +606,7 @@ _trim() {
     trap - EXIT
     _running=1 _holed='' _seen_size=''
     while [ "$_running" = 1 ] && _guard; do
-      if [ $((_tries -= 1)) -gt 0 ]; then _nap 0.1; else _nap 1; fi
+      if _may_retry; then _nap 0.1; else _nap 1; fi
       _check_liveness
       _running=$_wrapper_lives$_status
       _find_output "$_key"
@@ -837,7 +839,7 @@ _limit() {
     trap '' TERM
     _create "$3"
     _tries=30
-    until _finish "$2" 10; [ $((_tries -= 1)) -lt 0 ]; do
+    while _finish "$2" 10; _may_retry; do
       _nap 1
     done
     exit 3
@@ -878,7 +880,7 @@ _unlimit() {
     _timer_code=$?
     [ "$_timer_code" -gt 128 ] && kill -s 0 "$_timer" 2>/dev/null || break
   done
-  while _is_being_ended && [ $((_tries -= 1)) -gt 0 ]; do _nap 0.1; done
+  while _is_being_ended && _may_retry; do _nap 0.1; done
   [ "$_timer_code" = 3 ]
 }
 
@@ -1214,6 +1216,8 @@ _runner() {
 
 # ---- The loop: frames ---------------------------------------------------------------------------
 
+_reply() { printf '%s\n' "$_nonce $*"; }
+
 # Checks the epoch, for every frame. Each link creates a file in epochs/ named by its epoch; the highest wins.
 # Returns 1 if this link is stale, 2 if the state directory was removed (no file can be made there then).
 _guard() {
@@ -1223,7 +1227,7 @@ _guard() {
     "epochs/$_epoch") return 0 ;;
     'epochs/*') return 2 ;;
   esac
-  printf '%s S %s\n' "$_nonce" "${_text#epochs/}"
+  _reply S "${_text#epochs/}"
   return 1
 }
 
@@ -1344,7 +1348,7 @@ _l() {
   set -- "$_key" "$_boot" "$_claim" "$_wrapper_lives" "$_group_lives" \
     "$_output_from" "$_error_from" "$_log_from" "$_output_size" "$_error_size" "$_log_size" \
     "$_output_count" "$_error_count" "$_log_count" "$_record"
-  printf '%s L %s\n' "$_nonce" "$*"
+  _reply L "$*"
   _send "$_output_file" "$_output_from" "$_output_count"
   _send "$_error_file" "$_error_from" "$_error_count"
   _send "$_key.l" "$_log_from" "$_log_count"
@@ -1372,7 +1376,7 @@ _c() {
     done
     # Retry, since an action that is about to start has no claim yet.
     _tries=30
-    until _finish "$1.c" "$2"; [ $((_tries -= 1)) -lt 0 ]; do
+    while _finish "$1.c" "$2"; _may_retry; do
       _load "$1.w"
       case $_status in E*) break ;; esac
       _nap 1
@@ -1433,19 +1437,19 @@ _b() {
 
 _p() {
   _guard
-  [ $? = 1 ] || printf '%s P %s\n' "$_nonce" "$1"
+  [ $? = 1 ] || _reply P "$1"
 }
 
 # The engine is closing the link.
 _x() {
-  printf '%s Q\n' "$_nonce"
+  _reply Q
   _leave
 }
 
 # The loop's EXIT trap. A failed fork makes dash exit: answer the frame and restart the loop. This works once.
 _survive() {
   [ "$_forking" ] || return 0
-  printf '%s X %s no process could be started\n' "$_nonce" "$_forking"
+  _reply X "$_forking no process could be started"
   _forking=''
   _loop
 }
@@ -1474,7 +1478,7 @@ _read_bytes() {
 }
 
 _unfit() {
-  printf '%s U %s\n' "$_nonce" "$*"
+  _reply U "$*"
   exit 0
 }
 
@@ -1558,15 +1562,15 @@ _hello() {
   _link=$_epoch.$$ _prologue=run.$_epoch.$$
   _store "$_prologue" "$_PROLOGUE" || _prologue=''
   _read_boot
-  printf '%s H %s\n' "$_nonce" "$_boot ${_id%.} $_free"
+  _reply H "$_boot ${_id%.} $_free"
   if [ "$_base" != "$_home_base" ]; then
     if _is_volatile; then _text=1; else _text=0; fi
-    printf '%s F %s\n' "$_nonce" "$_text $_base"
+    _reply F "$_text $_base"
   fi
   for _text in *.c; do
-    [ "$_text" = '*.c' ] || printf '%s C %s\n' "$_nonce" "${_text%.c}"
+    [ "$_text" = '*.c' ] || _reply C "${_text%.c}"
   done
-  printf '%s R\n' "$_nonce"
+  _reply R
   exec 4>&1 6>&2 2>/dev/null
   _lead | _hatch
   exit 0

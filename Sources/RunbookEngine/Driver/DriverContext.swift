@@ -9,7 +9,7 @@ final class DriverContext: Sendable {
     case command(OperatorCommand)
     case requests([OperatorRequest])
     case printed(key: AttemptKey, [UInt8])
-    case sized(key: AttemptKey, Int)
+    case stamped(key: AttemptKey, FileStamp)
     case hashed(path: String, Result<UploadSource, LocalFileProblem>)
     case filesRead([String: String])
     /// The host has said whether it needs the file of an `upload`.

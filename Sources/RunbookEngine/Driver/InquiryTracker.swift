@@ -139,7 +139,7 @@ final class InquiryTracker {
     case .unlock(let host): return builder.lock(on: host, key: key, isRelease: true)
     case .upload(let attempt, let id):
       var exchange = builder.uploadQuestions(for: id, key: key, listing: upload(attempt)?.listing)
-      if let size = upload(attempt)?.earlySize {
+      if let size = upload(attempt)?.earlyStamp?.size {
         exchange?.environment.merge(["reprise_size": String(size), "reprise_sha256": ""]) { $1 }
       }
       return exchange

@@ -158,7 +158,7 @@ package actor RunDriver {
     case .report(let host, let number, let report):
       if hosts.isCurrent(number, to: host) { take(report, from: host) }
     case .printed(let key, let bytes): output.printed(key, bytes)
-    case .sized(let key, let size): uploads.sized(key, size)
+    case .stamped(let key, let stamp): uploads.stamped(key, stamp)
     case .hashed(let path, let result): uploads.hashed(path, result)
     case .filesRead(let checksums): files.take(checksums)
     case .uploadChecked(let key, let verdict, let answer): uploads.asked(key, verdict, answer)

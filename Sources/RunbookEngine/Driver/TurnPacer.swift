@@ -30,7 +30,8 @@ extension DriverContext.Input {
   /// False for what a person asks, and for what ends the run or must be handled at once.
   fileprivate var mayWait: Bool {
     switch self {
-    case .connected, .notConnected, .report, .printed, .sized, .hashed, .filesRead, .uploadChecked,
+    case .connected, .notConnected, .report, .printed, .stamped, .hashed, .filesRead,
+      .uploadChecked,
       .packed,
       .brought,
       .downloaded, .timer(_?):

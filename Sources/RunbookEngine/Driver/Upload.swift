@@ -21,7 +21,7 @@ struct Upload {
   var checksum: Checksum = .toHash
   var stage: Stage = .waiting
   /// Set if the host is asked, and gets the file, by its size alone, because the checksum was not known yet.
-  var earlySize: Int?
+  var earlyStamp: FileStamp?
   /// Absolute.
   var path: String
   var task: TaskID

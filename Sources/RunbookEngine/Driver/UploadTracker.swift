@@ -16,6 +16,8 @@ final class UploadTracker {
   /// Called when the preparations for an attempt are over.
   var onEnd: (AttemptKey, Outcome) -> Void = { _, _ in }
   private var uploads: [AttemptKey: Upload] = [:]
+  /// The slots whose checksum this owner has journaled.
+  private var ownPins: Set<FileSlot> = []
   private let context: DriverContext
   private let run: RunRecorder
   private let inquiries: InquiryTracker
@@ -63,9 +65,10 @@ final class UploadTracker {
     // No byte of a file that is part of a proposal leaves before it is compared. A standby may have an older copy.
     if run.state.proposedFiles[path] == nil, !context.options.isStandby {
       group.addTask { [context] in
-        guard let size = await context.files?.size(of: path), size >= UploadTracker.leastEarlySize
+        guard let stamp = await context.files?.stamp(of: path),
+          stamp.size >= UploadTracker.leastEarlySize
         else { return }
-        context.mailbox.put(.sized(key: key, size))
+        context.mailbox.put(.stamped(key: key, stamp))
       }
     }
     guard !isUnderWay else { return }
@@ -84,13 +87,21 @@ final class UploadTracker {
   /// A smaller file is hashed within a round trip.
   private static let leastEarlySize: Int = 8_000_000
 
-  func sized(_ key: AttemptKey, _ size: Int) {
-    guard let upload = uploads[key], upload.checksum == .hashing, upload.stage == .waiting else {
+  func stamped(_ key: AttemptKey, _ stamp: FileStamp) {
+    guard let upload = uploads[key], upload.checksum == .hashing, upload.stage == .waiting,
+      !hasEarlierPin(upload)
+    else {
       return
     }
-    uploads[key]?.earlySize = size
-    uploads[key]?.parcel = parcel(of: upload.path, FileDigest(size: size, sha256: ""))
+    uploads[key]?.earlyStamp = stamp
+    uploads[key]?.parcel = parcel(of: upload.path, FileDigest(size: stamp.size, sha256: ""))
     advance(key)
+  }
+
+  /// Only then are the bytes that an earlier owner has sent known to be of this version of the file.
+  private func hasEarlierPin(_ upload: Upload) -> Bool {
+    let slot = run.state.fileSlot(of: upload.task, path: upload.path)
+    return run.state.files[slot] != nil && !ownPins.contains(slot)
   }
 
   func hashed(_ path: String, _ result: Result<UploadSource, LocalFileProblem>) {
@@ -100,7 +111,8 @@ final class UploadTracker {
       case .failure(let problem):
         guard !context.options.isStandby else { return run.leave(.lacking(problem.text)) }
         giveUp(key, problem.text)
-      case .success(let source) where upload.earlySize ?? source.digest.size != source.digest.size:
+      case .success(let source)
+      where upload.earlyStamp?.size ?? source.digest.size != source.digest.size:
         giveUp(key, "\(path) can't be copied: it changed during the upload")
       case .success(let source):
         guard isApproved(source.digest, for: upload) else {
@@ -132,7 +144,7 @@ final class UploadTracker {
   /// Takes the step that has waited for the size or the checksum. The action always waits for the checksum.
   private func advance(_ key: AttemptKey) {
     guard let upload = uploads[key] else { return }
-    if upload.stage == .waiting, upload.checksum == .pinned || upload.earlySize != nil {
+    if upload.stage == .waiting, upload.checksum == .pinned || upload.earlyStamp != nil {
       uploads[key]?.stage = .asking
       run.afterCommit { self.inquiries.ask(.upload(key, upload.task)) }
     } else if upload.stage == .arrived, upload.checksum == .pinned {
@@ -172,6 +184,7 @@ final class UploadTracker {
       context.observe(
         .notice("\(upload.task): \(slot.path) differs from what an earlier batch got"))
     }
+    ownPins.insert(slot)
     run.record(.fileFixed(slot.step, path: slot.path, digest, batch: slot.batch))
     return nil
   }
@@ -182,8 +195,8 @@ final class UploadTracker {
     guard var upload = uploads[key], upload.stage == .asking else {
       return
     }
-    if upload.earlySize != nil, verdict != .complete {
-      uploads[key]?.earlySize = nil
+    if upload.earlyStamp != nil, verdict != .complete {
+      uploads[key]?.earlyStamp = nil
       uploads[key]?.stage = .waiting
       return advance(key)
     }
@@ -240,7 +253,8 @@ final class UploadTracker {
       progress: { count in
         context.observe(.bringing(id, count, of: parcel.digest.size))
         return permit.isValid
-      }, begins: { permit.begins(at: $0) })
+      }, begins: { permit.begins(at: $0) },
+      version: hasEarlierPin(upload) ? "" : upload.earlyStamp?.version ?? parcel.digest.sha256)
     let destination: Destination
     do {
       destination = try run.state.destination(of: id.target)

@@ -28,9 +28,9 @@ package enum SupervisorProgram {
 
   /// Like `opening`, for `bring.sh`, which receives the bytes of an upload.
   static func bringing(
-    run: String, hostName: String, key: String, _ size: Int, nonce: String
+    run: String, hostName: String, key: String, _ size: Int, version: String, nonce: String
   ) -> [UInt8] {
-    sent(bringText + "_bring \(nonce) \(run) \(hostName) \(key) \(size)\n".utf8, nonce)
+    sent(bringText + "_bring \(nonce) \(run) \(hostName) \(key) \(size) '\(version)'\n".utf8, nonce)
   }
 
   static let text = stripped(
@@ -94,7 +94,7 @@ package enum SupervisorProgram {
     case (_, (_, "|"), _), (_, ("&", "&"), _), (_, (";", ";"), _), (_, _, (";", ";")): true
     case ("\n", (_, "("), _), ("\n", _, (")", _)): true
     case (" ", (_, ";"), _), (" ", ("(", ")"), _), (" ", ("*", ")"), _): true
-    case (" ", _, ("|", _)), (" ", _, ("&", "&")): true
+    case (" ", _, ("|", _)), (" ", _, ("&", "&")), (" ", _, ("&", "\n")): true
     // A sum; `[ "$x" = + ]` is none.
     case (" ", _, ("+", " ")): last.1 != "="
     // After a digit or a bare `&`, a redirection would mean something else without its blank.
@@ -111,7 +111,7 @@ package enum SupervisorProgram {
   ]
 
   /// Replaces every long name that begins with `_` by `_` and two capital letters, or the most frequent ones by
-  /// `_` and one capital letter or digit. The source must not use names of these forms, except `_N`.
+  /// `_` and one of `singles`. The source must not use names of these forms.
   private static func shortened(_ program: [UInt8]) -> [UInt8] {
     func isWord(_ byte: UInt8) -> Bool {
       byte == UInt8(ascii: "_") || (48...57).contains(byte) || (65...90).contains(byte)
@@ -126,7 +126,7 @@ package enum SupervisorProgram {
       $0.value == $1.value ? $0.key.lexicographicallyPrecedes($1.key) : $0.value > $1.value
     }
     var short: [ArraySlice<UInt8>: [UInt8]] = [:]
-    let singles = Array("ABCDEFGHIJKLMOPQRSTUVWXYZ0123456789".utf8)
+    let singles = Array("ABCDEFGHIJKLMOPQRSTUVWXYZ0123456789gijmovyz".utf8)
     for (number, name) in often.enumerated() {
       let pair = [number / 26, number % 26].map { UInt8(65 + $0) }
       short[name.key] = [UInt8(ascii: "_")] + (number < singles.count ? [singles[number]] : pair)

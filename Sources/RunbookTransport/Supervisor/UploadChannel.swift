@@ -42,7 +42,8 @@ struct UploadChannel: Sendable {
       throw .interrupted(error.reason)
     }
     channel.write(
-      SupervisorProgram.bringing(run: run, hostName: name, key: key, uploadData.size, nonce: nonce))
+      SupervisorProgram.bringing(
+        run: run, hostName: name, key: key, uploadData.size, version: uploadData.version, nonce: nonce))
     let watch = Watch(Deadline(after: timing.uploadData))
     let result = await withTaskGroup(
       of: Result<Void, UploadProblem>.self, returning: Result<Void, UploadProblem>.self
