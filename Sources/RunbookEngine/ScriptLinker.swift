@@ -2,7 +2,7 @@ import RunbookCore
 import Synchronization
 
 /// Joins the engine's shell files into the code that one call needs: without comments, indentation and unused
-/// functions. A host's shell reads a script from its link with one system call for each byte.
+/// functions. A host's shell parses all of a script each time it runs it.
 ///
 /// In those files a function starts with `NAME() {` or `NAME() (` in the first column. It ends on that line, or
 /// at the next line that is not indented. Its name is written out wherever it is used. No quoted text has

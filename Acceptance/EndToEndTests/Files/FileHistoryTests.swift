@@ -76,7 +76,7 @@ struct FileHistoryTests {
     try await Workplace().expect(
       "step unused { check `true` }",
       #"""
-      for part in files acl inode history write edit compare undo; do cat \#(scripts)/$part.sh; done > library
+      for part in files acl inode history write plain edit compare undo; do cat \#(scripts)/$part.sh; done > library
       export reprise_run=r reprise_mark=m reprise_mode= reprise_owner= reprise_closed= reprise_path=$PWD/etc/f
       on() { host=$1 reprise_key=t$1 unshare --mount sh -euc "mount --bind $1 etc; . ./library; content() { echo new; }; $2"; }
       mkdir etc a b; echo a > a/f; echo b > b/f

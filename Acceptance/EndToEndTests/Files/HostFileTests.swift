@@ -40,7 +40,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aSignalAtTheEndOfAWriteRemovesNothing(_ shell: String) async throws {
     let text = try await run(
-      "files acl inode history write edit compare undo", shell,
+      "files acl inode history write plain edit compare undo", shell,
       #"""
       echo old > app/other; echo old > app/.hidden
       exec 2> said
@@ -58,7 +58,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aLinkInThePlaceOfAClosedDirectoryIsNotFollowed(_ shell: String) async throws {
     let text = try await run(
-      "files acl inode history write edit compare undo", shell,
+      "files acl inode history write plain edit compare undo", shell,
       #"""
       mkdir -m 700 victim; echo precious > victim/file; victim=$PWD/victim
       mkdir() {
@@ -111,7 +111,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func aRollbackLeavesNoNoteOfItsApply(_ shell: String) async throws {
     let text = try await run(
-      "files acl inode history write edit compare undo", shell,
+      "files acl inode history write plain edit compare undo", shell,
       #"""
       cd app; echo old > file; echo mine > undone
       host=h reprise_owed=$reprise_mark reprise_path=$PWD/file
@@ -144,7 +144,7 @@ struct HostFileTests {
   @Test(.enabled(if: getuid() == 0, "needs root"), arguments: shells)
   func aUserWritesTheirReadOnlyFilesAndNoneTheyCanNotRead(_ shell: String) async throws {
     let text = try await run(
-      "files acl inode history write edit compare undo upload", shell, as: "nobody",
+      "files acl inode history write plain edit compare undo upload", shell, as: "nobody",
       #"""
       reprise_verify() { :; }
       reprise_path=$PWD/app/file reprise_mode=0400
@@ -164,7 +164,7 @@ struct HostFileTests {
   @Test(arguments: ["", "openssl() { return 1; }"])
   func aLargeUploadIsVerifiedWithOrWithoutOpenSSL(_ tool: String) async throws {
     let text = try await run(
-      "files acl inode history write edit compare undo upload", "sh",
+      "files acl inode history write plain edit compare undo upload", "sh",
       #"""
       \#(tool)
       content() { cat; }

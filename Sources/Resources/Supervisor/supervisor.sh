@@ -185,11 +185,13 @@ _signal() {
   done
   eval "$_order"
   for _owner in $_owners; do
-    (
-      [ "$_owner" = "$_user" ] || _pw='' _user=$_owner
-      _as_user "$_order"
-    )
+    (_signal_as_owner)
   done
+}
+
+_signal_as_owner() {
+  [ "$_owner" = "$_user" ] || _pw='' _user=$_owner
+  _as_user "$_order"
 }
 
 # _settle SECONDS [SIGNAL]: waits until no member is left, and fails if one is by then. New groups get SIGNAL.
@@ -805,7 +807,7 @@ _fail() {
 
 # _limit MILLISECONDS FILE MARK: starts a background timer, its pid in _timer. On expiry it creates the file
 # MARK and ends the script with the claim FILE.
-# A timer that is still asleep serves the next script with the same limit, which saves starting `sleep`. When it wakes,
+# A probe's timer sleeps on, and serves the next script with the same limit, which saves starting `sleep`. When it wakes,
 # it finds its latest orders in a file, and sleeps for the rest of that script's time.
 # The TERM trap is unset around the fork: a new child briefly keeps our handler and would swallow a TERM.
 _limit() {
@@ -820,32 +822,34 @@ _limit() {
   _stop_idle_timer
   _timer_kind=$1${_pw:+p}$_no _wakes=$_due _count=$((_count + 1)) _orders=o$_wrapper.$_count
   trap - TERM
-  {
-    exec 5<&- 6>&- 7>&-
-    _line='' _sec='' _yo=''
-    trap - EXIT
-    # The trap uses `$!`, which is set as soon as `sleep` is forked; until then it is the wrapper's last job.
-    _before=$!
-    # KILL: a child that is not `sleep` yet still has our handler and would swallow a TERM.
-    trap '[ "$!" = "$_before" ] || kill -s KILL "$!" 2>/dev/null; exit 0' TERM
-    _sleep "$1"
-    if read -r _text 2>/dev/null <"$_orders"; then
-      [ "$_text" ] || exit 0
-      set -- $_text
-      _key=$4
-      _read_clock
-      [ "$1" -lt "$_now" ] || _sleep $((($1 - _now + 2) * 10))
-    fi
-    trap '' TERM
-    _create "$3"
-    _tries=30
-    while _finish "$2" 10; _may_retry; do
-      _nap 1
-    done
-    exit 3
-  } &
+  _run_timer "$@" &
   _timer=$!
   _on_signals "$_held"
+}
+
+_run_timer() {
+  exec 5<&- 6>&- 7>&-
+  _line='' _sec='' _yo=''
+  trap - EXIT
+  # The trap uses `$!`, which is set as soon as `sleep` is forked; until then it is the wrapper's last job.
+  _before=$!
+  # KILL: a child that is not `sleep` yet still has our handler and would swallow a TERM.
+  trap '[ "$!" = "$_before" ] || kill -s KILL "$!" 2>/dev/null; exit 0' TERM
+  _sleep "$1"
+  if read -r _text 2>/dev/null <"$_orders"; then
+    [ "$_text" ] || exit 0
+    set -- $_text
+    _key=$4
+    _read_clock
+    [ "$1" -lt "$_now" ] || _sleep $((($1 - _now + 2) * 10))
+  fi
+  trap '' TERM
+  _create "$3"
+  _tries=30
+  while _finish "$2" 10; _may_retry; do
+    _nap 1
+  done
+  exit 3
 }
 
 # _sleep MILLISECONDS: in the background, so that a trap can run meanwhile.
@@ -870,10 +874,9 @@ _stop_idle_timer() {
   _idle_timer=''
 }
 
-# Takes the timer off the script, and waits for any killer: up to two minutes for a cancel. Succeeds if the timer ended the script.
+# Stops the timer, and waits for any killer: up to two minutes for a cancel. Succeeds if the timer ended the script.
 _unlimit() {
   _timer_code=0 _tries=1200
-  if [ "$_timer" ] && _tell_timer ''; then _idle_timer=$_timer _timer=''; fi
   [ ! "$_timer" ] || kill "$_timer" 2>/dev/null
   while [ "$_timer" ]; do
     wait "$_timer"
@@ -1132,6 +1135,7 @@ _q() {
   # The status keeps a later cancel away from what this probe has left running.
   [ ! -s "$_asked.q" ] || printf A 2>/dev/null 1<>"$_asked.q"
   _late=0 _cut=0 _reason=''
+  if [ "$_timer" ] && _tell_timer ''; then _idle_timer=$_timer _timer=''; fi
   _unlimit && _late=1
   _close_streams
   _judge "$5"
