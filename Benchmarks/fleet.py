@@ -14,7 +14,7 @@ from loopback import ADDRESS, Server
 from network import relayed_ports
 
 
-def measure(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row]:
+def measure(server: Server, user: str, hosts: int) -> list[rows.Row]:
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     site = Site(server, user, hosts, "fleet")
@@ -27,10 +27,12 @@ def measure(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row
         lines = [f"{name}\t{ADDRESS}\t{user}\t{port}\n" for name, port in zip(site.names, ports)]
         (site.directory / "servers.tsv").write_text("NAME\tADDRESS\tUSER\tPORT\n" + "".join(lines))
         site.write_body("fleet", site.step("one", command))
+        # All hosts share this machine's cores. With more logins at once, healthy ones time out.
+        engine = ["env", "REPRISE_LOGINS=64", REPRISE, "run", "fleet.runbook"]
         peer = [sys.executable, str(HERE / "parallel_ssh_fleet.py"), ADDRESS, user, server.identity]
         ours, theirs = rows.in_turn(
-            rounds,
-            lambda: until_done(site, healthy, [REPRISE, "run", "fleet.runbook", *site.options]),
+            1,
+            lambda: until_done(site, healthy, [*engine, *site.options]),
             lambda: until_done(site, healthy, [*peer, command, *map(str, ports)]),
         )
     work = f"one step on {hosts:,} hosts 40 ms away, 5% of them silent: until the others are done"

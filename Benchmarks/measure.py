@@ -106,7 +106,7 @@ def measure(server: loopback.Server, user: str, case: str,
     if case == "trips":
         return round_trips.measure(server, user, rounds)
     if case == "fleet":
-        return fleet.measure(server, user, options.fleet, rounds)
+        return fleet.measure(server, user, options.fleet)
     if case == "test":
         return rehearsal.measure(server.directory)
     if case == "far":

@@ -2,18 +2,26 @@
 
 import sys
 
+import gevent  # type: ignore[import-untyped]
 from pssh.clients import ParallelSSHClient  # type: ignore[import-not-found]
 from pssh.config import HostConfig  # type: ignore[import-not-found]
 
+# As in fleet.py.
+LOGINS = 64
+
 
 def main(address: str, user: str, key: str, command: str, *ports: str) -> None:
+    # A silent host holds one of these threads, of which there are ten by default.
+    gevent.get_hub().threadpool.maxsize = LOGINS
     client = ParallelSSHClient(
         [address] * len(ports),
         host_config=[HostConfig(port=int(port)) for port in ports],
         user=user,
         pkey=key,
         allow_agent=False,
-        timeout=30,
+        timeout=10,
+        num_retries=1,
+        pool_size=LOGINS,
     )
     client.join(client.run_command(command, stop_on_errors=False))
 
