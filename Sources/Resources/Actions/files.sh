@@ -96,7 +96,17 @@ reprise_any_exists() {
 
 reprise_remove() { if reprise_any_exists "$@"; then rm -f -- "$@"; fi; }
 
-reprise_make_private() { [ -d "$1" ] || (umask 077 && mkdir -p -- "$1"); }
+# Tries twice: a parallel step may remove an empty parent meanwhile (reprise_tidy_kept).
+reprise_make_private() { [ -d "$1" ] || (umask 077 && mkdir -p -- "$1") 2> /dev/null || (umask 077 && mkdir -p -- "$1"); }
+
+# Creates the empty file $1, and its directory, which a parallel step may remove until then.
+reprise_make_note() {
+  for _try in 1 2 3 4 5 6 7 8; do
+    if { reprise_make_private "${1%/*}" && true > "$1"; } 2> /dev/null; then return 0; fi
+  done
+  reprise_make_private "${1%/*}"
+  : > "$1"
+}
 
 # Sets _mode (as `ls` prints it), _links, _owner, _group (numbers) and _bytes of $1 itself, not of what it points to.
 reprise_look() {
@@ -588,8 +598,7 @@ reprise_note_owed() {
     _number=$((_number + 1))
     reprise_find_note "$1" "$2"
     if [ -n "$2" ]; then
-      reprise_make_private "$_store/owed"
-      : > "$_note.$_number.$reprise_run"
+      reprise_make_note "$_note.$_number.$reprise_run"
       _unsynced=$_unsynced$_store/owed$_newline
     fi
     for _note in "$_note.$_number".* "$_their_home/owed/$_digest.$_number".* "$_their_spare/owed/$_digest.$_number".*; do

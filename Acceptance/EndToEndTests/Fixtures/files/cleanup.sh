@@ -28,3 +28,16 @@ case_a_thinned_stash_is_detected() {
   reprise_done=yes
   refused reprise_unstash "are left in"
 }
+
+# A parallel step that has applied its files removes the store's empty directories.
+case_a_pending_apply_is_noted_while_another_step_tidies_up() {
+  # shellcheck disable=SC2016 # for the script
+  act 'reprise_owed=m1
+    mkdir() {
+      command mkdir "$@"
+      case $* in */owed) [ -e "$XDG_STATE_HOME/tidied" ] || { rmdir "$3"; : > "$XDG_STATE_HOME/tidied"; } ;; esac
+    }
+    reprise_write'
+  [ -e state/tidied ] || fail "nothing was tidied"
+  equal "$(cat "$file") $(find state -path '*/owed/*' | wc -l)" "new 1"
+}
