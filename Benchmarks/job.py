@@ -13,6 +13,7 @@ import statistics
 import subprocess
 import sys
 import sysconfig
+import time
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -66,10 +67,12 @@ def measure_through_sudo(server: Server, user: str, hosts: int, rounds: int) -> 
     # Root's backups belong on the hosts' filesystem, and go with it.
     variables = site.directory / "variables"
     variables.write_text(f"XDG_STATE_HOME={site.on_host}/state\n")
+    # The rule expires, in case this process is killed.
+    expiry = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + 120 * rounds))
     rule = Path("/etc/sudoers.d", user)
     try:
         rule.write_text(
-            f"Defaults:{user} !fqdn, env_file={variables}\n{user} ALL=(root) NOPASSWD: ALL\n"
+            f"Defaults:{user} !fqdn, env_file={variables}\n{user} ALL=(root) NOTAFTER={expiry} NOPASSWD: ALL\n"
         )
         seconds = race(site, "root", rounds, contestants)
     finally:

@@ -34,7 +34,7 @@ HOSTS = 30
 PLAIN, SLOW = "/bin/sh", "/bin/bash"
 CASES = ["20", "100", "slow", "busy", "job", "sudo", "upload", "limited", "far", "trips", "fleet", "tree",
          "hosts", "rolling", "large", "memory", "viewers", "test", "help"]
-GOALS = {"20": (0.7, 1.0), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
+GOALS = {"20": (0.7, 1.0), "100": (0.9, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
 START_UP = 0.2
 # Start-up files that take so many seconds: one sleeps, one computes until it has used that much.
 START_UPS = {
@@ -50,6 +50,7 @@ START_UPS = {
 def main() -> None:
     # Ended from outside it still ends what it started.
     signal.signal(signal.SIGTERM, end)
+    signal.signal(signal.SIGHUP, end)
     parser = argparse.ArgumentParser(prog="make bench")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--megabytes", type=int, default=50, help="that each host prints in `memory`")
@@ -162,10 +163,9 @@ def compare(server: loopback.Server, user: str, title: str, case: str, steps: in
     row("  without Python's start", bare, "s")
     processor("reprise", ours)
     processor("parallel-ssh", theirs)
-    goal, limit = GOALS.get(case, ("", ""))
-    if goal:
-        ratio("whole processes", ours, [taken.seconds for taken in theirs], goal, limit)
-        ratio("against parallel-ssh without Python's start", ours, bare, goal, limit)
+    goal, limit = GOALS[case]
+    ratio("whole processes", ours, [taken.seconds for taken in theirs], goal, limit)
+    ratio("against parallel-ssh without Python's start", ours, bare, goal, limit)
     if case in ("slow", "100"):
         floor(site, steps, ours, theirs, START_UP if case == "slow" else 0)
     return [rows.compared(case, title, [taken.seconds for taken in ours], "parallel-ssh",

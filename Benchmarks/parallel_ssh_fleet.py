@@ -6,13 +6,10 @@ import gevent  # type: ignore[import-untyped]
 from pssh.clients import ParallelSSHClient  # type: ignore[import-not-found]
 from pssh.config import HostConfig  # type: ignore[import-not-found]
 
-# As in fleet.py.
-LOGINS = 64
-
 
 def main(address: str, user: str, key: str, command: str, *ports: str) -> None:
-    # A silent host holds one of these threads, of which there are ten by default.
-    gevent.get_hub().threadpool.maxsize = LOGINS
+    # A silent host holds one of these threads, of which there are ten by default for 100 hosts at a time.
+    gevent.get_hub().threadpool.maxsize = 100
     client = ParallelSSHClient(
         [address] * len(ports),
         host_config=[HostConfig(port=int(port)) for port in ports],
@@ -21,7 +18,6 @@ def main(address: str, user: str, key: str, command: str, *ports: str) -> None:
         allow_agent=False,
         timeout=10,
         num_retries=1,
-        pool_size=LOGINS,
     )
     client.join(client.run_command(command, stop_on_errors=False))
 
