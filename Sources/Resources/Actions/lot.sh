@@ -124,7 +124,9 @@ reprise_list_file() {
 reprise_split_lot() {
   _is_split='' _total=0 _all='' _sizes='' _sums=''
   reprise_with "$_lot" reprise_for_entries reprise_list_file
-  [ "$_lot_size" -gt 8 ] && [ "$_total" -gt 0 ] && [ "$_total" -lt "$((_lot_size * 32768))" ] || return 0
+  [ "$_lot_size" -gt 8 ] && [ "$_total" -gt 0 ] && [ "$_total" -lt "$((_lot_size * 8192))" ] || return 0
+  # BusyBox's awk takes longer for many short lines than its dd does to start.
+  reprise_has_gnu_tools || [ "$_tools" = uutils ] || return 0
   reprise_copy_bytes "$_total" > "$_tree/lot" || reprise_refuse "$_directory could not be unpacked: is the disk full?"
   if _all=$_all LC_ALL=C awk -v list="$_sizes" '
     BEGIN { count = split(list, left, " "); split(ENVIRON["_all"], name, "\n"); ORS = ""; n = 1 }

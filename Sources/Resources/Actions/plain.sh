@@ -81,6 +81,7 @@ reprise_write_plain() {
     return
   fi
   trap 'reprise_remove "$_draft"' EXIT
+  trap 'exit 143' TERM
   if [ -n "$_before" ] && [ -n "${reprise_edits-}" ]; then
     reprise_digest_file "./$_name"
     _seen=$_digest
@@ -159,7 +160,7 @@ reprise_keep_plain_file() {
 reprise_finish_plain() {
   reprise_sync "$@" "$_draft"
   mv -f -T -- "$_draft" "./$_name"
-  trap - EXIT
+  trap - EXIT TERM
   reprise_sync .
 }
 
@@ -172,6 +173,6 @@ reprise_leave_plain_as_it_is() {
 # Hands over to write.sh, which starts again.
 reprise_leave_plain() {
   rm -f -- "$_draft"
-  trap - EXIT
+  trap - EXIT TERM
   reprise_write_any
 }

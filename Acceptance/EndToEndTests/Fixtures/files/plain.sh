@@ -96,3 +96,9 @@ case_a_killed_write_leaves_nothing() {
     equal "$(ls -A etc)" file
   done
 }
+
+case_a_cancelled_write_leaves_no_file_beside_its_own() {
+  mkdir etc && echo old > "$file"
+  refused 'reprise_sync() { kill $$; }; reprise_write' ''
+  equal "$(cat "$file") $(find etc -maxdepth 1 -type f)" 'old etc/file'
+}
