@@ -7,20 +7,21 @@ import Testing
 struct DirectoryUploadTests {
   private static let step = #"step put { upload "../new/" to "HERE/live/" }"#
   private static let describe =
-    #"describe() { (cd "$1"; find . -printf '%p %y %m %U:%G %l\n' | sort; getfattr -hRPd . ); }"#
+    #"describe() { (cd "$1"; find . -exec stat -c '%N %F %a %u:%g' {} + | sort; getfattr -hRPd . ); }"#
 
   @Test func linksAndOddNamesArriveAndAreUndone() async throws {
     try await Workplace().expect(
       Self.step,
       #"""
       \#(Self.describe)
+      contents() { (cd "$1"; find . -exec stat -c '%N %F' {} + | sort; find . -type f -exec sha256sum {} + | sort); }
       mkdir -p new/v2 live/v1; seq 250 | while read -r n; do echo "$n" > "new/v2/$n"; done
       for name in app-a950ca172f2a.js app-1e12347e8df0.js '-a\b' "it's *"; do echo new > "new/$name"; echo old > "live/$name"; done
       head -c 2500000 /dev/urandom > new/large
       ln -s v2/ new/current; ln -s v1 live/current; ln -s /nowhere new/broken; ln -s large new/was; echo file > live/was
       setfattr -n user.origin -v here 'live/-a\b'; cp -a live before
-      ends 0 run work; [ "$(diff -r --no-dereference new live)" = 'Only in live: v1' ]; getfattr -n user.origin 'live/-a\b'
-      ends 0 rollback work --yes; diff -r --no-dereference before live
+      ends 0 run work; mkdir new/v1; [ "$(contents live)" = "$(contents new)" ]; getfattr -n user.origin 'live/-a\b'
+      ends 0 rollback work --yes; [ "$(contents live)" = "$(contents before)" ]
       [ "$(describe live)" = "$(describe before)" ]; [ ! -e "$kept" ]
       """#)
   }
