@@ -393,22 +393,22 @@ _measure() {
     _text=${_sizes#*" $_file:"}
     if [ "$_text" = "$_sizes" ]; then set -- "$@" "$_file"; else _more="$_more ${_text%% *} $_file"; fi
   done
-  [ $# = 0 ] || _more="$_more $(stat -c '%s %n' "$@" || wc -c "$@")"
+  [ $# = 0 ] || _more="$_more $(stat -c '%s %n' "$@" 2>/dev/null || wc -c "$@" 2>/dev/null)"
   set -- $_more
   while [ $# -gt 1 ]; do
     case $2 in *.o) _output_size=$1 ;; *.e) _error_size=$1 ;; *.l) _log_size=$1 ;; esac
     shift 2
   done
-} 2>/dev/null
+}
 
 # _note_size PID FILE: that process has just appended the last bytes to FILE, so the offset of its standard output is
 # the size. Adds it to _sizes, or else forgets them all.
 _note_size() {
   [ -s "$2" ] || return 0
-  [ "/proc/$1/fd/1" -ef "$2" ] && read -r _more _text <"/proc/$1/fdinfo/1" &&
+  [ "/proc/$1/fd/1" -ef "$2" ] && read -r _more _text 2>/dev/null <"/proc/$1/fdinfo/1" &&
     case $_more$_text in pos:[1-9]*) _sizes=" $2:$_text$_sizes" && return ;; esac
   _sizes=''
-} 2>/dev/null
+}
 
 # _send FILE OFFSET COUNT: prints at most COUNT bytes, then the end marker. dd only seeks the shared offset.
 _send() {
@@ -516,13 +516,13 @@ _close_streams() {
   _tries=0
   until _has_copied "$_copier_o" o && _has_copied "$_copier_e" e; do
     _tries=$((_tries + 1))
-    if [ "$_tries" -lt 20 ]; then
-      # Yields the CPU, at the cost of a fork.
-      (:)
+    if [ "$_tries" -lt 30 ]; then
+      # Both yield the CPU. For a program that does not exist, dash uses vfork, which costs far less than a subshell.
+      if [ "$_tries" -lt 10 ]; then ./yield 2>/dev/null; else (:); fi
       continue
     fi
     _read_clock
-    [ "$_tries" != 20 ] || _patience=$((_now + 200)) _utmost=$((_now + 6000))
+    [ "$_tries" != 30 ] || _patience=$((_now + 200)) _utmost=$((_now + 6000))
     _stalled='' _children=$(cat /proc/$_copier_o/task/*/children /proc/$_copier_e/task/*/children 2>/dev/null)
     for _copier in $_copier_o $_copier_e $_children; do
       _stat "$_copier" && case $_state in [DT]) _stalled=- ;; esac
@@ -766,7 +766,8 @@ _end() {
       printf '%-240.240s' "E $_record" 2>/dev/null 1<>"$_key.w"
     fi
     # Without FIFOs, a daemon may still be adding to the files.
-    [ "$_unmeasured" ] || [ ! "$_pipe" ] || _attach "$_output_file" "$_error_file" "$_key.l"
+    [ "$_unmeasured" ] || [ ! "$_pipe" ] || [ "$_output_size$_error_size$_log_size" = 000 ] ||
+      _attach "$_output_file" "$_error_file" "$_key.l"
   else
     _record="$1 ${2:-0} - 0 0 0 0 0 ${3-}"
   fi
