@@ -23,11 +23,11 @@ enum ClockProbe {
 
   /// Whether any attempt of the step can have the probe.
   private static func mayPrecede(_ step: Step, in index: PlanIndex) -> Bool {
-    guard step.changesHost, index.steps.contains(where: { $0.reasonForNoRollback != nil }) else {
-      return false
-    }
+    guard step.changesHost else { return false }
     let files = restorable(in: index)
-    return step.reasonForNoRollback != nil ? !files.isEmpty : files.contains(.whileRunIsActive)
+    if step.reasonForNoRollback != nil { return !files.isEmpty }
+    return files.contains(.whileRunIsActive)
+      && index.steps.contains { $0.reasonForNoRollback != nil }
   }
 
   /// In milliseconds, by the host's clock. No file made before the attempt is newer, and all that it made are.
@@ -41,7 +41,10 @@ enum ClockProbe {
   }
 
   private static func restorable(in index: PlanIndex) -> [BuiltInRollback.OwnChanges] {
-    index.steps.filter { $0.rollback == .byAction }.compactMap(\.action?.rollback?.ownChanges)
+    index.nodes.compactMap { node in
+      guard case .step(let step) = node.kind, case .byAction = step.rollback else { return nil }
+      return step.action?.rollback?.ownChanges
+    }
   }
 
   private static func followsStayingAction(_ id: TaskID, in state: RunState) -> Bool {
