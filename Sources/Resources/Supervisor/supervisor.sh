@@ -244,7 +244,7 @@ _finish() {
   # Without a status by now, the wrapper is dead or waits for a leader that has survived. It is replaced.
   _load "$1"
   if [ "$_inside" ] && [ ! "$_status" ] && [ "$1" = "$_key.c" ]; then
-    ! _is_alive "${7%.*}" "${7#*.}" || kill -KILL "$_pid"
+    ! _is_alive "${7%.*}" "${7#*.}" || kill -9 "$_pid"
     _owns=1 _claimed=1 _unmeasured=1 _exit=- _timed_out=0 _cancelled=0 _output_mark=''
     [ ! -e "$_key.to" ] || _timed_out=1
     _end a 2>&8
@@ -254,7 +254,7 @@ _finish() {
 
 # The killer's EXIT trap. It also runs when a failed fork makes dash exit, as under a fork bomb.
 _kill_groups() {
-  kill -KILL $_groups 2>/dev/null
+  kill -9 $_groups 2>/dev/null
   exit 3
 }
 
@@ -533,7 +533,7 @@ _close_streams() {
       _drain "$_pipe.o"
       _drain "$_pipe.e"
       _release_fifos
-      kill -KILL $_children 2>/dev/null
+      kill -9 $_children 2>/dev/null
       return 0
     fi
     _nap 0.05
@@ -570,7 +570,7 @@ _has_copied() {
 
 # _end_copier PID
 _end_copier() {
-  kill -s KILL "$1" 2>/dev/null
+  kill -9 "$1" 2>/dev/null
   wait "$1" 2>/dev/null
 }
 
@@ -798,7 +798,7 @@ _fail() {
   _stop_idle_timer
   if [ "$_is_over" ]; then
     # The copiers would exit by themselves, but only later.
-    kill -s KILL $_copier_o $_copier_e 2>/dev/null
+    kill -9 $_copier_o $_copier_e 2>/dev/null
     return 0
   fi
   _unmeasured=1
@@ -835,7 +835,7 @@ _run_timer() {
   # The trap uses `$!`, which is set as soon as `sleep` is forked; until then it is the wrapper's last job.
   _before=$!
   # KILL: a child that is not `sleep` yet still has our handler and would swallow a TERM.
-  trap '[ "$!" = "$_before" ] || kill -s KILL "$!" 2>/dev/null; exit 0' TERM
+  trap '[ "$!" = "$_before" ] || kill -9 "$!" 2>/dev/null; exit 0' TERM
   _sleep "$1"
   if read -r _text 2>/dev/null <"$_orders"; then
     [ "$_text" ] || exit 0
@@ -882,7 +882,7 @@ _unlimit() {
   while [ "$_timer" ]; do
     wait "$_timer"
     _timer_code=$?
-    [ "$_timer_code" -gt 128 ] && kill -s 0 "$_timer" 2>/dev/null || break
+    [ "$_timer_code" -gt 128 ] && kill -0 "$_timer" 2>/dev/null || break
   done
   while _is_being_ended && _may_retry; do _nap 0.1; done
   [ "$_timer_code" = 3 ]
@@ -1211,7 +1211,7 @@ _runner() {
   exec 5<&0 </dev/null >&6 2>&6 4>&- 6>&-
   _setsid=setsid
   _serve
-  [ "$_parent" != "$_hatched_by" ] || kill -s KILL "$_hatched_by"
+  [ "$_parent" != "$_hatched_by" ] || kill -9 "$_hatched_by"
   while _read_frame <&5; do
     eval "$_line"
     _line='' _sec='' _yo='' _pw=''
