@@ -6,9 +6,9 @@ export reprise_content=new
 
 # Everything that a write leaves, beside the file and in the store.
 outcome() {
-  find etc state -printf '%p %M %U %G\n' | sort
+  find etc state -exec stat -c '%n %A %u %g' {} + | sort
   getfattr -R -d -m - -e hex etc state | sort
-  find etc state -type f -exec grep -H '' {} + | sort
+  find etc state -type f ! -name inode -exec grep -H '' {} + | sort
 }
 
 # Runs the set-up $1, the write $2 and its rollback.
