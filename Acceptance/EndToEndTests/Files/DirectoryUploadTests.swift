@@ -19,10 +19,9 @@ struct DirectoryUploadTests {
       for name in app-a950ca172f2a.js app-1e12347e8df0.js '-a\b' "it's *"; do echo new > "new/$name"; echo old > "live/$name"; done
       head -c 2500000 /dev/urandom > new/large
       ln -s v2/ new/current; ln -s v1 live/current; ln -s /nowhere new/broken; ln -s large new/was; echo file > live/was
-      setfattr -n user.origin -v here 'live/-a\b'; cp -a live before
+      setfattr -n user.origin -v here 'live/-a\b'; before=$(contents live; describe live)
       ends 0 run work; mkdir new/v1; [ "$(contents live)" = "$(contents new)" ]; getfattr -n user.origin 'live/-a\b'
-      ends 0 rollback work --yes; [ "$(contents live)" = "$(contents before)" ]
-      [ "$(describe live)" = "$(describe before)" ]; [ ! -e "$kept" ]
+      ends 0 rollback work --yes; [ "$(contents live; describe live)" = "$before" ]; [ ! -e "$kept" ]
       """#)
   }
 
