@@ -56,11 +56,22 @@ assert (HOME / "ran").read_text() == "x\nx\n"
 assert "at-most = 2" in Path("/etc/reprise/reprise.conf").read_text()
 
 for path, text in re.findall(
-    r"`(/etc/systemd/\S+)`:\n\n```ini\n(.*?)```", Path("/mnt/service.md").read_text(), re.S
+    r"`(/etc/systemd/\S+)`:\n\n```ini\n(.*?)```", Path("/mnt/schedules.md").read_text(), re.S
 ):
     Path(path).write_text(re.sub(r"OnCalendar=.*", "OnActiveSec=1\nAccuracySec=1", text))
 shell("systemctl daemon-reload && systemctl enable --now nightly.timer")
 eventually(lambda: ada.api("/runs?runbook=nightly&state=succeeded")["items"])
+
+(HOME / "runbooks/nightly.runbook").write_text("runbook nightly {")
+eventually(lambda: shell("systemctl is-active nightly || :") == "inactive")
+shell("! systemctl start nightly")
+assert "nightly.runbook:1" in ada.api("/runs?state=refused")["items"][0]["reason"]
+
+# Root has a state of its own, and the account finds the service's from any directory.
+shell("cd /root && reprise invite ada && ! reprise invite ada --remove")
+ada.api("/runs")
+shell("runuser -l reprise -c 'cd / && reprise invite ada --remove'")
+ada.api("/runs", status=401)
 
 log = shell("journalctl --no-pager -u reprise-serve")
 assert "ada POST /api/v1/runs 201" in log and "GET /enter/*** 303" in log, log

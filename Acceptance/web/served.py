@@ -69,9 +69,9 @@ class Client:
         assert response.status == status, (path, response.status, response.text)
         return json.loads(response.text)
 
-    def submit(self, path, **fields):
+    def submit(self, path, at="/", **fields):
         """Sends a form as a browser on our page would."""
-        page = self.send("GET", path if path.startswith("/start/") else "/").text
+        page = self.send("GET", path if path.startswith("/start/") else at).text
         token = re.search(r'name="token" value="(\w+)"', page)[1]
         origin = {"Origin": f"{self.url.scheme}://{self.url.netloc}"}
         return self.send("POST", path, urlencode({**fields, "token": token}), origin)

@@ -37,6 +37,8 @@ ROUTES = {
     **{
         ("GET", path): LIST for path in "/ /metrics /api/runs /api/v1/runs /api/v1/runbooks".split()
     },
+    ("GET", "/schedules"): LIST,
+    **{("POST", f"/schedules/nightly/{name}"): write(303) for name in ("pause", "resume")},
     ("GET", "/start"): (401, 401, 403, 200, 200, 200),
     ("GET", "/start/work"): FORM,
     ("GET", "/start/private/work"): FORM,
@@ -68,6 +70,7 @@ ROUTES = {
 }
 
 ROLES = ("view", "start", "approve", "operate", "force")
+SCOPES = {"other environment": "--environment=staging", "own runs": "--own-runs"}
 
 
 def roles_for(method, route):
@@ -75,6 +78,8 @@ def roles_for(method, route):
     name = route.split("?")[0].rsplit("/", 1)[1]
     if route.startswith("/start") or method == "POST" and name in ("plans", "alertmanager", "runs"):
         return {"start"}
+    if name == "pause":
+        return {"operate", "force"}
     if name == "inputs":
         return set()
     if name == "diff":
@@ -178,7 +183,11 @@ class Access(ServedTest):
             place.write(name, 'step a { run `echo hi` rollback `true` }\nstep go { confirm "Go?" }')
         place.reprise("run", "work", status=75)
         run = place.runs()[0]["run"]
-        place.serve()
+        (place.directory / "conf").write_text(
+            "[serve]\noffer = *\n[environment staging]\noffer = team/*\n"
+            "[schedule nightly]\nrunbook = work\ncron = @yearly\ntime-zone = UTC\nexternal\n"
+        )
+        place.serve("--config=conf")
         secrets = [
             "",
             place.invite("expired", "--expires=1ms").token,
@@ -190,11 +199,16 @@ class Access(ServedTest):
         # Each has all roles for another runbook, which must not count here.
         others = f"--role={','.join(ROLES)}:team/work"
         secrets += [place.invite(role, f"--role={role}", others).token for role in ROLES]
+        secrets += [place.invite(name, option).token for name, option in SCOPES.items()]
         history = place.reprise("history", run, "--events")
         for number, ((method, route), statuses) in enumerate(ROUTES.items()):
             allowed = ROLES if route == "/start" else roles_for(method, route)
             by_role = [statuses[-1] if role in allowed else 403 for role in ROLES]
-            for caller, secret, status in zip(CALLERS + ROLES, secrets, [*statuses, *by_role]):
+            # To both, the run and the schedule don't exist. But the second may start runs.
+            by_scope = [statuses[3], statuses[-1 if allowed == {"start"} else 3]]
+            for caller, secret, status in zip(
+                [*CALLERS, *ROLES, *SCOPES], secrets, [*statuses, *by_role, *by_scope]
+            ):
                 origin = "http://evil.example" if caller == "other origin" else place.url
                 # Strangers are limited by address.
                 client = place.client(secret, source=f"127.0.1.{number + 1}")
@@ -206,11 +220,13 @@ class Access(ServedTest):
                         self.assertIsNone(response.headers["Access-Control-Allow-Origin"])
                         if status >= 400 and path.startswith("/api/"):
                             self.assertEqual(set(json.load(response)), {"error", "message"})
-                        elif caller == "limited" and statuses == LIST:
+                        elif caller == "own runs" and statuses == LIST:
+                            self.assertNotRegex(response.read().decode(), f"\\b{run}\\b|nightly")
+                        elif caller in ("limited", "other environment") and statuses == LIST:
                             self.assertNotRegex(response.read().decode(), f'\\b{run}\\b|"work"')
         self.assertEqual(place.reprise("history", run, "--events"), history)
         self.assertEqual(
-            [one["by"].split("@")[0] for one in place.runs()[:-1]], ["start", "writer"]
+            [one["by"].split("@")[0] for one in place.runs()[:-1]], ["own runs", "start", "writer"]
         )
 
         limited = place.client(secrets[3])

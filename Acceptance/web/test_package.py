@@ -11,7 +11,7 @@ class Package(ServedTest):
         if subprocess.run([ROOT / "lab/patroni/lab", "check"]).returncode != 0:
             self.skipTest("needs namespaces")
         shared = self.place.directory
-        for file in (HERE / "served.py", HERE / "installed.py", ROOT / "docs/guide/service.md"):
+        for file in (HERE / "served.py", HERE / "installed.py", ROOT / "docs/guide/schedules.md"):
             shutil.copy(file, shared)
         subprocess.run([ROOT / ".ci/release/package", REPRISE, shared], check=True)
         inside = ["env", "REPRISE=reprise", "python3", "-B", "/mnt/installed.py"]

@@ -115,6 +115,8 @@ package struct AdoptionReview: Sendable {
     repeated = found.sorted { $0.description < $1.description }
   }
 
+  package mutating func note(_ provenance: Provenance?) { adoption.provenance = provenance }
+
   private func newName(of step: StepPath) -> StepPath { adoption.renamed[step] ?? step }
 
   /// Under a new name, a machine would get the steps again that it has had under its old one.
@@ -320,7 +322,7 @@ package struct AdoptionReview: Sendable {
   private mutating func checkLocks() {
     let new = RunState(plan: adoption.plan, binding: adoption.binding)
     let hosts = [state, new].map { $0.hostsWithLocks.filter { state.abandonedHosts[$0] == nil } }
-    let isSame = state.lockNamesOfPlan == new.lockNamesOfPlan && hosts[0] == hosts[1]
+    let isSame = state.declaredLockNames == new.declaredLockNames && hosts[0] == hosts[1]
     if !isSame { problems.append(.locks) }
   }
 

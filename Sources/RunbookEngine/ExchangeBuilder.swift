@@ -162,7 +162,7 @@ package struct ExchangeBuilder {
       environment: [
         "reprise_locks": state.lockNames(on: host).joined(separator: "\n"),
         "reprise_holder": "\(description?.id ?? "") \(started)",
-        "reprise_who": "run \(description?.id ?? "") of \(description?.runbook ?? ""), "
+        "reprise_who": "run \(description?.id ?? "") of \(description?.identity.description ?? ""), "
           + "started by \(description?.operator ?? "")",
       ])
   }

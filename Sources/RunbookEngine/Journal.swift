@@ -71,6 +71,8 @@ package struct OperatorRequest: Codable, Hashable, Sendable {
     case continueWithout([String])
   }
   package var id: Int
+  /// The group in whose name an answer is given, if the question does not name the person.
+  package var group: String?
   package var kind: Kind
   package var by: String
 
@@ -116,4 +118,17 @@ package enum JournalError: Error, Hashable, Sendable {
   /// that has ended, or the host was reinstalled.
   case forgotten(run: String, host: String)
   case other(String)
+}
+
+extension OperatorRequest {
+  /// The stored `by` of an answer in a group's name. No name has a tab, so an older owner refuses it.
+  package static func sender(_ person: String, of group: String?) -> String {
+    person + (group.map { "\t" + $0 } ?? "")
+  }
+
+  package init(id: Int, kind: Kind, sender: String) {
+    let parts: [String] = sender.pieces(between: "\t", maxSplits: 1)
+    self.init(id: id, kind: kind, by: parts.first ?? "")
+    group = parts.dropFirst().first
+  }
 }

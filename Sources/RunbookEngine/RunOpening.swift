@@ -58,6 +58,7 @@ package struct RunOpening: Sendable {
     record(.runStarted(description), opener)
     takeOver(opener)
     for feature in state.plan.features { record(.featureUsed(feature), opener) }
+    if description.environment != nil { record(.featureUsed(.environments), opener) }
     override(overrides, opener)
     if !previewed.isEmpty { record(.filesRead(previewed, .preview), opener) }
     if isQueued { record(.ownerLeft(.queued), opener) } else { takeLocks(opener) }
@@ -281,11 +282,12 @@ package enum ResumeProblem: Error, Hashable, Sendable {
 extension RunOpening {
   /// Records the answer to a `confirm` of a run without an owner. The next owner acts on it.
   ///
+  /// - Parameter next: how to leave the run after a yes to its last open question.
   /// - Throws: if the step is not waiting for an answer, or its question no longer has the `mark`. Nothing is
   ///   changed then.
   package init(
     answering question: Instance, mark: String? = nil, isApproved: Bool, comment: String? = nil,
-    in state: RunState, by opener: Opener
+    then next: StopReason? = nil, in state: RunState, by opener: Opener
   ) throws(NotAskedProblem) {
     let asked = state.questions(of: question).filter { !state.isTooLate(toAnswer: $0, at: opener.now) }
     if state.outcome != nil || asked.isEmpty { throw NotAskedProblem() }
@@ -302,7 +304,7 @@ extension RunOpening {
       record(event, opener)
     }
     let isAsking = !self.state.questions.isEmpty
-    let next = state.isWithStandbys ? StopReason.queued : .detached
+    let next = next ?? (state.isWithStandbys ? StopReason.queued : .detached)
     record(.ownerLeft(isApproved ? isAsking ? .waitingForPerson : next : .denied), opener)
   }
 

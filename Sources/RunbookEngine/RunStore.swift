@@ -92,7 +92,7 @@ package protocol RunStore: ArchiveSource {
   func move(_ receiver: ReceiverPosition, to next: ReceiverPosition) async throws(JournalError)
     -> Bool
 
-  /// A text that all machines of a PostgreSQL state share; nil if it was never set.
+  /// A text that all processes of a state share; nil if it was never set.
   func setting(_ name: String) async throws(JournalError) -> String?
 
   /// Changes a setting, unless another process has changed it since it was read as `old`.
@@ -110,23 +110,22 @@ extension RunStore {
     _ name: String?, where isMeant: @Sendable (RunSummary) -> Bool = { _ in true }
   ) async throws(JournalError) -> RunSummary {
     let all = try await runs(limit: .max)
+    let started = all.filter { $0.notStarted == nil }
     guard let name else {
       // On a tie, the newer run wins.
-      guard let last = all.max(by: { $0.lastEvent < $1.lastEvent }) else {
+      guard let last = started.max(by: { $0.lastEvent < $1.lastEvent }) else {
         throw .noSuchRun(nil, suggestions: [])
       }
       return last
     }
     // A runbook's name wins over an id that happens to start with it.
-    let own = all.filter { $0.runbook == name }
-    if let run = all.first(where: { $0.id == name }) ?? own.first(where: isMeant) ?? own.first {
-      return run
-    }
+    if let run = all.first(where: { $0.id == name }) { return run }
+    if let run = try all.latest(of: name, where: isMeant) { return run }
     let fitting = all.filter { !name.isEmpty && $0.id.hasPrefix(name) }
     guard let run = fitting.first else {
       throw .noSuchRun(
         name,
-        suggestions: [all.map(\.runbook), all.map(\.id)].compactMap {
+        suggestions: [started.map(\.runbook) + started.map(\.identity.description), all.map(\.id)].compactMap {
           Suggestion.nearest(to: name, among: $0)
         })
     }
@@ -150,6 +149,20 @@ extension RunStore {
       }
     }
     throw .other("no free run id")
+  }
+}
+
+extension [RunSummary] {
+  /// The first run of a runbook, which is given by its plain name, its listed name or its whole identity.
+  package func latest(of name: String, where isMeant: (RunSummary) -> Bool = { _ in true }) throws(JournalError) -> RunSummary? {
+    let own = filter { $0.notStarted == nil && [$0.runbook, $0.identity.name, $0.identity.description].contains(name) }
+    // The latest run of any environment would too often be that of the wrong one.
+    if Set(own.map(\.environment)).count > 1 {
+      let plain = own.filter { $0.environment == nil }.prefix(1).map(\.id)
+      let others = Set(own.filter { $0.environment != nil }.map(\.identity.description))
+      throw .ambiguousRun(name, matches: others.sorted() + plain)
+    }
+    return own.first(where: isMeant) ?? own.first
   }
 }
 

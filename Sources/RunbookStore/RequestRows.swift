@@ -75,7 +75,7 @@ enum RequestRows {
       case ("without", nil): kind = .continueWithout((comment ?? "").split(separator: " ").map(String.init))
       default: throw Damage(detail: "request \(id)")
       }
-      return OperatorRequest(id: id, kind: kind, by: try row.text(3))
+      return OperatorRequest(id: id, kind: kind, sender: try row.text(3))
     }
   }
 

@@ -32,7 +32,7 @@ enum SummaryRows {
       summary.hosts, summary.started, summary.ended, summary.outcome, summary.stopped,
       head.events, event.time,
       CASE WHEN summary.outcome IS NOT NULL THEN event.body END,
-      CASE WHEN summary.outcome IS NOT NULL THEN earlier.body END
+      CASE WHEN summary.outcome IS NOT NULL THEN earlier.body END, run.description
     FROM summary
     JOIN run ON run.number = summary.run
     JOIN head ON head.run = summary.run
@@ -57,6 +57,9 @@ enum SummaryRows {
       lastEvent: Timestamp(milliseconds: try row.int(11)), operator: try row.text(3),
       machine: try row.text(4), hostCount: try row.count(5), eventCount: try row.count(10))
     summary.needsNewerVersion = state == nil
+    if case .runStarted(let run)? = try? EventCoding.decode(buffer: row.buffer(14)) {
+      (summary.listedName, summary.environment, summary.notStarted) = (run.listedName, run.environment, run.notStarted)
+    }
     // Only a `runCopied` may follow the run's `runEnded`.
     for column: CInt in [12, 13] where !row.isNull(column) {
       let event = try? EventCoding.decode(row.bytes(column))

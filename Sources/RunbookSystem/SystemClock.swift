@@ -17,6 +17,9 @@ package struct SystemClock: RunClock {
 
   package func now() -> Timestamp { Timestamp(milliseconds: Self.milliseconds + lead) }
 
+  /// The system's clock as it is set now. Schedules and windows follow it, also in a service that started before it was right.
+  package static var wall: Timestamp { Timestamp(milliseconds: read(CLOCK_REALTIME)) }
+
   package func sleep(until deadline: Timestamp) async {
     let milliseconds = max(0, deadline.milliseconds - now().milliseconds)
     try? await Task.sleep(for: .milliseconds(milliseconds), tolerance: .zero)

@@ -30,7 +30,9 @@ package struct WebApplication: Sendable {
     router.add(middleware: Offer(runbooks: launcher.offered))
     let guests = router.group(context: Visit.self)
     guests.post("sign-out") { request, _ in authenticator.signOut(request) }
-    RunListRoutes(runs: runs, launcher: launcher).register(on: guests)
+    RunListRoutes(runs: runs, launcher: launcher, inputs: ListedInputs(store: store)).register(
+      on: guests)
+    ScheduleRoutes(runs: runs).register(on: guests)
     StartRoutes(runs: runs, launcher: launcher).register(on: guests)
     APIRoutes(runs: runs).register(on: guests.group("api"))
     MetricsRoutes(runs: runs).register(on: guests)
@@ -39,7 +41,7 @@ package struct WebApplication: Sendable {
     RunRoutes(runs: runs, location: location).register(on: run)
     OutputRoutes(runs: runs).register(on: run)
     EventRoutes(runs: runs, authenticator: authenticator).register(on: run)
-    DecisionRoutes(control: control).register(on: run)
+    DecisionRoutes(runs: runs, control: control).register(on: run)
     CorrectionRoutes(runs: runs, control: control).register(on: run)
 
     let api = guests.group("api/v1")

@@ -90,6 +90,7 @@ enum Main {
     let words = CommandLine.arguments.dropFirst()
     // Skip the parser when there is nothing to parse: it takes a third of the time needed to print help.
     if words.isEmpty {
+      do { try ServiceConfiguration.load(for: nil) } catch { refuse(error) }
       let style = Terminal.style(.standard, color: .auto)
       Output.standard.write(await Overview.lines().rendered(style))
       leave(.usage)
@@ -142,6 +143,7 @@ enum Main {
 
       ENVIRONMENT:
         REPRISE_STATE           The default for --state.
+        REPRISE_CONFIG          The default for --config.
         REPRISE_TOKEN           An invitation's link, to answer under that name.
         REPRISE_SUDO_PASSWORD   Answers the prompt of --ask-sudo-password.
         REPRISE_SECRET_SECONDS  The time limit of a secret's command; default 60.
@@ -187,8 +189,10 @@ enum Main {
   }
 
   @MainActor private static func status(of command: any Command) async -> ExitStatus {
-    await Person.identify(in: command.common.location)
+    _ = HandedSecrets.received
     do {
+      try ServiceConfiguration.load(for: command)
+      await Person.identify(in: command.common.location)
       let status = try await command.execute()
       if type(of: command).isOutputOnly, let reason = Output.standard.failure {
         throw CommandError.output(reason: reason)

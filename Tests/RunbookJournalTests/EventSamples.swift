@@ -115,7 +115,8 @@ enum EventSamples {
   private static let reasons: [StopReason] = [
     .detached, .inDoubt, .waitingForPerson, .denied, .drifted,
     .hostUnreachable(["db-1", .local]), .hostUnreachable([]), .stateUnusable("no space left"),
-    .superseded, .lockHeld(host: "db-1", holder: "run 7f3c"), .queued, .lacking("a key"),
+    .superseded, .lockHeld(host: "db-1", holder: "run 7f3c"), .queued, .lacking("a key"), .answered,
+    .blackout(Blackout(safeguards: [.window, .freeze], reason: "prod is frozen")),
     .copied(to: "/var/lib/reprise"),
   ]
 

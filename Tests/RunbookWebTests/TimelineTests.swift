@@ -34,6 +34,38 @@ struct TimelineTests {
     #expect(spans.map { $0.start...$0.end } == [time(1)...time(61), time(62)...time(62)])
   }
 
+  /// The first process last saw the task at second 4, and the run goes on until second 500.
+  @Test(arguments: [
+    ([(10, Event.hostAbandoned(host: "db1", by: "ada"))], 10),
+    ([(60, resumed), (60, .hostAbandoned(host: "db1", by: "bob"))], 4),
+    ([(60, resumed), (61, greeted), (61, ended)], 4),
+    ([(60, resumed), (61, greeted), (90, ended)], 90),
+  ])
+  func aBarEndsWithItsTask(later: [(Int, Event)], end: Int) {
+    let first: [(Int, Event)] = [
+      (0, .ownerTook(epoch: 1, process: 1, operator: "ada")),
+      (
+        1,
+        .attemptStarted(
+          TaskID("work", host: "db1"), Attempt(key: "a", number: 1, purpose: .forward))
+      ), (4, .waitEnded),
+    ]
+    let state = RunState(
+      plan: TestPlan.make([TestPlan.step("work")]), binding: TestPlan.binding(hosts: 2))
+    var timeline = RunTimeline()
+    for (second, event) in first + later + [(500, .runEnded(.succeeded))] {
+      timeline.take(Fact(time: time(second), event: event), state)
+    }
+    #expect(
+      timeline.spans(until: time(500), inProgress: .running).filter { $0.step == "work" }.map(\.end)
+        == [time(end)])
+  }
+
+  private static let resumed = Event.ownerTook(epoch: 2, process: 2, operator: "bob")
+  private static let greeted = Event.hostGreeted(
+    host: .host("db1"), bootID: "", directoryID: "", freeBytes: 0)
+  private static let ended = Event.taskEnded(TaskID("work", host: "db1"), .done)
+
   @Test func shortensALongPause() {
     let scale = TimeScale(time(0)...time(10_100), pauses: [time(50)...time(10_050)])
     // 100 seconds of work, and a fifth of that for the pause.

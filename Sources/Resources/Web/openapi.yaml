@@ -48,12 +48,13 @@ paths:
         - $ref: "#/components/parameters/limit"
         - {name: after, in: query, description: The `next` of the previous page, schema: {type: string}}
         - {name: runbook, in: query, description: A name from `/runbooks`, schema: {type: string}}
+        - {name: environment, in: query, schema: {type: string}}
         - name: state
           in: query
-          description: A run's `state`; or `open` if it has no final outcome, or `waiting` if it needs an answer or is in doubt
+          description: A run's `state`; or `open` if it has no final outcome, or `waiting` if it needs an answer or is in doubt. Starts that were `refused` or `missed` are listed only under these states.
           schema:
             type: string
-            enum: [open, waiting, running, interrupted, stopped, succeeded, failed, cancelled, rolledBack, rollbackFailed, closed]
+            enum: [open, waiting, running, interrupted, stopped, succeeded, failed, cancelled, rolledBack, rollbackFailed, closed, refused, missed]
         - {name: person, in: query, description: Who started it, schema: {type: string}}
         - {name: host, in: query, description: One of its hosts, schema: {type: string}}
         - {name: input, in: query, description: "`NAME=VALUE`", schema: {type: string, pattern: "^[a-z][a-z0-9_]*="}}
@@ -91,6 +92,7 @@ paths:
       description: Give inputs as further parameters, named `input.NAME`.
       parameters:
         - {name: runbook, in: query, required: true, schema: {type: string}}
+        - {name: environment, in: query, schema: {$ref: "#/components/schemas/Environment"}}
         - {name: limit, in: query, schema: {$ref: "#/components/schemas/Limit"}}
       requestBody:
         required: true
@@ -288,7 +290,7 @@ paths:
                 answer: {type: string, enum: ["yes", "no"]}
                 comment: {type: string, maxLength: 1000}
                 value: {type: string, description: For an `ask`}
-                resume: {type: boolean, description: "After a yes, resume the run if it is stopped"}
+                resume: {type: boolean, description: "After a yes to a stopped run, true resumes it now, and false keeps the server from continuing it"}
       responses: &decided
         "200": {$ref: "#/components/responses/Run"}
         "202": {$ref: "#/components/responses/Pending"}
@@ -335,7 +337,8 @@ paths:
                   minItems: 1
                   description: As `reprise resume --override`; needs the role `force`
                   items:
-                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list]
+                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list, window, freeze]
+                secrets: {$ref: "#/components/schemas/Secrets"}
                 ignoreDrift: {type: boolean, description: As `reprise resume --ignore-drift`}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
                 without: {$ref: "#/components/schemas/Without"}
@@ -373,6 +376,7 @@ paths:
                   description: As `reprise rollback --override`; needs the role `force`
                   items:
                     enum: [reinstalled-host, rollback-lock, lost-copy, later-runs]
+                secrets: {$ref: "#/components/schemas/Secrets"}
                 without: {$ref: "#/components/schemas/Without"}
       responses: *decided
   /runs/{run}/accept:
@@ -441,6 +445,8 @@ components:
                   anyOf: [{type: string}, {type: number}, {type: boolean}]
               limit: {$ref: "#/components/schemas/Limit"}
               override: {$ref: "#/components/schemas/StartOverride"}
+              environment: {$ref: "#/components/schemas/Environment"}
+              secrets: {$ref: "#/components/schemas/Secrets"}
     Start:
       required: true
       content:
@@ -454,6 +460,8 @@ components:
               inputs: *inputs
               limit: {$ref: "#/components/schemas/Limit"}
               override: {$ref: "#/components/schemas/StartOverride"}
+              environment: {$ref: "#/components/schemas/Environment"}
+              secrets: {$ref: "#/components/schemas/Secrets"}
               digest: {$ref: "#/components/schemas/Digest"}
     Seen:
       required: true
@@ -474,6 +482,8 @@ components:
             required: [seen, task]
             additionalProperties: false
             properties:
+              override: {type: array, minItems: 1, items: {enum: [window, freeze]}}
+              secrets: {$ref: "#/components/schemas/Secrets"}
               seen: {$ref: "#/components/schemas/Revision"}
               task: {$ref: "#/components/schemas/Task"}
   responses:
@@ -508,7 +518,7 @@ components:
       description: |
         400 `invalidRequest`, `invalidFilter`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
         409 `stale`, `notAvailable`, `notAsked`, `invalidValue`, `invalidInput`, `invalidRunbook`, `keyReused`,
-        `lockHeld`, `laterRuns`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
+        `lockHeld`, `blackout`, `laterRuns`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
       content:
         application/json:
           schema:
@@ -526,10 +536,16 @@ components:
       minItems: 1
       items: {type: string}
       description: Hosts of the run to leave behind, as with `--without`. The run never contacts them again.
+    Environment: {type: string, description: "One of the runbook's `environments`"}
+    Secrets:
+      type: object
+      description: The values of `from prompt` secrets. They are never stored, so a resume needs them again.
+      additionalProperties:
+        anyOf: [{type: string}, {type: number}, {type: boolean}]
     StartOverride:
       type: array
       minItems: 1
-      items: {enum: [skipped-guard, short-list]}
+      items: {enum: [skipped-guard, short-list, window, freeze]}
       description: As `reprise run --override`; needs the role `force`
     Digest:
       type: string
@@ -551,6 +567,7 @@ components:
         title: {type: string}
         documentation: {type: string}
         mistakes: {type: integer}
+        environments: {type: array, items: {type: string}, description: Those in which it is offered to the caller}
         inputs:
           type: array
           items:
@@ -575,13 +592,15 @@ components:
         title: {type: string}
         state:
           type: string
-          enum: [running, interrupted, stopped, succeeded, failed, cancelled, rolledBack, rollbackFailed, closed]
+          enum: [running, interrupted, stopped, succeeded, failed, cancelled, rolledBack, rollbackFailed, closed, refused, missed]
         reason: {type: string}
         started: {type: string, format: date-time}
         last: {type: string, format: date-time}
         by: {type: string}
         hosts: {type: integer}
         isResumable: {type: boolean}
+        listedName: {type: string}
+        environment: {type: string}
         isWaiting: {type: boolean}
         isRollingBack: {type: boolean}
         isPartlyRolledBack: {type: boolean}
@@ -596,6 +615,8 @@ components:
           properties:
             listedName: {type: string, description: The runbook's name in `/runbooks`}
             revision: {$ref: "#/components/schemas/Revision"}
+            commit: {type: string, description: The git commit of the runbook in effect}
+            modified: {type: boolean, description: Its files differ from that commit}
             questions:
               type: array
               items:

@@ -19,11 +19,7 @@ package enum AllowedRunbooks {
     _ sources: [SourceFile], _ inventory: Inventory?, as runbook: String
   ) throws(CommandError) -> [SourceFile] {
     let files = sources + (inventory.map { [$0.file] } ?? [])
-    var path = ""
-    for part in directory.split(separator: "/", omittingEmptySubsequences: false) {
-      path += part + "/"
-      mkdir(path, 0o700)
-    }
+    DefaultPlaces.makePrivate(directory)
     let descriptor = open(file, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else {
       throw .output(reason: "\(file): " + String(cString: strerror(errno)))

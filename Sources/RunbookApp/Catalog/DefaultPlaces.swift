@@ -9,12 +9,14 @@ import RunbookSystem
 /// So an operator who takes over finds the runs from any subdirectory. If there is no such directory, runs
 /// are kept in the user's state directory.
 package enum DefaultPlaces {
-  package static let runbooks =
+  package static var runbooks: String { ServiceConfiguration.current?.runbooks ?? nearestRunbooks }
+
+  private static let nearestRunbooks: String =
     nearest(hasRunbooks).map { Path.join($0, "runbooks") }
     ?? (BuiltInRunbooks.isEmpty ? "runbooks" : BuiltInRunbooks.directory)
 
   /// `runbooks` as an absolute path.
-  package static let wholeRunbooks = Path.absolute(runbooks)
+  package static var wholeRunbooks: String { Path.absolute(runbooks) }
 
   package static let state =
     nearest { directory in
@@ -27,6 +29,15 @@ package enum DefaultPlaces {
     let home = Terminal.environment("HOME") ?? "."
     return Path.join(
       Terminal.environment("XDG_STATE_HOME") ?? home + "/.local/state", "reprise-runs")
+  }
+
+  /// Creates the missing part of a path, for this user alone.
+  static func makePrivate(_ directory: String) {
+    var path = ""
+    for part in directory.split(separator: "/", omittingEmptySubsequences: false) {
+      path += part + "/"
+      mkdir(path, 0o700)
+    }
   }
 
   /// Advice for an operator who finds no runs. A new `runbooks/` hides the runs that began without one.
@@ -58,7 +69,7 @@ package enum DefaultPlaces {
     return directory == "." || [0, geteuid(), self.owner(of: ".")].contains(owner)
   }
 
-  private static func owner(of path: String) -> uid_t? {
+  static func owner(of path: String) -> uid_t? {
     var facts = stat()
     return stat(path, &facts) == 0 ? facts.st_uid : nil
   }

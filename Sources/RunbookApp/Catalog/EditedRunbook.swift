@@ -12,6 +12,7 @@ package struct EditedRunbook: Sendable {
   /// The inventory given with `--adopt`, if any.
   package var inventory: String?
   package var warnings: [Diagnostic]
+  var provenance: Provenance?
 
   /// Rereads the file that the run was started from.
   ///
@@ -21,8 +22,13 @@ package struct EditedRunbook: Sendable {
   package static func of(
     _ state: RunState, inputs given: [String: String], inventory: String?, runsAnsible: Bool = true
   ) throws(CommandError) -> EditedRunbook {
-    let loaded = try loaded(for: state)
-    var inputs: [String: String] = [:]
+    let (loaded, environment) = (try loaded(for: state), try Environment.of(state))
+    // Only an adoption runs programs to look at an edit.
+    let provenance = runsAnsible ? Provenance(of: loaded) : nil
+    if runsAnsible { try environment?.admit(loaded.plan, from: provenance) }
+    try environment?.refuse(inventory: inventory)
+    let inventory = inventory ?? environment?.inventory
+    var inputs: [String: String] = environment?.inputs(of: loaded.plan) ?? [:]
     for input in loaded.plan.inputs {
       guard let value = state.binding.inputs[input.name] else { continue }
       let old = state.plan.inputs.first { $0.name == input.name }
@@ -38,15 +44,17 @@ package struct EditedRunbook: Sendable {
       binding: try binding.limited(to: state.description?.limit ?? [], loaded.plan),
       sources: Dictionary(texts) { first, _ in first },
       inventory: inventory.map(Path.whole),
-      warnings: warnings)
+      warnings: warnings, provenance: provenance)
   }
 
   package func review(
     _ state: RunState, rerun: [TaskName], accepted: [TaskName], without: [String] = []
   ) -> AdoptionReview {
-    AdoptionReview(
+    var review = AdoptionReview(
       state, plan: plan, binding: binding, sources: sources, inventory: inventory, rerun: rerun,
       accepted: accepted, without: without, by: Person.current.description)
+    review.note(provenance)
+    return review
   }
 
   /// Identifies the changes that a person has seen, for `--seen`.
@@ -56,7 +64,9 @@ package struct EditedRunbook: Sendable {
 
   static func loaded(for state: RunState) throws(CommandError) -> RunbookDirectory.Loaded {
     let file = file(of: state)
-    return try RunbookDirectory(of: file).load(file)
+    var loaded = try RunbookDirectory(of: file).load(file)
+    if let environment = try Environment.of(state) { loaded.plan = environment.applied(to: loaded.plan) }
+    return loaded
   }
 
   /// The runbook's recorded path, if that still leads to the same file from here; otherwise its

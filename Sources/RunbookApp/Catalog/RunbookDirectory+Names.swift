@@ -9,6 +9,11 @@ extension RunbookDirectory {
     return own + builtIn.filter { Path.directory(of: $0) == "patroni" && !own.contains($0) }
   }
 
+  package static func load(_ runbook: String, in path: String) throws(CommandError) -> Loaded {
+    let (directory, file) = try find(runbook, in: path)
+    return try directory.load(file)
+  }
+
   /// The name of a runbook's file, such as `patroni/diagnose`; nil if the file is somewhere else.
   package func name(of file: String) -> String? {
     startableNames.first { name in

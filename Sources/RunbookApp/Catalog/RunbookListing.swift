@@ -22,6 +22,8 @@ package struct RunbookListing: JSONRecord {
   private let documentation: String?
   private let mistakes: Int
   private let inputs: [Input]
+  /// In the API: those in which it is offered to the caller.
+  package var environments: [String]?
 
   package init(_ name: String, _ file: String, _ result: Compiler.Result) {
     (runbook, self.file) = (name, file)

@@ -9,4 +9,11 @@ extension ClockText {
     var parts = tm()
     return localtime_r(&seconds, &parts) == nil ? 0 : parts.tm_gmtoff * 1000
   }
+
+  /// The same with the zone's name, for readers who may be anywhere.
+  package static let zoned: ClockText = {
+    var clock: ClockText = local
+    clock.zone = { String(SessionReporter.local($0).split(separator: " ").last ?? "") }
+    return clock
+  }()
 }

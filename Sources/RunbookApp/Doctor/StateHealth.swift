@@ -72,7 +72,7 @@ import RunbookSystem
     guard location.isDatabase else { return [] }
     var findings: [Finding] = []
     var seen: Set<String> = []
-    for run in runs where seen.insert(run.runbook).inserted {
+    for run in runs where run.notStarted == nil && seen.insert(run.identity.description).inserted {
       let hosts = try await store.bindings(of: run.id).last?.hosts ?? []
       let shared = location.hostsOfState(among: hosts)
       guard !shared.isEmpty else { continue }

@@ -18,6 +18,7 @@ package enum CommandError: Error {
   /// The edited runbook can't replace the one that the run uses.
   case cannotAdopt([AdoptionProblem], run: String)
   case secret(SecretProblem)
+  case blackout(Blackout)
   /// `again` is the command that starts a new run like this one.
   case rolledBack(run: String, again: String)
   /// Standard output or a requested file can't be written. A closed pipe does not count.

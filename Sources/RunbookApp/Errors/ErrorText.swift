@@ -18,6 +18,8 @@ package struct ErrorText {
     case .mistakes(let diagnostics):
       return DiagnosticRenderer.render(diagnostics, color: style.isColored)
     case .usage(let what, let help): return text(what, help)
+    case .blackout(let blackout):
+      return text(blackout.reason, "nothing was started. Wait, or add" + Safeguard.flag(blackout.safeguards))
     case .unreadable(let path, let reason, let help):
       return text("\(path) can't be read: \(reason)", help)
     case .noSuchRunbook(let name, let directory, let known):

@@ -16,7 +16,7 @@ package enum ExitStatus: Int32 {
   case state = 73
   /// Stopped before the end; resumable.
   case stopped = 75
-  /// Another process or run holds the lock.
+  /// Another process or run holds the lock, or the environment is closed.
   case locked = 76
 
   package init(_ end: DriveEnd) {
@@ -30,7 +30,7 @@ package enum ExitStatus: Int32 {
     case .stopped(.superseded), .stopped(.lockHeld): self = .locked
     case .stopped(.detached), .stopped(.inDoubt), .stopped(.waitingForPerson), .stopped(.denied),
       .stopped(.drifted), .stopped(.queued), .stopped(.lacking),
-      .stopped(.copied):
+      .stopped(.copied), .stopped(.answered), .stopped(.blackout):
       self = .stopped
     case .journalFailed(let error): self.init(error)
     }
@@ -55,6 +55,7 @@ package enum ExitStatus: Int32 {
     case .mistakes, .cannotAdopt, .secret: self = .runbook
     case .journal(let error): self.init(error)
     case .rolledBack, .output: self = .failed
+    case .blackout: self = .locked
     }
   }
 }

@@ -83,7 +83,7 @@ import RunbookSystem
       let key = [receiver.run, String(receiver.number)]
       guard !atWork.contains(key), resting[key] ?? now <= now else { continue }
       // Start nothing after the loop is cancelled: `finish` would not wait for it.
-      guard let notices = try? await read(receiver), !Task.isCancelled else { continue }
+      guard let notices = try? await read(receiver.run, upTo: receiver.last), !Task.isCancelled else { continue }
       var next = notices.all.first { $0.event > receiver.event }
       if next == nil, !notices.isLeft {
         // While the run has an owner, more messages may follow.
@@ -109,13 +109,22 @@ import RunbookSystem
     return clock.now() > since + 60_000
   }
 
-  private func read(_ receiver: ReceiverPosition) async throws(JournalError) -> Notices {
-    let run = receiver.run
+  /// Posts a message that reports no event. False if it should be tried again.
+  func send(_ notice: Notice, of notices: Notices, to receiver: ReceiverDeclaration) async -> Bool {
+    guard let address = await address(receiver, notices.state), throttled[address].map({ $0 <= clock.now() }) ?? true,
+      case .responded(let response) = await post(notice, of: notices, to: address)
+    else { return false }
+    return response.isAccepted || response.isRefusal
+  }
+
+  func knows(_ run: String) -> Bool { runs[run] != nil }
+
+  func read(_ run: String, upTo last: Int) async throws(JournalError) -> Notices {
     if runs[run] == nil {
       let source = try await store.source(of: run)
-      runs[run] = Notices(plan: source.plan, binding: source.binding)
+      runs[run] = runs[run] ?? Notices(plan: source.plan, binding: source.binding)
     }
-    while let event = runs[run]?.event, event < receiver.last {
+    while let event = runs[run]?.event, event < last {
       let page = try await store.facts(of: run, after: event, limit: 1000)
       if page.isEmpty { break }
       for stored in page where stored.sequence > runs[run]?.event ?? 0 {

@@ -3,7 +3,8 @@ import RunbookCore
 /// A guest's line: `SECRET`, `read` or `write`, `NAME`, then optionally the expiry and the runbooks.
 ///
 /// Other rights are stored as `read`, with fields that can't be a runbook's name: `ROLES@RUNBOOKS`, `=INPUT=VALUE` and
-/// `#group`. A version that does not know them keeps them, and lets that guest see nothing.
+/// `#group`. A version that does not know them keeps them, and lets that guest see nothing. For the same reason a
+/// scope is part of the runbooks: `!ENVIRONMENTS!own!RUNBOOKS`.
 extension Invitations.Guest {
   private static let groupMark: String = "#group"
 
@@ -30,23 +31,43 @@ extension Invitations.Guest {
       }
     }
     if fields.count <= 4 { grants = [Rights.Grant(roles)] }
-    rights = Rights(grants.map { Rights.Grant($0.roles, on: $0.runbooks, inputs: inputs) })
+    rights = Rights(grants.map { $0.readingScope(inputs: inputs) })
   }
 
   var fields: [String] {
     let (grants, inputs) = (rights.grants, rights.grants.first?.inputs ?? [:])
     let mayWrite = grants.allSatisfy { $0.roles.count == Role.allCases.count }
-    let isPlain = (mayWrite || rights.isReadOnly) && inputs.isEmpty && !isGroup
+    let isPlain =
+      (mayWrite || rights.isReadOnly) && inputs.isEmpty && !isGroup
+      && grants.allSatisfy { $0.scope == Rights.Scope() }
     var limits = [expires.map { String($0.milliseconds) } ?? "never"]
     if !isPlain {
       limits +=
-        grants.map { "\($0.roleNames)@\($0.runbooks)" }
+        grants.map { "\($0.roleNames)@\($0.storedRunbooks)" }
         + inputs.map { "=\($0.key)=\($0.value)" }.sorted()
       if isGroup { limits.append(Self.groupMark) }
-    } else if !rights.seesEverything {
+    } else if !rights.hasAllRunbooks {
       limits += grants.map(\.runbooks.description)
     }
     return [secret, isPlain && mayWrite ? "write" : "read", name]
       + (limits == ["never"] ? [] : limits)
+  }
+}
+
+extension Rights.Grant {
+  fileprivate var storedRunbooks: String {
+    if scope == Rights.Scope() { return runbooks.description }
+    return
+      "!\(scope.environments.sorted().joined(separator: ","))!\(scope.isOwn ? "own" : "")!\(runbooks)"
+  }
+
+  fileprivate func readingScope(inputs: [String: String]) -> Self {
+    let parts = runbooks.description.pieces(between: "!")
+    guard parts.count == 4 else { return Self(roles, on: runbooks, inputs: inputs) }
+    var scope = Rights.Scope()
+    (scope.environments, scope.isOwn) = (
+      Set(parts[1].split(separator: ",").map(String.init)), !parts[2].isEmpty
+    )
+    return Self(roles, on: RunbookPattern(stored: parts[3]), inputs: inputs, scope: scope)
   }
 }

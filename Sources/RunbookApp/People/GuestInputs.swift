@@ -17,11 +17,31 @@ package struct GuestInputs {
   private let grants: [Rights.Grant]
   private let isLimited: Bool
 
-  /// - Parameter name: the runbook's name in `reprise list`.
-  package init(_ plan: Plan, name: String, rights: Rights) {
+  /// The environment's values count as defaults that are reserved.
+  ///
+  /// - Parameter run: the one that is being corrected.
+  package init(
+    _ plan: Plan, _ identity: RunIdentity, for guest: Invitations.Guest, run: RunState? = nil
+  ) throws(CommandError) {
+    let environment =
+      if let run { try Environment.of(run) } else {
+        try identity.environment.map(Environment.named)
+      }
+    var (plan, grants) = (
+      plan, guest.grants(on: identity, startedBy: run?.description?.operator ?? guest.name)
+    )
+    if run == nil, let environment { plan = environment.applied(to: plan) }
+    for (index, input) in plan.inputs.enumerated() {
+      guard let text = environment?.inputs[input.name] else { continue }
+      var constraint = input.constraint ?? InputConstraint()
+      constraint.access = .reserved
+      plan.inputs[index].constraint = constraint
+      plan.inputs[index].defaultValue = input.value(of: text) ?? .string(text)
+      grants.removeAll { input.value(of: $0.inputs[input.name] ?? text) != input.value(of: text) }
+    }
     self.plan = plan
-    grants = rights.grants.filter { $0.covers(name) && $0.roles.contains(.start) }
-    isLimited = !rights.isFull
+    self.grants = grants.filter { $0.roles.contains(.start) }
+    isLimited = !guest.rights.isFull
   }
 
   package func freedom(of input: InputDeclaration) -> Freedom {

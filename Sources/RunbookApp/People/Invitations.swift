@@ -9,6 +9,8 @@ package struct Invitations: Equatable, Sendable {
     package var rights: Rights = .full
     /// It stands for the members of a proxy's group, and its secret admits nobody.
     package var isGroup: Bool = false
+    /// Those that the proxy has named, as `name(ofGroup:)` writes them.
+    package var groups: [String] = []
     package var expires: Timestamp?
     package var secret: String
 
@@ -89,9 +91,12 @@ package struct Invitations: Equatable, Sendable {
   /// - Parameter groups: if the proxy names them, the guest has the rights of these and of their own invitation. If it
   ///   does not, they may do everything that their own invitation does not rule out.
   package func known(_ name: String, groups: [String]?) -> Guest? {
+    // Somebody of such a name would pass for a named approver.
+    if name.hasPrefix(Self.name(ofGroup: "")) { return nil }
     let own = guest(named: name).flatMap { $0.isGroup ? nil : $0 }
     var guest = own ?? Guest(name: name, rights: groups == nil ? .full : Rights([]), secret: "")
-    for group in (groups ?? []).compactMap({ self.guest(named: Self.name(ofGroup: $0)) })
+    guest.groups = (groups ?? []).map(Self.name(ofGroup:))
+    for group in guest.groups.compactMap(self.guest(named:))
     where group.isGroup && !group.hasExpired {
       guest.rights.grants += group.rights.grants
     }

@@ -30,7 +30,7 @@ package struct Person: CustomStringConvertible, Sendable {
 
   /// Sets `current` to the invited guest, if `REPRISE_TOKEN` has the secret of one who may answer.
   @MainActor package static func identify(in location: StateLocation) async {
-    if let name = Terminal.environment(servedVariable) {
+    if isServed, let name = Terminal.environment(servedVariable) {
       unsetenv(servedVariable)
       return invited.withLock { $0 = Person(name: name, machine: user.machine, isKnown: true) }
     }
@@ -42,6 +42,9 @@ package struct Person: CustomStringConvertible, Sendable {
     guard let guest = invitations?.guest(secret: String(secret)), !guest.rights.isReadOnly else { return }
     invited.withLock { $0 = Person(name: guest.name, machine: user.machine, isKnown: true) }
   }
+
+  /// Whether `reprise serve` has started this process, for a guest or a schedule.
+  package static let isServed: Bool = Terminal.environment(servedVariable) != nil
 
   /// `reprise standby` started this process: no person is there.
   package static let isStandby = Terminal.environment(Reservation.variable) != nil
@@ -62,7 +65,7 @@ package struct Person: CustomStringConvertible, Sendable {
   /// The name recorded with an answer. A verified person signs with the name alone, as on the web page.
   package var signature: String { isKnown ? name : description }
 
-  private static var userName: String? {
+  static var userName: String? {
     guard let entry = getpwuid(getuid()), let name = entry.pointee.pw_name else { return nil }
     return String(cString: name)
   }

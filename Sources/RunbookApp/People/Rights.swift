@@ -29,7 +29,18 @@ package enum Role: String, CaseIterable, Sendable {
 
 /// What a guest may do: all that any of the grants allows.
 package struct Rights: Hashable, Sendable {
+  /// Which of a runbook's runs a grant is about.
+  package struct Scope: Hashable, Sendable {
+    /// Empty: those of any environment, and of none.
+    package var environments: Set<String> = []
+    /// Only those that the guest has started.
+    package var isOwn: Bool = false
+
+    package init() {}
+  }
+
   package struct Grant: Hashable, Sendable {
+    package var scope: Scope
     package let runbooks: RunbookPattern
     package let roles: Set<Role>
     /// The only values with which the guest may start a run, or act on one.
@@ -38,14 +49,18 @@ package struct Rights: Hashable, Sendable {
     /// Every role includes `view`, and `force` includes `operate`.
     package init(
       _ roles: some Sequence<Role>, on runbooks: RunbookPattern = .all,
-      inputs: [String: String] = [:]
+      inputs: [String: String] = [:], scope: Scope = Scope()
     ) {
+      self.scope = scope
       self.runbooks = runbooks
       self.roles = Set(roles).union(roles.contains(.force) ? [.view, .operate] : [.view])
       self.inputs = inputs
     }
 
-    package func covers(_ runbook: String) -> Bool { runbooks.matches(runbook) }
+    func covers(_ identity: RunIdentity) -> Bool {
+      runbooks.matches(identity.name)
+        && (scope.environments.isEmpty || scope.environments.contains(identity.environment ?? ""))
+    }
 
     /// `start,approve`
     package var roleNames: String {
@@ -62,17 +77,29 @@ package struct Rights: Hashable, Sendable {
   package init(_ grants: [Grant]) { self.grants = grants }
 
   package var isFull: Bool { grants.contains(Grant(Role.allCases)) }
-  package var seesEverything: Bool { grants.contains { $0.runbooks == .all } }
+  package var hasAllRunbooks: Bool { grants.contains { $0.runbooks == .all } }
+  package var seesEverything: Bool {
+    grants.contains { $0.runbooks == .all && $0.scope == Scope() }
+  }
   package var isReadOnly: Bool { grants.allSatisfy { $0.roles == [.view] } }
 
-  /// - Parameter runbook: its name in `reprise list`; nil asks about any runbook.
-  package func has(_ role: Role, for runbook: String?) -> Bool {
-    grants.contains { $0.roles.contains(role) && runbook.map($0.covers) ?? true }
+  /// For a run that the guest would start.
+  ///
+  /// - Parameter identity: nil asks about any runbook.
+  package func has(_ role: Role, for identity: RunIdentity?) -> Bool {
+    grants.contains { $0.roles.contains(role) && identity.map($0.covers) ?? true }
+  }
+}
+
+/// Rights to what exists depend on who has started it, so only a guest can be asked about them.
+extension Invitations.Guest {
+  package func sees(_ run: RunSummary) -> Bool {
+    !grants(on: run.identity, startedBy: run.operator).isEmpty
   }
 
   /// A run with other values than the fixed ones can only be viewed.
   package func roles(on run: RunState) -> Set<Role> {
-    grants.filter { $0.covers(run.listedName) }.reduce([]) { roles, grant in
+    grants(on: run.identity, startedBy: run.description?.operator).reduce([]) { roles, grant in
       let fits = run.plan.inputs.allSatisfy { input in
         grant.inputs[input.name].map { input.value(of: $0) == run.binding.inputs[input.name] }
           ?? true
@@ -80,9 +107,25 @@ package struct Rights: Hashable, Sendable {
       return roles.union(fits ? grant.roles : [.view])
     }
   }
-}
 
-extension RunState {
-  /// The runbook's name in `reprise list`. That of the plan would not tell `diagnose` from `patroni/diagnose`.
-  package var listedName: String { description?.listedName ?? description?.runbook ?? plan.name }
+  package func roles(on schedule: Schedule) -> Set<Role> {
+    grants(on: schedule.identity, startedBy: nil).reduce([]) { roles, grant in
+      roles.union(
+        grant.inputs.allSatisfy { schedule.inputs[$0.key] == $0.value } ? grant.roles : [.view])
+    }
+  }
+
+  package func mayAnswer(_ step: StepPath, of run: RunState) -> Bool {
+    run.mayAnswer(step, name, isKnown: true, groups: groups)
+  }
+
+  /// The group in whose name they answer; nil if their own name will do.
+  func group(answering step: StepPath, of run: RunState) -> String? {
+    run.mayAnswer(step, name, isKnown: true)
+      ? nil : groups.first { run.mayAnswer(step, name, isKnown: true, groups: [$0]) }
+  }
+
+  func grants(on identity: RunIdentity, startedBy person: String?) -> [Rights.Grant] {
+    rights.grants.filter { $0.covers(identity) && (!$0.scope.isOwn || person == name) }
+  }
 }

@@ -25,6 +25,10 @@ package struct Approval: Sendable {
   /// For a granted `ask`, the value.
   private let comment: String?
   private let person: String
+  /// The group in whose name the person answers.
+  var group: String?
+  /// False keeps a stopped run from going on by itself.
+  var continues: Bool = true
 
   package init(
     of question: Instance, mark: String?, isGranted: Bool, comment: String?, by person: String
@@ -48,7 +52,7 @@ package struct Approval: Sendable {
         isGranted
         ? .approve(question, comment: comment, mark: mark)
         : .deny(question, comment: comment, mark: mark)
-      switch try await request.make(kind, by: person) {
+      switch try await request.make(kind, by: OperatorRequest.sender(person, of: group)) {
       case .taken: return .delivered
       case .refused: return try await refusal(in: run, store)
       case .none(let process): return .pending(process: process)
@@ -57,7 +61,7 @@ package struct Approval: Sendable {
     }
     let isRecorded = try await RunSession.answer(
       question, of: run.id, isApproved: isGranted, comment: comment, by: person, in: store,
-      epoch: epoch, mark: mark)
+      epoch: epoch, mark: mark, continues: continues)
     return isRecorded ? .recorded : try await refusal(in: run, store)
   }
 
@@ -65,5 +69,16 @@ package struct Approval: Sendable {
     -> Outcome
   {
     try await store.state(of: run.id).hasChanged(question, since: mark) ? .changed : .tooLate
+  }
+}
+
+extension RunState {
+  /// What becomes of a run without an owner after a yes. One that an operator has stopped stays stopped; nil leaves it at that.
+  func nextAfterAnswer(continues: Bool) -> StopReason? {
+    if let blackout = blackout() { return .blackout(blackout) }
+    switch owner.stopReason {
+    case nil, .waitingForPerson?, .blackout?: return continues && !isWithStandbys ? .answered : nil
+    default: return nil
+    }
   }
 }

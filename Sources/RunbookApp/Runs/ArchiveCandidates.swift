@@ -7,7 +7,7 @@ extension RunStore {
     olderThan age: Int, now: Timestamp
   ) async throws(JournalError) -> [(run: RunSummary, obstacle: ArchiveObstacle?)] {
     let all = try await runs(limit: .max)
-    let successes = all.filter { $0.state == .ended(.succeeded) }.map { ($0.runbook, $0) }
+    let successes = all.filter { $0.state == .ended(.succeeded) }.map { ($0.identity, $0) }
     let latest = Dictionary(successes) { $0.lastEvent < $1.lastEvent ? $1 : $0 }
     let notifying = Set(try await untold().map(\.run))
     // An undelivered message is dropped after a day.
@@ -17,7 +17,7 @@ extension RunStore {
       if run.owner != nil { return .owned }
       if case .stopped(.copied) = run.state { return .copied }
       if !run.isOver { return .unfinished }
-      if latest[run.runbook]?.id == run.id { return .latestSuccess }
+      if latest[run.identity]?.id == run.id { return .latestSuccess }
       return notifying.contains(run.id) && run.lastEvent > yesterday ? .notifying : nil
     }
     return all.reversed().filter { $0.lastEvent <= now + -age }.map { ($0, obstacle($0)) }

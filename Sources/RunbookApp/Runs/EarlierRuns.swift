@@ -17,11 +17,11 @@ import RunbookReport
 
   /// - Parameter run: the current run, which is left out.
   package static func of(
-    _ runbook: String, in store: any RunStore, but run: String? = nil
+    _ identity: RunIdentity, in store: any RunStore, but run: String? = nil
   ) async -> EarlierRuns {
     var result = EarlierRuns()
     guard let all = try? await store.runs(limit: 1000) else { return result }
-    let own = all.filter { $0.runbook == runbook && $0.id != run }
+    let own = all.filter { $0.identity == identity && $0.notStarted == nil && $0.id != run }
     result.last = own.first
     if let last = own.first, !last.isOver, let state = try? await store.state(of: last.id) {
       if last.state == .ended(.failed), state.isDeadEnd { result.last = nil }

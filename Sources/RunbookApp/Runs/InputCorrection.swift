@@ -27,11 +27,11 @@ package struct InputCorrection: Sendable {
 
   init(
     of run: RunSummary, _ state: RunState, inputs: [String: String], choices: Choices,
-    rights: Rights
+    guest: Invitations.Guest
   ) throws {
     // Check the values against the plan that will get them, and before any use of them.
     let plan = try EditedRunbook.loaded(for: state).plan
-    let passed = try GuestInputs(plan, name: state.listedName, rights: rights).admit(
+    let passed = try GuestInputs(plan, state.identity, for: guest, run: state).admit(
       inputs, current: state.binding.inputs)
     let edited = try EditedRunbook.of(state, inputs: passed, inventory: nil)
     let open = edited.review(state, rerun: [], accepted: [])

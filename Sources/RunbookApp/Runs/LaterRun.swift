@@ -6,7 +6,6 @@ import RunbookReport
 /// A run that may have built on an older one: it has made changes since, under the same lock or to the same files.
 package struct LaterRun: Sendable {
   package let summary: RunSummary
-  package let listedName: String
   package let locks: [String]
   package let files: [String]
 
@@ -27,9 +26,9 @@ package struct LaterRun: Sendable {
     where run.id != old.runID && run.lastEvent >= since {
       if found.count == most { break }
       guard !run.needsNewerVersion else {
-        if run.runbook == old.plan.name {
+        if run.identity == old.identity {
           found.append(
-            LaterRun(summary: run, listedName: old.listedName, locks: locks.sorted(), files: []))
+            LaterRun(summary: run, locks: locks.sorted(), files: []))
         }
         continue
       }
@@ -44,7 +43,7 @@ package struct LaterRun: Sendable {
       if !shared.isEmpty || !files.isEmpty {
         found.append(
           LaterRun(
-            summary: run, listedName: state.listedName, locks: shared, files: Set(files).sorted()))
+            summary: run, locks: shared, files: Set(files).sorted()))
       }
     }
     return found

@@ -29,6 +29,7 @@ import RunbookSystem
     /// The rollback needs the override `later-runs`. These are the ids of the runs, if the guest may see them.
     case laterRuns([String])
     case invalidValue(String)
+    case blackout(Blackout)
     /// The answer would lead a path out of its directory, or change the host of an address.
     case forbiddenPath(String)
   }
@@ -39,10 +40,10 @@ import RunbookSystem
     let isYes: Bool
     let comment: String?
     let value: String?
-    /// After a yes, resume the run if no process drives it.
-    let resumes: Bool
+    /// After a yes, if no process drives the run: resume it now, keep it stopped, or (nil) let it go on by itself.
+    let resumes: Bool?
 
-    package init(task: String, isYes: Bool, comment: String?, value: String?, resumes: Bool) {
+    package init(task: String, isYes: Bool, comment: String?, value: String?, resumes: Bool?) {
       let words = (comment ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
       self.task = task
       self.isYes = isYes
@@ -65,7 +66,8 @@ import RunbookSystem
 
   /// - Parameter seen: the run's `Revision` when the person decided; nil accepts any.
   package func decide(
-    _ decision: RunDecision, overriding overrides: [Safeguard] = [], on id: String, seen: String?,
+    _ decision: RunDecision, overriding overrides: [Safeguard] = [],
+    secrets: [String: String] = [:], on id: String, seen: String?,
     by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
@@ -78,15 +80,20 @@ import RunbookSystem
       case let later = try await LaterRun.all(after: state, in: store), !later.isEmpty
     {
       throw Refusal.laterRuns(
-        later.filter { guest.rights.has(.view, for: $0.listedName) }.map(\.summary.id))
+        later.map(\.summary).filter(guest.sees).map(\.id))
     }
     if let host = Set(decision.hostsToLeave).subtracting(state.hostNames).min() {
       throw Refusal.noSuchHost(host)
     }
     if seen?.stillHolds(for: decision, state) == false { throw Refusal.changed }
     guard run.owner != nil else {
+      let arguments = decision.arguments(for: state)
+      if arguments.first == "resume", let blackout = state.blackout(overriding: Set(overrides)) {
+        throw Refusal.blackout(blackout)
+      }
       try await launcher.takeOver(
-        run, decision.arguments(for: state) + overrides.map(\.argument), as: person)
+        run, arguments + overrides.map(\.argument), as: person,
+        secrets: HandedSecrets(secrets, for: state.plan))
       return .recorded
     }
     let request = OwnerRequest(
@@ -119,12 +126,12 @@ import RunbookSystem
     _ answer: Answer, on id: String, seen: String?, by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
-    let roles: [Role] = answer.resumes && answer.isYes ? [.approve, .operate] : [.approve]
+    let roles: [Role] = answer.resumes == true && answer.isYes ? [.approve, .operate] : [.approve]
     let (run, state) = try await load(id, seen: seen, for: guest, roles: roles)
     guard !run.isOver, let task = state.questions.first(where: { $0.description == answer.task })
     else { throw Refusal.notAsked }
     if state.isTooLate(toAnswer: task, at: SystemClock().now()) { throw Refusal.expired }
-    guard state.mayAnswer(task.step, person, isKnown: true) else { throw Refusal.notApprover }
+    guard guest.mayAnswer(task.step, of: state) else { throw Refusal.notApprover }
     let mark = state.mark(of: task.instance)
     if seen?.includes(question: mark) == false { throw Refusal.changed }
     var text = answer.comment
@@ -141,9 +148,11 @@ import RunbookSystem
         isLimited: !guest.rights.isFull)
       if let problem = values.problem { throw Refusal.forbiddenPath(problem) }
     }
-    let approval = Approval(
+    var approval = Approval(
       of: task.instance, mark: seen == nil ? nil : mark, isGranted: answer.isYes, comment: text,
       by: person)
+    approval.group = guest.group(answering: task.step, of: state)
+    approval.continues = answer.resumes != false
     switch try await approval.submit(
       to: run, in: store, timeout: Self.patience, epoch: seen == nil ? nil : state.owner.epoch)
     {
@@ -152,7 +161,7 @@ import RunbookSystem
     case .tooLate: throw Refusal.notAsked
     case .changed: throw Refusal.changed
     case .recorded:
-      if answer.isYes, answer.resumes { try await resume(id, after: state, by: person) }
+      if answer.isYes, answer.resumes == true { try await resume(id, after: state, by: person) }
       return .recorded
     }
   }
@@ -162,7 +171,7 @@ import RunbookSystem
     -> Program
   {
     let state = try await store.state(of: id)
-    guard !guest.rights.roles(on: state).isDisjoint(with: [.approve, .start]) else {
+    guard !guest.roles(on: state).isDisjoint(with: [.approve, .start]) else {
       throw Refusal.lacks(.approve)
     }
     return try await launcher.differences(of: state.runID, asJSON: asJSON, for: guest.name)
@@ -178,26 +187,32 @@ import RunbookSystem
     guard RunDecision.resume(ignoresDrift: false).applies(to: run, state) else {
       throw Refusal.notAvailable
     }
-    _ = try launcher.inputs(of: state.listedName, for: guest)
+    _ = try launcher.inputs(of: state.identity, for: guest)
     return try await blocking {
       Result {
-        try InputCorrection(of: run, state, inputs: inputs, choices: choices, rights: guest.rights)
+        try InputCorrection(of: run, state, inputs: inputs, choices: choices, guest: guest)
       }
     }.get()
   }
 
   /// Resumes the run with the correction, unless the run or its runbook has changed since that was made.
-  package func apply(_ correction: InputCorrection, by guest: Invitations.Guest) async throws {
+  package func apply(
+    _ correction: InputCorrection, secrets: [String: String], by guest: Invitations.Guest
+  ) async throws {
     if correction.needsForce {
       _ = try await load(correction.run.id, seen: nil, for: guest, roles: [.force])
     }
-    try await launcher.takeOver(correction.run, correction.arguments, as: guest.name)
+    let plan = try await store.state(of: correction.run.id).plan
+    try await launcher.takeOver(
+      correction.run, correction.arguments, as: guest.name,
+      secrets: HandedSecrets(secrets, for: plan))
   }
 
   /// Resumes a run after an answer, unless a standby will or somebody else already has.
   private func resume(_ id: String, after asking: RunState, by person: String) async throws {
     let (run, state) = try await (store.summary(of: id), store.state(of: id))
-    guard run.isResumable, run.state != .stopped(.queued),
+    guard run.isResumable, run.state != .stopped(.queued), state.blackout() == nil,
+      state.plan.promptedSecrets.isEmpty,
       state.owner.epoch == asking.owner.epoch + 1
     else { return }
     let arguments = RunDecision.resume(ignoresDrift: false).arguments(for: state)
@@ -218,7 +233,7 @@ import RunbookSystem
     let deadline = clock.now() + Self.patience
     while true {
       let (run, state) = try await (store.summary(of: id), store.state(of: id))
-      let granted = guest.rights.roles(on: state)
+      let granted = guest.roles(on: state)
       if let role = roles.first(where: { !granted.contains($0) }) { throw Refusal.lacks(role) }
       if let seen, seen.base != Revision(run, state).base { throw Refusal.stale }
       guard run.isBeingTakenOver(state) else { return (run, state) }

@@ -54,7 +54,8 @@ extension Safeguard {
   /// Those that the command of this name takes.
   package static func overridable(by command: String) -> [Safeguard] {
     switch command {
-    case "run": [.skippedGuard, .shortList]
+    case "run": [.skippedGuard, .shortList] + calendar
+    case "accept", "rerun", "skip-rollback": calendar
     case "resume": allCases.filter { $0 != .laterRuns }
     case "rollback": [.reinstalledHost, .rollbackLock, .lostCopy, .laterRuns]
     default: []

@@ -18,6 +18,10 @@ import RunbookSystem
     package let misuse: Refusal.Kind
     /// Whether the limit may leave out a question with named approvers.
     let maySkipApprovals: Bool
+    let person: String
+    let environment: Environment?
+    let overrides: Set<Safeguard>
+    let secrets: HandedSecrets
   }
 
   /// What `reprise plan` has printed.
@@ -58,7 +62,7 @@ import RunbookSystem
   private let location: StateLocation
   private let hostFlags: [String]
   private let inventory: String?
-  package let offered: [RunbookPattern]
+  package let offered: Offering
   private let previewLog: LogFile
   /// Resolved at the start: an upgrade replaces the file, and /proc then knows no path for it.
   private let executable: String = RunLauncher.ownPath
@@ -76,7 +80,7 @@ import RunbookSystem
     store: any RunStore, location: StateLocation, runbooks: RunbookDirectory, hostFlags: [String],
     inventory: String? = nil, offered: [RunbookPattern] = []
   ) {
-    self.offered = offered.isEmpty ? [.all] : offered
+    self.offered = Offering(offered)
     previewLog =
       location.isDatabase
       ? .standardError : LogFile(path: Path.join(location.state, "previews.log"))
@@ -88,39 +92,53 @@ import RunbookSystem
   }
 
   package func names(for guest: Invitations.Guest, role: Role) -> [String] {
-    runbooks.startableNames.filter { name in
-      offered.contains { $0.matches(name) } && guest.rights.has(role, for: name)
-    }
+    runbooks.startableNames.filter { !identities(of: $0, for: guest, role: role).isEmpty }
+  }
+
+  package func identities(of name: String, for guest: Invitations.Guest, role: Role)
+    -> [RunIdentity]
+  {
+    offered.identities(of: name).filter { guest.rights.has(role, for: $0) }
   }
 
   /// Compiles a runbook that the guest may start. Accepts only a name, never a path.
-  package func inputs(of name: String, for guest: Invitations.Guest) throws -> GuestInputs {
-    let names = names(for: guest, role: .view)
+  package func inputs(of identity: RunIdentity, for guest: Invitations.Guest) throws -> GuestInputs
+  {
+    let (name, names) = (identity.name, names(for: guest, role: .view))
     guard names.contains(name) else {
       throw CommandError.noSuchRunbook(name, directory: runbooks.path, known: names)
     }
-    guard guest.rights.has(.start, for: name) else {
+    let visible = identities(of: name, for: guest, role: .view)
+    guard visible.contains(identity) else {
+      let choices = visible.map { $0.environment ?? "none" }.joined(separator: ", ")
+      throw Refusal(
+        kind: .invalid, reason: "The environment for \(name) must be one of these: \(choices).")
+    }
+    guard guest.rights.has(.start, for: identity) else {
       throw Refusal(kind: .forbidden, reason: Role.start.lack)
     }
-    let (directory, file) = try RunbookDirectory.find(name, in: runbooks.path)
-    return GuestInputs(try directory.load(file).plan, name: name, rights: guest.rights)
+    return try GuestInputs(
+      RunbookDirectory.load(name, in: runbooks.path).plan, identity, for: guest)
   }
 
   package func request(
-    for name: String, inputs given: [String: String], limit: String?,
+    for identity: RunIdentity, inputs given: [String: String], secrets: [String: String] = [:],
+    limit: String?,
     overriding overrides: [Safeguard] = [],
     by guest: Invitations.Guest
   ) throws -> Request {
-    let inputs = try inputs(of: name, for: guest)
-    guard overrides.isEmpty || guest.rights.has(.force, for: name) else {
+    let inputs = try inputs(of: identity, for: guest)
+    guard overrides.isEmpty || guest.rights.has(.force, for: identity) else {
       throw Refusal(kind: .forbidden, reason: Role.force.lack)
     }
     let passed = try inputs.admit(given)
     if limit?.utf8.contains(0) == true {
       throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
     }
+    let start: [String] =
+      [identity.name] + (identity.environment.map { ["--environment=" + $0] } ?? [])
     func words(_ shown: (String) -> String) -> [String] {
-      [name] + passed.sorted { $0.key < $1.key }.map { "--input=\($0.key)=\(shown($0.value))" }
+      start + passed.sorted { $0.key < $1.key }.map { "--input=\($0.key)=\(shown($0.value))" }
         + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? []) + overrides.map(\.argument)
     }
     let mask = CredentialMask(
@@ -130,13 +148,17 @@ import RunbookSystem
     let isLimitToBlame = limit?.isEmpty == false && inputs.areValid(passed)
     return Request(
       words: words { $0 }, record: record, misuse: isLimitToBlame ? .failed : .invalid,
-      maySkipApprovals: guest.rights.has(.force, for: name))
+      maySkipApprovals: guest.rights.has(.force, for: identity), person: guest.name,
+      environment: try identity.environment.map(Environment.named), overrides: Set(overrides),
+      secrets: try HandedSecrets(secrets, for: inputs.plan))
   }
 
-  /// Runs `reprise plan`, with colours or as JSON.
+  /// Runs `reprise plan`, for a `ForecastTable` or as JSON.
   package func forecast(_ request: Request, asJSON: Bool) async throws -> Preview {
     var program = try await preview(
-      ["plan", "--with-digest"] + arguments(request), asJSON: asJSON, record: request.record)
+      ["plan", "--with-digest"] + (asJSON ? [] : ["--as-table"]) + arguments(request),
+      asJSON: asJSON, record: request.record,
+      environment: variables(for: request.person, request.secrets))
     let line = program.output.prefix { $0 != UInt8(ascii: "\n") }
     let digest = PreviewDigest(argument: String(decoding: line, as: UTF8.self))
     if digest != nil { program.output = Array(program.output.dropFirst(line.count + 1)) }
@@ -145,11 +167,14 @@ import RunbookSystem
 
   func differences(of run: String, asJSON: Bool, for person: String) async throws -> Program {
     let record = [person, "compared", run].map(Commands.quoted).joined(separator: " ")
-    return try await preview(["diff", run] + hostFlags, asJSON: asJSON, record: record)
+    return try await preview(
+      ["diff", run] + (asJSON ? [] : ["--as-table"]) + hostFlags, asJSON: asJSON, record: record,
+      environment: variables(for: person, .none))
   }
 
-  private func preview(_ arguments: [String], asJSON: Bool, record: String) async throws -> Program
-  {
+  private func preview(
+    _ arguments: [String], asJSON: Bool, record: String, environment: [String: String]
+  ) async throws -> Program {
     guard previews < Self.mostPreviews else {
       throw Refusal(kind: .busy, reason: "\(Self.mostPreviews) previews are already running.")
     }
@@ -160,8 +185,6 @@ import RunbookSystem
     previews += 1
     defer { previews -= 1 }
     let (program, words) = (executable, arguments + [asJSON ? "--json" : "--color=always"])
-    // Not arguments, which every user of the machine can read.
-    let environment = [StateLocation.stateVariable: location.state, "LC_ALL": "C.UTF-8"]
     return try await blocking { () -> Result<Program, Refusal> in
       do throws(Program.Failure) {
         return .success(try Program.run(program, words, environment: environment, seconds: 120))
@@ -187,12 +210,18 @@ import RunbookSystem
         kind: .keyReused, reason: "This key has started run \(run.id), with a different request.")
     }
     if let run = try await started() { return (run, false) }
-    // With a shared database, leave the run to a standby.
-    let mode = location.isDatabase ? "--queue" : "--wait-for-answers"
+    if let blackout = request.environment?.blackout(
+      at: SystemClock.wall, overriding: request.overrides)
+    {
+      throw RunControl.Refusal.blackout(blackout)
+    }
+    // With a shared database, leave the run to a standby. A typed secret could reach that only by being stored.
+    let mode = location.isDatabase && request.secrets.isEmpty ? "--queue" : "--wait-for-answers"
     let command =
       ["run", mode, "--start-key", key.description] + arguments(request)
       + (previewed.map { ["--previewed=\($0)"] } ?? [])
-    return try await launch(command, as: person, misuse: request.misuse) { program in
+    return try await launch(command, as: person, secrets: request.secrets, misuse: request.misuse) {
+      program in
       let hasStopped = program.exitStatus == ExitStatus.stopped.rawValue
       if let run = try await started() { return run }
       // Only a different digest makes it stop before there is a run.
@@ -201,12 +230,25 @@ import RunbookSystem
     }
   }
 
+  /// Returns once the key has a run, or the record of a refusal. The run starts here and not in a queue, where a lock that it
+  /// can't get would go unnoticed.
+  func start(_ schedule: Schedule, key: StartKey) async throws {
+    let command =
+      ["run", "--scheduled", "--wait-for-answers", "--start-key=\(key)"] + schedule.arguments
+      + options(in: schedule.identity.environment)
+    _ = try await launch(command, as: schedule.person, secrets: .none, misuse: .failed) { _ in
+      try await key.run(in: store)?.id
+    }
+  }
+
   /// Starts a command such as `resume` on a run without an owner. It fails if the run has changed since
   /// `run` was read.
-  func takeOver(_ run: RunSummary, _ arguments: [String], as person: String) async throws {
+  func takeOver(
+    _ run: RunSummary, _ arguments: [String], as person: String, secrets: HandedSecrets = .none
+  ) async throws {
     let command =
       arguments + [run.id, "--wait-for-answers", "--expected-events=\(run.eventCount)"] + hostFlags
-    _ = try await launch(command, as: person, misuse: .failed) { program in
+    _ = try await launch(command, as: person, secrets: secrets, misuse: .failed) { program in
       let next = try await store.facts(of: run.id, after: run.eventCount, limit: 1).first
       guard case .ownerTook(_, let process, _, _, _)? = next?.fact.event else { return nil }
       guard process == program.process else { throw RunControl.Refusal.stale }
@@ -215,20 +257,33 @@ import RunbookSystem
   }
 
   private func arguments(_ request: Request) -> [String] {
-    request.words + ["--runbooks", runbooks.path] + hostFlags
-      + (inventory.map { ["--inventory", $0] } ?? [])
+    request.words + options(in: request.environment?.name)
       + (request.maySkipApprovals ? [] : ["--keep-approvals"])
+  }
+
+  private func options(in environment: String?) -> [String] {
+    ["--runbooks", runbooks.path] + hostFlags
+      + (inventory.map { environment == nil ? ["--inventory", $0] : [] } ?? [])
+  }
+
+  /// Not arguments, which every user of the machine can read.
+  private func variables(for person: String, _ secrets: HandedSecrets) -> [String: String] {
+    secrets.variables.merging([
+      StateLocation.stateVariable: location.state, Person.servedVariable: person,
+      "LC_ALL": "C.UTF-8",
+    ]) { $1 }
   }
 
   /// Starts a process, or joins the same one of this person, and waits until it has taken up its run.
   private func launch(
-    _ arguments: [String], as person: String, misuse: Refusal.Kind,
+    _ arguments: [String], as person: String, secrets: HandedSecrets, misuse: Refusal.Kind,
     run: (DetachedProgram) async throws -> String?
   ) async throws -> (run: String, isNew: Bool) {
     let name = [person] + arguments
     // No `await` until the process is noted, so that no other request can start it too.
     let isNew = starting[name] == nil
-    let program = try starting[name] ?? spawn(arguments, for: person)
+    let program =
+      try starting[name] ?? spawn(arguments, environment: variables(for: person, secrets))
     starting[name] = program
     defer { if isNew { starting[name] = nil } }
     let clock = SystemClock()
@@ -248,12 +303,8 @@ import RunbookSystem
       reason: "The process is still starting. Look at the list of runs before you try again.")
   }
 
-  private func spawn(_ arguments: [String], for person: String) throws -> DetachedProgram {
-    // Not arguments, which every user of the machine can read.
-    let environment = [
-      StateLocation.stateVariable: location.state, Person.servedVariable: person,
-      "LC_ALL": "C.UTF-8",
-    ]
+  private func spawn(_ arguments: [String], environment: [String: String]) throws -> DetachedProgram
+  {
     do {
       return try DetachedProgram(executable, arguments, environment: environment)
     } catch {

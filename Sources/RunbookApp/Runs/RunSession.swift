@@ -36,10 +36,11 @@ package struct RunSession {
     _ store: any RunStore, plan: Plan, sources: [String: String], binding: Binding,
     inventory: String? = nil, limit: [String] = [], connection: [String] = [],
     place: String? = nil, isQueued: Bool = false, listedName: String? = nil, key: StartKey? = nil,
-    overrides: Set<Safeguard> = [], previewed: [String: String] = [:], options: DriveOptions
+    overrides: Set<Safeguard> = [], previewed: [String: String] = [:], environment: Environment? = nil,
+    provenance: Provenance? = nil, options: DriveOptions
   ) async throws(JournalError) -> RunSession {
     let id = if let key { try await key.newRunID(in: store) } else { try await store.newRunID() }
-    let description = RunDescription(
+    var description = RunDescription(
       id: id, runbook: plan.name, title: plan.title,
       operator: Person.current.name, machine: Person.current.machine,
       directory: Path.absolute(Path.directory(of: plan.origin.file)),
@@ -47,6 +48,8 @@ package struct RunSession {
       startsInDirectory: BuiltInRunbooks.file(plan.origin.file) == nil, limit: limit,
       place: place, listedName: listedName == plan.name ? nil : listedName,
       startKey: key?.description)
+    (description.environment, description.configuration) = (environment?.name, environment?.file)
+    description.provenance = provenance
     let journal = try await store.createRun(
       RunSource(description: description, plan: plan, sources: sources, binding: binding))
     let opening = RunOpening(
@@ -124,12 +127,13 @@ package struct RunSession {
   package static func answer(
     _ question: Instance, of run: String, isApproved: Bool, comment: String? = nil,
     by name: String = Person.current.signature, in store: any RunStore, epoch: Int? = nil,
-    mark: String? = nil
+    mark: String? = nil, continues: Bool = true
   ) async throws(JournalError) -> Bool {
     let taken = try await takeOver(run, in: store, options: DriveOptions(), by: name) {
       (state, opener) throws(NotAskedProblem) in
       try RunOpening(
-        answering: question, mark: mark, isApproved: isApproved, comment: comment, in: state,
+        answering: question, mark: mark, isApproved: isApproved, comment: comment,
+        then: state.nextAfterAnswer(continues: continues), in: state,
         by: opener)
     }
     guard case .success(let session) = taken else { return false }
@@ -229,10 +233,10 @@ package struct RunSession {
     secrets = vault
   }
 
-  /// Leaves the run to a machine that has what this one lacks.
-  package func leave(lacking what: String) async {
+  /// Records why this process does nothing with the run.
+  package func leave(_ reason: StopReason) async {
     let took = opening.facts.filter { if case .ownerTook = $0.event { true } else { false } }
-    let left = Fact(time: took.last?.time ?? SystemClock().now(), event: .ownerLeft(.lacking(what)))
+    let left = Fact(time: took.last?.time ?? SystemClock().now(), event: .ownerLeft(reason))
     try? await journal.append((took + [left]).map { JournalEntry($0) })
   }
 

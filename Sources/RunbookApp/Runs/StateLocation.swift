@@ -21,7 +21,11 @@ package struct StateLocation: Sendable {
       let shown = Self.shown(known)
       if shown == given || Self.isDatabase(given) && shown.hasPrefix(given + "?") { return known }
     }
-    return given ?? known ?? DefaultPlaces.state
+    let service = ServiceConfiguration.current
+    if given == nil, service?.source == .option, let state = service?.state {
+      return StateLocation(given: state).state
+    }
+    return given ?? known ?? service?.state ?? DefaultPlaces.state
   }
 
   /// The state for display: an absolute directory, or an address without its password.
@@ -31,7 +35,15 @@ package struct StateLocation: Sendable {
   package var commands: Commands {
     Commands(stateFlags: stateFlags, runbooks: DefaultPlaces.wholeRunbooks)
   }
-  package var stateFlags: [String] { given.map { ["--state", Self.shown($0)] } ?? [] }
+  package var stateFlags: [String] {
+    let file: String? = ServiceConfiguration.current.flatMap {
+      $0.source == .option ? $0.content.path : nil
+    }
+    return (given.map { ["--state", Self.shown($0)] } ?? [])
+      + (file.map { ["--config", $0] } ?? [])
+  }
+
+  var isGiven: Bool { given != nil }
 
   @MainActor package func openStore(forNewRun: Bool = false) async throws(CommandError)
     -> any RunStore

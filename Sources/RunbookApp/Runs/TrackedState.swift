@@ -8,7 +8,7 @@ import RunbookSystem
   private static var cleared: Set<String> = []
 
   static func refuse(_ directory: String) throws(JournalError) {
-    guard !cleared.contains(directory), isInRepository(Path.absolute(directory)) else { return }
+    guard !cleared.contains(directory), WorkTree(around: Path.absolute(directory)) != nil else { return }
     // In a git hook these variables would select another repository. `core.fsmonitor` could run any program.
     let variables = ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"].flatMap { ["-u", $0] }
     let question = [
@@ -19,14 +19,5 @@ import RunbookSystem
       throw .tracked(path: Path.join(directory, "reprise.sqlite"))
     }
     cleared.insert(directory)
-  }
-
-  private static func isInRepository(_ directory: String) -> Bool {
-    var directory = directory
-    while !directory.isEmpty, directory != "/" {
-      if TextFile.exists(directory + "/.git") { return true }
-      directory = Path.directory(of: directory)
-    }
-    return TextFile.exists("/.git")
   }
 }

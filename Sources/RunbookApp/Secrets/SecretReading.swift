@@ -45,10 +45,11 @@ package struct SecretReading: SecretReader {
     case .command(let code):
       return try await command(secret.name, code, variables: variables(of: secret, code))
     case .prompt:
-      guard let value = prompted[secret.id] else {
+      guard let value = prompted[secret.id] ?? HandedSecrets.received.value(of: secret) else {
         throw SecretProblem(
-          name: secret.name, reason: "there is no terminal to prompt for it",
-          remedy: "run reprise in a terminal, or declare the secret with from env or from file")
+          name: secret.name, reason: Person.isServed ? "it was not entered" : "there is no terminal to prompt for it",
+          remedy: Person.isServed
+            ? "enter it in the form; it is never stored" : "run reprise in a terminal, or declare the secret with from env or from file")
       }
       return value
     }

@@ -39,7 +39,9 @@ package enum SudoLogin {
     } else if let secret {
       let reader = SecretReading(
         state.plan, state.binding, directory: directory ?? state.description?.directory ?? "")
-      password = secret.source == .prompt ? try ask() : try await reader.read(secret)
+      password =
+        secret.source == .prompt && HandedSecrets.received.value(of: secret) == nil
+        ? try ask() : try await reader.read(secret)
     } else {
       return
     }

@@ -28,6 +28,9 @@ import Synchronization
   /// Runs that this standby does not retry until the given time, unless their event count changes.
   private var refused: [String: (events: Int, until: Timestamp)] = [:]
   private var problem: String?
+  private var isOnlyForAnswered: Bool = false
+  /// Milliseconds for which an answered run is left to a `reprise resume` that follows the `reprise approve`.
+  private static let courtesy: Int = 10_000
 
   /// Milliseconds for which an interrupted run is resumed automatically. After that a person must decide.
   private static let memory = 24 * 3_600_000
@@ -82,6 +85,18 @@ import Synchronization
     }
   }
 
+  /// For `reprise serve`: continues only the runs whose question has been answered. Their processes outlive this one.
+  package func continueAnswered() {
+    isOnlyForAnswered = true
+    Task {
+      while (try? await Task.sleep(for: .seconds(2))) != nil {
+        await reapChildren()
+        // The server's pages and its health check report a state that can't be read.
+        try? await takeUp()
+      }
+    }
+  }
+
   /// Collects the children that have exited, reports their runs and frees their slots.
   private func reapChildren() async {
     for (id, work) in atWork {
@@ -89,7 +104,7 @@ import Synchronization
       atWork[id] = nil
       work.reservation.giveUp()
       guard let now = try? await store.summary(of: id) else { continue }
-      say("run \(id) of \(now.runbook): " + now.word)
+      say("run \(id) of \(now.identity): " + now.word)
       // Retry sooner if a lock was held, since it may be released any moment.
       let pause = status == ExitStatus.locked.rawValue ? 5_000 : 60_000
       refused[id] = (now.eventCount, clock.now() + pause)
@@ -120,7 +135,7 @@ import Synchronization
     guard try await isForUs(run) else { return }
     if try await store.detailed(run).needsNewerVersion {
       refused[run.id] = (run.eventCount, clock.now() + Self.memory)
-      return say("run \(run.id) of \(run.runbook): left alone, because a newer reprise has written it")
+      return say("run \(run.id) of \(run.identity): left alone, because a newer reprise has written it")
     }
     guard let reservation = try await store.reserve(run.id) else { return }
     // Since the list was read, another standby may have resumed the run and left it for a person.
@@ -132,6 +147,9 @@ import Synchronization
 
   private func isForUs(_ run: RunSummary) async throws -> Bool {
     switch run.state {
+    case .stopped(.answered):
+      guard (run.lastEvent + Self.courtesy...run.lastEvent + Self.memory).contains(SystemClock.wall) else { return false }
+    case _ where isOnlyForAnswered: return false
     case .interrupted: if clock.now() > run.lastEvent + Self.memory { return false }
     case .stopped(.queued): break
     case .stopped(.lacking), .stopped(.hostUnreachable):
@@ -175,7 +193,7 @@ import Synchronization
       environment: [Reservation.variable: reservation.word, "REPRISE_STATE": place])
     switch started {
     case .success(let process):
-      say("run \(run.id) of \(run.runbook): picked up (\(run.word))")
+      say("run \(run.id) of \(run.identity): picked up (\(run.word))")
       atWork[run.id] = Work(process: process, reservation: reservation)
     case .failure(.system(let code)):
       reservation.giveUp()
@@ -186,7 +204,7 @@ import Synchronization
 
   private func say(_ text: String) {
     let line = Line(ClockText.local.time(clock.now()) + "  " + text)
-    Output.standard.write([line].rendered(style))
+    (isOnlyForAnswered ? Output.error : .standard).write([line].rendered(style))
   }
 }
 

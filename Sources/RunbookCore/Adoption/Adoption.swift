@@ -16,6 +16,7 @@ package struct Adoption: Codable, Hashable, Sendable {
   package var inventory: String?
   /// The hosts of started steps and `rolling` blocks follow the new groups. False in older runs.
   package var reconcilesHosts = true
+  package var provenance: Provenance?
   package var by: String
 
   package init(

@@ -22,6 +22,13 @@ package enum Safeguard: String, CaseIterable, Codable, Hashable, Sendable {
   case shortList = "short-list"
   /// Later runs have held the lock of a run that is to be rolled back, or have changed its files.
   case laterRuns = "later-runs"
+  /// The environment is outside its windows.
+  case window
+  /// The environment is frozen.
+  case freeze
+
+  /// An override of these holds for the rest of the run.
+  package static let calendar: [Safeguard] = [.window, .freeze]
 
   /// What `--ignore-drift` overrides.
   package static let drift: Set<Safeguard> = [
@@ -68,6 +75,7 @@ extension RunState {
       needed.insert(.movedRole)
     }
     if lacksWholeList { needed.insert(.shortList) }
+    if case .blackout(let blackout)? = owner.stopReason { needed.formUnion(blackout.safeguards) }
     if !needed.isEmpty, !owner.drifted.isEmpty { needed.insert(.lastingCheck) }
     return Safeguard.allCases.filter(needed.contains)
   }

@@ -169,6 +169,14 @@ package struct RunDescription: Codable, Hashable, Sendable {
   package var listedName: String?
   /// The digest of the idempotency key with which the run was started; see `StartKey`.
   package var startKey: String?
+  /// The name of the environment that it runs in.
+  package var environment: String?
+  /// The absolute path of the configuration that defines that environment.
+  package var configuration: String?
+  /// That of the runbook in effect; nil if it is not in a git repository.
+  package var provenance: Provenance?
+  /// Set if this is only the record of a start that did not happen.
+  package var notStarted: NotStarted?
 
   package init(
     id: String, runbook: String, title: String?, operator: String, machine: String,
@@ -240,6 +248,10 @@ package enum StopReason: Codable, Hashable, Sendable {
   case lacking(String)
   /// The run was copied to another store and continues there.
   case copied(to: String)
+  /// Its last open question was answered while no process drove it. `serve` or `standby` continues it.
+  case answered
+  /// It would have continued outside its environment's windows, or during a freeze.
+  indirect case blackout(Blackout)
 }
 
 /// Why bytes that an action printed are not in the journal. The raw values are stored in the journal.

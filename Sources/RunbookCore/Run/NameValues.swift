@@ -248,6 +248,8 @@ extension RunState {
       for name in undoing.unset where undoing.values[name] == nil { values[name] = nil }
     }
     values["reprise_run"] = description?.id
+    values["reprise_started_by"] = description?.operator
+    values["reprise_environment"] = description.map { $0.environment ?? "" }
     values["reprise_step"] = id.step
     values["reprise_item"] = itemNumber(at: id.instance)
     values["reprise_attempt"] = String(attempt)

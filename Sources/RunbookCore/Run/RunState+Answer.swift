@@ -80,9 +80,10 @@ extension RunState {
   ///
   /// - Parameter isKnown: an invitation's secret proved the person's identity. Otherwise the
   ///   name may be fake.
-  package func mayAnswer(_ step: StepPath, _ person: String, isKnown: Bool) -> Bool {
+  /// - Parameter groups: those of the person, as a runbook names them: `group dba`.
+  package func mayAnswer(_ step: StepPath, _ person: String, isKnown: Bool, groups: [String] = []) -> Bool {
     guard let answerers = index.step(step)?.answerers else { return true }
     guard isKnown, !answerers.isAnother || !authors(of: step).contains(person) else { return false }
-    return answerers.names.isEmpty || answerers.names.contains(person)
+    return answerers.names.isEmpty || ([person] + groups).contains(where: answerers.names.contains)
   }
 }

@@ -447,6 +447,7 @@ package struct RunState: Sendable {
     let before = self
     let new = StepRenaming(names: adoption.renamed)
     if let inventory = adoption.inventory { parts.description?.inventory = inventory }
+    parts.description?.provenance = adoption.provenance
     (parts.plan, parts.binding, parts.index) = (adoption.plan, adoption.binding, PlanIndex(adoption.plan))
     parts.hostIndex = HostIndex(binding, locks: plan.locks)
     if !new.names.isEmpty { rename(new) }
@@ -605,6 +606,7 @@ extension RunState {
   }
   package var laterRunsOverriddenAt: Timestamp? { storage.parts.lifecycle.laterRunsOverriddenAt }
   var allowsShortLists: Bool { storage.parts.lifecycle.allowsShortLists }
+  package var calendarOverrides: Set<Safeguard> { storage.parts.lifecycle.calendarOverrides }
   var wasClosed: Bool { storage.parts.lifecycle.wasClosed }
   package var isNoReturnOverridden: Bool { storage.parts.lifecycle.isNoReturnOverridden }
 

@@ -11,6 +11,10 @@ package struct RunSummary: Hashable, Sendable {
   }
   package var id: String
   package var runbook: String
+  /// These three are those of its `RunDescription`.
+  package var listedName: String?
+  package var environment: String?
+  package var notStarted: NotStarted?
   package var title: String?
   package var state: State
   package var started: Timestamp

@@ -81,7 +81,8 @@ final class OperatorInbox {
       guard run.state.outcome == nil, run.end == nil else { return }
       if run.state.hasChanged(asked, since: mark) { return refusedRequests.append(request.id) }
       let waiting = run.state.questions(of: asked).filter {
-        run.state.mayAnswer($0.step, request.by, isKnown: true)
+        run.state.mayAnswer(
+          $0.step, request.by, isKnown: true, groups: request.group.map { [$0] } ?? [])
       }
       if waiting.isEmpty { refusedRequests.append(request.id) }
       var isApproved = false
@@ -124,6 +125,9 @@ final class OperatorInbox {
         let hasWaited =
           answeredFromOptions.remove(id) == nil && run.state.questions(of: id.instance).isEmpty
         if hasWaited, run.state.looksAgainAfterWait { run.record(.waitEnded) }
+        if hasWaited, let blackout = context.options.blackout?(run.state) {
+          run.leave(.blackout(blackout))
+        }
       } else if let request {
         refusedRequests.append(request)
       }

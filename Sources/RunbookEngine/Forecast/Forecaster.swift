@@ -17,15 +17,16 @@ package struct Forecaster: Sendable {
   package init(
     _ plan: Plan, _ binding: Binding, name: String, directory: String, startsThere: Bool,
     transport: any Transport, clock: any RunClock, secrets: (any SecretReader)?,
-    files: (any LocalFiles)? = nil
+    files: (any LocalFiles)? = nil, operator person: String = "", environment: String? = nil
   ) {
     // Taking a lock would change its hosts.
     var plan = plan
     plan.locks = []
     var state = RunState(plan: plan, binding: binding)
-    let description = RunDescription(
-      id: name, runbook: plan.name, title: plan.title, operator: "", machine: "",
+    var description = RunDescription(
+      id: name, runbook: plan.name, title: plan.title, operator: person, machine: "",
       directory: directory, startsInDirectory: startsThere)
+    description.environment = environment
     state.apply(Fact(time: clock.now(), event: .runStarted(description)))
     // The run warns about the guards that its limit skips; what it would do without them is the question here.
     state.suppose(.overridden(.skippedGuard, by: ""))

@@ -4,6 +4,8 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
   case anyHost, ownOutputs, agreedOutputs, notSecretOutputs, questionTimeouts, rebootCommands
   case failureShares, parallelBatches
   case delegation
+  /// Of a run rather than of its plan. An older version would ignore the windows, and take the wrong locks.
+  case environments
 }
 
 extension Plan {

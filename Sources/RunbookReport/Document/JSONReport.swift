@@ -8,6 +8,8 @@ package enum JSONReport {
     let text = JSONWriter.text {
       $0.fields(
         ("run", document.description.id), ("runbook", document.description.runbook),
+        ("listedName", document.description.listedName), ("environment", document.description.environment),
+        ("commit", document.description.provenance?.commit), ("modified", document.description.provenance?.isModified),
         ("title", document.description.title), ("operator", document.description.operator),
         ("machine", document.description.machine), ("state", state(of: document)),
         ("text", words.status(document)), ("started", document.started?.rfc3339),
@@ -38,7 +40,7 @@ package enum JSONReport {
   }
 
   private static func state(of document: RunDocument) -> String {
-    if let outcome = document.outcome { return outcome.rawValue }
+    if let outcome = document.outcome { return document.description.notStarted?.kind.rawValue ?? outcome.rawValue }
     if document.stopped != nil { return "stopped" }
     return document.isInterrupted ? "interrupted" : "running"
   }

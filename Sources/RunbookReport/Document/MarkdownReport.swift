@@ -38,7 +38,7 @@ package struct MarkdownReport {
     let summary = ReportSummary(report: declaration, state: state, document: document, words: words)
     let description = document.description
     let run = [
-      "\(description.id) (\(description.runbook))", document.started.map(time), document.by,
+      "\(description.id) (\(description.identity))", document.started.map(time), document.by,
     ]
     var report = MarkdownReport(colon: words.colon)
     report.lines = ["## " + report.text(description.title ?? description.runbook), ""]

@@ -123,9 +123,10 @@ struct ReportPage {
   private func facts(tests: [[ReportBlock.Cell]]) -> [ReportBlock.Item] {
     var items = [
       item(
-        words("Run", "Exécution"), "\(document.description.id) (\(document.description.runbook))"),
+        words("Run", "Exécution"), "\(document.description.id) (\(document.description.identity))"),
       item(words("By", "Par"), document.by),
     ]
+    if let provenance = document.description.provenance { items.append(item("Commit", words.text(of: provenance))) }
     // A run fails by one test. The reader should see at once how many others passed.
     let signs = tests.map { $0[0].text }
     if signs.contains("❌") {

@@ -146,7 +146,8 @@ package struct ReportWords: Sendable {
   }
 
   func status(_ document: RunDocument) -> String {
-    status(
+    if let record = document.description.notStarted { return status(of: record) }
+    return status(
       document.outcome, document.stopped, hasFailed: !document.failures.isEmpty,
       isPartial: document.situation.stillChanged.isPartial,
       isInterrupted: document.isInterrupted)
@@ -180,6 +181,8 @@ package struct ReportWords: Sendable {
   func stop(_ reason: StopReason) -> String {
     switch reason {
     case .detached: self("detached by the operator", "détaché par l'opérateur")
+    case .answered: self("answered, ready to continue", "réponse reçue, prête à continuer")
+    case .blackout(let blackout): blackout.reason
     case .inDoubt: self("an outcome is in doubt", "un résultat est en doute")
     case .waitingForPerson: self("waiting for a person", "attend une personne")
     case .denied: self("a confirmation was denied", "une confirmation a été refusée")

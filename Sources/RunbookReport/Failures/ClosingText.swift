@@ -54,8 +54,9 @@ package struct ClosingText {
   }
 
   private func lines(ended outcome: RunOutcome) -> [Line] {
+    if let record = state.description?.notStarted { return [Line("Nothing was started: " + record.reason)] }
     // A closed run names its unfinished actions with their hosts.
-    (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines) + lines(of: outcome)
+    return (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines) + lines(of: outcome)
       + LockText(state).lines + copied
   }
 
@@ -178,6 +179,9 @@ package struct ClosingText {
 
   private func ending(_ reason: StopReason) -> [Line] {
     switch reason {
+    case .answered: return failures + owed + last("stopped", ", and has its answer. To continue now:  ")
+    case .blackout(let blackout):
+      return failures + owed + alternatives + last("stopped", ": \(blackout.reason). To continue when it is open:  ")
     case .detached where situation.next.main == .resumeOnAllHosts:
       return failures + owed
         + last("stopped", ". Still pending: \(Words.list(state.deferredHosts)). To continue on those hosts:  ")

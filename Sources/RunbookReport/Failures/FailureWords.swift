@@ -79,6 +79,8 @@ package enum FailureWords {
   package static func of(_ reason: StopReason) -> String {
     switch reason {
     case .detached: "detached"
+    case .answered: "answered, ready to continue"
+    case .blackout(let blackout): blackout.reason
     case .inDoubt: "in doubt"
     case .waitingForPerson: "waits for a person"
     case .denied: "denied"

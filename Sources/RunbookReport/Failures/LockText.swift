@@ -16,7 +16,7 @@ struct LockText {
   private func lines(on host: String, _ problem: String) -> [Line] {
     // An adopted inventory may no longer list the host.
     let known = state.lockNames(on: host)
-    let names = known.isEmpty ? state.lockNames : known
+    let names = known.isEmpty ? state.declaredLockNames : known
     var line = Line()
     line.append(ShownState.failed.glyph)
     line.append(" \(host) still holds " + (names.count == 1 ? "a lock" : "locks"), .strong)

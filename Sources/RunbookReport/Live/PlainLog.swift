@@ -235,7 +235,7 @@ package struct PlainLog: Sendable {
     }
     switch fact.event {
     case .runStarted(let run):
-      line.append("run \(run.id) of \(run.runbook) started" + LimitText.only(run.limit))
+      line.append("run \(run.id) of \(run.environment == nil ? run.runbook : run.identity.description) started" + LimitText.only(run.limit))
       line.append(", by \(run.operator)@\(run.machine)")
     case .ownerTook(let epoch, _, let name, let only, _):
       guard epoch > 1 else { return nil }

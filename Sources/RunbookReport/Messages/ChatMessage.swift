@@ -30,6 +30,7 @@ package struct ChatMessage: Sendable {
   private let notice: Notice
   private let run: String
   private let runbook: String
+  private let identity: RunIdentity
   private let title: String?
   private let link: String?
 
@@ -38,18 +39,23 @@ package struct ChatMessage: Sendable {
     self.notice = notice
     run = state.runID
     runbook = state.plan.name
+    identity = state.identity
     title = state.plan.title.map { ChatText.shortened($0, toScalars: 200) }
     self.link = link
   }
 
   package func json(for service: Service, limit: Int = usualLimit) -> String {
+    let id = "\(run)-\(notice.event)" + (notice.repetition.map { "-\($0)" } ?? "")
     let lastLine = link.map { "\n" + $0 } ?? ""
     let (plain, escaped) = text(for: service, limit: limit - lastLine.utf8.count)
     return JSONWriter.text {
       $0.fields(
-        ("text", escaped + lastLine), ("id", "\(run)-\(notice.event)"),
+        ("text", escaped + lastLine), ("id", id),
         ("event", notice.kind.rawValue), ("run", run), ("runbook", runbook), ("title", title),
         ("time", notice.time.rfc3339), ("link", link))
+      $0.fields(
+        ("listedName", identity.name == runbook ? nil : identity.name),
+        ("environment", identity.environment))
       switch service {
       case .slack: $0.fields(("mrkdwn", false), ("unfurl_links", false), ("unfurl_media", false))
       case .teams: $0.fields(("type", "message"), ("attachments", [attachment(plain)]))

@@ -3,11 +3,13 @@ import RunbookCore
 /// One notification about a run, for people who are not watching it.
 package struct Notice: Hashable, Sendable {
   package enum Kind: String, Hashable, Sendable {
-    case begins, asks, waits, continues, fails, stops, ends
+    case begins, asks, waits, continues, fails, stops, ends, reminds
   }
   /// The number of the event reported, so that a receiver can detect duplicates.
   package var event: Int
   package var kind: Kind
+  /// Which reminder it is, from 1.
+  package var repetition: Int?
   package var time: Timestamp
   /// As a chat shows it: the runbook's own result, if there is one, and then one line.
   package var text: String
@@ -42,6 +44,22 @@ package struct Notices: Sendable {
       at: state.lastEventAt ?? Timestamp(milliseconds: 0))
   }
 
+  /// Since when the run has been waiting for a person, and the message to repeat; nil if it is not waiting.
+  package func reminder(at now: Timestamp, status: RunSummary.State) -> (since: Timestamp, notice: Notice)? {
+    guard var since = state.lastEventAt else { return nil }
+    let what: String
+    switch (status, state.questions.first) {
+    case (.ended, _), (.stopped(.copied), _), (.running, nil): return nil
+    case (_, let id?):
+      since = all.last { $0.kind == .asks }?.time ?? since
+      what = "❓ " + (state.prompt(id) ?? "") + (state.answerTerms(id, nil).map { " (\($0))" } ?? "")
+    case (.stopped(let reason), nil): what = ReportWords(.en).status(nil, reason)
+    case (.interrupted, nil): what = ReportWords(.en).status(nil, isInterrupted: true)
+    }
+    let length = DurationText.elapsed(now.milliseconds - since.milliseconds)
+    return (since, notice(.reminds, "still waiting after \(length) · \(what)" + pending(RunSituation(state, status: status)), at: now))
+  }
+
   package mutating func take(_ fact: Fact) {
     let denied = state.owner.denied?.task
     state.apply(fact)
@@ -72,7 +90,7 @@ package struct Notices: Sendable {
       withdrawQuestion(fact)
     case .cancelRequested, .closeRequested: withdrawQuestion(fact)
     case .locksTaken: hasJustOpened = isWish
-    case .runStarted(let run):
+    case .runStarted(let run) where run.notStarted == nil:
       let place = state.hostCount > 0 ? " on " + Words.count(state.hostCount, "host") : ""
       tell(.begins, "▶ started\(place), by \(run.operator)@\(run.machine)", fact)
     case .rollbackStarted(Instance("")):
@@ -84,13 +102,16 @@ package struct Notices: Sendable {
     case .ownerLeft(let reason):
       switch reason {
       // No notice: the question was already sent, or the run continues in another process.
-      case .waitingForPerson, .queued, .superseded: break
+      case .waitingForPerson, .queued, .answered, .superseded: break
       case .detached where onlyAnswered: break
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
-        .lacking, .copied:
+        .lacking, .copied, .blackout:
         tell(.stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)), fact)
       }
     case .runEnded(let outcome, let hosts):
+      if let run = state.description, let record = run.notStarted {
+        return tell(.fails, ReportWords(.en).status(of: record) + " · by \(run.operator)@\(run.machine)", fact)
+      }
       let hasFailed = outcome == .failed || outcome == .rollbackFailed
       let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
       let situation = RunSituation(asJournaled: state)
@@ -177,7 +198,7 @@ package struct Notices: Sendable {
   }
 
   private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp) -> Notice {
-    let text = [state.plan.title ?? state.plan.name, "run \(state.runID)", words]
+    let text = [state.identity.heading(state.plan.title), "run \(state.runID)", words]
       .joined(separator: " · ")
     // The text may include a host's output.
     let result: [String] = kind == .begins ? [] : StatedResult(state)?.lines(ReportWords(.en)) ?? []

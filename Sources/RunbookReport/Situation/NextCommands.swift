@@ -15,6 +15,7 @@ package struct NextCommands: Sendable {
 
   init(_ state: RunState, status: RunSummary.State, hasVerdict: Bool) {
     switch status {
+    case .ended where state.description?.notStarted != nil: break
     // A resume would judge the same findings again.
     case .ended(.failed) where hasVerdict && !state.isRollbackHalted:
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
@@ -66,7 +67,7 @@ package struct NextCommands: Sendable {
 
   private mutating func choose(stopped reason: StopReason, _ state: RunState) {
     switch reason {
-    case .detached:
+    case .detached, .answered:
       main = state.inFlight.isEmpty && !state.deferredHosts.isEmpty ? .resumeOnAllHosts : .resume
     case .inDoubt:
       answers = state.openDoubts.flatMap(\.choices)
@@ -74,7 +75,7 @@ package struct NextCommands: Sendable {
     case .waitingForPerson:
       answers = state.questionSteps.map(NextCommand.deny)
       main = state.questions.first.map { .resumeAnswering($0.step) } ?? .resume
-    case .drifted: (main, alternatives) = (.resume, Self.overriding(state))
+    case .drifted, .blackout: (main, alternatives) = (.resume, Self.overriding(state))
     case .hostUnreachable(let hosts)
     where hosts.allSatisfy({ state.owner.giveUpCauses[$0] == .unknownHostKey }):
       main = .resumeTrustingHostKeys

@@ -53,6 +53,23 @@ package struct ForecastText {
       + [Line("--full shows each step.", .quiet)]
   }
 
+  package var table: ForecastTable {
+    var listed: Set<StepPath> = []
+    let rows = groups.map { group in
+      let row = group[0]
+      var verdict = Line()
+      verdict.append(glyph(row.verdict))
+      let text = verdict.continued(by: " " + words(row), indent: 0)
+      let step = showsCode(row) && listed.insert(row.task.step).inserted ? index.step(row.task.step) : nil
+      return ForecastTable.Row(
+        step: heading(row).lines, hosts: group.compactMap(\.task.host), verdict: text[0],
+        details: text.dropFirst() + actionLine(group) + findings(row), diff: row.change.map { lines($0, indent: "") } ?? [],
+        code: (step.map(ForecastCode.pieces) ?? []).flatMap { $0.lines(.whole) }, isSkipped: row.verdict == .leftOut)
+    }
+    let unreachable = UnreachableText(state: RunState(plan: plan, binding: binding)).lines(away)
+    return ForecastTable(summary: summary, notes: unreachable + LimitText.lines(plan, binding), rows: rows)
+  }
+
   private func heading(_ row: ForecastRow) -> ForecastStep {
     let instance = row.task.instance
     var line = Line("  ")
@@ -148,12 +165,18 @@ package struct ForecastText {
             ? "all \(names.count) hosts" : Words.list(names)))
     }
     let text = (names.isEmpty ? " " : ": ") + words(row)
-    var lines = line.continued(by: row.verdict == .wouldAsk ? text : Printable.text(text), indent: 6)
-    if showsAction(row), let action = action(row.task) {
-      let isSame = group.allSatisfy { self.action($0.task) == action }
-      lines.append(Line("      " + action + (isSame ? "" : ", and so on"), .quiet))
-    }
-    if let change = row.change { lines += self.lines(change) }
+    return line.continued(by: row.verdict == .wouldAsk ? text : Printable.text(text), indent: 6)
+      + actionLine(group) + (row.change.map { lines($0, indent: "      ") } ?? []) + findings(row)
+  }
+
+  private func actionLine(_ group: [ForecastRow]) -> [Line] {
+    guard showsAction(group[0]), let action = action(group[0].task) else { return [] }
+    let isSame = group.allSatisfy { self.action($0.task) == action }
+    return [Line("      " + action + (isSame ? "" : ", and so on"), .quiet)]
+  }
+
+  private func findings(_ row: ForecastRow) -> [Line] {
+    var lines: [Line] = []
     if let said = said(row) { lines.append(CheckText.line("found", said)) }
     if let remedy = remedy(row) { lines.append(CheckText.line("do", remedy)) }
     return lines
@@ -173,7 +196,7 @@ package struct ForecastText {
   }
 
   /// What would be different, as `diff -u` shows it.
-  private func lines(_ change: FileChange) -> [Line] {
+  private func lines(_ change: FileChange, indent: String) -> [Line] {
     var rights: [String] = []
     if change.oldMode.isEmpty, !change.mode.isEmpty { rights.append("a new file") }
     for (name, old, new) in [
@@ -181,7 +204,7 @@ package struct ForecastText {
     ] where old != new {
       rights.append("\(name) \(new)" + (old.isEmpty ? "" : ", was \(old)"))
     }
-    var lines = rights.isEmpty ? [] : [Line("      " + rights.joined(separator: "; "))]
+    var lines = rights.isEmpty ? [] : [Line(indent + rights.joined(separator: "; "))]
     lines += change.lines.prefix(isFull ? .max : Self.mostLines).map { text in
       let tone: Tone? =
         switch text.first {
@@ -192,7 +215,7 @@ package struct ForecastText {
         default: nil
         }
       let short = isFull ? text : Printable.head(of: text, width: 300)
-      return Line("      " + short + (short == text ? "" : " …"), tone)
+      return Line(indent + short + (short == text ? "" : " …"), tone)
     }
     let rest = change.lines.count - Self.mostLines
     if !isFull, rest > 0 {

@@ -91,7 +91,7 @@ package struct HistoryRows {
     switch fact.event {
     case .runStarted(let run):
       add(
-        time, .event, words("run started", "début de l'exécution") + only(run.limit),
+        time, .event, run.notStarted.map(words.status(of:)) ?? words("run started", "début de l'exécution") + only(run.limit),
         by: "\(run.operator)@\(run.machine)")
     case .ownerTook(let epoch, let process, let name, let only, _):
       isDriven = true

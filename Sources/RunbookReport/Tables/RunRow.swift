@@ -4,6 +4,8 @@ import RunbookCore
 package struct RunRow: JSONRecord {
   private let run: String
   private let runbook: String
+  private let listedName: String
+  private let environment: String?
   private let title: String?
   private let state: String
   private var process: Int?
@@ -24,13 +26,17 @@ package struct RunRow: JSONRecord {
 
   package init(_ summary: RunSummary) {
     (run, runbook, title) = (summary.id, summary.runbook, summary.title)
+    (listedName, environment) = (summary.identity.name, summary.environment)
     state = summary.stateName
+    reason = summary.notStarted?.reason
     if summary.state == .running {
       process = summary.owner?.process ?? 0
       machine = summary.owner?.machine
       isStopped = summary.owner?.isStopped ?? false
     }
-    if case .stopped(let cause) = summary.state { reason = FailureWords.of(cause) }
+    if case .stopped(let cause) = summary.state {
+      reason = FailureWords.of(cause == .answered ? .detached : cause)
+    }
     (started, last) = (summary.started.rfc3339, summary.last.rfc3339)
     (by, hosts, isResumable) = (summary.by, summary.hostCount, summary.isResumable)
     isWaiting = summary.isWaiting ? true : nil
@@ -48,7 +54,7 @@ extension RunSummary {
     case .running: "running"
     case .interrupted: "interrupted"
     case .stopped: "stopped"
-    case .ended(let outcome): outcome.rawValue
+    case .ended(let outcome): notStarted?.kind.rawValue ?? outcome.rawValue
     }
   }
 }

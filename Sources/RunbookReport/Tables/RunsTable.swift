@@ -7,11 +7,12 @@ extension RunSummary {
 
   package var shown: ShownState {
     switch state {
+    case _ where notStarted != nil: .failed
     case .running: isWaiting ? .waiting : .running
     case .interrupted, .stopped(.detached), .stopped(.superseded): .unwatched
-    case .stopped(.queued), .stopped(.lacking), .stopped(.copied): .toCome
+    case .stopped(.queued), .stopped(.answered), .stopped(.lacking), .stopped(.copied): .toCome
     case .stopped(.inDoubt): .inDoubt
-    case .stopped(.waitingForPerson): .waiting
+    case .stopped(.waitingForPerson), .stopped(.blackout): .waiting
     case .stopped(.denied), .stopped(.drifted), .stopped(.hostUnreachable),
       .stopped(.stateUnusable), .stopped(.lockHeld):
       .failed
@@ -23,7 +24,8 @@ extension RunSummary {
   }
 
   package var word: String {
-    switch state {
+    if let notStarted { return "start " + notStarted.kind.rawValue }
+    return switch state {
     case _ where needsNewerVersion: "needs a newer reprise"
     case .running where owner?.isStopped ?? false:
       "running, but process \(owner?.process ?? 0) is stopped"
@@ -59,9 +61,9 @@ package enum RunsTable {
         }
       let took = end.map { DurationText.of($0.milliseconds - row.started.milliseconds) }
       table.add([
-        Line(row.id, .strong), Line(row.runbook), state, Line(clock.dateAndMinute(row.started)),
+        Line(row.id, .strong), Line(row.identity.description), state, Line(clock.dateAndMinute(row.started)),
         Line(took ?? ""), Line(row.by),
-        Line(row.hostCount == 0 ? "" : String(row.hostCount)), Line(row.title ?? ""),
+        Line(row.hostCount == 0 ? "" : String(row.hostCount)), Line(row.notStarted?.reason ?? row.title ?? ""),
       ])
     }
     return table.lines
@@ -80,7 +82,7 @@ package enum RunsTable {
       var command = Line()
       command.append(exact: commands.resume(row.id), .strong)
       table.add([
-        Line("  " + row.runbook), state, Line(clock.dateAndMinute(row.last)), command,
+        Line("  " + row.identity.description), state, Line(clock.dateAndMinute(row.last)), command,
       ])
     }
     let left = rows.count - most

@@ -27,14 +27,14 @@ package struct Commands: Hashable, Sendable {
   ///
   /// - Parameter hosts: replaces the old run's `--limit`; empty for none.
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
-    var words = [file(of: state)]
+    var words = state.identity.environment.map { [state.description?.listedName ?? file(of: state), "--environment", $0] } ?? [file(of: state)]
     for input in state.plan.inputs {
       guard let value = state.binding.inputs[input.name], state.binding.isGiven(input) else {
         continue
       }
       words += ["--input", input.name + "=" + value.inputText]
     }
-    if let inventory = state.description?.inventory { words += ["--inventory", inventory] }
+    if let inventory = state.description?.inventory, state.identity.environment == nil { words += ["--inventory", inventory] }
     let limit = hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
     words += limit.flatMap { ["--limit", $0] }
     // If this process got no connection options, use those stored with the run.

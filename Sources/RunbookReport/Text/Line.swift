@@ -2,8 +2,8 @@ import RunbookCore
 
 /// One line for a screen: pieces of text with their tones, laid out before it is known how wide the
 /// screen is and what it can show.
-package struct Line: Hashable, Sendable, ExpressibleByStringLiteral {
-  package struct Span: Hashable, Sendable {
+package struct Line: Codable, Hashable, Sendable, ExpressibleByStringLiteral {
+  package struct Span: Codable, Hashable, Sendable {
     package var text: String
     package var tone: Tone?
     /// Never converted to ASCII, whatever the locale.

@@ -46,7 +46,8 @@ extension ReportWords {
 
   /// A run in the list of runs.
   package func status(_ run: RunSummary) -> String {
-    switch run.state {
+    if let record = run.notStarted { return "❌ " + text(of: record.kind) }
+    return switch run.state {
     case _ where run.needsNewerVersion: self("? needs a newer reprise", "? demande un reprise plus récent")
     case .running where run.owner?.isStopped ?? false:
       self("⏸ its process is stopped", "⏸ son processus est suspendu")

@@ -10,11 +10,16 @@ package struct RunInput: Hashable, Sendable {
   package let value: String
   package let source: Source
 
-  var assignment: String { "\(name)=\(value.contains(" ") ? ShellQuoting.word(value) : value)" }
+  package var assignment: String {
+    "\(name)=\(value.contains(" ") ? ShellQuoting.word(value) : value)"
+  }
 
   /// What the operator gave, then the runbook's defaults, the site's defaults, and the secrets.
   package static func all(of state: RunState) -> [RunInput] {
-    let (plan, binding) = (state.plan, state.binding)
+    all(of: state.plan, state.binding)
+  }
+
+  package static func all(of plan: Plan, _ binding: Binding) -> [RunInput] {
     let mask = CredentialMask(plan, binding)
     let declared =
       plan.inputs.filter { $0.origin.file == plan.origin.file }

@@ -41,6 +41,13 @@ extension ReportWords {
       self(
         "Uses a list of the hosts' values that lacks some hosts.",
         "Utilise une liste de valeurs où il manque des hôtes.")
+    case .window:
+      self(
+        "Runs outside the environment's windows.", "S'exécute hors des créneaux de l'environnement."
+      )
+    case .freeze:
+      self(
+        "Runs although the environment is frozen.", "S'exécute malgré le gel de l'environnement.")
     case .laterRuns:
       self(
         "Rolls back a run on which later runs may have built.",

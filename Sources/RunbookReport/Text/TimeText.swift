@@ -42,14 +42,19 @@ package struct ClockText: Sendable {
   /// Milliseconds that the reader's clock is ahead of UTC at a time.
   package var offset: @Sendable (Timestamp) -> Int
 
+  /// If set, times end with the name of their zone.
+  package var zone: (@Sendable (Timestamp) -> String)?
+
   package init(offset: @escaping @Sendable (Timestamp) -> Int) { self.offset = offset }
 
   package static let utc = ClockText { _ in 0 }
 
   /// `22:07:01`
   package func time(_ time: Timestamp) -> String {
-    (time + offset(time)).timeOfDay
+    (time + offset(time)).timeOfDay + suffix(time)
   }
+
+  private func suffix(_ time: Timestamp) -> String { zone.map { " " + $0(time) } ?? "" }
 
   func isSameDay(_ first: Timestamp, _ second: Timestamp) -> Bool {
     (first + offset(first)).startOfDay == (second + offset(second)).startOfDay
@@ -57,7 +62,8 @@ package struct ClockText: Sendable {
 
   /// `2026-11-23 22:07`
   package func dateAndMinute(_ time: Timestamp) -> String {
-    String(dateAndTime(time).dropLast(3))
+    let local = time + offset(time)
+    return local.day + " " + local.timeOfDay.dropLast(3) + suffix(time)
   }
 
   /// `2026-11-23 22:07:01`

@@ -1,7 +1,7 @@
 import RunbookCore
 
 /// The meaning that a colour gives to text. Colour must never be the only signal.
-package enum Tone: String, Hashable, Sendable {
+package enum Tone: String, Hashable, Sendable, Codable {
   case good = "32"
   case active = "36"
   case attention = "33"

@@ -71,14 +71,7 @@ extension Event {
       self = try .probeAnswered(
         key: json("key"), json("answer"), logOffset: json.count("logOffset"))
     case "runStarted":
-      self = try .runStarted(
-        RunDescription(
-          id: json("run"), runbook: json("runbook"), title: json("title"),
-          operator: json("operator"),
-          machine: json("machine"), directory: json("directory"), inventory: json("inventory"),
-          connection: json("connection") ?? [], leavesNotes: json("leavesNotes") ?? false,
-          startsInDirectory: json("startsInDirectory") ?? false, limit: json("limit") ?? [],
-          place: json("place"), listedName: json("listedName"), startKey: json("startKey")))
+      self = try .runStarted(RunDescription(json))
     case "ownerTook":
       let implied = try ImpliedFields.isStandby(operator: json("operator"))
       self = try .ownerTook(
@@ -191,13 +184,8 @@ extension JSONWriter {
   mutating func fields(of event: Event) {
     switch event {
     case .runStarted(let run):
-      fields(
-        ("event", "runStarted"), ("run", run.id), ("runbook", run.runbook), ("title", run.title),
-        ("operator", run.operator), ("machine", run.machine), ("directory", run.directory),
-        ("inventory", run.inventory), ("connection", run.connection.unlessEmpty),
-        ("leavesNotes", run.leavesNotes ? true : nil),
-        ("startsInDirectory", run.startsInDirectory ? true : nil), ("limit", run.limit.unlessEmpty),
-        ("place", run.place), ("listedName", run.listedName), ("startKey", run.startKey))
+      fields(("event", "runStarted"))
+      fields(of: run)
     case .ownerTook(let epoch, let process, let name, let only, let isStandby):
       fields(
         ("event", "ownerTook"), ("epoch", epoch), ("process", process), ("operator", name),
@@ -342,6 +330,7 @@ extension JSONWriter {
     case .adopted(let adoption):
       fields(("event", "adopted"))
       fields(of: adoption)
+      fields(of: adoption.provenance)
     }
   }
 }

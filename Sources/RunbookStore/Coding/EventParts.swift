@@ -63,7 +63,8 @@ extension StopReason {
   init(_ json: Fields) throws(EventCodingError) {
     let name: String = try json("reason")
     switch name {
-    case "detached": self = .detached
+    case "detached": self = try json("answered") ?? false ? .answered : .detached
+    case "blackout": self = try .blackout(Blackout(safeguards: json("safeguards"), reason: json("detail")))
     case "inDoubt": self = .inDoubt
     case "waitingForPerson": self = .waitingForPerson
     case "denied": self = .denied
@@ -84,6 +85,10 @@ extension JSONWriter {
   mutating func fields(of reason: StopReason) {
     switch reason {
     case .detached: fields(("reason", "detached"))
+    // An older version reads it as detached.
+    case .answered: fields(("reason", "detached"), ("answered", true))
+    case .blackout(let blackout):
+      fields(("reason", "blackout"), ("safeguards", blackout.safeguards), ("detail", blackout.reason))
     case .inDoubt: fields(("reason", "inDoubt"))
     case .waitingForPerson: fields(("reason", "waitingForPerson"))
     case .denied: fields(("reason", "denied"))
@@ -306,6 +311,7 @@ extension Adoption {
       renamed: Dictionary(names.map { ($0.old, $0.new) }) { $1 }, opened: json("opened"),
       rerun: rerun.map(\.task), inventory: json("inventory"), by: json("by"))
     reconcilesHosts = try json("reconcilesHosts") ?? false
+    provenance = try Provenance(json)
   }
 
   private static func decode<Value: Decodable>(

@@ -29,7 +29,7 @@ import RunbookReport
     }
     let answer = try RunControl.Answer(
       task: body.required("task"), isYes: word == "yes", comment: comment,
-      value: body.string("value"), resumes: body.flag("resume"))
+      value: body.string("value"), resumes: body["resume"] == nil ? nil : body.flag("resume"))
     let outcome = try await control.answer(
       answer, on: visit.parameter("run"), seen: body.required("seen"), by: visit.guest)
     return try await response(to: outcome, visit)
@@ -53,7 +53,7 @@ import RunbookReport
     if RunDecision(name: name, task: nil, options: [], without: [""]) != nil {
       fields.insert("without")
     }
-    if !Safeguard.overridable(by: name).isEmpty { fields.insert("override") }
+    if !Safeguard.overridable(by: name).isEmpty { fields.formUnion(["override", "secrets"]) }
     let body = try JSONBody(visit, fields: fields)
     let options = try Set(possible.filter { try body.flag($0.rawValue) })
     let seen = try body.required("seen")
@@ -66,7 +66,8 @@ import RunbookReport
         without: body.strings("without"))
     else { throw RunControl.Refusal.notAvailable }
     let outcome = try await control.decide(
-      decision, overriding: body.overrides(of: name), on: visit.parameter("run"), seen: seen,
+      decision, overriding: body.overrides(of: name), secrets: body.scalars("secrets"),
+      on: visit.parameter("run"), seen: seen,
       by: visit.guest)
     return try await response(to: outcome, visit)
   }

@@ -19,7 +19,8 @@ struct RunResource: Encodable {
     let reader = RunPage.Reader(guest, of: state, language: .en)
     row = RunRow(run)
     details = Details(
-      listedName: state.listedName,
+      commit: state.description?.provenance?.commit,
+      modified: state.description?.provenance?.isModified,
       revision: Revision(run, state).description,
       questions: run.isOver ? [] : Question.all(in: state, for: reader),
       proposal: run.isOver || state.question == nil ? nil : Proposed(state),
@@ -50,7 +51,8 @@ struct RunResource: Encodable {
   private static let mostFailures: Int = 100
 
   private struct Details: Encodable {
-    let listedName: String
+    let commit: String?
+    let modified: Bool?
     let revision: String
     let questions: [Question]
     let proposal: Proposed?

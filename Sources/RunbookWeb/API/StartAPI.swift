@@ -19,12 +19,17 @@ import RunbookReport
   private func list(_ visit: Visit) throws -> Response {
     try Paging(visit).page(of: launcher.names(for: visit.guest, role: .view)) { name in
       let (directory, file) = try RunbookDirectory.find(name, in: launcher.runbooks.path)
-      return RunbookListing(name, file, try directory.compile(file))
+      var listing = RunbookListing(name, file, try directory.compile(file))
+      listing.environments =
+        launcher.identities(of: name, for: visit.guest, role: .view).compactMap(\.environment)
+        .unlessEmpty
+      return listing
     }
   }
 
   private func preview(_ visit: Visit) async throws -> Response {
-    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit", "override"])
+    let body = try JSONBody(
+      visit, fields: ["runbook", "environment", "inputs", "secrets", "limit", "override"])
     let asked = try request(body, visit)
     let preview = try await launcher.forecast(asked, asJSON: true)
     let done = preview.program
@@ -40,7 +45,8 @@ import RunbookReport
     guard (1...255).contains(key.count) else {
       throw JSONBody.invalid("`Idempotency-Key` must have 1 to 255 characters.")
     }
-    let body = try JSONBody(visit, fields: ["runbook", "inputs", "limit", "override", "digest"])
+    let body = try JSONBody(
+      visit, fields: ["runbook", "environment", "inputs", "secrets", "limit", "override", "digest"])
     let digest = try body.string("digest").map { text in
       guard let digest = PreviewDigest(argument: text) else {
         throw JSONBody.invalid("`digest` must be the one that `/plans` has returned.")
@@ -54,9 +60,10 @@ import RunbookReport
   /// alert is the key.
   private func alert(_ visit: Visit) async throws -> Response {
     var inputs: [String: String] = [:]
-    for (field, value) in visit.query where !["runbook", "limit"].contains(field) {
+    for (field, value) in visit.query where !["runbook", "environment", "limit"].contains(field) {
       guard field.hasPrefix("input.") else {
-        throw JSONBody.invalid("Unknown parameter; expected runbook, limit or input.NAME.")
+        throw JSONBody.invalid(
+          "Unknown parameter; expected runbook, environment, limit or input.NAME.")
       }
       inputs[String(field.trimmingPrefix("input."))] = value
     }
@@ -64,7 +71,8 @@ import RunbookReport
       throw JSONBody.invalid("The parameter `runbook` is required.")
     }
     let request = try launcher.request(
-      for: name, inputs: inputs, limit: limit(visit.query["limit"]), by: visit.guest)
+      for: RunIdentity(name, in: visit.query["environment"]), inputs: inputs,
+      limit: limit(visit.query["limit"]), by: visit.guest)
     guard let episode = try AlertGroup(JSONBody(visit, fields: nil)).episode else {
       return Response(status: .noContent)
     }
@@ -85,7 +93,8 @@ import RunbookReport
 
   private func request(_ body: JSONBody, _ visit: Visit) throws -> RunLauncher.Request {
     try launcher.request(
-      for: body.required("runbook"), inputs: body.scalars("inputs"),
+      for: RunIdentity(body.required("runbook"), in: body.string("environment")),
+      inputs: body.scalars("inputs"), secrets: body.scalars("secrets"),
       limit: limit(body.string("limit")), overriding: body.overrides(of: "run"), by: visit.guest)
   }
 

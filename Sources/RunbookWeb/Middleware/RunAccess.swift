@@ -16,7 +16,7 @@ struct RunAccess: RouterMiddleware {
   ) async throws -> Response {
     let name = try context.parameter("run")
     if RunID.isValid(name), let run = try await summary(of: name),
-      try await maySee(run, context.guest)
+      context.guest.sees(run)
     {
       return try await next(request, context)
     }
@@ -24,12 +24,6 @@ struct RunAccess: RouterMiddleware {
     else { throw JournalError.noSuchRun(name, suggestions: []) }
     let path: [String] = ["run", run.id] + context.path.dropFirst(2)
     return .redirect(to: Markup.address(path, query: context.query))
-  }
-
-  private func maySee(_ run: RunSummary, _ guest: Invitations.Guest) async throws -> Bool {
-    if guest.rights.seesEverything { return true }
-    return guest.rights.has(
-      .view, for: try await runs.store.description(of: run.id)?.listedName ?? run.runbook)
   }
 
   private func summary(of id: String) async throws(JournalError) -> RunSummary? {
@@ -44,6 +38,6 @@ struct RunAccess: RouterMiddleware {
     -> RunSummary?
   {
     if guest.rights.seesEverything { return try await runs.store.find(name) }
-    return try await runs.index.runs(visibleTo: guest).first { $0.summary.runbook == name }?.summary
+    return try await runs.index.runs(visibleTo: guest).map(\.summary).latest(of: name)
   }
 }

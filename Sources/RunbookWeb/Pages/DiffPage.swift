@@ -8,10 +8,10 @@ enum DiffPage {
   }
 
   static func body(_ diff: Program, of run: String, _ words: ReportWords) -> Markup {
-    let text = ColouredText(String(decoding: diff.output, as: UTF8.self) + diff.errors).markup
+    let table = ForecastView(program: diff, words: words).markup
     return """
       <div class="heading"><p><a href="\(Markup.address("run", run))">← \(words("Back to the run", "Retour à l'exécution"))</a></p>\
-      </div>\(Markup.panel(title(words), "<pre>\(text)</pre>"))
+      </div>\(Markup.panel(title(words), table))
       """
   }
 }

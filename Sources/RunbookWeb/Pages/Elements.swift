@@ -24,6 +24,15 @@ extension Markup {
     """
   }
 
+  static func badge(_ run: RunSummary, _ words: ReportWords) -> Markup {
+    "<span class=\"badge \(run.shown.glyph.tone.name)\">\(run.shown.glyph.markup) \(words.plainStatus(run))</span>"
+  }
+
+  /// A tag to put after a runbook's name.
+  static func environment(_ name: String?) -> Markup? {
+    name.map { " <span class=\"environment\">\($0)</span>" }
+  }
+
   static func hidden(_ name: String, _ value: String) -> Markup {
     "<input type=\"hidden\" name=\"\(name)\" value=\"\(value)\">"
   }
@@ -67,6 +76,11 @@ extension ShownState {
 }
 
 extension ReportWords {
+  func name(of attempt: Attempt) -> String {
+    (attempt.purpose == .rollback
+      ? self("rollback", "retour arrière") : self("attempt", "tentative")) + " \(attempt.number)"
+  }
+
   /// A run's status without the sign and the capitals that it has in a report.
   func plainStatus(_ run: RunSummary) -> String {
     let text = status(run).drop { $0 != " " }.dropFirst()

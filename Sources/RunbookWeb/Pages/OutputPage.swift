@@ -82,9 +82,7 @@ struct OutputPage {
         let other = Place(run: place.run, task: id, key: key, stream: stream)
         guard size > 0 || other == place else { return nil }
         let name =
-          (attempt.attempt.purpose == .rollback
-            ? words("rollback", "retour arrière") : words("attempt", "tentative"))
-          + " \(attempt.attempt.number), "
+          words.name(of: attempt.attempt) + ", "
           + (stream == .output
             ? words("standard output", "sortie standard")
             : words("standard error", "erreur standard"))

@@ -13,6 +13,9 @@ struct PageFrame {
   var signOut: SignOut = .impossible
   /// The viewer's CSRF token.
   var token: String = ""
+  var hasSchedules: Bool = false
+  /// About the service as a whole.
+  var warning: String?
   /// The viewer's name; empty if not authenticated.
   var person = ""
   var language: ReportWords.Language
@@ -39,6 +42,8 @@ struct PageFrame {
     let live: Markup? = stream.map {
       " data-stream=\"\($0.address)\" data-event=\"\($0.event)\""
     }
+    let schedules: Markup? = hasSchedules ? "<a href=\"\(Markup.address("schedules"))\">\(SchedulesPage.title(words))</a>" : nil
+    let alert: Markup? = warning.map { .alert(words("The configuration has a mistake", "La configuration contient une erreur"), $0) }
     let lost = words("As of %, reconnecting …", "État de %, nouvel essai …")
     let ignored = words(
       "Your click was ignored, because the button had just appeared or changed. Check the page and click again.",
@@ -55,11 +60,11 @@ struct PageFrame {
       <body data-name="\(title)" data-now="\(now.milliseconds)" data-asof="\(clock.time(now))" \
       data-lost="\(lost)" data-ignored="\(ignored)"\(live)>
       <header><a class="brand" href="\(Markup.address())">Reprise</a>
-      <a href="\(Markup.address())">\(words.runs)</a><span class="person">\(person)</span>\(signOutControl(words))
+      <a href="\(Markup.address())">\(words.runs)</a>\(schedules)<span class="person">\(person)</span>\(signOutControl(words))
       <a lang="\(other.rawValue)" href="\(Markup.address("language", other.rawValue, query: [("back", place)]))">\
       \(other == .en ? "English" : "Français")</a></header>
       <div id="link" role="status"></div>
-      <main>\(body)</main>
+      <main>\(alert)\(body)</main>
       <div id="ignored" role="alert"></div>
       </body></html>
 

@@ -4,12 +4,14 @@ import RunbookReport
 
 /// Says why a decision or a start came to nothing, in the words of the command that refused it.
 enum RefusalPage {
-  static func body(_ reason: String, back: String, language: ReportWords.Language) -> Markup {
+  static func body(
+    _ reason: String, back: String, offer: Markup = "", language: ReportWords.Language
+  ) -> Markup {
     let words = ReportWords(language)
     return """
       <article class="card confirmation attention"><h1>\(title(language))</h1>
       <pre role="alert">\(reason)</pre>
-      <div class="buttons"><a class="button" href="\(back)">\(words("Back", "Retour"))</a></div></article>
+      <div class="buttons">\(offer)<a class="button" href="\(back)">\(words("Back", "Retour"))</a></div></article>
       """
   }
 
@@ -38,10 +40,33 @@ enum RefusalPage {
 }
 
 extension Visit {
-  func page(refusing reason: String, back: String) -> Response {
+  /// Offers to send the same form again, with the override.
+  func page(refusing blackout: Blackout, mayOverride: Bool, run: String) -> Response {
+    guard mayOverride else {
+      return page(refusing: blackout.refusal, back: Markup.address("run", run))
+    }
+    var fields = form.filter { !SecretFields.isField($0.key) }
+    let names = blackout.safeguards.map(\.rawValue)
+    fields["override"] = (names + [form["override"]].compactMap(\.self)).joined(separator: ",")
+    let offer: Markup = """
+      <form method="post">\(fields.sorted { $0.key < $1.key }.map(Markup.hidden))\
+      \(SecretFields(ids: SecretFields.read(form).keys.sorted(), isRequired: true, words: words).markup)\
+      <button class="danger primary">\(words("Override", "Passer outre"))\(words.colon) \(names.joined(separator: ", "))</button></form>
+      """
+    return page(refusing: blackout.reason, back: Markup.address("run", run), offer: offer)
+  }
+
+  func page(refusing reason: String, back: String, offer: Markup = "") -> Response {
     var response = page(
-      RefusalPage.body(reason, back: back, language: language), title: RefusalPage.title(language))
+      RefusalPage.body(reason, back: back, offer: offer, language: language),
+      title: RefusalPage.title(language))
     response.status = .conflict
     return response
+  }
+}
+
+extension Blackout {
+  var refusal: String {
+    "\(reason). To go ahead anyway needs the role `force` and the override \(Words.list(safeguards.map { "`\($0.rawValue)`" }))."
   }
 }

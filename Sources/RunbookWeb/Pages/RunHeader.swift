@@ -18,9 +18,14 @@ enum RunHeader {
       let mark: Markup = tab == current ? " aria-current=\"page\"" : ""
       return "<a href=\"\(address)\"\(mark)>\(name(of: tab, words))</a>"
     }
-    var facts: Markup = "\(state.plan.name) · \(words("run", "exécution")) <code>\(run)</code>"
+    var facts: Markup = "\(state.identity.name) · \(words("run", "exécution")) <code>\(run)</code>"
     if state.hostCount > 0 { facts += " · \(words.count(state.remainingHosts.count, "host"))" }
-    let title = state.plan.title ?? state.plan.name
+    if let provenance = state.description?.provenance {
+      facts +=
+        " · commit <code class=\"\(provenance.isModified ? "attention" : "")\">\(words.text(of: provenance))</code>"
+    }
+    let title: Markup =
+      "\(state.plan.title ?? state.plan.name)\(Markup.environment(state.identity.environment))"
     let heading: Markup =
       current == nil ? "<a class=\"title\" href=\"\(overview)\">\(title)</a>" : "<h1>\(title)</h1>"
     return """

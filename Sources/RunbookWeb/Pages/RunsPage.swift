@@ -13,8 +13,10 @@ struct RunsPage {
   let hasOlder: Bool
   let isFirst: Bool
   let filter: RunFilter
+  let inputs: [String: [RunInput]]
   /// The choices of the filter.
   let runbooks: Set<String>
+  let environments: Set<String>
   let people: Set<String>
   let mayStart: Bool
   let words: ReportWords
@@ -40,6 +42,7 @@ struct RunsPage {
     return """
       <form class="filter" method="get" action="\(Markup.address())">
       \(choice("runbook", words("All runbooks", "Toutes les procédures"), runbooks.sorted()))
+      \(environments.isEmpty ? "" : choice("environment", words("All environments", "Tous les environnements"), environments.sorted()))
       \(choice("state", words("All states", "Tous les états"), RunFilter.pageStates, texts: states))
       \(choice("person", words("Everyone", "Tout le monde"), people.sorted()))
       \(field("host", words("Host", "Hôte")))\(field("input", words("input=value", "paramètre=valeur"), pattern: "[^=]+=.*"))
@@ -90,14 +93,18 @@ struct RunsPage {
   }
 
   private func row(_ run: RunSummary) -> Markup {
+    let given = inputs[run.id] ?? []
+    let values = given.prefix(4).map { input -> Markup in "<code>\(Printable.words(of: input.assignment, width: 60))</code> " }
+    let more: String = given.count > 4 ? "+\(given.count - 4)" : ""
+    let details: Markup = run.notStarted.map { "\($0.reason)" } ?? "\(values)\(more)"
     let end = run.owner == nil ? run.ended ?? run.lastEvent : now
     let length = DurationText.of(end.milliseconds - run.started.milliseconds)
     return """
-      <tr><td><a href="\(Markup.address("run", run.id))"><b>\(run.title ?? run.runbook)</b></a> \
-      <span class="quiet">\(run.title == nil ? "" : run.runbook)</span></td>
-      <td><span class="badge \(run.shown.glyph.tone.name)">\(run.shown.glyph.markup) \(words.plainStatus(run))</span></td>
-      <td class="time">\(ClockText.local.dateAndMinute(run.started))</td><td class="time">\(length)</td><td>\(run.operator)</td>
-      <td class="time">\(run.hostCount == 0 ? "" : "\(run.hostCount)" as String)</td><td><code>\(run.id)</code></td></tr>
+      <tr><td><a href="\(Markup.address("run", run.id))"><b>\(run.title ?? run.identity.name)</b></a>\(Markup.environment(run.environment)) \
+      <span class="quiet">\(run.title == nil ? "" : run.identity.name)</span><div class="quiet details">\(details)</div></td>
+      <td>\(Markup.badge(run, words))</td>
+      <td class="time">\(ClockText.zoned.dateAndMinute(run.started))</td><td class="time">\(run.notStarted == nil ? length : "")</td><td>\(run.operator)</td>
+      <td class="time">\(run.hostCount == 0 ? "" : "\(run.hostCount)" as String)</td><td class="id"><code>\(run.id)</code></td></tr>
       """
   }
 }

@@ -1,6 +1,7 @@
 import RunbookApp
 import RunbookCore
 import RunbookReport
+import RunbookSystem
 
 /// The form that begins a run.
 enum StartPage {
@@ -19,6 +20,29 @@ enum StartPage {
       """
   }
 
+  /// Asks where to run a runbook. Nothing is preselected, so that nobody gets to production by a habit.
+  static func menu(_ choices: [RunIdentity], of name: String, _ words: ReportWords) -> Markup {
+    let rows = choices.map { identity -> Markup in
+      let label = identity.environment ?? words("No environment", "Aucun environnement")
+      return "<li><a href=\"\(address(of: identity, isChosen: true))\"><b>\(label)</b> <span>\(blackout(of: identity)?.reason ?? "")</span></a></li>"
+    }
+    return """
+      <div class="heading"><p><a href="\(Markup.address("start"))">← \(words("All runbooks", "Toutes les procédures"))</a></p>
+      <h1>\(words("Where should \(name) run?", "Où lancer \(name) ?"))</h1></div><ul class="panel catalog">\(rows)</ul>
+      """
+  }
+
+  /// The value of `environment` that chooses none.
+  static let noEnvironment: String = "-"
+
+  private static func address(of identity: RunIdentity, isChosen: Bool) -> String {
+    Markup.address("start", identity.name, query: [("environment", identity.environment ?? (isChosen ? noEnvironment : ""))])
+  }
+
+  private static func blackout(of identity: RunIdentity) -> Blackout? {
+    ServiceConfiguration.current?.content.environment(named: identity.environment)?.blackout(at: SystemClock.wall)
+  }
+
   /// A new nonce for each form, so that submitting a form twice starts only one run.
   static var once: String { String(UInt64.random(in: .min ... .max), radix: 36) }
 
@@ -27,15 +51,16 @@ enum StartPage {
   ///   - preview: for these values; nil if there is none yet.
   ///   - refusal: why the reader's last click has started nothing.
   static func form(
-    _ name: String, _ inputs: GuestInputs, given: [String: String], preview: RunLauncher.Preview?, refusal: String?,
+    _ identity: RunIdentity, _ inputs: GuestInputs, given: [String: String], preview: RunLauncher.Preview?, refusal: String?,
     mayOverride: Bool, language: ReportWords.Language
   ) -> Markup {
     let (plan, words) = (inputs.plan, ReportWords(language))
-    let found = preview.map {
-      ColouredText(String(decoding: $0.program.output, as: UTF8.self) + $0.program.errors).markup
-    }
+    let blackout = blackout(of: identity)
     let note: Markup? = refusal.map { .alert(RefusalPage.title(language), $0) }
-    let offered = mayOverride && given["limit"]?.isEmpty == false ? Safeguard.overridable(by: "run") : []
+      ?? blackout.map { .alert(words("Not open for runs", "Fermé aux exécutions"), $0.refusal) }
+    let ofLimit: [Safeguard] = given["limit"]?.isEmpty == false ? [.skippedGuard, .shortList] : []
+    let offered = mayOverride ? ofLimit + (blackout?.safeguards ?? []) : []
+    let secrets = SecretFields(ids: plan.promptedSecrets, isRequired: preview?.digest != nil, words: words)
     let override = offered.map { safeguard -> Markup in
       """
       <label><input type="checkbox" name="\(safeguard.field)" value="yes"\(given[safeguard.field] == "yes" ? " checked" : "")> \
@@ -43,7 +68,7 @@ enum StartPage {
       """
     }
     let forecast = Markup.panel(
-      words("What it would do", "Ce qu'elle ferait"), found.map { "<pre>\($0)</pre>" } ?? "")
+      words("What it would do", "Ce qu'elle ferait"), preview.map { ForecastView(program: $0.program, words: words).markup } ?? "")
     let run: Markup? = preview?.digest.map {
       """
       \(Markup.hidden("digest", $0.description))\
@@ -52,11 +77,11 @@ enum StartPage {
     }
     return """
       <div class="heading"><p><a href="\(Markup.address("start"))">← \(words("All runbooks", "Toutes les procédures"))</a></p>
-      <h1>\(plan.title ?? name)</h1><p class="quiet">\(plan.documentation)</p></div>\(note)
-      <div class="start"><form method="post" class="panel" action="\(Markup.address("start", name))">
+      <h1>\(plan.title ?? identity.name)\(Markup.environment(identity.environment))</h1><p class="quiet">\(plan.documentation)</p></div>\(note)
+      <div class="start"><form method="post" class="panel" action="\(address(of: identity, isChosen: false))">
       <input type="hidden" name="token" value="\(RunPage.token)">
       <input type="hidden" name="once" value="\(once)">
-      \(InputFields(inputs: inputs, given: given, words: words).markup)
+      \(InputFields(inputs: inputs, given: given, words: words).markup)\(secrets.markup)
       <label class="field"><b>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))</b>
       <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>\(override)
       <div class="buttons"><button name="do" value="plan"\(run == nil ? " class=\"primary\"" : "" as Markup)>\

@@ -2,9 +2,9 @@ import RunbookCore
 import RunbookEngine
 import RunbookReport
 
-/// What the last attempts of a step have printed on all of its hosts, in one log. Those that need attention come first.
+/// What the attempts and rollbacks of a step have printed on all of its hosts, in one log. Those that need attention come first.
 struct StepLogPage {
-  private static let mostTasks: Int = 500
+  private static let mostStreams: Int = 1000
   /// Shared equally. Of a stream with more than its share, the end is shown.
   private static let mostBytes: Int = 512 << 10
   private static let mostLines: Int = 10_000
@@ -20,13 +20,14 @@ struct StepLogPage {
     let (state, words) = (view.state, view.words)
     let byState = Dictionary(grouping: view.picture(of: step.path)?.tasks ?? []) { state.shown($0) }
     let tasks = ShownState.byUrgency.flatMap { byState[$0] ?? [] }.filter { !$0.attempts.isEmpty }
-    let streams = tasks.prefix(Self.mostTasks).flatMap { task in
-      OutputStream.allCases.compactMap { stream in
-        task.attempts.last.flatMap { key in
+    let all = tasks.flatMap { task in
+      task.attempts.flatMap { key in
+        OutputStream.allCases.compactMap { stream in
           state.attempts[key].map { (task: task, key: key, stream: stream, end: $0[stream]) }
         }
       }
     }.filter { $0.end.kept > 0 }
+    let streams = all.prefix(Self.mostStreams)
     let share = Self.mostBytes / max(streams.count, 1)
     // All at once: one after the other, each read would wait for all other work on the store.
     let readings = streams.map { [run = view.run] _, key, stream, end in
@@ -36,7 +37,10 @@ struct StepLogPage {
     for ((task, key, stream, end), reading) in zip(streams, readings) {
       var bytes: [UInt8] = []
       for case .bytes(let piece, _) in try await reading.value { bytes += piece }
-      let name = state.hostName(task.id)
+      let attempt =
+        task.attempts.count > 1
+        ? state.attempts[key].map { " · " + words.name(of: $0.attempt) } : nil
+      let name = state.hostName(task.id) + (attempt ?? "")
       let place = OutputPage.Place(run: view.run, task: task.id, key: key, stream: stream)
       var printed = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).dropLast(
         bytes.last == 0x0A ? 1 : 0
@@ -52,7 +56,7 @@ struct StepLogPage {
       let prefix: Markup = "<span class=\"\(tone)\">\(name) |</span> "
       lines += printed.map { "\(prefix)\($0)\n" }
     }
-    if case let rest = tasks.count - Self.mostTasks, rest > 0 {
+    if case let rest = all.count - streams.count, rest > 0 {
       lines.append("\(words("and \(rest) more", "et \(rest) autres"))\n")
     }
   }

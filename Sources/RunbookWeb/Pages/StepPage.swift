@@ -15,7 +15,7 @@ enum StepPage {
       words("Details", "Détails"),
     ]
     let table: Markup? = rows.isEmpty ? nil : .table(headings, rows, class: "stacked")
-    let log: Markup? = picture.tasks.count { !$0.attempts.isEmpty } > 1 ? " · \(view.logLink(path))" : nil
+    let log: Markup? = picture.tasks.reduce(0) { $0 + $1.attempts.count } > 1 ? " · \(view.logLink(path))" : nil
     let documentation: Markup? = step.documentation.isEmpty ? nil : "<p>\(step.documentation)</p>"
     return """
       \(RunHeader.markup(state, current: nil, words))

@@ -19,7 +19,9 @@ import RunbookSystem
 
   /// The latest 1,000, and the open ones before those.
   private func list(_ visit: Visit) async throws -> Response {
-    let all = try await runs.index.runs(visibleTo: visit.guest)
+    let all = try await runs.index.runs(visibleTo: visit.guest).filter {
+      $0.summary.notStarted == nil
+    }
     let listed = all.prefix(1000) + all.dropFirst(1000).filter(\.summary.isOpen)
     return try await jsonLines(runs.index.detailed(listed).map { RunRow($0).json })
   }

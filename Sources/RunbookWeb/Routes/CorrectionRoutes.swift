@@ -19,8 +19,8 @@ import RunbookReport
     let view = try await runs.facts(of: visit.parameter("run")).view(for: visit)
     try visit.require(InputCorrection.roles, on: view.state)
     let given = InputFields.values(of: view.state, onlyGiven: false).merging(visit.form) { $1 }
-    let inputs = GuestInputs(
-      view.state.plan, name: view.state.listedName, rights: visit.guest.rights)
+    let inputs = try GuestInputs(
+      view.state.plan, view.state.identity, for: visit.guest, run: view.state)
     let fields = InputFields(
       inputs: inputs, given: given, words: visit.words, hidden: view.state.hiddenInputs)
     let page = CorrectionPage(
@@ -56,7 +56,7 @@ import RunbookReport
           "Ce ne sont pas les changements que vous aviez vus, ou un choix manque.")
         return try await form(visit, correction: correction, refusal: text)
       }
-      try await control.apply(correction, by: visit.guest)
+      try await control.apply(correction, secrets: SecretFields.read(visit.form), by: visit.guest)
       return .redirect(to: Markup.address("run", id))
     } catch RunControl.Refusal.notAvailable, RunControl.Refusal.stale {
       return .redirect(to: Markup.address("run", id, query: [("note", "stale")]))

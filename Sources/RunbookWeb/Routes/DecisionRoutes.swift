@@ -6,6 +6,7 @@ import RunbookReport
 
 /// The forms with which a guest decides about a run.
 @MainActor struct DecisionRoutes {
+  let runs: RunCache
   let control: RunControl
 
   func register(on routes: RouterGroup<Visit>) {
@@ -24,7 +25,7 @@ import RunbookReport
       }
       let answer = RunControl.Answer(
         task: task, isYes: word == "yes", comment: form["comment"], value: form["value"],
-        resumes: form["resume"] == "yes")
+        resumes: form["resume"] == "yes" ? true : form["may_resume"].map { _ in false })
       return try await control.answer(answer, on: run, seen: form["seen"], by: visit.guest)
     }
   }
@@ -51,7 +52,9 @@ import RunbookReport
     }
     let overrides = try Safeguard.all(in: form)
     return try await redirect(visit, askingAgainAt: decision) {
-      try await control.decide(decision, overriding: overrides, on: $0, seen: seen, by: visit.guest)
+      try await control.decide(
+        decision, overriding: overrides, secrets: SecretFields.read(form), on: $0, seen: seen,
+        by: visit.guest)
     }
   }
 
@@ -76,6 +79,11 @@ import RunbookReport
         }
         note = "reworded"
       case .lacks: throw refusal
+      case .blackout(let blackout):
+        return visit.page(
+          refusing: blackout,
+          mayOverride: try await visit.guest.roles(on: runs.facts(of: run).state).contains(.force),
+          run: run)
       case .forbiddenPath: note = "path"
       case .beingTakenOver: note = "takeover"
       case .notAsked: note = "answered"

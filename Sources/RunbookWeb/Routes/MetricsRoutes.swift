@@ -1,5 +1,7 @@
 import Hummingbird
+import RunbookApp
 import RunbookCore
+import RunbookSystem
 
 /// Metrics in the Prometheus text format.
 @MainActor struct MetricsRoutes {
@@ -10,10 +12,64 @@ import RunbookCore
   }
 
   private func scrape(_ visit: Visit) async throws -> Response {
-    .text(metrics(of: try await runs.index.detailed(runs.index.runs(visibleTo: visit.guest))))
+    let all = try await runs.index.detailed(runs.index.runs(visibleTo: visit.guest))
+    return try await .text(
+      byPlainName(all.filter { $0.notStarted == nil }) + byIdentity(all, visit.schedules)
+        + service(visit.schedules))
   }
 
-  private func metrics(of runs: [RunSummary]) -> String {
+  /// What has never succeeded or been refused has a 0, since no alert fires for a series that is absent.
+  private func byIdentity(_ runs: [RunSummary], _ schedules: [Schedule]) -> String {
+    var (counts, successes, notStarted, lastNotStarted) = (
+      [String: Int](), [String: Int](), [String: Int](), [String: Int]()
+    )
+    var groups = Dictionary(grouping: runs, by: \.identity)
+    for schedule in schedules { groups[schedule.identity, default: []] += [] }
+    for (identity, runs) in groups {
+      let labels = labels(of: identity)
+      for (state, same) in Dictionary(grouping: runs.filter { $0.notStarted == nil }, by: \.shown) {
+        counts[labels + "," + label("state", state.rawValue)] = same.count
+      }
+      successes[labels] = lastEnd(of: runs.filter { $0.state == .ended(.succeeded) })
+      for kind in NotStarted.Kind.allCases {
+        let (series, records) = (
+          labels + "," + label("reason", kind.rawValue), runs.filter { $0.notStarted?.kind == kind }
+        )
+        (notStarted[series], lastNotStarted[series]) = (records.count, lastEnd(of: records))
+      }
+    }
+    return [
+      gauge("reprise_runs_by_environment", counts),
+      gauge("reprise_last_success_by_environment_timestamp_seconds", successes),
+      gauge("reprise_not_started", notStarted),
+      gauge("reprise_last_not_started_timestamp_seconds", lastNotStarted),
+    ].joined()
+  }
+
+  private func service(_ schedules: [Schedule]) async throws -> String {
+    var (next, paused) = ([String: Int](), [String: Int]())
+    for schedule in schedules {
+      let labels = label("schedule", schedule.name) + "," + labels(of: schedule.identity)
+      next[labels] = schedule.next(after: SystemClock.wall).milliseconds / 1000
+      paused[labels] =
+        try await ScheduleBook(of: schedule, in: runs.store).pausedBy() == nil ? 0 : 1
+    }
+    let isValid = ServiceConfiguration.current?.problem == nil
+    return gauge("reprise_schedule_next_timestamp_seconds", next)
+      + gauge("reprise_schedule_paused", paused)
+      + "# TYPE reprise_configuration_valid gauge\nreprise_configuration_valid \(isValid ? 1 : 0)\n"
+  }
+
+  private func lastEnd(of runs: [RunSummary]) -> Int {
+    (runs.compactMap(\.ended).max()?.milliseconds ?? 0) / 1000
+  }
+
+  private func labels(of identity: RunIdentity) -> String {
+    label("runbook", identity.name) + "," + label("environment", identity.environment ?? "")
+  }
+
+  /// The series of the first release, which merge environments and directories.
+  private func byPlainName(_ runs: [RunSummary]) -> String {
     var counts: [String: Int] = [:]
     var lastSuccess: [String: Int] = [:]
     for run in runs {

@@ -23,7 +23,7 @@ import RunbookReport
   private func page(_ visit: Visit) async throws -> Response {
     let state = try await runs.facts(of: visit.parameter("run")).state
     let query = visit.query
-    let output = try select(query, in: state)
+    let output = try select(query, in: state, prefersAction: true)
     let isNewSearch = query["found"].map { $0 != query["find"] } ?? false
     let page = try await output.page(
       at: isNewSearch ? "" : query["at"] ?? "", find: query["find"] ?? "",
@@ -43,11 +43,16 @@ import RunbookReport
   }
 
   /// The stream that the query names; by default the more informative one of the last attempt.
-  private func select(_ query: [String: String], in state: RunState) throws -> PrintedOutput {
+  private func select(_ query: [String: String], in state: RunState, prefersAction: Bool = false)
+    throws -> PrintedOutput
+  {
     guard let task = state.tasks.values.first(where: { $0.id.description == query["task"] }) else {
       throw HTTPError(.notFound, message: "The run has no such task.")
     }
-    guard let key = query["attempt"] ?? task.attempts.last, task.attempts.contains(key),
+    // After a rollback that went well, the reader wants to know what was undone, and why.
+    let action =
+      prefersAction && task.isUndoneWell ? state.lastForwardAttempt(of: task)?.attempt.key : nil
+    guard let key = query["attempt"] ?? action ?? task.attempts.last, task.attempts.contains(key),
       let attempt = state.attempts[key]
     else { throw HTTPError(.notFound, message: "This task has not started yet.") }
     let usual: OutputStream =

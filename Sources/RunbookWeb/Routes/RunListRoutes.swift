@@ -7,6 +7,7 @@ import RunbookSystem
 @MainActor struct RunListRoutes {
   let runs: RunCache
   let launcher: RunLauncher
+  let inputs: ListedInputs
 
   func register(on routes: RouterGroup<Visit>) {
     routes.get { try await list($1) }
@@ -33,7 +34,9 @@ import RunbookSystem
       open: index.detailed(open.prefix(most)), hasMoreOpen: open.count > most,
       others: index.detailed(others.prefix(most)), hasOlder: others.count > most,
       isFirst: visit.query["after"] == nil, filter: filter,
-      runbooks: all.reduce(into: []) { $0.insert($1.summary.runbook) },
+      inputs: inputs.of((open + others).map(\.summary)),
+      runbooks: all.reduce(into: []) { $0.insert($1.summary.identity.name) },
+      environments: Set(all.compactMap(\.summary.environment)),
       people: all.reduce(into: []) { $0.insert($1.summary.operator) },
       mayStart: !launcher.names(for: visit.guest, role: .start).isEmpty, words: visit.words,
       now: SystemClock().now())

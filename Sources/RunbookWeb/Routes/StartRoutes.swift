@@ -14,7 +14,7 @@ import RunbookSystem
     routes.get("start") { try await list($1) }
     // A proxy may decode the slash in `patroni%2Fdiagnose`.
     for path: RouterPath in ["start/:runbook", "start/:runbook/:nested"] {
-      routes.get(path) { try await form($1, given: earlierValues($1)) }
+      routes.get(path) { try await open($1) }
       routes.post(path) { try await submit($1) }
     }
   }
@@ -27,12 +27,24 @@ import RunbookSystem
     return visit.page(StartPage.list(all, language: visit.language), title: visit.words.runs)
   }
 
+  private func open(_ visit: Visit) async throws -> Response {
+    let choices = launcher.identities(of: name(visit), for: visit.guest, role: .start)
+    if visit.query["environment"] == nil, visit.query["from"] == nil,
+      choices.contains(where: { $0.environment != nil }),
+      launcher.runbooks.startableNames.contains(name(visit))
+    {
+      return visit.page(StartPage.menu(choices, of: name(visit), visit.words), title: name(visit))
+    }
+    return try await form(visit, given: earlierValues(visit))
+  }
+
   /// For "Run again": the fields as the run `from` had them.
   private func earlierValues(_ visit: Visit) async throws -> [String: String] {
     guard let id = visit.query["from"] else { return [:] }
-    _ = try launcher.inputs(of: name(visit), for: visit.guest)
+    _ = try launcher.inputs(of: identity(visit), for: visit.guest)
     guard RunID.isValid(id), let description = try await runs.store.description(of: id),
-      description.listedName ?? description.runbook == name(visit)
+      description.identity == identity(visit),
+      try await visit.guest.sees(runs.store.summary(of: id))
     else { throw JournalError.noSuchRun(id, suggestions: []) }
     let fields = InputFields.values(of: try await runs.store.state(of: id), onlyGiven: true)
     return fields.merging(["limit": description.limit.joined(separator: ",")]) { $1 }
@@ -43,20 +55,21 @@ import RunbookSystem
     _ visit: Visit, given: [String: String], preview: RunLauncher.Preview? = nil,
     refusal: String? = nil
   ) throws -> Response {
-    let inputs = try launcher.inputs(of: name(visit), for: visit.guest)
+    let inputs = try launcher.inputs(of: identity(visit), for: visit.guest)
     let body = StartPage.form(
-      name(visit), inputs, given: given, preview: preview, refusal: refusal,
-      mayOverride: visit.guest.rights.has(.force, for: name(visit)), language: visit.language)
+      identity(visit), inputs, given: given, preview: preview, refusal: refusal,
+      mayOverride: visit.guest.rights.has(.force, for: identity(visit)), language: visit.language)
     var response = visit.page(visit.personalized(body), title: inputs.plan.title ?? name(visit))
     if refusal != nil { response.status = .conflict }
     return response
   }
 
   private func submit(_ visit: Visit) async throws -> Response {
-    let plan = try launcher.inputs(of: name(visit), for: visit.guest).plan
+    let plan = try launcher.inputs(of: identity(visit), for: visit.guest).plan
     do {
       let request = try launcher.request(
-        for: name(visit), inputs: InputFields.read(visit.form, plan), limit: visit.form["limit"],
+        for: identity(visit), inputs: InputFields.read(visit.form, plan),
+        secrets: SecretFields.read(visit.form), limit: visit.form["limit"],
         overriding: Safeguard.overridable(by: "run").filter { visit.form[$0.field] == "yes" },
         by: visit.guest)
       guard visit.form["do"] == "run" else {
@@ -66,6 +79,8 @@ import RunbookSystem
       return try await start(request, visit)
     } catch let refusal as RunLauncher.Refusal where refusal.kind != .busy {
       return try form(visit, given: visit.form, refusal: refusal.reason)
+    } catch RunControl.Refusal.blackout(let blackout) {
+      return try form(visit, given: visit.form, refusal: blackout.refusal)
     }
   }
 
@@ -91,6 +106,12 @@ import RunbookSystem
       return try await form(
         visit, given: visit.form, preview: launcher.forecast(request, asJSON: false), refusal: text)
     }
+  }
+
+  private func identity(_ visit: Visit) -> RunIdentity {
+    RunIdentity(
+      name(visit),
+      in: visit.query["environment"].flatMap { $0 == StartPage.noEnvironment ? nil : $0 })
   }
 
   private func name(_ visit: Visit) -> String { visit.path.dropFirst().joined(separator: "/") }

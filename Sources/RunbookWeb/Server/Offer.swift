@@ -3,7 +3,7 @@ import RunbookApp
 
 /// Tells each request which runbooks the site offers, so that no button leads to another.
 struct Offer: RouterMiddleware {
-  let runbooks: [RunbookPattern]
+  let runbooks: Offering
 
   func handle(
     _ request: Request, context: WebContext, next: (Request, WebContext) async throws -> Response

@@ -87,6 +87,7 @@ struct RequestFailure {
     case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")
     case .expired: (.conflict, "notAsked", "The time to answer that question has ended.")
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
+    case .blackout(let blackout): (.conflict, "blackout", blackout.refusal)
     case .lacks(let role): (.forbidden, "forbidden", role.lack)
     case .laterRuns(let ids):
       (

@@ -25,14 +25,19 @@ struct Visit: ChildRequestContext {
   var language: ReportWords.Language { parent.language }
   var words: ReportWords { ReportWords(language) }
 
+  /// Those that the guest may see.
+  var schedules: [Schedule] {
+    (ServiceConfiguration.current?.content.schedules ?? []).filter { !guest.roles(on: $0).isEmpty }
+  }
+
   func reader(of run: RunState) -> RunPage.Reader {
     RunPage.Reader(
       guest, of: run, language: language,
-      isOffered: parent.offered.contains { $0.matches(run.listedName) })
+      isOffered: parent.offered?.contains(run.identity) == true)
   }
 
   func require(_ roles: [Role], on run: RunState) throws {
-    let granted = guest.rights.roles(on: run)
+    let granted = guest.roles(on: run)
     if let role = roles.first(where: { !granted.contains($0) }) {
       throw RunControl.Refusal.lacks(role)
     }
@@ -47,12 +52,14 @@ struct Visit: ChildRequestContext {
   ///
   /// - Parameter stream: the URL of live updates, and the last event that `body` reflects.
   func page(_ body: Markup, title: String, stream: (String, Int)? = nil) -> Response {
-    var frame = PageFrame(language: language, title: title, now: SystemClock().now(), clock: .local)
+    var frame = PageFrame(language: language, title: title, now: SystemClock().now(), clock: .zoned)
     frame.person = guest.name
     frame.place = Markup.address(path, query: query)
     frame.stream = stream
     frame.signOut = parent.signOut
     frame.token = guest.token
+    frame.hasSchedules = !schedules.isEmpty
+    frame.warning = guest.rights.isFull ? ServiceConfiguration.current?.warning : nil
     return .html(frame.page(body).text)
   }
 

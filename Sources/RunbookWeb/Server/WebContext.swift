@@ -19,7 +19,7 @@ struct WebContext: RequestContext {
   var language: ReportWords.Language = .en
   var guest: Invitations.Guest?
   /// The runbooks that anyone can start here.
-  var offered: [RunbookPattern] = []
+  var offered: Offering?
   /// The guest sent a bearer token. Unlike a cookie, a browser never adds one by itself.
   var hasToken: Bool = false
   var signOut: PageFrame.SignOut = .form

@@ -15,12 +15,12 @@ struct RunFilter {
     case api
   }
 
-  static let names: [String] = ["runbook", "state", "person", "host", "input"]
+  static let names: [String] = ["runbook", "environment", "state", "person", "host", "input"]
   static let pageStates: [String] = ["open", "running", "waiting", "failed", "done", "other"]
   private static let apiStates: [String] = [
     "open", "waiting", "running", "interrupted", "stopped", "succeeded", "failed", "cancelled",
     "rolledBack",
-    "rollbackFailed", "closed",
+    "rollbackFailed", "closed", "refused", "missed",
   ]
 
   /// The conditions that are set, by name.
@@ -64,10 +64,16 @@ struct RunFilter {
     for run in runs where person ?? run.summary.operator == run.summary.operator {
       if found.count == count { break }
       if let state, try await !isIn(state, run, index) { continue }
-      // The page offers the plain names.
-      if let runbook, vocabulary == .api || runbook != run.summary.runbook {
-        guard runbook.hasSuffix(run.summary.runbook), try await index.listedName(of: run) == runbook
-        else { continue }
+      // A program that takes the newest run must not get the record of a start that did not happen.
+      if vocabulary == .api, state == nil, run.summary.notStarted != nil { continue }
+      if let environment = fields["environment"], environment != run.summary.environment {
+        continue
+      }
+      // Bookmarks of the page may have a plain name.
+      if let runbook, runbook != run.summary.identity.name,
+        vocabulary == .api || runbook != run.summary.runbook
+      {
+        continue
       }
       if let host, try await !index.binding(of: run).hosts.contains(host) { continue }
       if let input {

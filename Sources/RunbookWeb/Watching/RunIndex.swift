@@ -7,7 +7,6 @@ import RunbookEngine
   /// A run at one `RunMark`. What takes more than its summary is read when it is first needed.
   @MainActor final class Run {
     fileprivate(set) var summary: RunSummary
-    fileprivate var listedName: Part<String> = .unread
     fileprivate var bound: Part<Bound> = .unread
     fileprivate var hiddenInputs: Set<String>?
     fileprivate var detailed: (of: RunSummary, is: RunSummary)?
@@ -47,20 +46,7 @@ import RunbookEngine
   /// Newest first, and as of a moment after the call.
   func runs(visibleTo guest: Invitations.Guest) async throws -> [Run] {
     try await refresh()
-    if guest.rights.seesEverything { return newestFirst }
-    var visible: [Run] = []
-    for run in newestFirst where guest.rights.has(.view, for: try await listedName(of: run)) {
-      visible.append(run)
-    }
-    return visible
-  }
-
-  /// The name under which the run's runbook is listed. `runbook` alone would not tell `diagnose` from
-  /// `patroni/diagnose`.
-  func listedName(of run: Run) async throws -> String {
-    try await part(\.listedName, of: run) { [store] in
-      try await store.description(of: $0.id)?.listedName ?? $0.runbook
-    }
+    return guest.rights.seesEverything ? newestFirst : newestFirst.filter { guest.sees($0.summary) }
   }
 
   /// Every host that the run has had, and its present inputs.

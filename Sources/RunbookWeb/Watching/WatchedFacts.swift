@@ -40,10 +40,10 @@ import RunbookSystem
     let source = try await store.source(of: run)
     state = RunState(plan: source.plan, binding: source.binding)
     liveProgress = LiveProgress(
-      expected: await EarlierRuns.of(summary.runbook, in: store, but: run).lengths)
+      expected: await EarlierRuns.of(summary.identity, in: store, but: run).lengths)
   }
 
-  var title: String { summary.title ?? summary.runbook }
+  var title: String { summary.identity.heading(summary.title) }
 
   /// Reads new events. Concurrent callers wait for the same read.
   func refresh() async throws {
@@ -75,7 +75,7 @@ import RunbookSystem
   private func view(for reader: RunPage.Reader, hasClocks: Bool) -> RunView {
     let context = RunView.Context(
       summary: summary, decisions: decisions.all, timeline: timeline, liveProgress: liveProgress,
-      evidence: evidence, commands: commands, clock: .local, now: clock.now())
+      evidence: evidence, commands: commands, clock: .zoned, now: clock.now())
     return RunView(state, context, for: reader, hasClocks: hasClocks)
   }
 

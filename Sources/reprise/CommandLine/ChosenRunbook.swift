@@ -9,30 +9,43 @@ import RunbookSystem
 struct ChosenRunbook: ParsableArguments {
   @Argument(help: "A runbook name, or a path ending in .runbook.")
   var name: String
+  @OptionGroup var environment: EnvironmentOption
   @OptionGroup var given: InputOptions
   @OptionGroup var limit: LimitOption
   @OptionGroup var override: OverrideOption
-  @OptionGroup var hosts: HostOptions
+  @OptionGroup var givenHosts: HostOptions
   @OptionGroup var place: RunbookOptions
   /// For `reprise serve`: the guest may not override safeguards.
   @Flag(help: .private) var keepApprovals: Bool = false
 
-  /// Compiles the runbook, binds it to its hosts and inputs, and prints any warnings.
+  /// An environment's hosts are reached as the service reaches them.
+  var hosts: HostOptions {
+    environment.name == nil ? givenHosts : givenHosts.completed(by: ServiceConfiguration.current?.connection ?? [])
+  }
+
+  /// - Parameter isRecorded: the caller needs the provenance even without an environment.
+  func compile(isRecorded: Bool) throws(CommandError) -> (placed: EnvironmentOption.Placed, provenance: Provenance?) {
+    let placed = try environment.load(name, in: place.directory, given)
+    let provenance = isRecorded || placed.environment != nil ? Provenance(of: placed.loaded) : nil
+    try placed.environment?.admit(placed.loaded.plan, from: provenance)
+    return (placed, provenance)
+  }
+
+  /// Binds the runbook to its hosts and inputs, and prints any warnings.
   ///
   /// - Throws: mistakes in the runbook, the inventory or the inputs.
-  func load(
-    _ style: Style, onlyAllowed: Bool = false
-  ) throws(CommandError) -> (loaded: RunbookDirectory.Loaded, binding: Binding) {
-    let (directory, path) = try RunbookDirectory.find(name, in: place.directory)
-    let loaded = try directory.load(path)
+  func bind(
+    _ placed: EnvironmentOption.Placed, _ style: Style, onlyAllowed: Bool = false
+  ) throws(CommandError) -> Binding {
+    let loaded = placed.loaded
     let (binding, warnings) = try RunbookDirectory.bind(
-      loaded, inventory: given.inventory, inputs: try given.values(),
+      loaded, inventory: placed.inventory, inputs: placed.inputs,
       onlyAllowed: onlyAllowed)
     if !warnings.isEmpty {
       Output.error.write(DiagnosticRenderer.render(warnings, color: style.isColored) + "\n")
     }
     let limited = try binding.limited(to: limit.words, loaded.plan)
-    guard limited.lost != nil else { return (loaded, limited) }
+    guard limited.lost != nil else { return limited }
     let state = RunState(plan: loaded.plan, binding: limited)
     if keepApprovals, let skipped = LimitedApprovals(state).firstAtRisk {
       throw .usage(
@@ -40,7 +53,7 @@ struct ChosenRunbook: ParsableArguments {
         help: "include the hosts that this question depends on, or start without a limit")
     }
     Output.error.write(LimitText.warning(state).rendered(style))
-    return (loaded, limited)
+    return limited
   }
 
   /// The safeguards that a run overrides from its start.

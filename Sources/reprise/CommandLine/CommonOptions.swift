@@ -12,8 +12,14 @@ struct CommonOptions: ParsableArguments {
     name: .customLong("state"),
     help: ArgumentHelp(
       "Where runs are kept: a directory, or postgres://… for several machines (default: $REPRISE_STATE, "
-        + "else state/ beside runbooks/, else ~/.local/state/reprise-runs).", valueName: "dir"))
+        + "else the configuration's, else state/ beside runbooks/, else ~/.local/state/reprise-runs).", valueName: "dir"))
   var stateOption: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "The service's configuration (default for other commands than serve and standby: $REPRISE_CONFIG, else "
+        + "/etc/reprise/reprise.conf for the account reprise).", valueName: "file"))
+  var config: String?
 
   @Option(help: ArgumentHelp("Colours: auto, always or never.", valueName: "when"))
   var color: ColorChoice = .auto

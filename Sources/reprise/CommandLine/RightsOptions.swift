@@ -38,9 +38,17 @@ struct RightsOptions: ParsableArguments {
       "Allow only this value of an input; may be repeated.", valueName: "name=value"))
   var input: [String] = []
   @Flag(help: "Remove the limit to fixed inputs.") var anyInputs: Bool = false
+  @Option(
+    help: ArgumentHelp(
+      "Allow only this environment and its runs; may be repeated.", valueName: "environment"))
+  var environment: [String] = []
+  @Flag(help: "Remove the limit to named environments.") var allEnvironments: Bool = false
+  @Flag(help: "Allow only the runs that the guest has started.") var ownRuns: Bool = false
+  @Flag(help: "Remove the limit to their own runs.") var allRuns: Bool = false
 
   var limitsSomething: Bool {
     !role.isEmpty || !runbook.isEmpty || !input.isEmpty || allRunbooks || anyInputs
+      || !environment.isEmpty || allEnvironments || ownRuns || allRuns
   }
   var setsRoles: Bool { readOnly || readWrite || !role.isEmpty }
   /// All that the options name.
@@ -66,6 +74,13 @@ struct RightsOptions: ParsableArguments {
       throw ValidationError("use --runbook or --all-runbooks, not both")
     }
     if anyInputs, !input.isEmpty { throw ValidationError("use --input or --any-inputs, not both") }
+    if ownRuns, allRuns { throw ValidationError("use --own-runs or --all-runs, not both") }
+    if allEnvironments, !environment.isEmpty {
+      throw ValidationError("use --environment or --all-environments, not both")
+    }
+    guard environment.allSatisfy(ConfigurationFile.isName) else {
+      throw ValidationError("--environment takes the name of one environment")
+    }
     // `--runbook "$UNSET"` must not mean all runbooks.
     guard listed.count == Set(runbook).count else {
       throw ValidationError("--runbook takes one name from `reprise list`")
@@ -103,6 +118,9 @@ struct RightsOptions: ParsableArguments {
     let merged = Dictionary(granted, uniquingKeysWith: +).sorted {
       $0.key.description < $1.key.description
     }
-    return Rights(merged.map { Rights.Grant($0.value, on: $0.key, inputs: fixed) })
+    var scope = old.grants.first?.scope ?? Rights.Scope()
+    if allEnvironments || !environment.isEmpty { scope.environments = Set(environment) }
+    if ownRuns || allRuns { scope.isOwn = ownRuns }
+    return Rights(merged.map { Rights.Grant($0.value, on: $0.key, inputs: fixed, scope: scope) })
   }
 }

@@ -2,32 +2,45 @@ import ArgumentParser
 import RunbookApp
 import RunbookCore
 
-struct ServiceOptions: ParsableArguments {
-  @Option(
-    help: ArgumentHelp(
-      "Read further options from this file, as lines NAME = VALUE.", valueName: "file"))
-  var config: String?
-}
-
-/// A command that runs as a service, and can take its options from a file.
+/// A command that runs as a service, and can take its options from the configuration.
 protocol ServiceCommand: Command {
-  var service: ServiceOptions { get }
+  static var section: ConfigurationFile.Section.Kind { get }
   @MainActor func serve() async throws -> ExitStatus
 }
 
 extension ServiceCommand {
   @MainActor func execute() async throws -> ExitStatus {
-    guard let path = service.config else { return try await serve() }
-    let options = try ConfigurationFile.options(in: path, for: Self.configuration.commandName ?? "")
+    guard let configuration = ServiceConfiguration.current?.content else {
+      return try await serve()
+    }
     let command: Self
     do {
       // Of two values for an option the later one counts, so the command line wins.
-      command = try Self.parse(options + CommandLine.arguments.dropFirst(2))
+      command = try Self.parse(
+        configuration.file.settings(of: .shared, Self.section).map(\.option)
+          + CommandLine.arguments.dropFirst(2))
     } catch {
       throw CommandError.usage(
-        "\(path): \(Self.message(for: error))",
-        help: "its names are those of `reprise \(Self.configuration.commandName ?? "") --help`")
+        "\(configuration.path): \(Self.message(for: error))", help: Self.help)
     }
     return try await command.serve()
   }
+
+  /// The first of these settings that the command would refuse.
+  static func mistake(among settings: [ConfigurationFile.Setting]) -> ConfigurationFile.Mistake? {
+    func problem(_ settings: [ConfigurationFile.Setting]) -> String? {
+      do {
+        _ = try parse(["--config=-"] + settings.map(\.option))
+        return nil
+      } catch {
+        return message(for: error)
+      }
+    }
+    if settings.isEmpty || problem(settings) == nil { return nil }
+    return settings.lazy.compactMap { setting in
+      problem([setting]).map { setting.mistake($0, help: help) }
+    }.first
+  }
+
+  private static var help: String { "its options are those of `reprise \(section) --help`" }
 }

@@ -15,7 +15,8 @@ struct ApproveCommand: Command {
       reprise approve 7f3c go-ahead --comment "the backup is from 2 o'clock"
 
       If the run has no process, the answer is stored: `reprise resume RUN` continues after an \
-      approval and asks again after a denial.
+      approval and asks again after a denial. A running `reprise serve` or `reprise standby` continues an \
+      approved run by itself, unless an operator has stopped it.
       """)
 
   static let isOutputOnly = false
@@ -79,6 +80,7 @@ struct ApproveCommand: Command {
     switch try await approval.submit(to: summary, in: store, timeout: 30_000) {
     case .delivered:
       write(summary.id, asked.path, texts)
+      _ = try await tellBlackout(summary, store)
       return .done
     case .recorded:
       write(summary.id, asked.path, texts)
@@ -140,10 +142,19 @@ struct ApproveCommand: Command {
       help: "to see its status: `\(common.commands.show(summary.id))`")
   }
 
+  /// Returns true if the answer has come while the run's environment is closed.
+  @MainActor private func tellBlackout(_ run: RunSummary, _ store: any RunStore) async throws -> Bool {
+    guard case .stopped(.blackout(let blackout)) = try await store.summary(of: run.id).state else { return false }
+    let lead = Line("Run \(run.id) does not continue: \(blackout.reason). When it is open:  ")
+    Output.error.write(lead.ending(with: common.commands.resume(try await store.state(of: run.id))).rendered(common.errorStyle))
+    return true
+  }
+
   /// Says how to continue after an answer to a run that no process drives.
   @MainActor private func explainRecorded(
     _ summary: RunSummary, _ store: any RunStore
   ) async throws -> ExitStatus {
+    if try await tellBlackout(summary, store) { return .done }
     if case .stopped(.queued) = try await store.summary(of: summary.id).state {
       (json ? Output.error : .standard).write("A standby will resume run \(summary.id).\n")
       return .done

@@ -80,7 +80,7 @@ struct ArchiveCommand: Command {
     }
     var line = Line()
     line.append((obstacle == nil ? ShownState.done : .toCome).glyph)
-    line.append(" \(run.id) \(run.runbook)", .strong)
+    line.append(" \(run.id) \(run.identity)", .strong)
     line.append(
       "  " + (obstacle.map { "kept: " + reason($0, run) } ?? (dryRun ? "would move" : "moved")))
     Output.standard.write([line].rendered(common.style))

@@ -181,6 +181,7 @@ struct CompletionCommand: Command {
       // Only `new` accepts the word `all`.
       let all = words[0] == "new" ? ["all"] : []
       return (known.groups + all + known.hosts).map { ($0, "") }
+    case "environment": return (ServiceConfiguration.current?.content.environments ?? []).map { ($0.name, "") }
     case "run", "host", "host|group", "step", "step[@host]", "task":
       return (try? await ofRuns(argument)) ?? []
     default: return []
@@ -189,7 +190,7 @@ struct CompletionCommand: Command {
 
   private func ofRuns(_ argument: JSON) async throws -> [Candidate] {
     let store = try await StateLocation.openStore(
-      options["state"] ?? Terminal.environment("REPRISE_STATE") ?? DefaultPlaces.state)
+      StateLocation(given: options["state"]).state)
     let name = argument["valueName"]?.text
     if name == "run" {
       return try await store.runs(limit: 100).filter {
@@ -201,7 +202,7 @@ struct CompletionCommand: Command {
       }.map { run in
         (
           run.id,
-          "\(run.runbook), \(run.word), \(ClockText.local.dateAndMinute(run.started))"
+          "\(run.identity), \(run.word), \(ClockText.local.dateAndMinute(run.started))"
         )
       }
     }

@@ -20,6 +20,8 @@ struct DiffCommand: Command {
 
   @Argument(help: "A run id, id prefix or runbook name.") var run: String?
   @Flag(help: "One JSON object per task (\(Documents.json)).") var json: Bool = false
+  /// For `reprise serve`: print a `ForecastTable`.
+  @Flag(help: .private) var asTable: Bool = false
   @OptionGroup var hosts: HostOptions
   @OptionGroup var common: CommonOptions
 
@@ -46,7 +48,9 @@ struct DiffCommand: Command {
     let text = ForecastText(
       plan: state.plan, binding: state.binding, forecast.items,
       away: forecast.unreachable.map { ($0, $1.reason, $1.remedy) }, isFull: true)
-    if json {
+    if asTable, !forecast.items.isEmpty {
+      Output.standard.write(text.table.json)
+    } else if json {
       for line in text.json { Output.standard.write(line + "\n") }
     } else {
       let nothing = [Line("Run \(state.runID) has no `write` or `upload` left.")]

@@ -24,11 +24,20 @@ struct DoctorCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    var findings = MachineHealth.findings + [runbooks]
+    var findings = MachineHealth.findings + [runbooks] + service
     findings += await StateHealth(common.location, notedHead: head?.hash).findings
     for finding in findings { write(finding) }
     if findings.contains(where: { $0.area == .state && $0.grade == .bad }) { return .state }
     return findings.contains { $0.grade == .bad } ? .failed : .done
+  }
+
+  private var service: [Finding] {
+    guard let current = ServiceConfiguration.current else { return [] }
+    let content = current.content
+    let problems = current.warning.map { [$0] } ?? content.warnings(for: RunbookDirectory(path: DefaultPlaces.runbooks))
+    let counts = Words.count(content.environments.count, "environment") + " and " + Words.count(content.schedules.count, "schedule")
+    return problems.map { Finding(area: .config, grade: .bad, text: $0) }.unlessEmpty
+      ?? [Finding(area: .config, grade: .good, text: "\(counts) in \(content.path)")]
   }
 
   /// Reports the runbooks that `reprise run NAME` finds from the current directory.

@@ -132,7 +132,7 @@ struct HistoryCommand: Command {
     facts.append(summary.shown.glyph)
     facts.append(
       " \(summary.word) · \(ClockText.local.dateAndTime(summary.started)) · by \(summary.by)")
-    return Line(title: summary.title ?? summary.runbook, facts, width: common.tableWidth)
+    return Line(title: summary.identity.heading(summary.title), facts, width: common.tableWidth)
   }
 }
 

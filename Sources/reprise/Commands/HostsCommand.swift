@@ -19,15 +19,16 @@ struct HostsCommand: Command {
   @Argument(help: "A runbook name, or a path ending in .runbook.")
   var name: String
   @Flag(help: "One JSON object per group (\(Documents.json)).") var json: Bool = false
+  @OptionGroup var environment: EnvironmentOption
   @OptionGroup var given: InputOptions
   @OptionGroup var limit: LimitOption
   @OptionGroup var place: RunbookOptions
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
-    let (directory, path) = try RunbookDirectory.find(name, in: place.directory)
-    let loaded = try directory.load(path)
-    let binding = try select(loaded).limited(to: limit.words, loaded.plan)
+    let placed = try environment.load(name, in: place.directory, given)
+    let loaded = placed.loaded
+    let binding = try select(placed).limited(to: limit.words, loaded.plan)
     let table = HostsTable(loaded.plan, binding)
     if json {
       for line in table.json { Output.standard.write(line + "\n") }
@@ -39,12 +40,13 @@ struct HostsCommand: Command {
     return .done
   }
 
-  private func select(_ loaded: RunbookDirectory.Loaded) throws(CommandError) -> Binding {
+  private func select(_ placed: EnvironmentOption.Placed) throws(CommandError) -> Binding {
+    let loaded = placed.loaded
     let (inventory, problems) = try RunbookDirectory.inventory(
-      of: loaded.plan, sources: loaded.sources, override: given.inventory, runsAnsible: true)
+      of: loaded.plan, sources: loaded.sources, override: placed.inventory, runsAnsible: true)
     if problems.contains(where: \.isError) { throw .mistakes(problems) }
     let (binding, found) = Binder.select(
-      loaded.plan, inventory: inventory, inputs: try given.values(), sources: loaded.sources)
+      loaded.plan, inventory: inventory, inputs: placed.inputs, sources: loaded.sources)
     let diagnostics = problems + found
     guard let binding else { throw .mistakes(diagnostics) }
     if !diagnostics.isEmpty {

@@ -15,6 +15,7 @@ struct InviteCommand: Command {
       reprise invite alerts --runbook patroni/diagnose --token
       reprise invite bob --role approve --role start:deploy --input env=staging
       reprise invite --group dba --role start,approve,force --runbook 'patroni/*'
+      reprise invite dev --role start,operate --environment staging --own-runs
       reprise invite ada --remove        revoke her link
       reprise invite                     who is invited
 
@@ -48,6 +49,14 @@ struct InviteCommand: Command {
   }
 
   @MainActor func execute() async throws -> ExitStatus {
+    if let other = common.location.otherStateOfService {
+      let text = "the service uses \(other), but this command would use \(common.location.shownState)"
+      let help = ServiceConfiguration.current == nil
+        ? "work as the service's account (sudo -iu \(ServiceConfiguration.account)), or choose with --state"
+        : "choose with --state; restart the service if its configuration has changed"
+      if remove { throw CommandError.usage(text, help: help) }
+      Output.error.write("warning: \(Printable.text(text)); \(help)\n")
+    }
     let store = InvitationStore(
       try await common.location.openStore(forNewRun: true), state: common.location.state)
     guard let name = group ? name.map(Invitations.name(ofGroup:)) : name else {
@@ -96,13 +105,7 @@ struct InviteCommand: Command {
   }
 
   private var lifetime: Int? {
-    guard let expires, expires.last?.isLetter == true else { return nil }
-    // The language's durations have no days.
-    let isDays = expires.last == "d"
-    guard let length = Value.milliseconds(of: isDays ? expires.dropLast() + "h" : expires),
-      length > 0
-    else { return nil }
-    return isDays ? length * 24 : length
+    expires.flatMap(Period.init(argument:))?.milliseconds
   }
 
   private func limits(of guest: Invitations.Guest) -> [String] {
@@ -110,9 +113,12 @@ struct InviteCommand: Command {
     var words = guest.rights.isReadOnly ? ["read-only"] : []
     if !guest.rights.isReadOnly, grants.contains(where: { $0.roles.count < Role.allCases.count }) {
       words = grants.map { $0.roleNames + ($0.runbooks == .all ? "" : ":\($0.runbooks)") }
-    } else if !guest.rights.seesEverything {
+    } else if !guest.rights.hasAllRunbooks {
       words.append("only " + grants.map(\.runbooks.description).joined(separator: ", "))
     }
+    let scope = grants.first?.scope ?? Rights.Scope()
+    if !scope.environments.isEmpty { words.append("in " + scope.environments.sorted().joined(separator: ", ")) }
+    if scope.isOwn { words.append("own runs") }
     words += (grants.first?.inputs ?? [:]).map { Commands.quoted("\($0.key)=\($0.value)") }.sorted()
     if let time = guest.expires.map(ClockText.local.dateAndMinute) {
       words.append((guest.hasExpired ? "expired " : "expires ") + time)
@@ -128,9 +134,18 @@ struct InviteCommand: Command {
       Output.error.write("\(guest.name) keeps their roles; use --role or --read-write to change that.\n")
     }
     let isKept = rights.named.isEmpty || grants.contains { !rights.named.contains($0.runbooks) }
-    if isKept, !guest.rights.seesEverything {
+    if isKept, !guest.rights.hasAllRunbooks {
       let names = Words.list(grants.map(\.runbooks.description))
       Output.error.write("\(guest.name) remains limited to \(names); use --all-runbooks to change that.\n")
+    }
+    if rights.environment.isEmpty, let names = grants.first?.scope.environments.sorted().unlessEmpty {
+      Output.error.write("\(guest.name) remains limited to \(Words.list(names)); use --all-environments to change that.\n")
+    }
+    if !rights.ownRuns, grants.first?.scope.isOwn == true {
+      Output.error.write("\(guest.name) remains limited to their own runs; use --all-runs to change that.\n")
+    }
+    for name in rights.environment where ServiceConfiguration.current?.content.environment(named: name) == nil {
+      Output.error.write("warning: no environment `\(name)` is configured here\n")
     }
     if rights.input.isEmpty, let fixed = grants.first?.inputs, !fixed.isEmpty {
       Output.error.write("\(Words.list(fixed.keys.sorted())) remains fixed; use --any-inputs to change that.\n")
@@ -146,7 +161,7 @@ struct InviteCommand: Command {
     }
     if rights.input.isEmpty { return }
     // A misspelt input would fix nothing.
-    let declared = known.filter { guest.rights.has(.view, for: $0) }.flatMap { name -> [String] in
+    let declared = known.filter { name in grants.contains { $0.runbooks.matches(name) } }.flatMap { name -> [String] in
       guard let (directory, file) = try? RunbookDirectory.find(name, in: place.directory) else { return [] }
       return (try? directory.load(file))?.plan.inputs.map(\.name) ?? []
     }

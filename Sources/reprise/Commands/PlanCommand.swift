@@ -29,14 +29,19 @@ struct PlanCommand: Command {
   @Flag(help: .hidden) var onlyAllowed = false
   /// For `reprise serve`: the first line of the output is the `PreviewDigest`.
   @Flag(help: .private) var withDigest: Bool = false
+  /// For `reprise serve`: print a `ForecastTable`.
+  @Flag(help: .private) var asTable: Bool = false
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup(visibility: .hidden) var driving: DrivingOptions
   @OptionGroup(visibility: .hidden) var consent: ConsentOptions
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
-    let (loaded, binding) = try chosen.load(
-      common.errorStyle, onlyAllowed: onlyAllowed)
+    let placed = try chosen.compile(isRecorded: false).placed
+    let (loaded, binding) = (placed.loaded, try chosen.bind(placed, common.errorStyle, onlyAllowed: onlyAllowed))
+    if !asTable, let blackout = placed.environment?.blackout(at: SystemClock.wall) {
+      Output.error.write("warning: \(Printable.text(blackout.reason))\n")
+    }
     if withDigest { Output.standard.write("\(try await PreviewDigest(of: loaded.plan, binding))\n") }
     let clock = SystemClock()
     let transport = SessionTransport(chosen.hosts.access, hiding: loaded.plan.secretVariables)
@@ -45,7 +50,8 @@ struct PlanCommand: Command {
       loaded.plan, binding, name: "plan-\(clock.now().milliseconds)-\(getpid())",
       directory: directory, startsThere: BuiltInRunbooks.file(loaded.plan.origin.file) == nil,
       transport: transport, clock: clock,
-      secrets: SecretReading(loaded.plan, binding, directory: directory), files: LocalFileReading())
+      secrets: SecretReading(loaded.plan, binding, directory: directory), files: LocalFileReading(),
+      operator: Person.current.name, environment: placed.identity.environment)
     let forecast: Forecast
     do throws(SecretProblem) {
       try await SudoLogin.prepare(
@@ -59,8 +65,10 @@ struct PlanCommand: Command {
     await transport.shutDown()
     let text = ForecastText(
       plan: loaded.plan, binding: binding, forecast.items,
-      away: forecast.unreachable.map { ($0, $1.reason, $1.remedy) }, isFull: full)
-    if json {
+      away: forecast.unreachable.map { ($0, $1.reason, $1.remedy) }, isFull: full || asTable)
+    if asTable {
+      Output.standard.write(text.table.json)
+    } else if json {
       for line in text.json { Output.standard.write(line + "\n") }
     } else {
       Output.standard.write(text.lines.rendered(common.style))

@@ -63,7 +63,7 @@ struct ResumeCommand: Command {
   @Flag(help: "Continue with the edited runbook, after showing what changed.")
   var adopt = false
   @OptionGroup var override: OverrideOption
-  @Flag(help: "Override all those safeguards but the last two. Prefer --override.")
+  @Flag(help: "Override all those safeguards but the last four. Prefer --override.")
   var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup var answers: AnswerOptions
@@ -219,7 +219,8 @@ struct ResumeCommand: Command {
         "run \(summary.id) has advanced since the changes were shown",
         help: "review them again: `\(manner.commands.resume(summary.id, " --adopt"))`")
     }
-    let earlier = await EarlierRuns.of(summary.runbook, in: store, but: summary.id)
+    try await session.checkBlackout()
+    let earlier = await EarlierRuns.of(summary.identity, in: store, but: summary.id)
     return try await WatchedRun(
       session: session, expected: earlier.lengths, introduction: introduction(session.opening)
     ).drive(manner)

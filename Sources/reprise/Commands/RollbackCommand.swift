@@ -57,8 +57,11 @@ struct RollbackCommand: Command {
       // A rollback never defaults to the last run: the operator must name it.
       throw CommandError.usage(
         "specify the run to roll back",
-        help: "the last one is of \(summary.runbook) (\(summary.word)): "
+        help: "the last one is of \(summary.identity) (\(summary.word)): "
           + "`\(manner.commands.rollback(summary.id))`")
+    }
+    if let record = summary.notStarted {
+      throw CommandError.usage("run \(summary.id) never started, so there is nothing to undo", help: record.reason)
     }
     var state = try await store.state(of: summary.id)
     try without.check(against: state)
@@ -107,7 +110,7 @@ struct RollbackCommand: Command {
     manner.output.write(
       session.before.assuming(leaving).rollbackPreview(pastPointOfNoReturn: override != nil)
         .warning.rendered(manner.style))
-    let earlier = await EarlierRuns.of(summary.runbook, in: store, but: summary.id)
+    let earlier = await EarlierRuns.of(summary.identity, in: store, but: summary.id)
     let status = try await WatchedRun(session: session, expected: earlier.lengths).drive(manner)
     if status == .done, let before = try await changedBefore(summary, store) {
       let lead =
@@ -124,7 +127,7 @@ struct RollbackCommand: Command {
       + later.map { run in
         var line = Line("  ")
         line.append(run.summary.id, .strong)
-        line.append("  \(run.listedName), \(ClockText.local.dateAndMinute(run.summary.started)): " + run.reason(ReportWords(.en)))
+        line.append("  \(run.summary.identity), \(ClockText.local.dateAndMinute(run.summary.started)): " + run.reason(ReportWords(.en)))
         return line
       }
   }
@@ -150,7 +153,7 @@ struct RollbackCommand: Command {
     _ run: RunSummary, _ store: any RunStore
   ) async throws -> RunSummary? {
     let earlier = try await store.runs(limit: 1000).filter {
-      $0.runbook == run.runbook && $0.started < run.started && $0.owner == nil
+      $0.identity == run.identity && $0.notStarted == nil && $0.started < run.started && $0.owner == nil
         && ![.ended(.rolledBack), .ended(.closed)].contains($0.state) && $0.eventCount <= 100_000
     }
     for candidate in earlier.prefix(20)

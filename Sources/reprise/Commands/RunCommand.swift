@@ -19,6 +19,7 @@ struct RunCommand: Command {
       reprise run precheck --identity ~/.ssh/id_ed25519
       reprise run ./repairs/disk.runbook --input size=20
       reprise run precheck --limit db-1,proxies
+      reprise run patroni/switchover --environment prod-eu
       reprise run precheck --queue                 queue it for a standby
 
       Ctrl-C, SIGTERM or a closed terminal detaches: nothing new starts, actions on the hosts keep \
@@ -39,6 +40,7 @@ struct RunCommand: Command {
   /// For `reprise serve`.
   @Option(help: .private) var startKey: StartKey?
   @Option(help: .private) var previewed: PreviewDigest?
+  @Flag(help: .private) var scheduled: Bool = false
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup var driving: DrivingOptions
   @OptionGroup var answers: AnswerOptions
@@ -50,8 +52,21 @@ struct RunCommand: Command {
   }
 
   @MainActor func execute() async throws -> ExitStatus {
-    let (loaded, binding) = try chosen.load(common.errorStyle)
+    do {
+      return try await start()
+    } catch {
+      await record(CommandError(error))
+      throw error
+    }
+  }
+
+  @MainActor private func start() async throws -> ExitStatus {
+    let (placed, provenance) = try chosen.compile(isRecorded: true)
+    let (loaded, binding) = (placed.loaded, try chosen.bind(placed, common.errorStyle))
     let overrides = try chosen.overrides(for: loaded.plan, binding)
+    if let blackout = placed.environment?.blackout(at: SystemClock.wall, overriding: overrides) {
+      throw CommandError.blackout(blackout)
+    }
     let uploads = previewed == nil ? [:] : await PreviewDigest.uploads(of: loaded.plan, binding)
     if let previewed, try previewed != PreviewDigest(of: loaded.plan, binding, uploads: uploads) {
       Output.error.write("The runbook, its inputs, its hosts or its files have changed since the preview.\n")
@@ -73,7 +88,7 @@ struct RunCommand: Command {
         help: Person.help)
     }
     let store = try await common.location.openStore(forNewRun: true)
-    let earlier = await EarlierRuns.of(loaded.plan.name, in: store)
+    let earlier = await EarlierRuns.of(placed.identity, in: store)
     manner.output.write(earlier.notice(manner.commands).rendered(manner.style))
     if let last = earlier.last, manner.isAttended, !consent.confirmsAll, !queue {
       let isSame = chosen.given.inputs.isEmpty && chosen.given.inventory == nil
@@ -97,14 +112,15 @@ struct RunCommand: Command {
     let texts = loaded.sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }
     let session = try await RunSession.begin(
       store, plan: plan, sources: Dictionary(texts) { first, _ in first }, binding: binding,
-      inventory: chosen.given.inventory, limit: chosen.limit.words, connection: chosen.hosts.kept,
+      inventory: placed.inventory, limit: chosen.limit.words, connection: chosen.hosts.kept,
       place: place, isQueued: queue,
-      listedName: RunbookDirectory(path: chosen.place.directory).name(of: loaded.plan.origin.file),
-      key: startKey, overrides: overrides, previewed: uploads, options: manner.driveOptions)
+      listedName: placed.identity.name,
+      key: startKey, overrides: overrides, previewed: uploads, environment: placed.environment,
+      provenance: provenance, options: manner.driveOptions)
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,
-      introduction: LimitText.lines(loaded.plan, binding))
+      introduction: LimitText.lines(loaded.plan, binding), refused: { await record(.journal($0)) })
     return try await run.drive(manner)
   }
 

@@ -14,13 +14,18 @@ struct RunsCommand: Command {
       """)
 
   @Flag(help: "One JSON object per line (\(Documents.json)).") var json = false
+  @Option(help: ArgumentHelp("Only those of this environment.", valueName: "environment")) var environment: String?
+  @Flag(help: "Only the starts that were refused or missed, which --json otherwise leaves out.") var notStarted: Bool = false
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
     var rows: [RunSummary] = []
     do {
       let store = try await common.location.openStore()
-      for run in try await store.runs(limit: 1000) { rows.append(try await store.detailed(run)) }
+      let all = try await store.runs(limit: environment == nil && !notStarted ? 1000 : .max).filter { run in
+        environment ?? run.environment == run.environment && (run.notStarted == nil ? !notStarted : notStarted || !json)
+      }
+      for run in all.prefix(1000) { rows.append(try await store.detailed(run)) }
     } catch CommandError.noRuns(let directory) {
       if !json {
         Output.error.write(

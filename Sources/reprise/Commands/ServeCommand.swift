@@ -5,6 +5,8 @@ import RunbookCore
 import RunbookSystem
 import RunbookWeb
 
+extension Period: ExpressibleByArgument {}
+
 /// `reprise serve`
 struct ServeCommand: ServiceCommand {
   static let configuration = CommandConfiguration(
@@ -21,6 +23,7 @@ struct ServeCommand: ServiceCommand {
       """)
 
   static let isOutputOnly = false
+  static let section: ConfigurationFile.Section.Kind = .serve
 
   @Option(help: ArgumentHelp("The address and port to listen on.", valueName: "address:port"))
   var listen = "127.0.0.1:7171"
@@ -50,7 +53,8 @@ struct ServeCommand: ServiceCommand {
   var accessLog: String?
   @Flag(help: "Create and print no sign-in link. Implied if the output goes to systemd's journal.")
   var noLink: Bool = false
-  @OptionGroup var service: ServiceOptions
+  @Option(help: ArgumentHelp("Send a reminder when a run has waited this long for a person, or never (default: 1h).", valueName: "duration"))
+  var remindAfter: Period?
   @Option(
     help: ArgumentHelp(
       "Override the declared inventory of every run started here.", valueName: "file"))
@@ -60,13 +64,22 @@ struct ServeCommand: ServiceCommand {
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
+    _ = try endpoint
     if userHeader != nil, proxy == nil {
       throw ValidationError("--user-header takes ADDRESS=HEADER, such as 10.0.0.5=X-Remote-User")
     }
     // With --config, the rest may be in the file.
-    if userHeader == nil, service.config == nil, let problem = proxyProblem { throw ValidationError(problem) }
+    if userHeader == nil, common.config == nil, let problem = proxyProblem { throw ValidationError(problem) }
     if let url, let problem = PublicURL.problem(with: url) {
       throw ValidationError("--url " + problem)
+    }
+  }
+
+  private var endpoint: (host: String, port: Int) {
+    get throws {
+      guard let colon = listen.lastIndex(of: ":"), let port = Int(listen[listen.index(after: colon)...]), (0...65_535).contains(port)
+      else { throw ValidationError("--listen \(listen) has no port: write --listen ADDRESS:PORT, such as 127.0.0.1:7171") }
+      return (String(listen[..<colon]).filter { $0 != "[" && $0 != "]" }, port)
     }
   }
 
@@ -84,15 +97,7 @@ struct ServeCommand: ServiceCommand {
     if let problem = log?.append("started") {
       throw CommandError.usage("can't write the access log \(problem)", help: "check --access-log")
     }
-    guard let colon = listen.lastIndex(of: ":"),
-      let port = Int(listen[listen.index(after: colon)...]),
-      (0...65_535).contains(port)
-    else {
-      throw CommandError.usage(
-        "--listen \(listen) has no port",
-        help: "write --listen ADDRESS:PORT, such as 127.0.0.1:7171")
-    }
-    let host = String(listen[..<colon]).filter { $0 != "[" && $0 != "]" }
+    let (host, port) = try endpoint
     if let inventory, !TextFile.exists(inventory) {
       throw CommandError.usage("there is no inventory \(inventory)", help: "check --inventory")
     }
@@ -125,9 +130,14 @@ struct ServeCommand: ServiceCommand {
       let guest = list.invite(Person.current.name) { if $0.hasExpired { $0.expires = nil } }
       return list.address(of: guest, on: address)
     }
+    ConfigurationWatch(location: common.location, runbooks: directory).start()
     Output.standard.write(link + "\n")
     let messenger = Messenger(store, state: common.location.state) { Output.error.write($0 + "\n") }
     messenger.start(isUrgent: true)
+    Reminders(store: store, messenger: messenger, after: remindAfter ?? .hour).start()
+    Timetable(store: store, launcher: launcher).start()
+    Standby(store: store, options: hosts.flags, place: common.location.state, atMost: 64, serves: [], style: common.errorStyle)
+      .continueAnswered()
     // There is nothing to clean up, so a signal may end the process at once.
     Output.error.write("error: the server stopped: \(await server.waitForFailure().reason)\n")
     return .failed

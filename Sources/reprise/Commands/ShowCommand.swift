@@ -40,14 +40,15 @@ struct ShowCommand: Command {
     facts.append(" \(row.word) · \(ClockText.local.dateAndTime(summary.started)) · by \(row.by)")
     let now = SystemClock().now()
     let head = Line(
-      title: summary.title ?? summary.runbook, facts, width: common.tableWidth)
+      title: summary.identity.heading(summary.title), facts, width: common.tableWidth)
     let closing = await closing(summary, state, store)
     Output.standard.write(closing.stated.rendered(common.style))
     let tree =
       [head] + LimitText.lines(state.plan, state.binding) + StepGraphText(state, now: now).lines
     Output.standard.write(tree.rendered(common.style, width: common.tableWidth))
     let context = state.question == nil ? RunInput.lines(of: state) : ProposalText(state).lines(common.commands)
-    Output.standard.write(context.rendered(common.style))
+    let commit = state.description?.provenance.map { [Line("Commit: " + ReportWords(.en).text(of: $0), .quiet)] } ?? []
+    Output.standard.write((commit + context).rendered(common.style))
     Output.standard.write(closing.linesForObserver.rendered(common.style))
     return .done
   }

@@ -24,6 +24,7 @@ struct StandbyCommand: ServiceCommand {
       """)
 
   static let isOutputOnly = false
+  static let section: ConfigurationFile.Section.Kind = .standby
 
   @Option(help: ArgumentHelp("The maximum number of concurrent runs.", valueName: "n"))
   var atMost = 8
@@ -33,7 +34,6 @@ struct StandbyCommand: ServiceCommand {
       valueName: "place"))
   var serves: [String] = []
   @Flag(help: "On SIGTERM, let the runs continue here instead of releasing them.") var leaveRunning: Bool = false
-  @OptionGroup var service: ServiceOptions
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
   @OptionGroup var common: CommonOptions
@@ -54,6 +54,7 @@ struct StandbyCommand: ServiceCommand {
       Output.error.write($0 + "\n")
     }
     messenger.start(isUrgent: true)
+    ConfigurationWatch(location: common.location, runbooks: nil).start()
     try await standby.stand(leavesRunning: leaveRunning)
     return .done
   }

@@ -7,7 +7,7 @@ extension EarlierRuns {
   /// The notice printed first if the last run is not over.
   func notice(_ commands: Commands) -> [Line] {
     guard let last, !last.isOver else { return [] }
-    var line = Line("The last run of \(last.runbook), ")
+    var line = Line("The last run of \(last.identity), ")
     line.append(last.id, .strong)
     line.append(" (\(last.word), \(ClockText.local.dateAndMinute(last.started))), ")
     line.append(last.isResumable ? "can be resumed:  " : "has not finished:  ")

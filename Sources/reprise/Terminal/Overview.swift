@@ -23,7 +23,7 @@ import RunbookSystem
 
   /// The runs that wait to be resumed or answered, each with the command to do so.
   private static func waitingRuns() async -> [Line] {
-    let state = Terminal.environment("REPRISE_STATE") ?? DefaultPlaces.state
+    let state = StateLocation(given: nil).state
     let commands = Commands()
     var table = TextTable()
     do {
@@ -38,7 +38,7 @@ import RunbookSystem
         } else if !row.isResumable {
           continue
         }
-        table.add([Line("  " + run.runbook), Line(row.word), Line(command, .strong)])
+        table.add([Line("  " + run.identity.description), Line(row.word), Line(command, .strong)])
         if table.lines.count == most { break }
       }
     } catch CommandError.noRuns {

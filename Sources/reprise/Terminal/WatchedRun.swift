@@ -12,6 +12,8 @@ import Synchronization
   var expected: [StepPath: Int]
   /// Lines to print before driving starts.
   var introduction: [Line] = []
+  /// Called if the journal has taken none of the events.
+  var refused: (@MainActor (JournalError) async -> Void)?
 
   /// How the run is displayed and how its hosts are reached.
   struct Manner {
@@ -67,7 +69,7 @@ import Synchronization
       try await session.readSecrets()
       try await session.readSudoPassword(asks: manner.hosts.askSudoPassword)
     } catch {
-      if Person.isStandby { await session.leave(lacking: "\(error.name): \(error.reason)") }
+      if Person.isStandby { await session.leave(.lacking("\(error.name): \(error.reason)")) }
       await session.journal.release()
       throw CommandError.secret(error)
     }
@@ -107,6 +109,7 @@ import Synchronization
     // Notifications may be slow. The result is already printed, so a signal may now end the process.
     interruptions.end(with: status)
     await messenger.finish(session.run)
+    if newEvents == 0, case .journalFailed(let error) = end { await refused?(error) }
     interruptions.stop()
     if manner.isAttended, end == .stopped(.inDoubt) {
       interruptions.restoreSignals()

@@ -12,6 +12,9 @@ struct Lifecycle: Codable, Sendable {
   /// The run is left to the standbys: any free machine continues it, without an operator.
   private(set) var isWithStandbys: Bool = false
   private(set) var wasClosed: Bool = false
+  /// `serve` continues such a run too, so its next owner does not show that there are standbys.
+  private var isAnswered: Bool = false
+  private(set) var calendarOverrides: Set<Safeguard> = []
   private(set) var isNoReturnOverridden: Bool = false
   private(set) var allowsShortLists: Bool = false
   /// When an operator last chose to roll the run back in spite of later runs.
@@ -22,7 +25,8 @@ struct Lifecycle: Codable, Sendable {
   mutating func apply(_ fact: Fact) {
     switch fact.event {
     case .ownerTook(_, _, _, _, let isStandby):
-      if isStandby { isWithStandbys = true }
+      if isStandby, !isAnswered { isWithStandbys = true }
+      isAnswered = false
       // Clear a cancel only if the run has ended. If the owner died while cancelling, finish the cancel first.
       if outcome != nil {
         cancelledBy = nil
@@ -33,6 +37,9 @@ struct Lifecycle: Codable, Sendable {
       copiedTo = nil
     case .runCopied(let place): copiedTo = place
     case .ownerLeft(.queued): isWithStandbys = true
+    case .ownerLeft(.answered): isAnswered = true
+    case .overridden(let safeguard, _) where Safeguard.calendar.contains(safeguard):
+      calendarOverrides.insert(safeguard)
     case .ownerLeft(.detached): isWithStandbys = false
     case .runEnded(let outcome, _):
       self.outcome = outcome

@@ -18,8 +18,13 @@ struct LockLedger: Codable, Sendable {
 
 /// The locks of a run: names in the journal, and files on the hosts that `on GROUP` says.
 extension RunState {
-  /// The names that the run holds in the journal.
+  /// The names that the run holds in the journal. Each environment has its own; on a host, all environments share a name.
   package var lockNamesOfPlan: [String] {
+    let suffix = description?.environment.map { "@" + $0 } ?? ""
+    return declaredLockNames.map { $0 + suffix }
+  }
+
+  package var declaredLockNames: [String] {
     plan.locks.map { name(of: $0) }
   }
 

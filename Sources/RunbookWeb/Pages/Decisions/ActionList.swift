@@ -41,7 +41,9 @@ struct ActionList {
       )
     }
     if view.reader.roles.contains(.start), view.summary.owner == nil {
-      let address = Markup.address("start", view.state.listedName, query: [("from", view.run)])
+      let address = Markup.address(
+        "start", view.state.identity.name,
+        query: [("from", view.run), ("environment", view.summary.environment ?? "")])
       links.append(
         "<a class=\"button\" href=\"\(address)\">\(words("Run again…", "Relancer…"))</a>")
     }

@@ -42,7 +42,7 @@ struct ConfirmationPage {
           "<li>\(words("A run that you can't see", "Une exécution que vous ne pouvez pas voir"))</li>"
       }
       return """
-        <li><a href="\(Markup.address("run", run.summary.id))"><b>\(run.summary.id)</b></a> \(run.listedName) \
+        <li><a href="\(Markup.address("run", run.summary.id))"><b>\(run.summary.id)</b></a> \(run.summary.identity.description) \
         <span class="quiet">\(run.reason(words))</span></li>
         """
     }

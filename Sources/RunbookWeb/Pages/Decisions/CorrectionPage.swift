@@ -59,6 +59,7 @@ struct CorrectionPage {
     }
     return """
       \(changes)\(correction.changedSteps.map(choice))\(Markup.hidden("seen", Self.seen(mark, correction.run)))
+      \(SecretFields(ids: view.state.plan.promptedSecrets, isRequired: true, words: words).markup)
       <div class="buttons further"><button name="do" value="resume" class="primary">\
       \(words("Resume with these changes", "Reprendre avec ces changements"))</button></div>
       """

@@ -42,9 +42,13 @@ struct DecisionOption {
       decision.fields.filter { $0.0 != RunDecision.Option.ignoreDrift.field }
       + (overrides.isEmpty ? [] : [("override", overrides.map(\.rawValue).joined(separator: ","))])
     let hidden = fields.map { Markup.hidden($0.0, $0.1) }
+    // These decisions start a process that runs steps. A rollback reads only the secrets that it needs.
+    let ids =
+      Safeguard.overridable(by: decision.name).isEmpty ? [] : view.state.plan.promptedSecrets
+    let secrets = SecretFields(ids: ids, isRequired: decision.name != "rollback", words: view.words)
     return view.form(
       decision.name, seen: view.revision.narrowed(to: decision, view.state),
-      "\(hidden)<button class=\"decide \(style)\">\(text.label)</button>")
+      "\(hidden)\(secrets.markup)<button class=\"decide \(style)\">\(text.label)</button>")
   }
 
   private var item: Markup {

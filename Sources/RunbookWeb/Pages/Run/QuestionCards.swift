@@ -86,10 +86,10 @@ struct QuestionCards {
     var yes: Markup =
       "\(step.askedValue == nil ? words("Approve", "Approuver") : words("Answer", "Répondre"))"
     var resume: Markup = ""
-    if view.available.contains(.resume(ignoresDrift: false)) {
+    if view.available.contains(.resume(ignoresDrift: false)), state.plan.promptedSecrets.isEmpty {
       yes += "<span class=\"and-resume\"> \(words("and resume", "et reprendre"))</span>"
       resume = """
-        <label data-key="resume"><input type="checkbox" name="resume" value="yes" checked> \
+        \(Markup.hidden("may_resume", "yes"))<label data-key="resume"><input type="checkbox" name="resume" value="yes" checked> \
         \(words("The run is stopped: resume it after a yes", "L'exécution est arrêtée : la reprendre après un oui"))</label>
         """
     }

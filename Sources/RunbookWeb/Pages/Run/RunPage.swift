@@ -16,10 +16,10 @@ enum RunPage {
       isOffered: Bool = true
     ) {
       self.language = language
-      roles = guest.rights.roles(on: run).subtracting(isOffered ? [] : [.start])
+      roles = guest.roles(on: run).subtracting(isOffered ? [] : [.start])
       answerable =
         roles.contains(.approve)
-        ? Set(run.questions.map(\.step)).filter { run.mayAnswer($0, guest.name, isKnown: true) }
+        ? Set(run.questions.map(\.step)).filter { guest.mayAnswer($0, of: run) }
         : []
     }
 

@@ -27,7 +27,8 @@ struct StatusBanner {
     }
     let owner: Markup? = owner.map { "<span>\($0)</span>" }
     let started =
-      words("started", "lancée le") + " \(clock.dateAndMinute(start)) " + words("by", "par")
+      (summary.notStarted == nil ? words("started", "lancée le") : words("recorded", "noté le"))
+      + " \(clock.dateAndMinute(start)) " + words("by", "par")
     return """
       <div class="banner \(status.tone.name)\(status.shown == .running ? " busy" : "")" \
       data-title="\(status.shown.glyph.sign) \(status.sentence)">\(Markup.sign(status.shown, words))\
@@ -50,6 +51,7 @@ struct StatusBanner {
   private var progress: Markup {
     let states = view.state.index.steps.compactMap { view.picture(of: $0.path)?.state }
       .filter { $0 != .leftOut }
+    if view.summary.notStarted != nil { return "" }
     var bars: [Markup] = []
     var start = 0
     for (position, shown) in states.enumerated()
@@ -110,6 +112,7 @@ struct StatusBanner {
     }
     guard summary.owner == nil else { return running }
     var sentence = words.plainStatus(summary)
+    if let record = summary.notStarted { sentence += words.colon + " " + record.reason }
     if summary.shown == .failed, let first = view.failures.first {
       sentence += words.colon + " " + FailureCards(view: view).headline(first).what
     }

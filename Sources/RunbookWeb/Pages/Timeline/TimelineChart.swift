@@ -1,3 +1,4 @@
+import RunbookApp
 import RunbookCore
 import RunbookReport
 
@@ -102,7 +103,7 @@ struct TimelineChart {
 
   private var axis: Markup {
     let times = [0, 0.25, 0.5, 0.75, 1].compactMap(scale.time).map { time -> Markup in
-      "<span>\(view.context.clock.time(time))</span>"
+      "<span>\(ClockText.local.time(time))</span>"
     }
     return "<div class=\"axis\" aria-hidden=\"true\"><div>\(times)</div></div>"
   }
@@ -115,6 +116,9 @@ struct TimelineChart {
     if !gaps.isEmpty { keys.append(("gap", words("no process", "aucun processus"))) }
     var items = keys.map { name, text -> Markup in
       "<li><svg aria-hidden=\"true\">\(Markup.bar(from: 0, to: 1, class: name))</svg>\(text)</li>"
+    }
+    if let zone = view.context.clock.zone?(view.summary.started) {
+      items.append("<li>\(words("Times are in \(zone).", "Heures en \(zone)."))</li>")
     }
     if scale.isShortened {
       items.append(

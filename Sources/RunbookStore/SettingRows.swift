@@ -1,7 +1,7 @@
 import RunbookCore
 import RunbookEngine
 
-/// The table `setting`: texts that the machines of one PostgreSQL state share, such as invitations.
+/// The table `setting`: texts that the processes of one state share, such as how far each schedule has come.
 extension DatabaseStore {
   private static let settings: OptionalTable = OptionalTable(
     name: "setting", columns: "name TEXT PRIMARY KEY, value TEXT NOT NULL")
@@ -14,12 +14,12 @@ extension DatabaseStore {
     _ name: String, old: String?, new: String
   ) async throws(JournalError) -> Bool {
     try await write { db in
-      try OptionalTable.lockPostgres(db)
+      if db is PostgresDatabase { try OptionalTable.lockPostgres(db) }
       try Self.settings.create(db)
       guard try Self.setting(name, db) == old else { return false }
       try db.run(
         """
-        INSERT INTO reprise.setting (name, value) VALUES (?, ?)
+        INSERT INTO setting (name, value) VALUES (?, ?)
         ON CONFLICT (name) DO UPDATE SET value = excluded.value
         """, name, new)
       return true
@@ -28,6 +28,6 @@ extension DatabaseStore {
 
   private static func setting(_ name: String, _ db: any Database) throws -> String? {
     guard try settings.exists(db) else { return nil }
-    return try db.first("SELECT value FROM reprise.setting WHERE name = ?", name) { try $0.text(0) }
+    return try db.first("SELECT value FROM setting WHERE name = ?", name) { try $0.text(0) }
   }
 }

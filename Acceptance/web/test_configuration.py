@@ -1,0 +1,48 @@
+"""The service and the commands read one configuration, and keep its last good version."""
+
+from configured import ACT, FROZEN, ConfiguredTest, daily
+from served import eventually
+
+
+class Configuration(ConfiguredTest):
+    def test_a_mistake_changes_nothing_even_across_a_restart(self):
+        self.place.write("work", ACT)
+        self.serve()
+        self.configure(staging=FROZEN, rest=daily("nightly", "work"))
+        eventually(lambda: "nightly" in self.ada.send("GET", "/schedules").text)
+        for line, text in enumerate(
+            ("[environment staging]\nwindow = never", "[serve]\n\nlisen = :1"), 2
+        ):
+            self.file.write_text(text)
+            where = f"{self.file}:{line}: "
+            eventually(lambda where=where: where in self.ada.send("GET", "/").text)
+            self.assertIn(where, self.place.reprise("doctor", status=1))
+            self.assertIn(where, self.run_in("staging", "work", status=76))
+        self.after_downtime(hours=1)
+        self.serve()
+        self.assertEqual(eventually(self.acted), ["schedule nightly prod"])
+        self.assertEqual(self.metrics()["reprise_configuration_valid"], 0)
+        self.configure()
+        eventually(lambda: self.metrics()["reprise_configuration_valid"])
+
+    def test_doctor_finds_misspelt_names(self):
+        self.configure("input = sise=1\ninventory = none", rest=daily("nightly", "gone"))
+        said = self.place.reprise("doctor", status=1)
+        for words in (":4: no runbook", ":5: there is no such inventory", "gone is missing"):
+            self.assertIn(words, said)
+
+    def test_an_invitation_is_revoked_where_the_service_looks(self):
+        place = self.place
+        place.reprise("invite", "ada")
+        self.file.write_text("state = elsewhere\n")
+        self.serve()
+        place.environment["REPRISE_STATE"] = "state"
+        self.assertIn("elsewhere", place.reprise("invite", "ada", "--remove", status=64))
+        del place.environment["REPRISE_STATE"]
+        # The service has not been restarted.
+        self.file.write_text("state = state\n")
+        place.reprise("invite", "ada", "--remove", status=64)
+        self.file.write_text("state = elsewhere\n")
+        self.ada.api("/runs")
+        place.reprise("invite", "ada", "--remove")
+        self.ada.api("/runs", status=401)

@@ -1,0 +1,119 @@
+"""Environments, their identity, and the provenance of their runbooks."""
+
+import json
+import subprocess
+
+from configured import ACT, ASK, ConfiguredTest
+from peers import Host
+
+SUCCESS = 'reprise_last_success_by_environment_timestamp_seconds{runbook="%s",environment="%s"}'
+
+
+class Environments(ConfiguredTest):
+    def test_each_has_its_hosts_inputs_and_secrets(self):
+        place = self.place
+        for name in ("prod", "staging"):
+            Host(place, f"{name}-1")
+            (place.runbooks / "hosts.ini").rename(place.directory / f"{name}.ini")
+        (place.directory / "token").write_text("of-prod\n")
+        place.write(
+            "db/work",
+            """inventory "none.ini" hosts db where name != "" input size: int
+            secret token from env "UNSET"
+            step s on db { run `echo "$host $size $token" >> ~/seen` no rollback "a test" }""",
+        )
+        self.configure(
+            "inventory = prod.ini\noffer = db/*\ninput = size=9\nsecret = token from file token",
+            "inventory = staging.ini\ninput = size=1\nsecret = token from command echo of-staging",
+            "[serve]\nidentity = key\nknown-hosts = known",
+        )
+        self.serve()
+        self.run_in("staging", "db/work")
+        self.ada.wait(self.start("db/work"), "succeeded")
+        self.start("db/work", status=403, inputs={"size": 2})
+        self.start("db/work", status=403, by=place.invite("bob", "--input=size=1"))
+        self.start("db/work", "other", status=409)
+        self.ada.api("/runs", {"runbook": "db/work"}, 409)
+        self.assertIn("does not offer", self.run_in("prod", "incident", status=64))
+        self.run_in("prod", "db/work", "--inventory=staging.ini", status=64)
+        self.assertEqual(
+            (place.directory / "seen").read_text(), "staging-1 1 of-staging\nprod-1 9 of-prod\n"
+        )
+        self.assertEqual(self.heard("db/work@staging")[0]["environment"], "staging")
+        self.assertIn("prod-1", place.reprise("hosts", "db/work", "--environment=prod"))
+        self.assertIn("work?environment=prod", self.ada.send("GET", "/start/db/work").text)
+        listed = self.ada.send("GET", "/?environment=prod").text
+        self.assertIn("size=9", listed)
+        self.assertNotIn("size=1", listed)
+
+    def test_locks_and_the_last_run_are_those_of_one_environment(self):
+        place = self.place
+        place.write("work", 'lock "db"\n' + ASK)
+        self.run_in("prod", "work", status=75)
+        self.assertNotIn("The last run", self.run_in("staging", "work", status=75))
+        self.assertIn('"db@prod" is held', self.run_in("prod", "work", status=76))
+        self.assertIn(
+            "work@prod and work@staging", place.reprise("resume", "work", "--yes", status=64)
+        )
+        self.assertNotIn("has changed", place.reprise("resume", "work@prod", status=75))
+        place.write("work", 'lock "db"\n' + ASK + "\nstep more { check `true` }")
+        place.reprise("resume", "work@prod", "--adopt", "--yes", status=75)
+        place.reprise("resume", "work@prod", "--yes")
+        self.assertEqual([line.split()[1] for line in self.acted()], ["prod"])
+        self.assertEqual(self.heard("done after")[0]["environment"], "prod")
+
+    def test_a_success_hides_no_failure_in_the_metrics(self):
+        for site in ("prod", "staging"):
+            self.place.write(f"{site}/verify", f"step s {{ check `test {site} = staging` }}")
+            self.place.reprise("run", f"{site}/verify", status=None)
+            self.place.write("look", 'step s { check `test "$reprise_environment" = staging` }')
+            self.run_in(site, "look", status=None)
+        self.serve()
+        metrics = self.metrics()
+        series = [
+            ("prod/verify", ""),
+            ("look", "prod"),
+            ("staging/verify", ""),
+            ("look", "staging"),
+        ]
+        self.assertEqual([metrics[SUCCESS % one] > 0 for one in series], [False, False, True, True])
+        self.assertEqual(metrics['reprise_runs{runbook="verify",state="failed"}'], 1)
+
+    def git(self, *words):
+        git = ["git", "-c", "user.name=t", "-c", "user.email=t@example.org", *words]
+        return subprocess.check_output(git, cwd=self.place.runbooks, text=True).strip()
+
+    def recorded(self, run="work@prod"):
+        report = json.loads(self.place.reprise("report", run, "--format=json"))
+        return report["commit"], report["modified"]
+
+    def test_only_committed_runbooks(self):
+        place = self.place
+        self.configure("committed-only")
+        place.write("work", ASK)
+        self.assertIn("no commit", self.run_in("prod", "work", status=64))
+        self.git("init", "-q")
+        self.git("add", ".")
+        self.git("commit", "-qm1")
+        (place.runbooks / "notes").touch()
+        self.run_in("prod", "work", status=75)
+        self.assertEqual(self.recorded(), (self.git("rev-parse", "HEAD"), False))
+
+        place.write("work", ASK.replace("Go?", "Really?"))
+        self.run_in("staging", "work", status=75)
+        self.assertEqual(self.recorded("work@staging"), (self.git("rev-parse", "HEAD"), True))
+        self.run_in("prod", "work", "--yes", status=64)
+        place.reprise("plan", "work", "--environment=prod", status=64)
+        place.reprise("resume", "work@prod", "--adopt", "--yes", status=64)
+        self.git("update-index", "--assume-unchanged", "work.runbook")
+        self.run_in("prod", "work", "--yes", status=64)
+        self.git("update-index", "--no-assume-unchanged", "work.runbook")
+        self.git("commit", "-qam2")
+        place.reprise("resume", "work@prod", "--adopt", "--yes", status=75)
+        self.assertEqual(self.recorded(), (self.git("rev-parse", "HEAD"), False))
+
+        place.write("untracked", ACT)
+        self.run_in("prod", "untracked", status=64)
+        (place.runbooks / "site.runbook").write_text("shell `true`\n")
+        self.run_in("prod", "work", "--yes", status=64)
+        self.assertEqual(self.acted(), [])

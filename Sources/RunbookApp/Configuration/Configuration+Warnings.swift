@@ -1,0 +1,40 @@
+import RunbookCore
+
+extension Configuration {
+  /// What does not fit the runbooks and files of this machine, each with its line. These may arrive later than the
+  /// configuration, so they are no reason to refuse it. Nothing is executed.
+  package func warnings(for runbooks: RunbookDirectory) -> [String] {
+    let names = runbooks.startableNames
+    var plans: [String: Plan?] = [:]
+    func plan(_ name: String) -> Plan? {
+      if let known = plans[name] { return known }
+      let plan = try? RunbookDirectory.load(name, in: runbooks.path).plan
+      plans[name] = .some(plan)
+      return plan
+    }
+    return file.sections.filter { !$0.name.isEmpty }.flatMap { section -> [String] in
+      let environment = section.kind == .environment ? environment(named: section.name) : nil
+      let meant =
+        environment.map { names.filter($0.offers) } ?? section.all("runbook").compactMap(\.value)
+      return section.settings.compactMap { setting in
+        let value = setting.value ?? ""
+        let name = String(value.prefix { $0 != "=" && !$0.isWhitespace })
+        let problem: String? =
+          switch setting.name {
+          case "offer" where !names.contains(where: RunbookPattern(stored: value).matches):
+            "this matches no runbook of `reprise list`"
+          case "runbook" where plan(value) == nil: "the runbook \(value) is missing or has errors"
+          case "inventory" where environment?.inventory.map(TextFile.exists) == false:
+            "there is no such inventory"
+          case "input" where !meant.contains { plan($0)?.inputs.map(\.name).contains(name) == true }:
+            "no runbook of this \(section.kind) has an input `\(name)`"
+          case "secret"
+          where !meant.contains { plan($0)?.allSecrets.map(\.name).contains(name) == true }:
+            "no runbook of this environment has a secret `\(name)`"
+          default: nil
+          }
+        return problem.map { "\(path):\(setting.line): \($0)" }
+      }
+    }
+  }
+}

@@ -1,0 +1,28 @@
+/// One version of the service's configuration, without mistakes.
+package struct Configuration: Sendable {
+  /// Absolute.
+  package let path: String
+  let text: String
+  package let file: ConfigurationFile
+  package private(set) var environments: [Environment] = []
+  package private(set) var schedules: [Schedule] = []
+
+  init(_ text: String, path: String) throws(ConfigurationFile.Mistake) {
+    (self.path, self.text, file) = (path, text, try ConfigurationFile(text))
+    for section in file.sections where section.kind == .environment {
+      environments.append(try Environment(section, in: path))
+    }
+    for section in file.sections where section.kind == .schedule {
+      schedules.append(try Schedule(section, among: environments))
+    }
+  }
+
+  package func environment(named name: String?) -> Environment? {
+    environments.first { $0.name == name }
+  }
+
+  /// The values that the file gives to an option of `serve`.
+  func values(of option: String) -> [String] {
+    file.settings(of: .shared, .serve).filter { $0.name == option }.compactMap(\.value)
+  }
+}

@@ -1,0 +1,121 @@
+import RunbookCore
+import RunbookEngine
+import RunbookReport
+import RunbookSystem
+
+/// An environment is applied when a runbook is loaded. The run stores the resulting plan and binding, so the engine needs to
+/// know only its name.
+extension Environment {
+  /// That of `--environment`.
+  package static func named(_ name: String) throws(CommandError) -> Environment {
+    guard let configuration = ServiceConfiguration.current?.content else {
+      throw .usage(
+        "--environment needs the service's configuration",
+        help:
+          "add --config FILE, or work as the service's account: sudo -iu \(ServiceConfiguration.account)"
+      )
+    }
+    if let environment = configuration.environment(named: name) { return environment }
+    let known = configuration.environments.map(\.name)
+    throw .usage(
+      "\(configuration.path) has no environment `\(name.prefix(64))`",
+      help: known.isEmpty
+        ? "add a section [environment NAME]" : "it has " + Words.list(known, most: 12))
+  }
+
+  /// That of a run, as it is defined now: by this process's configuration, or else by the one that the run started with.
+  static func of(_ state: RunState) throws(CommandError) -> Environment? {
+    guard let name = state.description?.environment else { return nil }
+    if let own = ServiceConfiguration.current?.reloaded.content.environment(named: name) {
+      return own
+    }
+    let path = state.description?.configuration ?? ""
+    guard
+      let recorded = try ServiceConfiguration(path, source: .variable).content.environment(
+        named: name)
+    else {
+      throw .usage(
+        "\(path) no longer has the environment \(name)", help: "restore it, or add --config FILE")
+    }
+    return recorded
+  }
+
+  /// The plan with this environment's secrets and receivers.
+  package func applied(to plan: Plan) -> Plan {
+    func replaced(_ secret: SecretDeclaration) -> SecretDeclaration {
+      var secret = secret
+      secret.source = secrets[secret.name] ?? secret.source
+      return secret
+    }
+    var (plan, own) = (plan, plan.receivers ?? [])
+    plan.secrets = plan.secrets.map(replaced)
+    for index in own.indices { own[index].secrets = own[index].secrets.map(replaced) }
+    // Ours come first: receivers are numbered, and an adopted runbook may have more or fewer.
+    plan.receivers = (receivers + own).unlessEmpty
+    return plan
+  }
+
+  /// The values for those inputs that the plan has.
+  package func inputs(of plan: Plan) -> [String: String] {
+    inputs.filter { name, _ in plan.inputs.contains { $0.name == name } }
+  }
+
+  /// - Throws: if it takes only committed runbooks, and this is none.
+  package func admit(_ plan: Plan, from provenance: Provenance?) throws(CommandError) {
+    guard isCommittedOnly, provenance?.isModified != false,
+      BuiltInRunbooks.file(plan.origin.file) == nil
+    else { return }
+    let directory = Path.absolute(Path.directory(of: plan.origin.file))
+    throw .usage(
+      "\(name) runs only committed runbooks, and "
+        + (provenance == nil ? "git finds no commit for \(plan.name)" : "\(plan.name) is modified"),
+      help: "commit or undo the changes: `git -C \(Commands.quoted(directory)) status`")
+  }
+
+  package func refuse(inventory: String?) throws(CommandError) {
+    if inventory != nil {
+      throw .usage("a run in \(name) has that environment's hosts", help: "remove --inventory")
+    }
+  }
+}
+
+extension RunState {
+  /// What keeps the run from going forward now. Nothing holds up a rollback or a cancel.
+  package func blackout(overriding further: Set<Safeguard> = []) -> Blackout? {
+    guard let name = description?.environment, !isEnding else { return nil }
+    let overrides = calendarOverrides.union(further)
+    do {
+      return try Environment.of(self)?.blackout(at: SystemClock.wall, overriding: overrides)
+    } catch {
+      return Safeguard.calendar.filter { !overrides.contains($0) }.unlessEmpty.map {
+        Blackout(
+          safeguards: $0,
+          reason: "the windows of \(name) are unknown: " + error.sentence(withHelp: false))
+      }
+    }
+  }
+
+  private var isEnding: Bool {
+    rollbacks[Instance("")] != nil && !isRollbackHalted || cancelledBy != nil && outcome == nil
+  }
+}
+
+extension RunSession {
+  /// Refuses a resume while the environment is closed, and releases the run. A standby leaves the reason in the journal.
+  package func checkBlackout() async throws(CommandError) {
+    guard !isHandover, let blackout = opening.state.blackout() else { return }
+    if Person.isStandby { await leave(.blackout(blackout)) }
+    await journal.release()
+    throw .blackout(blackout)
+  }
+
+  /// A window that closes stops no run, so neither does a change of its process.
+  private var isHandover: Bool {
+    let owner = before.owner
+    let wasAtWork =
+      owner.stopReason == nil || owner.stopReason == .queued && owner.name.hasPrefix("standby@")
+    let isRecent = before.lastEventAt.map { SystemClock.wall < $0 + 900_000 } ?? false
+    return Person.isStandby && wasAtWork
+      && (isRecent || !before.inFlight.isEmpty || !before.questions.isEmpty)
+  }
+}

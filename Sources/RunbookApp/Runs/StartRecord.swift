@@ -1,0 +1,75 @@
+import Glibc
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookSystem
+
+/// Writes a `NotStarted`. The runbook may be missing or broken; then only the environment's receivers hear of it.
+package struct StartRecord {
+  private var source: RunSource
+
+  private static let longestReason: Int = 500
+
+  package init(
+    _ runbook: String, in directory: String, environment name: String?, inputs: [String: String],
+    by person: String
+  ) {
+    let loaded = try? RunbookDirectory.load(runbook, in: directory)
+    let environment = ServiceConfiguration.current?.content.environment(named: name)
+    var whole =
+      loaded?.plan
+      ?? Plan(
+        name: Path.name(of: runbook), origin: Origin(file: runbook, line: 1, column: 1),
+        environments: [NameTable()])
+    whole = environment?.applied(to: whole) ?? whole
+    // Only what a receiver's address may need.
+    var plan = Plan(
+      name: whole.name, title: whole.title, origin: whole.origin, inputs: whole.inputs,
+      receivers: whole.receivers, environments: whole.environments)
+    for index in plan.environments.indices { plan.environments[index].shell = "" }
+    var binding = Binding()
+    for input in plan.inputs {
+      binding.inputs[input.name] =
+        (inputs[input.name] ?? environment?.inputs[input.name]).flatMap(input.value(of:))
+        ?? input.defaultValue
+    }
+    let listed =
+      loaded == nil ? runbook : RunbookDirectory(path: directory).name(of: plan.origin.file)
+    var description = RunDescription(
+      id: "", runbook: plan.name, title: plan.title, operator: person,
+      machine: Person.current.machine,
+      directory: Path.absolute(Path.directory(of: plan.origin.file)),
+      listedName: listed == plan.name ? nil : listed)
+    description.environment = name.flatMap { ConfigurationFile.isName($0) ? $0 : nil }
+    source = RunSource(description: description, plan: plan, sources: [:], binding: binding)
+  }
+
+  /// - Returns: the record's id.
+  @MainActor @discardableResult package func write(
+    _ record: NotStarted, key: StartKey?, to store: any RunStore
+  )
+    async throws(JournalError) -> String
+  {
+    var source = source
+    source.description.id =
+      if let key { try await key.newRunID(in: store) } else { try await store.newRunID() }
+    source.description.startKey = key?.description
+    let reason = String(CredentialMask()(record.reason).unicodeScalars.prefix(Self.longestReason))
+    source.description.notStarted = NotStarted(record.kind, reason: reason, through: record.through)
+    let run = source.description
+    let events: [Event] = [
+      .runStarted(run),
+      .ownerTook(epoch: 1, process: Int(getpid()), operator: run.operator + "@" + run.machine),
+      .runEnded(.closed),
+    ]
+    let (journal, now) = (try await store.createRun(source), SystemClock.wall)
+    do throws(JournalError) {
+      try await journal.append(events.map { JournalEntry(Fact(time: now, event: $0)) })
+    } catch {
+      await journal.release()
+      throw error
+    }
+    await journal.release()
+    return run.id
+  }
+}

@@ -1,0 +1,88 @@
+import RunbookCore
+import RunbookEngine
+import RunbookReport
+
+/// Settles the due times of a schedule in order, each by a run or by the record of why there was none.
+///
+/// Both take their id from the due time, and the store admits an id once. So servers need no leader, and one may die between
+/// any two lines. The cursor only saves them from looking again, also at runs that have been archived.
+@MainActor struct DueTimes {
+  let schedule: Schedule
+  let store: any RunStore
+  /// Returns once the key has a run or a record.
+  let start: (StartKey) async throws -> Void
+  let record: (NotStarted, StartKey) async throws -> Void
+
+  /// The most due times that one record stands for.
+  private static let mostMissed: Int = 10_000
+  /// How many milliseconds early an external start may be, since its machine has a clock of its own.
+  private static let skew: Int = 10_000
+
+  /// - Returns: the time before which there is nothing more to do.
+  func settle(at now: Timestamp) async throws -> Timestamp {
+    let book = ScheduleBook(of: schedule, in: store)
+    while true {
+      // In this order, since the end of a pause moves the cursor first.
+      guard try await book.pausedBy() == nil, let cursor = try await book.cursor() else {
+        try await book.advance(to: now)
+        return schedule.next(after: now)
+      }
+      let due = schedule.next(after: cursor)
+      let earliest = schedule.isExternal ? deadline(of: due) : due
+      if now < earliest { return earliest }
+      let key = schedule.key(for: due)
+      if let id = try await key.run(in: store)?.id {
+        try await book.advance(to: max(due, store.description(of: id)?.notStarted?.through ?? due))
+      } else if now >= deadline(of: due) {
+        if let missed = try await missed(from: due, now: now) {
+          try await record(missed, key)
+        } else {
+          try await book.advance(to: due)
+        }
+      } else if let open = try await openRun() {
+        try await record(
+          NotStarted(.refused, reason: "the previous run, \(open.id), is still open: \(open.word)"),
+          key)
+      } else {
+        try await start(key)
+      }
+    }
+  }
+
+  /// From then on, the due time is missed.
+  private func deadline(of due: Timestamp) -> Timestamp {
+    min(due + schedule.grace, schedule.next(after: due))
+  }
+
+  /// The due times that were missed in a row; nil if something else has started the first.
+  private func missed(from first: Timestamp, now: Timestamp) async throws -> NotStarted? {
+    let runs = schedule.isExternal ? try await store.runs(limit: .max) : []
+    let starts = runs.filter { schedule.includes($0) && $0.operator != schedule.person }.map {
+      $0.started + Self.skew
+    }.filter { $0 >= first }
+    var (due, all) = (first, [Timestamp]())
+    while all.count < Self.mostMissed, case let end = deadline(of: due), now >= end,
+      !starts.contains(where: (due..<end).contains)
+    {
+      all.append(due)
+      due = schedule.next(after: due)
+    }
+    guard let last = all.last else { return nil }
+    let (from, to) = (schedule.clock.dateAndMinute(first), schedule.clock.dateAndMinute(last))
+    let when = all.count == 1 ? "at \(from)" : "\(all.count) times from \(from) to \(to)"
+    return NotStarted(
+      .missed,
+      reason:
+        "it was due \(when), and \(schedule.isExternal ? "nothing" : "no server") started it in time",
+      through: last)
+  }
+
+  private func openRun() async throws -> RunSummary? {
+    if schedule.mayOverlap { return nil }
+    for run in try await store.openRuns() where schedule.includes(run) {
+      if case .stopped(.copied) = run.state { continue }
+      return try await store.detailed(run)
+    }
+    return nil
+  }
+}

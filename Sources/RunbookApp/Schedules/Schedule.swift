@@ -1,0 +1,98 @@
+import RunbookCore
+import RunbookReport
+import RunbookSystem
+
+/// `[schedule NAME]`: a runbook that is due at certain times.
+package struct Schedule: Sendable {
+  package let name: String
+  package let identity: RunIdentity
+  package let cron: Cron
+  package let zone: Zone
+  let inputs: [String: String]
+  private let limit: String?
+  package let overrides: [Safeguard]
+  /// How many milliseconds late a run may start.
+  let grace: Int
+  /// It also starts while an earlier run is open.
+  let mayOverlap: Bool
+  /// Something else starts it, such as a systemd timer. The service only notices if that does not happen.
+  package let isExternal: Bool
+
+  init(_ section: ConfigurationFile.Section, among environments: [Environment])
+    throws(ConfigurationFile.Mistake)
+  {
+    isExternal = try section.flag("external")
+    try section.refuseAll(
+      but: ["runbook", "environment", "cron", "time-zone", "grace", "external"]
+        + (isExternal ? [] : ["input", "limit", "override", "overlap"]))
+    let environment = try section.one("environment")?.read(
+      "the name of an [environment NAME] of this file"
+    ) { name in
+      environments.first { $0.name == name }
+    }
+    guard let runbook = try section.one("runbook") else {
+      throw section.lacks("runbook", example: "patroni/verify-backup")
+    }
+    guard let times = try section.one("cron") else {
+      throw section.lacks("cron", example: "0 3 * * *")
+    }
+    guard let zone = try section.zone() ?? environment?.zone else {
+      throw section.lacks("time-zone", example: "Europe/Paris")
+    }
+    (name, self.zone) = (section.name, zone)
+    identity = try runbook.read(
+      "a name from `reprise list`" + (environment.map { " that \($0.name) offers" } ?? "")
+    ) { name in
+      let isName =
+        name.wholeMatch(of: /\w[\w.\-]*(\/\w[\w.\-]*)?/) != nil && !name.hasSuffix(".runbook")
+      return isName && environment?.offers(name) != false
+        ? RunIdentity(name, in: environment?.name) : nil
+    }
+    cron = try times.read(
+      "minute, hour, day, month and weekday of a time that exists, such as 30 3 * * mon-fri",
+      Cron.init)
+    inputs = try section.inputs()
+    limit = try section.one("limit")?.read("hosts or groups") { $0 }
+    let possible = Safeguard.overridable(by: "run")
+    overrides = try section.all(
+      "override", "one of " + possible.map(\.rawValue).joined(separator: ", ")
+    ) { name in
+      possible.first { $0.rawValue == name }
+    }
+    grace =
+      try section.one("grace")?.read("a duration of at least 1m") { text in
+        Period(argument: text)?.milliseconds.flatMap { $0 >= 60_000 ? $0 : nil }
+      } ?? 3_600_000
+    mayOverlap = try section.flag("overlap")
+  }
+
+  /// The name under which it starts runs.
+  package var person: String { "schedule " + name }
+
+  /// Those of `reprise run`.
+  var arguments: [String] {
+    let options: [String?] = [
+      identity.environment.map { "--environment=" + $0 }, limit.map { "--limit=" + $0 },
+    ]
+    return [identity.name] + options.compactMap(\.self)
+      + inputs.map { "--input=\($0.key)=\($0.value)" }.sorted() + overrides.map(\.argument)
+  }
+
+  package func next(after time: Timestamp) -> Timestamp { cron.next(after: time, in: zone) }
+
+  /// The same on every server, and whatever else is changed about the schedule. No guest has an empty name.
+  func key(for due: Timestamp) -> StartKey {
+    StartKey(key: ["", person, String(due.milliseconds)], request: [])
+  }
+
+  /// Whether a run, or the record of a start that did not happen, is one of its own.
+  package func includes(_ run: RunSummary) -> Bool {
+    run.identity == identity && (isExternal || run.operator == person)
+  }
+
+  package var clock: ClockText {
+    var clock = ClockText { [zone] in zone.offset(at: $0) }
+    clock.zone = { [zone] _ in zone.name }
+    return clock
+  }
+}

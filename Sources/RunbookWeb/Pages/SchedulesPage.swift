@@ -1,0 +1,94 @@
+import RunbookApp
+import RunbookCore
+import RunbookReport
+
+/// The schedules, each with its last runs and its next. Those whose last run did not succeed come first.
+struct SchedulesPage {
+  struct Row {
+    let schedule: Schedule
+    let pausedBy: String?
+    /// Newest first.
+    let last: [RunSummary]
+    let mayPause: Bool
+
+    fileprivate var isWell: Bool { [.done, .running].contains(last.first?.shown ?? .done) }
+  }
+
+  static let mostRuns: Int = 8
+
+  let rows: [Row]
+  let words: ReportWords
+  let now: Timestamp
+
+  static func title(_ words: ReportWords) -> String { words("Schedules", "Planning") }
+
+  var body: Markup {
+    let headings = [
+      words("Schedule", "Planification"), words("Last runs", "Dernières exécutions"),
+      words("Next run", "Prochaine exécution"), "Action",
+    ]
+    let table: Markup =
+      rows.isEmpty
+      ? "<p class=\"panel quiet\">\(words("There are no schedules.", "Rien n'est planifié."))</p>"
+      : .table(
+        headings, (rows.filter { !$0.isWell } + rows.filter(\.isWell)).map(markup),
+        class: "stacked schedules")
+    return
+      "<div class=\"heading\"><h1>\(Self.title(words))</h1></div><div id=\"list\">\(table)</div>"
+  }
+
+  private func markup(_ row: Row) -> Markup {
+    let schedule = row.schedule
+    let external = schedule.isExternal ? words(" · started elsewhere", " · lancée ailleurs") : ""
+    return """
+      <tr data-key="\(schedule.name)"><td><b>\(schedule.name)</b>\(Markup.environment(schedule.identity.environment))\
+      <div class="quiet details">\(schedule.identity.name) · <code class="time">\(schedule.cron.text)</code>\(external)</div></td>\
+      <td>\(last(row))</td><td>\(next(row))</td><td>\(row.mayPause ? button(row) : "")</td></tr>
+      """
+  }
+
+  private func last(_ row: Row) -> Markup {
+    guard let run = row.last.first else {
+      return "<span class=\"quiet\">\(words("no run yet", "aucune exécution"))</span>"
+    }
+    let earlier = row.last.dropFirst().map { run -> Markup in
+      " <a href=\"\(Markup.address("run", run.id))\">\(Markup.sign(run.shown, words))</a>"
+    }
+    return """
+      <a href="\(Markup.address("run", run.id))">\(Markup.badge(run, words))</a>\(earlier)\
+      <div class="quiet details">\(run.notStarted?.reason ?? "")</div>\
+      <div class="quiet details">\(row.schedule.clock.dateAndMinute(run.started))</div>
+      """
+  }
+
+  private func next(_ row: Row) -> Markup {
+    if let person = row.pausedBy {
+      return
+        "<span class=\"badge attention\">\(words("paused by \(person)", "suspendue par \(person)"))</span>"
+    }
+    let time = row.schedule.next(after: now)
+    let wait = DurationText.elapsed(time.milliseconds - now.milliseconds)
+    let environment = ServiceConfiguration.current?.content.environment(
+      named: row.schedule.identity.environment)
+    let refusal: Markup? = environment?.blackout(at: time, overriding: Set(row.schedule.overrides))
+      .map {
+        "<div class=\"attention details\">\(words("will be refused", "sera refusée"))\(words.colon) \($0.reason)</div>"
+      }
+    return """
+      \(words("next in \(wait)", "prochaine dans \(wait)"))<div class="quiet details">\(row.schedule.clock.dateAndMinute(time))</div>\
+      \(row.schedule.isExternal ? nil : refusal)
+      """
+  }
+
+  private func button(_ row: Row) -> Markup {
+    let pause =
+      row.schedule.isExternal
+      ? words("Stop watching", "Ne plus surveiller") : words("Pause", "Suspendre")
+    let (route, label) =
+      row.pausedBy == nil ? ("pause", pause) : ("resume", words("Resume", "Reprendre"))
+    return """
+      <form method="post" action="\(Markup.address("schedules", row.schedule.name, route))">\
+      <input type="hidden" name="token" value="\(RunPage.token)"><button>\(label)</button></form>
+      """
+  }
+}
