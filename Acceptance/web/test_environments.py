@@ -79,6 +79,32 @@ class Environments(ConfiguredTest):
         self.assertEqual([metrics[SUCCESS % one] > 0 for one in series], [False, False, True, True])
         self.assertEqual(metrics['reprise_runs{runbook="verify",state="failed"}'], 1)
 
+    def test_an_adoption_takes_the_present_values_and_shows_no_webhook(self):
+        place = self.place
+        place.write(
+            "work",
+            'input db = "" step s { run `test $db = new; echo $db > acted` rollback `true` }',
+        )
+        self.configure("input = db=old")
+        self.run_in("prod", "work", status=1)
+        self.configure("input = db=new")
+        place.reprise("resume", "--adopt", "--yes")
+        self.assertEqual(self.acted(), ["new"])
+        self.assertNotIn("--input", place.reprise("rollback", "work"))
+        self.serve("--offer=work")
+        self.assertNotIn(
+            self.chat.url, json.dumps(self.ada.items(f"/runs/{place.runs()[0]['run']}/events"))
+        )
+        self.start("incident", status=404)
+
+    def test_a_rollback_sees_later_runs_of_another_environment_on_its_hosts(self):
+        Host(self.place, "db-1")
+        self.place.write("work", 'inventory "hosts.ini" hosts db is "db-1" lock "x" on db\n' + ACT)
+        for name in ("prod", "staging"):
+            self.run_in(name, "work", "--identity=key", "--known-hosts=known")
+        self.assertIn("work@staging", self.place.reprise("rollback", "work@prod", status=75))
+        self.assertEqual(len(self.acted()), 2)
+
     def git(self, *words):
         git = ["git", "-c", "user.name=t", "-c", "user.email=t@example.org", *words]
         return subprocess.check_output(git, cwd=self.place.runbooks, text=True).strip()
@@ -92,8 +118,9 @@ class Environments(ConfiguredTest):
         self.configure("committed-only")
         place.write("work", ASK)
         self.assertIn("no commit", self.run_in("prod", "work", status=64))
-        self.git("init", "-q")
-        self.git("add", ".")
+        (place.directory / "uploaded").touch()
+        self.git("init", "-q", "..")
+        self.git("add", ".", "../uploaded")
         self.git("commit", "-qm1")
         (place.runbooks / "notes").touch()
         self.run_in("prod", "work", status=75)
@@ -112,6 +139,9 @@ class Environments(ConfiguredTest):
         place.reprise("resume", "work@prod", "--adopt", "--yes", status=75)
         self.assertEqual(self.recorded(), (self.git("rev-parse", "HEAD"), False))
 
+        (place.directory / "uploaded").write_text("edited")
+        self.run_in("prod", "work", "--yes", status=64)
+        self.git("commit", "-qam3")
         place.write("untracked", ACT)
         self.run_in("prod", "untracked", status=64)
         (place.runbooks / "site.runbook").write_text("shell `true`\n")

@@ -43,7 +43,7 @@ class Pages(ServedTest):
     def test_the_preview_is_a_table_with_diffs(self):
         file = self.place.directory / "app.conf"
         file.write_text("old\n")
-        self.place.write("work", f'step conf {{ write "{file}" content "<new>" }}')
+        self.place.write("work", f'step conf {{ write "{file}" {{ content "<new>" }} }}')
         preview = self.ada.submit("/start/work", do="plan").text
         self.assertRegex(preview, r"(?s)<table.*conf.*would run.*>-old<.*>\+&lt;new&gt;<.*</table>")
         self.assertEqual(file.read_text(), "old\n")

@@ -66,6 +66,7 @@ class Schedules(ConfiguredTest):
             self.assertRegex(found[name], f"^refused: .*{reason}")
             self.heard(reason)
         self.assertEqual(eventually(self.acted), ["schedule forced staging"])
+        self.assertEqual(len({m["id"] for m in self.chat.messages}), len(self.chat.messages))
 
     def test_while_the_previous_run_is_open(self):
         self.place.write("work", ASK)
@@ -98,6 +99,35 @@ class Schedules(ConfiguredTest):
         self.after_downtime(hours=1)
         self.serve()
         self.assertEqual(eventually(self.acted), ["schedule nightly prod"])
+
+    def test_a_schedule_that_returns_has_missed_nothing(self):
+        self.place.write("work", ACT)
+        nightly = daily("nightly", "work")
+        self.configure(rest=nightly)
+        self.serve()
+        eventually(self.cursors)
+        self.configure(rest=nightly + "external")
+        self.after_downtime(hours=48, schedules=2)
+        self.configure(rest=nightly)
+        self.serve()
+        eventually(lambda: max(self.cursors()) > time.time() - 200)
+        self.assertEqual(self.place.runs() + self.not_started(), [])
+
+    def test_a_clock_that_was_a_month_ahead_does_not_silence_a_schedule(self):
+        self.place.write("work", ACT)
+        self.configure(rest=daily("nightly", "work"))
+        self.serve()
+        self.after_downtime(hours=-720)
+        self.serve()
+        eventually(lambda: self.cursors()[0] <= time.time())
+        self.assertEqual(self.acted(), [])
+
+    def test_the_site_hears_of_a_timer_whose_runbook_is_broken(self):
+        (self.place.runbooks / "site.runbook").write_text(f'notify "{self.chat.url}"\n')
+        self.place.write("broken", "step {")
+        self.place.environment["TRIGGER_UNIT"] = "nightly.timer"
+        self.place.reprise("run", "broken", status=65)
+        self.assertEqual([m["event"] for m in self.heard("broken.runbook:1")], ["fails"])
 
     def test_a_timer_that_has_not_fired(self):
         self.place.write("work", ACT)

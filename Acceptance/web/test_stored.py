@@ -4,16 +4,13 @@ RECORD=VERSION saves those of the current program, for both databases.
 """
 
 import os
-import shutil
-import sqlite3
-import subprocess
 import unittest
-from contextlib import closing
 
 import pytest
-from served import HERE, Place
+from saved_state import FIXTURES, load, save
+from served import Place
 
-STORED = HERE.parent / "EndToEndTests/Fixtures/stored/served"
+STORED = FIXTURES / "served"
 REQUEST, KEY = {"runbook": "team/asks"}, {"Idempotency-Key": "stored"}
 TOKEN = "0" * 32
 ASKS = """
@@ -47,26 +44,7 @@ class Stored(unittest.TestCase):
         place.reprise("invite", "bob", "--role=approve:team/*", "--input=env=live")
         place.reprise("invite", "--group", "dba", "--role=start,force")
         place.reprise("invite", os.environ.get("USER", "root"), "--remove")
-        if self.database:
-            dump = subprocess.check_output(
-                ["pg_dump", "--no-owner", "-x", self.database], text=True
-            )
-            # Older versions of psql don't know these lines.
-            lines = [line for line in dump.splitlines(True) if "restrict " not in line[:12]]
-            (STORED / f"{version}.pgsql").write_text("".join(lines))
-            return
-        shutil.copy(state / "people", STORED / f"{version}.people")
-        with closing(sqlite3.connect(state / "reprise.sqlite")) as db:
-            db.execute("VACUUM INTO ?", (str(STORED / f"{version}.sqlite"),))
-
-    def load(self, file, place):
-        if self.database:
-            drop = "DROP SCHEMA IF EXISTS reprise CASCADE"
-            psql = ["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-c", drop, "-f", file, self.database]
-            subprocess.run(psql, check=True, capture_output=True)
-        else:
-            shutil.copy(file, place.directory / "state/reprise.sqlite")
-            shutil.copy(file.with_suffix(".people"), place.directory / "state/people")
+        save(place, self.database, STORED / version)
 
     def test_they_open_whole(self):
         if version := os.environ.get("RECORD"):
@@ -75,7 +53,7 @@ class Stored(unittest.TestCase):
         self.assertTrue(files)
         for file in files:
             place = self.place()
-            self.load(file, place)
+            load(place, self.database, file)
             invited = place.reprise("invite")
             self.assertRegex(invited, "ada +only team/asks +expires 2")
             if file.stem != "1.1.0":

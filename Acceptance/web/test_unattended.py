@@ -1,6 +1,6 @@
 """Runs that nobody attends continue, or say that they don't."""
 
-from configured import ASK, ConfiguredTest
+from configured import ACT, ASK, ConfiguredTest
 
 
 class Unattended(ConfiguredTest):
@@ -15,6 +15,11 @@ class Unattended(ConfiguredTest):
         self.ada.decide(
             self.asked(place.runs()[0]), "answer", task="go", answer="yes", resume=False
         )
+        place.write("both", 'parallel { step a { confirm "A?" } step b { confirm "B?" } }\n' + ACT)
+        for order in ("stop a b", "a stop b", "a b stop"):
+            place.reprise("run", "both", status=75)
+            for word in order.split():
+                place.reprise(*(["stop", "both"] if word == "stop" else ["approve", "both", word]))
         self.run_in("staging", "nightly", status=75)
         run, bob = place.runs()[0], place.invite("bob", "--role=approve")
         for task in ("first", "go"):

@@ -1,5 +1,6 @@
 """Nothing goes forward while an environment is closed."""
 
+import re
 import time
 
 from configured import ACT, ASK, FROZEN, ConfiguredTest
@@ -68,9 +69,28 @@ class Windows(ConfiguredTest):
         place.reprise("resume", stopped["run"])
         self.assertEqual(len(self.acted()), 2)
 
-    def test_rules_that_cannot_be_read_close_the_environment(self):
+    def test_a_correction_can_override(self):
+        self.place.write("work", "input n = 1 step gate { check `test $n = 2` }\n" + ACT)
+        self.run_in("prod", "work", status=1)
+        self.configure(FROZEN)
+        self.serve()
+        run, fields = self.place.runs()[0], {"input-n": "2"}
+        path = f"/run/{run['run']}/inputs"
+        fields["seen"] = re.search(
+            r'name="seen" value="(.*?)"', self.ada.submit(path, **fields).text
+        )[1]
+        self.assertIn("Override: freeze", self.ada.submit(path, do="resume", **fields).text)
+        bob = self.place.invite("bob", "--role=start,operate")
+        self.assertEqual(bob.submit(path, do="resume", override="freeze", **fields).status, 403)
+        self.ada.submit(path, do="resume", override="freeze", **fields)
+        self.ada.wait(run, "succeeded")
+
+    def test_neither_another_file_nor_a_missing_section_opens_it(self):
         self.place.write("work", ASK)
         self.run_in("prod", "work", status=75)
+        other = self.file.rename(self.file.with_name("other.conf"))
+        self.configure(FROZEN)
+        self.place.reprise("resume", "--yes", f"--config={other}", status=76)
         self.file.write_text("")
         self.assertIn("unknown", self.place.reprise("resume", "--yes", status=76))
         self.assertEqual(self.acted(), [])

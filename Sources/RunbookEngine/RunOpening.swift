@@ -308,6 +308,16 @@ extension RunOpening {
     record(.ownerLeft(isApproved ? isAsking ? .waitingForPerson : next : .denied), opener)
   }
 
+  /// Stops a run that has no owner, so that no answer makes it go on by itself.
+  package init(stopping state: RunState, by opener: Opener) throws(EndedProblem) {
+    if let outcome = state.outcome { throw EndedProblem(outcome: outcome) }
+    self.state = state
+    facts = []
+    takeOver(opener, only: state.owner.only?.sorted())
+    record(.stopRequested(by: opener.person), opener)
+    record(.ownerLeft(.detached), opener)
+  }
+
   /// Cancels a run: attempts in flight are terminated, and nothing new starts.
   ///
   /// - Throws: if the run has ended. Nothing is changed then.

@@ -155,12 +155,10 @@ extension RunStore {
 extension [RunSummary] {
   /// The first run of a runbook, which is given by its plain name, its listed name or its whole identity.
   package func latest(of name: String, where isMeant: (RunSummary) -> Bool = { _ in true }) throws(JournalError) -> RunSummary? {
-    let own = filter { $0.notStarted == nil && [$0.runbook, $0.identity.name, $0.identity.description].contains(name) }
+    let own = filter { $0.notStarted == nil && [$0.runbook, $0.identity.name, "\($0.identity.name)@\($0.environment ?? "")"].contains(name) }
     // The latest run of any environment would too often be that of the wrong one.
     if Set(own.map(\.environment)).count > 1 {
-      let plain = own.filter { $0.environment == nil }.prefix(1).map(\.id)
-      let others = Set(own.filter { $0.environment != nil }.map(\.identity.description))
-      throw .ambiguousRun(name, matches: others.sorted() + plain)
+      throw .ambiguousRun(name, matches: Set(own.map { "\($0.identity.name)@\($0.environment ?? "")" }).sorted())
     }
     return own.first(where: isMeant) ?? own.first
   }

@@ -1,10 +1,10 @@
 import Foundation
-import Harness
 import RunbookCore
 import RunbookEngine
 import RunbookSystem
 import Testing
 
+@testable import Harness
 @testable import RunbookApp
 
 /// Two servers with their own connections to a real database, and a simulated clock. A run is only its first and last events.

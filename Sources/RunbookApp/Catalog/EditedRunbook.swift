@@ -28,16 +28,19 @@ package struct EditedRunbook: Sendable {
     if runsAnsible { try environment?.admit(loaded.plan, from: provenance) }
     try environment?.refuse(inventory: inventory)
     let inventory = inventory ?? environment?.inventory
-    var inputs: [String: String] = environment?.inputs(of: loaded.plan) ?? [:]
+    var inputs: [String: String] = [:]
     for input in loaded.plan.inputs {
       guard let value = state.binding.inputs[input.name] else { continue }
       let old = state.plan.inputs.first { $0.name == input.name }
-      if old.map(state.binding.isGiven) ?? true { inputs[input.name] = value.inputText }
+      if old.map(state.binding.isOwn) ?? true { inputs[input.name] = value.inputText }
     }
     inputs.merge(given) { $1 }
-    let (binding, warnings) = try RunbookDirectory.bind(
+    let shared = (environment?.inputs(of: loaded.plan) ?? [:]).filter { inputs[$0.key] == nil }
+    inputs.merge(shared) { $1 }
+    var (binding, warnings) = try RunbookDirectory.bind(
       loaded, inventory: inventory ?? state.description?.inventory, inputs: inputs,
       runsAnsible: runsAnsible)
+    binding.environmentInputs = shared.keys.sorted().unlessEmpty
     let texts = loaded.sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }
     return EditedRunbook(
       plan: loaded.plan,

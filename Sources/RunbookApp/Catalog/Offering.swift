@@ -10,11 +10,12 @@ package struct Offering: Sendable {
   /// A runbook that an environment offers is not offered outside one, unless `--offer` says so: that would be a way around the
   /// environment's windows.
   package func identities(of runbook: String) -> [RunIdentity] {
+    let isListed = patterns.contains { $0.matches(runbook) }
     let environments = (ServiceConfiguration.current?.content.environments ?? []).filter {
-      $0.offers(runbook)
+      $0.offered.isEmpty ? patterns.isEmpty || isListed : $0.offers(runbook)
     }
     let isPlain =
-      patterns.isEmpty ? environments.isEmpty : patterns.contains { $0.matches(runbook) }
+      patterns.isEmpty ? environments.isEmpty : isListed
     return environments.map { RunIdentity(runbook, in: $0.name) }
       + (isPlain ? [RunIdentity(runbook)] : [])
   }

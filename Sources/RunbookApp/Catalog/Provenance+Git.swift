@@ -6,7 +6,7 @@ import RunbookSystem
 extension Provenance {
   /// Nil for a built-in runbook, and if git knows no commit for its directory.
   ///
-  /// It counts as modified if a tracked file of that directory has changed, or if it is made of a file that git does not watch.
+  /// It counts as modified if any tracked file of the repository has changed, or if it is made of a file that git does not watch.
   /// Other untracked files, such as reports and build products, don't count.
   package init?(of loaded: RunbookDirectory.Loaded) {
     let file = loaded.plan.origin.file
@@ -19,8 +19,7 @@ extension Provenance {
     let sources = Set(loaded.sources.map { Path.absolute($0.name) }).union([Path.whole(file)])
     let inside = sources.filter { $0.hasPrefix(Path.join(repository.root, "")) }
     let status = repository.ask(
-      ["status", "--porcelain=v2", "--branch", "--no-ahead-behind", "-uno", "--", directory]
-        + inside)
+      ["status", "--porcelain=v2", "--branch", "--no-ahead-behind", "-uno"])
     guard let commit = status.first?.wholeMatch(of: /# branch\.oid ([0-9a-f]{40,64})/)?.1 else {
       return nil
     }

@@ -1,6 +1,24 @@
 import RunbookCore
+import RunbookLanguage
 
 extension Configuration {
+  /// Why the schedule's every start would be refused.
+  private func obstacle(to name: String, _ plan: Plan) -> String? {
+    guard let schedule = schedules.first(where: { $0.name == name }), !schedule.isExternal else {
+      return nil
+    }
+    let environment = environment(named: schedule.identity.environment)
+    if let secret = (environment?.applied(to: plan) ?? plan).promptedSecrets.first {
+      return "nobody can enter its secret `\(secret)`"
+    }
+    return plan.inputs.first { input in
+      guard let text = schedule.inputs[input.name] ?? environment?.inputs[input.name] else {
+        return input.defaultValue == nil
+      }
+      return input.value(of: text).map(input.allows) != true
+    }.map { "its input `\($0.name)` has no valid value" }
+  }
+
   /// What does not fit the runbooks and files of this machine, each with its line. These may arrive later than the
   /// configuration, so they are no reason to refuse it. Nothing is executed.
   package func warnings(for runbooks: RunbookDirectory) -> [String] {
@@ -24,6 +42,7 @@ extension Configuration {
           case "offer" where !names.contains(where: RunbookPattern(stored: value).matches):
             "this matches no runbook of `reprise list`"
           case "runbook" where plan(value) == nil: "the runbook \(value) is missing or has errors"
+          case "runbook": plan(value).flatMap { obstacle(to: section.name, $0) }
           case "inventory" where environment?.inventory.map(TextFile.exists) == false:
             "there is no such inventory"
           case "input" where !meant.contains { plan($0)?.inputs.map(\.name).contains(name) == true }:

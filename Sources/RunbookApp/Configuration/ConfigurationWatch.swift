@@ -44,16 +44,12 @@ import RunbookSystem
   }
 
   private func accept(_ configuration: Configuration) {
-    let old = LastGoodConfiguration.read(for: configuration.path)
     let own = LastGoodConfiguration(
-      text: "", directory: Path.absolute("."),
+      text: configuration.text, directory: Path.absolute("."),
       state: location.isDatabase ? location.state : location.shownState,
       runbooks: runbooks.flatMap { TextFile.exists($0.path) ? Path.whole($0.path) : nil })
-    // Commands follow the server rather than a standby.
-    var new = runbooks == nil && old?.runbooks != nil ? old ?? own : own
-    new.text = configuration.text
     do {
-      if new != old { try new.write(for: configuration.path) }
+      try own.write(for: configuration.path, by: runbooks == nil ? .standby : .serve)
     } catch {
       say(
         "warning: no copy of the configuration is kept: "

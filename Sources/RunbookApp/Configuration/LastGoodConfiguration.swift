@@ -12,21 +12,25 @@ struct LastGoodConfiguration: Codable, Equatable, Sendable {
   var state: String
   var runbooks: String?
 
-  static func read(for path: String) -> LastGoodConfiguration? {
-    try? JSONDecoder().decode(
-      Self.self, from: Data(TextFile.bytes(of: file(for: path), mayWait: false)))
+  /// Each service checks only its own options, and so has its own copy. Commands prefer that of the server.
+  static func read(for path: String, by service: ConfigurationFile.Section.Kind?)
+    -> LastGoodConfiguration?
+  {
+    guard let service else { return read(for: path, by: .serve) ?? read(for: path, by: .standby) }
+    return try? JSONDecoder().decode(
+      Self.self, from: Data(TextFile.bytes(of: file(for: path, service), mayWait: false)))
   }
 
-  func write(for path: String) throws {
-    let file = Self.file(for: path)
+  func write(for path: String, by service: ConfigurationFile.Section.Kind) throws {
+    let file = Self.file(for: path, service)
     // The text may hold passwords.
     DefaultPlaces.makePrivate(Path.directory(of: file))
     try TextFile.write(String(decoding: JSONEncoder().encode(self), as: UTF8.self), to: file)
   }
 
-  private static func file(for path: String) -> String {
+  private static func file(for path: String, _ service: ConfigurationFile.Section.Kind) -> String {
     Path.join(
       Path.directory(of: DefaultPlaces.userState),
-      "reprise-config/" + SHA256.hash(Array(path.utf8)).prefix(16).hexadecimal)
+      "reprise-config/\(service)-" + SHA256.hash(Array(path.utf8)).prefix(16).hexadecimal)
   }
 }

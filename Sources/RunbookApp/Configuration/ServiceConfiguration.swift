@@ -8,12 +8,16 @@ package struct ServiceConfiguration: Sendable {
   /// Finds a mistake among the options of `serve` and `standby`, which only their commands know.
   package typealias OptionCheck = @Sendable (ConfigurationFile) -> ConfigurationFile.Mistake?
 
-  package enum Source: Sendable {
+  package enum Source: Equatable, Sendable {
     /// `--config` of a service, which reads its options itself.
-    case service
+    case service(ConfigurationFile.Section.Kind)
     case option, variable
     /// The package's file, for the package's account.
     case account
+
+    var service: ConfigurationFile.Section.Kind? {
+      if case .service(let kind) = self { kind } else { nil }
+    }
   }
 
   package static let variable: String = "REPRISE_CONFIG"
@@ -38,10 +42,10 @@ package struct ServiceConfiguration: Sendable {
     throws(CommandError)
   {
     let path = Path.whole(given)
-    let kept = LastGoodConfiguration.read(for: path)
+    let kept = LastGoodConfiguration.read(for: path, by: source.service)
     (self.source, self.check, lastGood) = (source, check, kept)
     do {
-      content = try Self.read(path, check, mayWait: source == .service)
+      content = try Self.read(path, check, mayWait: source.service != nil)
     } catch {
       guard let kept, let earlier = try? Configuration(kept.text, path: path) else { throw error }
       (content, problem) = (earlier, error.sentence(withHelp: true))
@@ -65,7 +69,7 @@ package struct ServiceConfiguration: Sendable {
     } catch {
       new.problem = error.sentence(withHelp: true)
       // A run may have waited through several versions.
-      if source != .service, let kept = LastGoodConfiguration.read(for: content.path) {
+      if source.service == nil, let kept = LastGoodConfiguration.read(for: content.path, by: nil) {
         new.content = (try? Configuration(kept.text, path: content.path)) ?? content
       }
     }
@@ -77,13 +81,13 @@ package struct ServiceConfiguration: Sendable {
   }
 
   var state: String? {
-    if source == .service { return nil }
+    if source.service != nil { return nil }
     return content.values(of: "state").last.map { StateLocation.isDatabase($0) ? $0 : resolved($0) }
       ?? lastGood?.state
   }
 
   var runbooks: String? {
-    source == .service
+    source.service != nil
       ? nil : content.values(of: "runbooks").last.map(resolved) ?? lastGood?.runbooks
   }
 

@@ -23,19 +23,18 @@ extension Environment {
         ? "add a section [environment NAME]" : "it has " + Words.list(known, most: 12))
   }
 
-  /// That of a run, as it is defined now: by this process's configuration, or else by the one that the run started with.
+  /// That of a run, as it is defined now: by the file that the run started with or, where that is missing, by this process's.
   static func of(_ state: RunState) throws(CommandError) -> Environment? {
     guard let name = state.description?.environment else { return nil }
-    if let own = ServiceConfiguration.current?.reloaded.content.environment(named: name) {
-      return own
-    }
     let path = state.description?.configuration ?? ""
-    guard
-      let recorded = try ServiceConfiguration(path, source: .variable).content.environment(
-        named: name)
-    else {
+    let own = ServiceConfiguration.current.flatMap {
+      $0.content.path == path || !TextFile.exists(path) ? $0.reloaded : nil
+    }
+    let configuration =
+      if let own { own.content } else { try ServiceConfiguration(path, source: .variable).content }
+    guard let recorded = configuration.environment(named: name) else {
       throw .usage(
-        "\(path) no longer has the environment \(name)", help: "restore it, or add --config FILE")
+        "\(configuration.path) no longer has the environment \(name)", help: "restore it")
     }
     return recorded
   }
@@ -80,7 +79,7 @@ extension Environment {
 }
 
 extension RunState {
-  /// What keeps the run from going forward now. Nothing holds up a rollback or a cancel.
+  /// What keeps the run from going forward now. Nothing holds up a cancel, or the rollback of the whole run.
   package func blackout(overriding further: Set<Safeguard> = []) -> Blackout? {
     guard let name = description?.environment, !isEnding else { return nil }
     let overrides = calendarOverrides.union(further)

@@ -13,7 +13,7 @@ package struct Environment: Sendable {
   let isCommittedOnly: Bool
   let remindAfter: Period?
   let zone: Zone?
-  private let offered: [RunbookPattern]
+  let offered: [RunbookPattern]
   private let windows: [Window]
   private let freezes: [Freeze]
 

@@ -28,6 +28,8 @@ import RunbookSystem
   /// Problems already reported, so that each is reported once.
   private var complaints: Set<String> = []
   private var lacksCurl = false
+  /// Send the messages of no other run.
+  private var only: String?
   private var rounds: Task<Void, Never>?
 
   /// Milliseconds that a process has for one message.
@@ -38,11 +40,13 @@ import RunbookSystem
   /// - Parameters:
   ///   - state: the location of the state, used to find the web page's address for links.
   ///   - precedence: milliseconds for which a message that fails with status 500 holds back the next.
+  ///   - run: the one that this process drives. If a service has started it, that sends the others' messages.
   ///   - say: reports to the operator why messages can't be sent.
   package init(
-    _ store: any RunStore, state: String, precedence: Int = 60_000, say: @escaping (String) -> Void
+    _ store: any RunStore, state: String, precedence: Int = 60_000, for run: String? = nil, say: @escaping (String) -> Void
   ) {
     self.precedence = precedence
+    only = Person.isServed || Person.isStandby ? run : nil
     self.store = store
     self.state = state
     self.say = say
@@ -67,7 +71,9 @@ import RunbookSystem
       // that all is sent.
       let wasIdle = !isTelling(run)
       await tell()
-      if wasIdle, !isTelling(run) { return }
+      // A message of another run that is cut off now would come a minute late, and maybe twice.
+      if wasIdle, atWork.isEmpty { return }
+      if wasIdle, !isTelling(run) { only = run }
       await clock.sleep(until: clock.now() + 50)
     } while clock.now() < deadline
   }
@@ -79,7 +85,7 @@ import RunbookSystem
     // Ignore store errors: the code that depends on the state reports them.
     guard !lacksCurl, let receivers = try? await store.untold() else { return }
     let now = clock.now()
-    for receiver in receivers where receiver.until <= now {
+    for receiver in receivers where receiver.until <= now && only ?? receiver.run == receiver.run {
       let key = [receiver.run, String(receiver.number)]
       guard !atWork.contains(key), resting[key] ?? now <= now else { continue }
       // Start nothing after the loop is cancelled: `finish` would not wait for it.

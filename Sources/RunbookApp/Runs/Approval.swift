@@ -77,7 +77,8 @@ extension RunState {
   func nextAfterAnswer(continues: Bool) -> StopReason? {
     if let blackout = blackout() { return .blackout(blackout) }
     switch owner.stopReason {
-    case nil, .waitingForPerson?, .blackout?: return continues && !isWithStandbys ? .answered : nil
+    case nil, .waitingForPerson?, .blackout?:
+      return continues && !isWithStandbys && !isStoppedByOperator ? .answered : nil
     default: return nil
     }
   }

@@ -21,6 +21,7 @@ package struct LaterRun: Sendable {
       let first = own.first
     else { return [] }
     let since = max(first, old.laterRunsOverriddenAt ?? first)
+    let ownHostLocks = hostLocks(of: old)
     var found: [LaterRun] = []
     for run in try await store.runs(limit: Int(Int32.max))
     where run.id != old.runID && run.lastEvent >= since {
@@ -39,7 +40,11 @@ package struct LaterRun: Sendable {
         place, paths in
         paths.filter { path in own.files[place, default: []].contains { overlap($0, path) } }
       }
-      let shared = changes.first == nil ? [] : state.lockNamesOfPlan.filter(locks.contains)
+      let shared =
+        changes.first == nil
+        ? []
+        : state.lockNamesOfPlan.filter(locks.contains).unlessEmpty
+          ?? Set(hostLocks(of: state).intersection(ownHostLocks).map { $0[0] }).sorted()
       if !shared.isEmpty || !files.isEmpty {
         found.append(
           LaterRun(
@@ -47,6 +52,14 @@ package struct LaterRun: Sendable {
       }
     }
     return found
+  }
+
+  /// Each lock's name with a machine that it is held on. Runs of all environments share these.
+  private static func hostLocks(of state: RunState) -> Set<[String]> {
+    Set(
+      state.hostsWithLocks.compactMap(state.host(named:)).flatMap { host in
+        state.lockNames(on: host.name).map { [$0, host.machine] }
+      })
   }
 
   /// Why it matters: `held the lock "release"; changed /etc/app.conf`.
@@ -91,11 +104,13 @@ private struct Changes {
         case .stash(let globs, _)?: globs
         default: [step.action?.file].compactMap(\.self)
         }
-      let machine = task.id.host.flatMap(state.host(named:)).map {
-        "\($0.address):\($0.port ?? 22) \($0.proxy ?? "")"
-      }
+      let machine = task.id.host.flatMap(state.host(named:))?.machine
       files[machine ?? "", default: []].formUnion(
         templates.map { state.text($0, for: task.id, environment: step.environment) })
     }
   }
+}
+
+extension Host {
+  fileprivate var machine: String { "\(address):\(port ?? 22) \(proxy ?? "")" }
 }

@@ -197,15 +197,19 @@ import RunbookSystem
 
   /// Resumes the run with the correction, unless the run or its runbook has changed since that was made.
   package func apply(
-    _ correction: InputCorrection, secrets: [String: String], by guest: Invitations.Guest
+    _ correction: InputCorrection, secrets: [String: String], overriding overrides: [Safeguard],
+    by guest: Invitations.Guest
   ) async throws {
-    if correction.needsForce {
+    if correction.needsForce || !overrides.isEmpty {
       _ = try await load(correction.run.id, seen: nil, for: guest, roles: [.force])
     }
-    let plan = try await store.state(of: correction.run.id).plan
+    let state = try await store.state(of: correction.run.id)
+    if let blackout = state.blackout(overriding: Set(overrides)) {
+      throw Refusal.blackout(blackout)
+    }
     try await launcher.takeOver(
-      correction.run, correction.arguments, as: guest.name,
-      secrets: HandedSecrets(secrets, for: plan))
+      correction.run, correction.arguments + overrides.map(\.argument), as: guest.name,
+      secrets: HandedSecrets(secrets, for: state.plan))
   }
 
   /// Resumes a run after an answer, unless a standby will or somebody else already has.

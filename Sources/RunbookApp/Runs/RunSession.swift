@@ -141,13 +141,20 @@ package struct RunSession {
       await session.journal.release()
       return false
     }
-    do throws(JournalError) {
-      try await session.journal.append(session.opening.facts.map { JournalEntry($0) })
-    } catch {
-      await session.journal.release()
-      throw error
+    try await session.journal.appendAndRelease(session.opening.facts)
+    return true
+  }
+
+  /// Keeps a run without an owner from going on by itself, if an answer has made or could make it.
+  package static func hold(_ run: RunSummary, in store: any RunStore) async throws(JournalError) -> Bool {
+    guard run.isResumable, run.ended == nil else { return false }
+    let state = try await store.state(of: run.id)
+    guard run.state == .stopped(.answered) || !state.questions.isEmpty && !state.isStoppedByOperator else { return false }
+    let taken = try await takeOver(run.id, in: store, options: DriveOptions()) { @Sendable (state, opener) throws(EndedProblem) in
+      try RunOpening(stopping: state, by: opener)
     }
-    await session.journal.release()
+    guard case .success(let session) = taken else { return false }
+    try await session.journal.appendAndRelease(session.opening.facts)
     return true
   }
 

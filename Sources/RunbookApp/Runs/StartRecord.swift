@@ -4,7 +4,7 @@ import RunbookEngine
 import RunbookLanguage
 import RunbookSystem
 
-/// Writes a `NotStarted`. The runbook may be missing or broken; then only the environment's receivers hear of it.
+/// Writes a `NotStarted`. The runbook may be missing or broken; then the environment's and the site's receivers hear of it.
 package struct StartRecord {
   private var source: RunSource
 
@@ -17,10 +17,7 @@ package struct StartRecord {
     let loaded = try? RunbookDirectory.load(runbook, in: directory)
     let environment = ServiceConfiguration.current?.content.environment(named: name)
     var whole =
-      loaded?.plan
-      ?? Plan(
-        name: Path.name(of: runbook), origin: Origin(file: runbook, line: 1, column: 1),
-        environments: [NameTable()])
+      loaded?.plan ?? Self.standIn(for: runbook, in: directory)
     whole = environment?.applied(to: whole) ?? whole
     // Only what a receiver's address may need.
     var plan = Plan(
@@ -44,6 +41,18 @@ package struct StartRecord {
     source = RunSource(description: description, plan: plan, sources: [:], binding: binding)
   }
 
+  /// An empty runbook in the place of one that does not compile.
+  private static func standIn(for runbook: String, in directory: String) -> Plan {
+    let file = Path.join(Path.join(directory, Path.directory(of: runbook)), "empty.runbook")
+    let text = SourceFile(
+      name: file, bytes: Array("runbook empty { step none { check `true` } }".utf8))
+    var plan =
+      (try? RunbookDirectory(of: file).compile(text))?.plan
+      ?? Plan(name: "", origin: Origin(file: file, line: 1, column: 1), environments: [NameTable()])
+    plan.name = Path.name(of: runbook)
+    return plan
+  }
+
   /// - Returns: the record's id.
   @MainActor @discardableResult package func write(
     _ record: NotStarted, key: StartKey?, to store: any RunStore
@@ -63,13 +72,7 @@ package struct StartRecord {
       .runEnded(.closed),
     ]
     let (journal, now) = (try await store.createRun(source), SystemClock.wall)
-    do throws(JournalError) {
-      try await journal.append(events.map { JournalEntry(Fact(time: now, event: $0)) })
-    } catch {
-      await journal.release()
-      throw error
-    }
-    await journal.release()
+    try await journal.appendAndRelease(events.map { Fact(time: now, event: $0) })
     return run.id
   }
 }

@@ -92,3 +92,16 @@ extension RunSummary {
       run: id, process: owner.process, isStopped: owner.isStopped, machine: owner.machine)
   }
 }
+
+extension Journal {
+  /// For a process that owns a run only to record something.
+  func appendAndRelease(_ facts: [Fact]) async throws(JournalError) {
+    do throws(JournalError) {
+      try await append(facts.map { JournalEntry($0) })
+    } catch {
+      await release()
+      throw error
+    }
+    await release()
+  }
+}

@@ -17,6 +17,8 @@ import RunbookReport
   private static let mostMissed: Int = 10_000
   /// How many milliseconds early an external start may be, since its machine has a clock of its own.
   private static let skew: Int = 10_000
+  /// A cursor that is further ahead was written under a wrong clock.
+  private static let mostLead: Int = 600_000
 
   /// - Returns: the time before which there is nothing more to do.
   func settle(at now: Timestamp) async throws -> Timestamp {
@@ -27,12 +29,17 @@ import RunbookReport
         try await book.advance(to: now)
         return schedule.next(after: now)
       }
+      guard cursor < now + Self.mostLead else {
+        try await book.rewind(to: now)
+        continue
+      }
       let due = schedule.next(after: cursor)
       let earliest = schedule.isExternal ? deadline(of: due) : due
       if now < earliest { return earliest }
       let key = schedule.key(for: due)
       if let id = try await key.run(in: store)?.id {
-        try await book.advance(to: max(due, store.description(of: id)?.notStarted?.through ?? due))
+        try await book.advance(
+          to: min(now, max(due, store.description(of: id)?.notStarted?.through ?? due)))
       } else if now >= deadline(of: due) {
         if let missed = try await missed(from: due, now: now) {
           try await record(missed, key)
@@ -57,12 +64,12 @@ import RunbookReport
   /// The due times that were missed in a row; nil if something else has started the first.
   private func missed(from first: Timestamp, now: Timestamp) async throws -> NotStarted? {
     let runs = schedule.isExternal ? try await store.runs(limit: .max) : []
-    let starts = runs.filter { schedule.includes($0) && $0.operator != schedule.person }.map {
-      $0.started + Self.skew
-    }.filter { $0 >= first }
+    let starts = runs.filter { schedule.includes($0) && $0.operator != schedule.person }.map(
+      \.started
+    ).filter { $0 + Self.skew >= first }
     var (due, all) = (first, [Timestamp]())
     while all.count < Self.mostMissed, case let end = deadline(of: due), now >= end,
-      !starts.contains(where: (due..<end).contains)
+      !starts.contains(where: ((due + -Self.skew)..<end).contains)
     {
       all.append(due)
       due = schedule.next(after: due)

@@ -69,6 +69,11 @@ package struct Schedule: Sendable {
   /// The name under which it starts runs.
   package var person: String { "schedule " + name }
 
+  /// With other times, or another starter, it is another schedule: nothing was due before the change.
+  var cursorName: String {
+    "\(person) settled \(cron.text) \(zone.name)" + (isExternal ? " external" : "")
+  }
+
   /// Those of `reprise run`.
   var arguments: [String] {
     let options: [String?] = [

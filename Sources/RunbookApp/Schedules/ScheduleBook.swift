@@ -9,8 +9,7 @@ package struct ScheduleBook: Sendable {
 
   package init(of schedule: Schedule, in store: any RunStore) {
     self.store = store
-    // Other times are another schedule: none of them was due before the change.
-    cursorName = "\(schedule.person) settled \(schedule.cron.text) \(schedule.zone.name)"
+    cursorName = schedule.cursorName
     pauseName = "\(schedule.person) paused"
   }
 
@@ -19,7 +18,12 @@ package struct ScheduleBook: Sendable {
     Self.time(try await store.setting(cursorName))
   }
 
-  /// The cursor never goes back, even if a clock does.
+  /// For a cursor that a wrong clock has left in the future. The keys keep what has started from starting again.
+  func rewind(to time: Timestamp) async throws(JournalError) {
+    try await store.updateSetting(cursorName) { _ in String(time.milliseconds) }
+  }
+
+  /// A slower server does not move the cursor back.
   func advance(to time: Timestamp) async throws(JournalError) {
     try await store.updateSetting(cursorName) {
       String(max(Self.time($0) ?? time, time).milliseconds)

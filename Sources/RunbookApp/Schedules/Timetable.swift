@@ -10,8 +10,9 @@ import RunbookSystem
 @MainActor package final class Timetable {
   private let store: any RunStore
   private let launcher: RunLauncher
-  /// When to look at each schedule again, by its name and times.
-  private var wakes: [[String]: Timestamp] = [:]
+  /// When to look at each schedule again, by the name of its cursor.
+  private var wakes: [String: Timestamp] = [:]
+  private var noted: [String]?
   private var busy: Set<String> = []
   private var problems: [String: String] = [:]
 
@@ -22,28 +23,47 @@ import RunbookSystem
   package func start() {
     guard ServiceConfiguration.current != nil else { return }
     Task {
-      look(isFirst: true)
-      while (try? await Task.sleep(for: .seconds(1))) != nil { look(isFirst: false) }
+      repeat {
+        if let configuration = ServiceConfiguration.current?.content {
+          await look(at: configuration)
+        }
+      } while (try? await Task.sleep(for: .seconds(1))) != nil
     }
   }
 
-  private func look(isFirst: Bool) {
-    let (known, now) = (wakes, SystemClock.wall)
-    wakes = [:]
-    for schedule in ServiceConfiguration.current?.content.schedules ?? [] {
-      let id = [schedule.name, schedule.cron.text, schedule.zone.name]
-      wakes[id] = known[id] ?? now
-      guard known[id] ?? now <= now, busy.insert(schedule.name).inserted else { continue }
+  private func look(at configuration: Configuration) async {
+    let now = SystemClock.wall
+    // The health check reports a state that can't be reached.
+    guard (try? await noteChanges(of: configuration, at: now)) != nil else { return }
+    for schedule in configuration.schedules {
+      let wait = (wakes[schedule.cursorName] ?? now).milliseconds - now.milliseconds
+      // A longer one means that the clock was set back.
+      guard !(1...120_000).contains(wait), busy.insert(schedule.name).inserted else { continue }
       Task {
-        wakes[id] = await min(
-          settle(schedule, isAdded: !isFirst && known[id] == nil, at: now), now + 60_000)
+        wakes[schedule.cursorName] = await min(settle(schedule, at: now), now + 60_000)
         busy.remove(schedule.name)
       }
     }
   }
 
-  /// - Parameter isAdded: while the service was running. If the schedule has existed before, it has missed nothing since.
-  private func settle(_ schedule: Schedule, isAdded: Bool, at now: Timestamp) async -> Timestamp {
+  /// A schedule that returns to this server's configuration has missed nothing while it was gone.
+  private func noteChanges(of configuration: Configuration, at now: Timestamp) async throws {
+    let names = configuration.schedules.map(\.cursorName)
+    guard names != noted else { return }
+    let setting = "schedules of \(Person.current.machine):\(configuration.path)"
+    let before = try await store.setting(setting)?.pieces(between: "\n")
+    for schedule in configuration.schedules where before?.contains(schedule.cursorName) == false {
+      let book = ScheduleBook(of: schedule, in: store)
+      // Another server may have had it all along, and be starting its run right now.
+      if try await book.cursor() != nil { try await book.advance(to: now + -60_000) }
+    }
+    if before != nil || !names.isEmpty {
+      try await store.updateSetting(setting) { _ in names.joined(separator: "\n") }
+    }
+    noted = names
+  }
+
+  private func settle(_ schedule: Schedule, at now: Timestamp) async -> Timestamp {
     let times = DueTimes(
       schedule: schedule, store: store, start: { try await self.launcher.start(schedule, key: $0) },
       record: { [store, launcher] in
@@ -54,9 +74,6 @@ import RunbookSystem
         try await start.write($0, key: $1, to: store)
       })
     do {
-      let book = ScheduleBook(of: schedule, in: store)
-      // Another server may have had it all along, and be starting its run right now.
-      if isAdded, try await book.cursor() != nil { try await book.advance(to: now + -60_000) }
       let next = try await times.settle(at: now)
       problems[schedule.name] = nil
       return next

@@ -606,6 +606,7 @@ extension RunState {
   }
   package var laterRunsOverriddenAt: Timestamp? { storage.parts.lifecycle.laterRunsOverriddenAt }
   var allowsShortLists: Bool { storage.parts.lifecycle.allowsShortLists }
+  package var isStoppedByOperator: Bool { storage.parts.lifecycle.isStoppedByOperator }
   package var calendarOverrides: Set<Safeguard> { storage.parts.lifecycle.calendarOverrides }
   var wasClosed: Bool { storage.parts.lifecycle.wasClosed }
   package var isNoReturnOverridden: Bool { storage.parts.lifecycle.isNoReturnOverridden }

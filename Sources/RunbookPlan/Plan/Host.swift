@@ -43,6 +43,8 @@ package struct Binding: Codable, Hashable, Sendable {
   package var inputs: [String: Value]
   /// The names of the inputs that the operator gave. Nil if there are none, and in older runs.
   package var givenInputs: [String]?
+  /// Those of them that come from the run's environment. A new run and an adoption take its present values.
+  package var environmentInputs: [String]?
   /// The hosts that `--limit` removed from each group; nil if it removed none.
   package var lost: [GroupID: [String]]?
   /// Names and addresses of each group before `--limit`, which `$db` and `$db_addresses` still list. Nil if
@@ -59,6 +61,9 @@ package struct Binding: Codable, Hashable, Sendable {
     self.groups = groups
     self.inputs = inputs
   }
+
+  /// Whether the value was given, and not by the environment.
+  package func isOwn(_ input: InputDeclaration) -> Bool { isGiven(input) && environmentInputs?.contains(input.name) != true }
 
   /// Whether the operator chose the input's value, even if it equals the default.
   package func isGiven(_ input: InputDeclaration) -> Bool {

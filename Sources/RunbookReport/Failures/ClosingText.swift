@@ -241,7 +241,7 @@ package struct ClosingText {
   private var success: Line {
     var line = Line()
     line.append(ShownState.done.glyph)
-    line.append(" " + (state.plan.title ?? state.plan.name), .strong)
+    line.append(" " + (state.plan.title ?? state.plan.name) + (state.identity.environment.map { " in " + $0 } ?? ""), .strong)
     let skipped = situation.skippedByLimit.count
     line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count - skipped, "step"))
     let lost = state.namesLeftBehind

@@ -29,7 +29,7 @@ package struct Commands: Hashable, Sendable {
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
     var words = state.identity.environment.map { [state.description?.listedName ?? file(of: state), "--environment", $0] } ?? [file(of: state)]
     for input in state.plan.inputs {
-      guard let value = state.binding.inputs[input.name], state.binding.isGiven(input) else {
+      guard let value = state.binding.inputs[input.name], state.binding.isOwn(input) else {
         continue
       }
       words += ["--input", input.name + "=" + value.inputText]

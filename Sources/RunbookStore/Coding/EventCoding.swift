@@ -344,7 +344,7 @@ extension EventCoding {
       // `runStarted` already has a `run` field.
       if case .runStarted = fact.event {} else { $0.fields(("run", run)) }
       $0.fields(("sequence", sequence), ("time", fact.time.rfc3339))
-      $0.fields(of: fact.event)
+      if case .adopted(let adoption) = fact.event { $0.fields(of: Event.adopted(adoption.withoutConfiguration)) } else { $0.fields(of: fact.event) }
     }
     return json.bytes
   }

@@ -38,7 +38,7 @@ struct InputFields {
     let hidden = run.hiddenInputs
     return run.plan.inputs.reduce(into: [:]) { values, input in
       guard let text = run.binding.inputs[input.name]?.inputText,
-        !onlyGiven || run.binding.isGiven(input)
+        !onlyGiven || run.binding.isOwn(input)
       else { return }
       values[field(input)] = hidden.contains(input.name) ? "" : text
     }

@@ -56,10 +56,16 @@ import RunbookReport
           "Ce ne sont pas les changements que vous aviez vus, ou un choix manque.")
         return try await form(visit, correction: correction, refusal: text)
       }
-      try await control.apply(correction, secrets: SecretFields.read(visit.form), by: visit.guest)
+      try await control.apply(
+        correction, secrets: SecretFields.read(visit.form),
+        overriding: Safeguard.all(in: visit.form).filter(Safeguard.calendar.contains),
+        by: visit.guest)
       return .redirect(to: Markup.address("run", id))
     } catch RunControl.Refusal.notAvailable, RunControl.Refusal.stale {
       return .redirect(to: Markup.address("run", id, query: [("note", "stale")]))
+    } catch RunControl.Refusal.blackout(let blackout) {
+      return visit.page(
+        refusing: blackout, mayOverride: visit.guest.roles(on: state).contains(.force), run: id)
     } catch let refusal as RunLauncher.Refusal {
       return try await form(visit, refusal: refusal.reason)
     } catch let error as CommandError {

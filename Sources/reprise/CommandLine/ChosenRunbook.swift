@@ -38,9 +38,10 @@ struct ChosenRunbook: ParsableArguments {
     _ placed: EnvironmentOption.Placed, _ style: Style, onlyAllowed: Bool = false
   ) throws(CommandError) -> Binding {
     let loaded = placed.loaded
-    let (binding, warnings) = try RunbookDirectory.bind(
+    var (binding, warnings) = try RunbookDirectory.bind(
       loaded, inventory: placed.inventory, inputs: placed.inputs,
       onlyAllowed: onlyAllowed)
+    binding.environmentInputs = Set(placed.inputs.keys).subtracting(try given.values().keys).sorted().unlessEmpty
     if !warnings.isEmpty {
       Output.error.write(DiagnosticRenderer.render(warnings, color: style.isColored) + "\n")
     }

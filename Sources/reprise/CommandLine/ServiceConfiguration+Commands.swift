@@ -14,9 +14,10 @@ extension ServiceConfiguration {
       // A second server of the same account must not take the first one's options.
       guard source == .option else { return }
       let section = type(of: service).section
-      current = try ServiceConfiguration(path, source: .service) { file in
+      current = try ServiceConfiguration(path, source: .service(section)) { file in
         let settings = file.settings(of: .shared, section)
         return mistake(among: settings, for: section) ?? missingHeader(among: settings)
+          ?? missingFile(among: settings)
       }
       setenv(variable, Path.whole(path), 1)
     } else {
@@ -43,6 +44,22 @@ extension ServiceConfiguration {
     }
     return settings.first { ["groups-header", "sign-out-url"].contains($0.name) }.map {
       $0.mistake("`\($0.name)` needs `user-header`", help: "add it, such as 10.0.0.5=X-Remote-User")
+    }
+  }
+
+  /// The server would run on with these, but not start again.
+  private static func missingFile(among settings: [ConfigurationFile.Setting]) -> ConfigurationFile
+    .Mistake?
+  {
+    let unusable = settings.first { setting in
+      let path = setting.value ?? ""
+      if setting.name == "inventory" { return !TextFile.exists(path) }
+      guard setting.name == "access-log", path != "-" else { return false }
+      return access(TextFile.exists(path) ? path : Path.directory(of: Path.whole(path)), W_OK) != 0
+    }
+    return unusable.map {
+      $0.mistake(
+        "the file of `\($0.name)` can't be used", help: "check its path and its permissions")
     }
   }
 

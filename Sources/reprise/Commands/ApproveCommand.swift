@@ -170,6 +170,9 @@ struct ApproveCommand: Command {
         : common.commands.resume(try await store.state(of: summary.id)))
     let (output, style): (Output, Style) =
       json ? (.error, common.errorStyle) : (.standard, common.style)
+    if try await store.summary(of: summary.id).state == .stopped(.answered) {
+      output.write("If `reprise serve` or `standby` is running, it continues the run in ten seconds.\n")
+    }
     output.write(lines.rendered(style))
     return .done
   }

@@ -92,6 +92,9 @@ struct ResumeCommand: Command {
     let overrides = try override.safeguards(of: "resume")
     let store = try await common.location.openStore()
     guard let summary = try await chosenRun(store) else { return .usage }
+    if let record = summary.notStarted {
+      throw CommandError.usage("run \(summary.id) never started, so there is nothing to resume", help: record.reason)
+    }
     if !adopt, !given.inputs.isEmpty || given.inventory != nil {
       throw CommandError.usage(
         "a run keeps the inputs and the inventory that it started with",

@@ -18,7 +18,9 @@ extension RunCommand {
       let store = try await common.location.openStore(forNewRun: true)
       let id = try await start.write(
         NotStarted(.refused, reason: error.sentence(withHelp: false)), key: startKey, to: store)
-      await Messenger(store, state: common.location.state) { Output.error.write($0 + "\n") }.finish(
+      await Messenger(store, state: common.location.state, for: id) {
+        Output.error.write($0 + "\n")
+      }.finish(
         id)
     } catch {
       Output.error.write(

@@ -36,15 +36,18 @@ struct StopCommand: Command {
         }
       }
     }
+    let isHeld = try await RunSession.hold(store.summary(of: before.id), in: store)
     let after = try await store.summary(of: before.id)
     Output.standard.write(
-      json ? RunRow(after).json + "\n" : lines(before, after).rendered(common.style))
+      json
+        ? RunRow(after).json + "\n"
+        : lines(after, hasStopped: isHeld || before.owner != nil).rendered(common.style))
     // A standby may still take up a run that had no process to ask.
     return after.mayGoOnByItself && (after.owner != nil || common.location.isDatabase)
       ? .stopped : .done
   }
 
-  private func lines(_ before: RunSummary, _ after: RunSummary) -> [Line] {
+  private func lines(_ after: RunSummary, hasStopped: Bool) -> [Line] {
     if let owner = after.owner {
       return Line("Process \(owner.process) has not stopped run \(after.id) yet. To see it:  ")
         .ending(with: common.commands.show(after.id))
@@ -53,7 +56,7 @@ struct StopCommand: Command {
       return Line("Run \(after.id) has no process to stop, and a standby may resume it. Use:  ")
         .ending(with: common.commands.cancel(after.id))
     }
-    guard before.owner != nil, after.isResumable else {
+    guard hasStopped, after.isResumable else {
       return [Line("No process is running run \(after.id) (\(after.word)).")]
     }
     return Line("Run \(after.id) is stopped; actions that were running continue. To resume:  ")

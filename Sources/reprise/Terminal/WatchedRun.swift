@@ -84,7 +84,7 @@ import Synchronization
     if manner.isAttended { listen(interruptions, screen, sender) }
     screen.start()
     var isShown = true
-    let messenger = Messenger(session.store, state: manner.common.location.state) { notice in
+    let messenger = Messenger(session.store, state: manner.common.location.state, for: session.run) { notice in
       if isShown {
         screen.show(.engine(.notice(notice)))
       } else {

@@ -14,6 +14,9 @@ struct Lifecycle: Codable, Sendable {
   private(set) var wasClosed: Bool = false
   /// `serve` continues such a run too, so its next owner does not show that there are standbys.
   private var isAnswered: Bool = false
+  /// An operator has stopped the run, and it has been taken over since only to record answers.
+  private(set) var isStoppedByOperator: Bool = false
+  private var takenWhileStopped: Timestamp?
   private(set) var calendarOverrides: Set<Safeguard> = []
   private(set) var isNoReturnOverridden: Bool = false
   private(set) var allowsShortLists: Bool = false
@@ -27,6 +30,7 @@ struct Lifecycle: Codable, Sendable {
     case .ownerTook(_, _, _, _, let isStandby):
       if isStandby, !isAnswered { isWithStandbys = true }
       isAnswered = false
+      (takenWhileStopped, isStoppedByOperator) = (isStoppedByOperator ? fact.time : nil, false)
       // Clear a cancel only if the run has ended. If the owner died while cancelling, finish the cancel first.
       if outcome != nil {
         cancelledBy = nil
@@ -40,7 +44,8 @@ struct Lifecycle: Codable, Sendable {
     case .ownerLeft(.answered): isAnswered = true
     case .overridden(let safeguard, _) where Safeguard.calendar.contains(safeguard):
       calendarOverrides.insert(safeguard)
-    case .ownerLeft(.detached): isWithStandbys = false
+    case .ownerLeft(.detached): (isWithStandbys, isStoppedByOperator) = (false, true)
+    case .confirmed, .answered: isStoppedByOperator = takenWhileStopped == fact.time
     case .runEnded(let outcome, _):
       self.outcome = outcome
       if outcome.isFinal { hadEnded = true }
@@ -57,6 +62,7 @@ struct Lifecycle: Codable, Sendable {
     case .overridden(.shortList, _): allowsShortLists = true
     case .overridden(.laterRuns, _): laterRunsOverriddenAt = fact.time
     case .stepFailed, .taskEnded(_, .failed): isTriedAgain = false
+    case .taskEnded: isStoppedByOperator = false
     default: break
     }
   }

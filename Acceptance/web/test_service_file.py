@@ -1,7 +1,7 @@
 """The service and the commands read one configuration, and keep its last good version."""
 
 from configured import ACT, FROZEN, ConfiguredTest, daily
-from served import eventually
+from served import REPRISE, eventually
 
 
 class Configuration(ConfiguredTest):
@@ -24,6 +24,22 @@ class Configuration(ConfiguredTest):
         self.assertEqual(self.metrics()["reprise_configuration_valid"], 0)
         self.configure()
         eventually(lambda: self.metrics()["reprise_configuration_valid"])
+
+    def test_what_the_standby_accepts_is_not_good_enough_for_the_server(self):
+        self.serve()
+        self.kill_server()
+        self.configure(rest="[serve]\nofer = work")
+        self.place.spawn(REPRISE, "standby", f"--config={self.file}")
+        eventually(
+            lambda: any("ofer" in f.read_text() for f in self.place.directory.rglob("reprise-config/[!.]*"))
+        )
+        self.serve()
+        self.assertEqual(self.metrics()["reprise_configuration_valid"], 0)
+
+    def test_doctor_finds_a_schedule_that_can_never_start(self):
+        self.place.write("work", "input n = 1 step s { check `test $n` }")
+        self.configure(rest=daily("nightly", "work", more="input = n=many"))
+        self.assertIn("`n` has no valid", self.place.reprise("doctor", status=1))
 
     def test_doctor_finds_misspelt_names(self):
         self.configure("input = sise=1\ninventory = none", rest=daily("nightly", "gone"))
