@@ -96,6 +96,20 @@ class Environments(ConfiguredTest):
             self.chat.url, json.dumps(self.ada.items(f"/runs/{place.runs()[0]['run']}/events"))
         )
         self.start("incident", status=404)
+        self.ada.api("/runs", {"runbook": "work"}, 409)
+
+    def test_forms_show_what_a_run_gets_but_no_command_of_the_configuration(self):
+        self.place.write("work", 'input db = "" secret t from env "T" step s { check `test "$db" = "$t"` }')
+        self.configure("input = db=live\nsecret = t from command echo OLDPW")
+        self.run_in("prod", "work", "--input=db=scratch", status=1)
+        self.configure("input = db=live\nsecret = t from command echo NEWPW")
+        self.serve()
+        run = self.place.runs()[0]["run"]
+        correction = self.ada.submit(f"/run/{run}/inputs").text
+        self.assertNotIn("PW", correction)
+        self.assertIn("configured command", correction)
+        again = self.ada.send("GET", f"/start/work?environment=prod&from={run}").text
+        self.assertIn("this one gets: live", again)
 
     def test_a_rollback_sees_later_runs_of_another_environment_on_its_hosts(self):
         Host(self.place, "db-1")

@@ -126,7 +126,8 @@ class Schedules(ConfiguredTest):
         (self.place.runbooks / "site.runbook").write_text(f'notify "{self.chat.url}"\n')
         self.place.write("broken", "step {")
         self.place.environment["TRIGGER_UNIT"] = "nightly.timer"
-        self.place.reprise("run", "broken", status=65)
+        self.place.reprise("run", "runbooks/broken.runbook", status=65)
+        self.assertEqual(self.not_started()[0]["listedName"], "broken")
         self.assertEqual([m["event"] for m in self.heard("broken.runbook:1")], ["fails"])
 
     def test_a_timer_that_has_not_fired(self):

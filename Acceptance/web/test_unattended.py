@@ -28,6 +28,26 @@ class Unattended(ConfiguredTest):
         bob.wait(run, "succeeded")
         self.assertEqual(self.acted(), [run["by"].split("@")[0] + " staging"])
 
+    def test_a_stop_reaches_a_run_that_is_about_to_continue(self):
+        place = self.place
+        place.write("work", ASK)
+        place.write("both", 'parallel { step a { confirm "A?" } step b { confirm "B?" } }\n' + ACT)
+        place.reprise("run", "work", status=75)
+        place.reprise("approve", "work", "go")
+        place.reprise("run", "work", "--yes")
+        place.reprise("stop", "work")
+        self.serve()
+        place.reprise("run", "both", status=75)
+        self.ada.decide(self.asked(place.runs()[0]), "answer", task="a", answer="yes", resume=False)
+        place.reprise("approve", "both", "b")
+        for environment in ("prod", "staging"):
+            self.run_in(environment, "work", status=75)
+            run = self.ada.decide(self.asked(place.runs()[0]), "answer", task="go", answer="yes")
+            if environment == "prod":
+                self.ada.decide(run, "stop")
+        self.ada.wait(run, "succeeded")
+        self.assertEqual([line.partition(" ")[2] for line in self.acted()], ["", "staging"])
+
     def test_a_blocked_night_is_recorded_announced_and_counted(self):
         place = self.place
         place.write("nightly", f'lock "backup" notify "{self.chat.url}"\n{ASK}')

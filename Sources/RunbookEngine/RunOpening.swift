@@ -303,7 +303,7 @@ extension RunOpening {
       guard let event else { throw NotAskedProblem() }
       record(event, opener)
     }
-    let isAsking = !self.state.questions.isEmpty
+    let isAsking = !self.state.questions.isEmpty && next != .detached
     let next = next ?? (state.isWithStandbys ? StopReason.queued : .detached)
     record(.ownerLeft(isApproved ? isAsking ? .waitingForPerson : next : .denied), opener)
   }

@@ -31,6 +31,21 @@ struct StatedResultTests {
       "ends 1 run work; grep ^Writes said; grep asked said; grep 'reprise resume' said")
   }
 
+  @Test func aVerdictIsNotOfferedForResume() async throws {
+    try await Workplace().expect(
+      Self.finding + "step judge { check `false` else result }",
+      """
+      ends 1 run work; ends 1 run work; { "$reprise" || :; "$reprise" doctor || :; } >> said 2>&1
+      if grep 'reprise resume\\|be resumed' said; then exit 1; fi
+      """)
+  }
+
+  @Test func isFollowedByNoOtherOutput() async throws {
+    try await Workplace().expect(
+      Self.finding + "step note { output inner from `echo 42` }",
+      "ends 0 run work; grep ^Writes said; if sed -n '/^Writes/,$p' said | grep inner; then exit 1; fi")
+  }
+
   @Test func aFailedActionCanStillBeResumed() async throws {
     try await Workplace().expect(
       Self.finding

@@ -7,15 +7,15 @@ package struct Offering: Sendable {
 
   package init(_ patterns: [RunbookPattern]) { self.patterns = patterns }
 
-  /// A runbook that an environment offers is not offered outside one, unless `--offer` says so: that would be a way around the
-  /// environment's windows.
+  /// A runbook that an environment offers is not offered outside one, unless `--offer` and the environment each
+  /// name it: that would be a way around the environment's windows.
   package func identities(of runbook: String) -> [RunIdentity] {
     let isListed = patterns.contains { $0.matches(runbook) }
     let environments = (ServiceConfiguration.current?.content.environments ?? []).filter {
       $0.offered.isEmpty ? patterns.isEmpty || isListed : $0.offers(runbook)
     }
     let isPlain =
-      patterns.isEmpty ? environments.isEmpty : isListed
+      patterns.isEmpty ? environments.isEmpty : isListed && !environments.contains(where: \.offered.isEmpty)
     return environments.map { RunIdentity(runbook, in: $0.name) }
       + (isPlain ? [RunIdentity(runbook)] : [])
   }

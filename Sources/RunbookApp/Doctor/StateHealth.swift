@@ -105,7 +105,11 @@ import RunbookSystem
             help: "restore a good copy of the state directory; other runs are not affected"))
       }
     }
-    let open = runs.filter(\.isResumable)
+    var open: [RunSummary] = []
+    for run in runs where run.isResumable {
+      if run.state == .ended(.failed), (try? await store.state(of: run.id))?.isFinishedDiagnosis == true { continue }
+      open.append(run)
+    }
     var findings = broken + (try await stateHostWarnings(runs, store))
     if broken.isEmpty {
       findings.append(

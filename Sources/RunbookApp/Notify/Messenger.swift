@@ -65,14 +65,14 @@ import RunbookSystem
   /// Spends a few seconds on the last messages of a run. The next process sends any that remain.
   package func finish(_ run: String) async {
     rounds?.cancel()
-    let deadline = clock.now() + 5_000
+    let (deadline, deadlineForOthers) = (clock.now() + 5_000, clock.now() + 1_000)
     repeat {
       // `tell` skips a receiver with a message in flight, so only a round that began idle proves
       // that all is sent.
       let wasIdle = !isTelling(run)
       await tell()
       // A message of another run that is cut off now would come a minute late, and maybe twice.
-      if wasIdle, atWork.isEmpty { return }
+      if wasIdle, atWork.isEmpty || !isTelling(run) && clock.now() > deadlineForOthers { return }
       if wasIdle, !isTelling(run) { only = run }
       await clock.sleep(until: clock.now() + 50)
     } while clock.now() < deadline

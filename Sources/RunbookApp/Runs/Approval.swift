@@ -78,7 +78,8 @@ extension RunState {
     if let blackout = blackout() { return .blackout(blackout) }
     switch owner.stopReason {
     case nil, .waitingForPerson?, .blackout?:
-      return continues && !isWithStandbys && !isStoppedByOperator ? .answered : nil
+      if isWithStandbys { return nil }
+      return !continues ? .detached : isStoppedByOperator ? nil : .answered
     default: return nil
     }
   }

@@ -87,6 +87,10 @@ import RunbookSystem
     }
     if seen?.stillHolds(for: decision, state) == false { throw Refusal.changed }
     guard run.owner != nil else {
+      if decision == .stop {
+        guard try await RunSession.hold(run, in: store, by: person) else { throw Refusal.stale }
+        return .recorded
+      }
       let arguments = decision.arguments(for: state)
       if arguments.first == "resume", let blackout = state.blackout(overriding: Set(overrides)) {
         throw Refusal.blackout(blackout)

@@ -13,7 +13,7 @@ extension RunDecision {
       return all.contains { $0.name == name } && !task.fitting(state.skippableRollbacks).isEmpty
     case .resume, .resumeOnAllHosts: return all.contains { $0.name == name }
     case .continueWithout(let hosts):
-      return all.contains(.stop) && state.mayContinue(without: hosts)
+      return all.contains(.stop) && run.owner != nil && state.mayContinue(without: hosts)
     case .stop, .cancel, .rollback, .close: return all.contains(self)
     case .without(_, let decision): return decision.applies(to: run, state)
     }

@@ -146,11 +146,11 @@ package struct RunSession {
   }
 
   /// Keeps a run without an owner from going on by itself, if an answer has made or could make it.
-  package static func hold(_ run: RunSummary, in store: any RunStore) async throws(JournalError) -> Bool {
+  package static func hold(_ run: RunSummary, in store: any RunStore, by name: String? = nil) async throws(JournalError) -> Bool {
     guard run.isResumable, run.ended == nil else { return false }
     let state = try await store.state(of: run.id)
     guard run.state == .stopped(.answered) || !state.questions.isEmpty && !state.isStoppedByOperator else { return false }
-    let taken = try await takeOver(run.id, in: store, options: DriveOptions()) { @Sendable (state, opener) throws(EndedProblem) in
+    let taken = try await takeOver(run.id, in: store, options: DriveOptions(), by: name) { @Sendable (state, opener) throws(EndedProblem) in
       try RunOpening(stopping: state, by: opener)
     }
     guard case .success(let session) = taken else { return false }

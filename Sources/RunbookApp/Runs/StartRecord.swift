@@ -15,9 +15,10 @@ package struct StartRecord {
     by person: String
   ) {
     let loaded = try? RunbookDirectory.load(runbook, in: directory)
+    let file = (try? RunbookDirectory.find(runbook, in: directory))?.file ?? Path.join(directory, runbook)
     let environment = ServiceConfiguration.current?.content.environment(named: name)
     var whole =
-      loaded?.plan ?? Self.standIn(for: runbook, in: directory)
+      loaded?.plan ?? Self.standIn(for: file)
     whole = environment?.applied(to: whole) ?? whole
     // Only what a receiver's address may need.
     var plan = Plan(
@@ -31,7 +32,7 @@ package struct StartRecord {
         ?? input.defaultValue
     }
     let listed =
-      loaded == nil ? runbook : RunbookDirectory(path: directory).name(of: plan.origin.file)
+      RunbookDirectory(path: directory).name(of: file) ?? (loaded != nil || runbook.hasSuffix(".runbook") ? nil : runbook)
     var description = RunDescription(
       id: "", runbook: plan.name, title: plan.title, operator: person,
       machine: Person.current.machine,
@@ -42,14 +43,14 @@ package struct StartRecord {
   }
 
   /// An empty runbook in the place of one that does not compile.
-  private static func standIn(for runbook: String, in directory: String) -> Plan {
-    let file = Path.join(Path.join(directory, Path.directory(of: runbook)), "empty.runbook")
+  private static func standIn(for runbook: String) -> Plan {
+    let file = Path.join(Path.directory(of: runbook), "empty.runbook")
     let text = SourceFile(
       name: file, bytes: Array("runbook empty { step none { check `true` } }".utf8))
     var plan =
       (try? RunbookDirectory(of: file).compile(text))?.plan
       ?? Plan(name: "", origin: Origin(file: file, line: 1, column: 1), environments: [NameTable()])
-    plan.name = Path.name(of: runbook)
+    plan.name = Path.name(of: runbook).replacing(/\.runbook$/, with: "")
     return plan
   }
 

@@ -13,6 +13,7 @@ import Synchronization
   private struct Work {
     var process: ChildProcess
     var reservation: Reservation
+    var eventCount: Int
   }
 
   package let store: any RunStore
@@ -105,6 +106,8 @@ import Synchronization
       work.reservation.giveUp()
       guard let now = try? await store.summary(of: id) else { continue }
       say("run \(id) of \(now.identity): " + now.word)
+      // Its next question has been answered already.
+      if now.state == .stopped(.answered), now.eventCount > work.eventCount { continue }
       // Retry sooner if a lock was held, since it may be released any moment.
       let pause = status == ExitStatus.locked.rawValue ? 5_000 : 60_000
       refused[id] = (now.eventCount, clock.now() + pause)
@@ -194,7 +197,7 @@ import Synchronization
     switch started {
     case .success(let process):
       say("run \(run.id) of \(run.identity): picked up (\(run.word))")
-      atWork[run.id] = Work(process: process, reservation: reservation)
+      atWork[run.id] = Work(process: process, reservation: reservation, eventCount: run.eventCount)
     case .failure(.system(let code)):
       reservation.giveUp()
       refused[run.id] = (run.eventCount, clock.now() + 60_000)

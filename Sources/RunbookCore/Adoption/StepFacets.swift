@@ -223,6 +223,9 @@ extension SecretDeclaration.Source {
     switch self {
     case .environment(let variable): "secret from env " + variable
     case .file(let path, let key): "secret from file \(path) \(key ?? "")"
+    // Guests read differences, but not the service's configuration.
+    case .command(let code) where !code.origin.file.hasSuffix(".runbook"):
+      "secret from the configured command #" + String(code.text.utf8.reduce(UInt32(0)) { $0 &* 65599 &+ UInt32($1) } % 65521)
     case .command(let code): "secret from command " + code.text
     case .prompt: "secret"
     }

@@ -124,6 +124,7 @@ package enum RunDecision: Hashable, Sendable {
       }
       if !state.barrier().isEmpty { decisions.append(.rollback(pastPointOfNoReturn: true)) }
     }
+    if state.outcome == nil, state.owner.stopReason == .answered { decisions.append(.stop) }
     if state.outcome == nil { decisions.append(.cancel) }
     if !isOver { decisions.append(.close) }
     // Last, so that a program that takes the first `resume` leaves no host behind.

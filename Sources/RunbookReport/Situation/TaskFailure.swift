@@ -81,3 +81,10 @@ extension [TaskFailure] {
     contains(where: \.isVerdict) && allSatisfy { $0.isVerdict || !$0.step.changesHost }
   }
 }
+
+extension RunState {
+  /// The run has only looked, and has given its verdict. A resume would judge the same old facts.
+  package var isFinishedDiagnosis: Bool {
+    outcome == .failed && !hasTouchedHosts && RunSituation(asJournaled: self).failures.isVerdict
+  }
+}

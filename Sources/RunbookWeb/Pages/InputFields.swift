@@ -11,6 +11,7 @@ struct InputFields {
   let words: ReportWords
   /// The inputs of a run whose fields are blank because they hold a credential.
   var hidden: Set<String> = []
+  var isForNewRun: Bool = true
 
   /// The inputs in a submitted form.
   static func read(_ form: [String: String], _ plan: Plan) -> [String: String] {
@@ -75,6 +76,9 @@ struct InputFields {
         "",
         words("Only the command line can set this.", "Seule la ligne de commande peut le fixer.")
       )
+      if let usual = input.defaultValue?.inputText, usual != value(input), isForNewRun {
+        hint += words(" The earlier run had another value; this one gets: ", " L'exécution précédente avait une autre valeur ; celle-ci reçoit : ") + CredentialMask()(usual)
+      }
     case .fixed(let values):
       (control, hint) = (
         menu(input, values, isOptional: false),

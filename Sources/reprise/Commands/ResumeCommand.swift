@@ -276,8 +276,9 @@ struct ResumeCommand: Command {
     }
     var open: [RunSummary] = []
     for candidate in candidates {
-      if candidate.state == .ended(.failed), try await store.state(of: candidate.id).isDeadEnd {
-        continue
+      if candidate.state == .ended(.failed) {
+        let state = try await store.state(of: candidate.id)
+        if state.isDeadEnd || state.isFinishedDiagnosis && !(isRecent && candidate.id == last.id) { continue }
       }
       open.append(candidate)
     }

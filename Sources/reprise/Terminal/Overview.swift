@@ -37,6 +37,8 @@ import RunbookSystem
           command = commands.approve(run.id, task.step.description)
         } else if !row.isResumable {
           continue
+        } else if run.state == .ended(.failed), try await store.state(of: run.id).isFinishedDiagnosis {
+          continue
         }
         table.add([Line("  " + run.identity.description), Line(row.word), Line(command, .strong)])
         if table.lines.count == most { break }
