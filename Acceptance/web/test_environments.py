@@ -99,7 +99,9 @@ class Environments(ConfiguredTest):
         self.ada.api("/runs", {"runbook": "work"}, 409)
 
     def test_forms_show_what_a_run_gets_but_no_command_of_the_configuration(self):
-        self.place.write("work", 'input db = "" secret t from env "T" step s { check `test "$db" = "$t"` }')
+        self.place.write(
+            "work", 'input db = "" secret t from env "T" step s { check `test "$db" = "$t"` }'
+        )
         self.configure("input = db=live\nsecret = t from command echo OLDPW")
         self.run_in("prod", "work", "--input=db=scratch", status=1)
         self.configure("input = db=live\nsecret = t from command echo NEWPW")

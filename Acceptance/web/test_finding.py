@@ -26,7 +26,7 @@ class Finding(ServedTest):
     def listed(self, path):
         page = self.ada.send("GET", path).text
         older = re.search(r'href="([^"]+)">Older', page)
-        return re.findall(r"<td><code>(\w+)", page), older and html.unescape(older[1])
+        return re.findall(r"<td[^>]*><code[^>]*>(\w+)", page), older and html.unescape(older[1])
 
     def test_filters_and_pages(self):
         ada, place = self.ada, self.place

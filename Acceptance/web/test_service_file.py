@@ -31,7 +31,9 @@ class Configuration(ConfiguredTest):
         self.configure(rest="[serve]\nofer = work")
         self.place.spawn(REPRISE, "standby", f"--config={self.file}")
         eventually(
-            lambda: any("ofer" in f.read_text() for f in self.place.directory.rglob("reprise-config/[!.]*"))
+            lambda: any(
+                "ofer" in f.read_text() for f in self.place.directory.rglob("reprise-config/[!.]*")
+            )
         )
         self.serve()
         self.assertEqual(self.metrics()["reprise_configuration_valid"], 0)

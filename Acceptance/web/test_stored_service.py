@@ -23,7 +23,9 @@ class StoredService(ConfiguredTest):
         self.place.write("quick", 'step go { confirm "Go?" }')
         (self.place.directory / "state").mkdir(mode=0o700)
         state = f"state = {self.database}\n" if self.database else ""
-        self.file.write_text(state + PLACES + daily("nightly", "work", "prod", 90, "time-zone = UTC"))
+        self.file.write_text(
+            state + PLACES + daily("nightly", "work", "prod", 90, "time-zone = UTC")
+        )
 
     def record(self, version):
         place = self.place
@@ -58,7 +60,12 @@ class StoredService(ConfiguredTest):
             self.assertIn("due 2 times", missed["reason"])
             approved, forced = self.place.runs()
             self.assertEqual((approved["environment"], forced["environment"]), ("prod", "staging"))
-            self.assertRegex(json.loads(self.place.reprise("report", approved["run"], "--format=json"))["commit"], "^[0-9a-f]{40}$")
+            self.assertRegex(
+                json.loads(self.place.reprise("report", approved["run"], "--format=json"))[
+                    "commit"
+                ],
+                "^[0-9a-f]{40}$",
+            )
             self.assertIn("freeze", self.place.reprise("history", str(forced["run"])))
             self.serve()
             self.assertIn("paused by ada", self.ada.send("GET", "/schedules").text)

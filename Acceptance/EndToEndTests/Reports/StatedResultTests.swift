@@ -40,10 +40,11 @@ struct StatedResultTests {
       """)
   }
 
-  @Test func isFollowedByNoOtherOutput() async throws {
+  @Test func aVerdictIsFollowedByNoOtherOutput() async throws {
     try await Workplace().expect(
-      Self.finding + "step note { output inner from `echo 42` }",
-      "ends 0 run work; grep ^Writes said; if sed -n '/^Writes/,$p' said | grep inner; then exit 1; fi")
+      Self.finding + "step note { output inner from `echo 42` } step judge { check `true` else result }",
+      "ends 0 run work; grep ^Writes said; if sed -n '/^Writes/,$p' said | grep inner; then exit 1; fi"
+    )
   }
 
   @Test func aFailedActionCanStillBeResumed() async throws {

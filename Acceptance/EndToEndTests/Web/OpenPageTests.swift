@@ -40,7 +40,7 @@ struct OpenPageTests {
       for browser in [watched, output] {
         try await browser.see("reconnecting")
         let told = try await browser.text("#link")
-        #expect(told.wholeMatch(of: /As of \d\d:\d\d:\d\d, reconnecting …/) != nil, "\(told)")
+        #expect(told.wholeMatch(of: /As of \d\d:\d\d:\d\d \S+, reconnecting …/) != nil, "\(told)")
       }
       #expect(FileManager.default.createFile(atPath: go, contents: nil))
       #expect(try await run.wait().status == 0)

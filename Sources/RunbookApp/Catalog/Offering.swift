@@ -15,7 +15,8 @@ package struct Offering: Sendable {
       $0.offered.isEmpty ? patterns.isEmpty || isListed : $0.offers(runbook)
     }
     let isPlain =
-      patterns.isEmpty ? environments.isEmpty : isListed && !environments.contains(where: \.offered.isEmpty)
+      patterns.isEmpty
+      ? environments.isEmpty : isListed && !environments.contains(where: \.offered.isEmpty)
     return environments.map { RunIdentity(runbook, in: $0.name) }
       + (isPlain ? [RunIdentity(runbook)] : [])
   }

@@ -24,7 +24,9 @@ import RunbookReport
     let own = all.filter { $0.identity == identity && $0.notStarted == nil && $0.id != run }
     result.last = own.first
     if let last = own.first, !last.isOver, let state = try? await store.state(of: last.id) {
-      if last.state == .ended(.failed), state.isDeadEnd || state.isFinishedDiagnosis { result.last = nil }
+      if last.state == .ended(.failed), state.isDeadEnd || state.isFinishedDiagnosis {
+        result.last = nil
+      }
       result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
     }
     let model = own.first { $0.state == .ended(.succeeded) } ?? own.first

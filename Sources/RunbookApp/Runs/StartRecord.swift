@@ -15,7 +15,8 @@ package struct StartRecord {
     by person: String
   ) {
     let loaded = try? RunbookDirectory.load(runbook, in: directory)
-    let file = (try? RunbookDirectory.find(runbook, in: directory))?.file ?? Path.join(directory, runbook)
+    let file =
+      (try? RunbookDirectory.find(runbook, in: directory))?.file ?? Path.join(directory, runbook)
     let environment = ServiceConfiguration.current?.content.environment(named: name)
     var whole =
       loaded?.plan ?? Self.standIn(for: file)
@@ -32,7 +33,8 @@ package struct StartRecord {
         ?? input.defaultValue
     }
     let listed =
-      RunbookDirectory(path: directory).name(of: file) ?? (loaded != nil || runbook.hasSuffix(".runbook") ? nil : runbook)
+      RunbookDirectory(path: directory).name(of: file)
+      ?? (loaded != nil || runbook.hasSuffix(".runbook") ? nil : runbook)
     var description = RunDescription(
       id: "", runbook: plan.name, title: plan.title, operator: person,
       machine: Person.current.machine,

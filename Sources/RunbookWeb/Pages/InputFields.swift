@@ -77,7 +77,11 @@ struct InputFields {
         words("Only the command line can set this.", "Seule la ligne de commande peut le fixer.")
       )
       if let usual = input.defaultValue?.inputText, usual != value(input), isForNewRun {
-        hint += words(" The earlier run had another value; this one gets: ", " L'exécution précédente avait une autre valeur ; celle-ci reçoit : ") + CredentialMask()(usual)
+        hint +=
+          words(
+            " The earlier run had another value; this one gets: ",
+            " L'exécution précédente avait une autre valeur ; celle-ci reçoit : ")
+          + CredentialMask()(usual)
       }
     case .fixed(let values):
       (control, hint) = (

@@ -22,7 +22,8 @@ import RunbookReport
     let inputs = try GuestInputs(
       view.state.plan, view.state.identity, for: visit.guest, run: view.state)
     let fields = InputFields(
-      inputs: inputs, given: given, words: visit.words, hidden: view.state.hiddenInputs, isForNewRun: false)
+      inputs: inputs, given: given, words: visit.words, hidden: view.state.hiddenInputs,
+      isForNewRun: false)
     let page = CorrectionPage(
       view: view, fields: fields, correction: correction, refusal: refusal)
     var response = visit.page(visit.personalized(page.body), title: page.title)

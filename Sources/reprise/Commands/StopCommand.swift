@@ -26,7 +26,9 @@ struct StopCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
-    let before = try await store.find(run) { $0.owner != nil || [.stopped(.answered), .stopped(.waitingForPerson)].contains($0.state) }
+    let before = try await store.find(run) {
+      $0.owner != nil || [.stopped(.answered), .stopped(.waitingForPerson)].contains($0.state)
+    }
     if let owner = before.owner {
       if owner.isStopped { throw before.isOwned(by: owner) }
       let request = OwnerRequest(store: store, run: before.id)
