@@ -123,8 +123,14 @@ fix-invalid-settings() { on pg1 sed -i /work_men/d "$data/postgresql.base.conf";
 recursive-settings() { on pg1 sh -c "echo \"include 'postgresql.base.conf'\" >>$data/postgresql.base.conf"; }
 fix-recursive-settings() { on pg1 sed -i '/^include .postgresql.base/d' "$data/postgresql.base.conf"; }
 
-read-only-database() { sql pg1 'CREATE DATABASE shop'; sql pg1 'ALTER DATABASE shop SET default_transaction_read_only = on'; }
-fix-read-only-database() { sql pg1 'DROP DATABASE shop'; }
+read-only-database() {
+  healthy-read-only-archive
+  sql pg1 'ALTER DATABASE postgres SET default_transaction_read_only = on'
+}
+fix-read-only-database() {
+  sql pg1 'BEGIN READ WRITE; ALTER DATABASE postgres RESET ALL; COMMIT'
+  fix-healthy-read-only-archive
+}
 
 # No replica may be synchronous, so none may be promoted.
 no-failover-candidate() {

@@ -51,12 +51,16 @@ log_start() {
   echo "$started"
 }
 
+# service_log SINCE: with times, and at least for the last hour.
 service_log() {
+  hour=$(($(date +%s) - 3600))
+  set -- $(($1 < hour ? $1 : hour))
   if [ "$patroni_manager" = systemd ]; then
-    journalctl --quiet --output cat --unit "$patroni_unit" --since "@$1"
+    journalctl --quiet --all --output short-unix --unit "$patroni_unit" --since "@$1" --reverse |
+      head -n 5000 | tac
   else
-    docker logs --since "$1" "$patroni_container" 2>&1
-  fi | tail -n 5000
+    docker logs --timestamps --tail 5000 --since "$1" "$patroni_container" 2>&1
+  fi
 }
 
 # member_facts [OPTION…]: the options are those of examine/command.py, and contain no blanks.

@@ -11,5 +11,5 @@ usable_python() {
   return 1
 }
 
-# local_program PROGRAM ARGUMENT…: runs a program of src/__main__.py.
-local_program() { "$(usable_python)" -B "$patroni_code" "$@"; }
+# local_program PROGRAM ARGUMENT…: runs a program of src/__main__.py that needs only the standard library.
+local_program() { "$(usable_python)" -BS "$patroni_code" "$@"; }

@@ -3,6 +3,7 @@
 With --usable it only tests the interpreter. Any Python 3 must be able to parse this file.
 """
 
+import gc
 import importlib
 import sys
 
@@ -37,4 +38,7 @@ if __name__ == "__main__":
     if len(sys.argv) < 2 or sys.argv[1] not in PROGRAMS:
         print("expected a program:", ", ".join(PROGRAMS), file=sys.stderr)
         sys.exit(2)
+    if sys.argv[1] in ("examine", "diagnose", "condition"):
+        # These end within seconds, and spend most of that on imports.
+        gc.disable()
     importlib.import_module("reprise_patroni." + PROGRAMS[sys.argv[1]]).main(sys.argv[2:])

@@ -14,6 +14,7 @@ from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, cluster_of_r
 from reprise_patroni.diagnosis.overview import overview, wrapped
 from reprise_patroni.diagnosis.rules import Finding
 from reprise_patroni.diagnosis.states import state_of
+from reprise_patroni.facts import Facts
 
 # Remedies, as the runbooks test them: none, rejoin members, options of the report.
 NOTHING, REJOIN, REINSTALL, REPAIR = "aucun", "membres", "A", "B A"
@@ -28,6 +29,7 @@ class Verdict(NamedTuple):
 def in_french(value: object) -> str:
     words = {
         "": "-",
+        "None": "-",
         "True": "oui",
         "False": "non",
         "usable": "utilisable",
@@ -41,14 +43,22 @@ def in_french(value: object) -> str:
 
 def of_each(c: Cluster, fact: Callable[[MemberFacts], object]) -> str:
     """The value that all members share, or else that of each."""
-    values = {m.name: in_french(fact(m)) for m in c.members}
+    values = {m.name: in_french(m.get(fact)) for m in c.members}
     if len(set(values.values())) == 1:
         return values.popitem()[1]
     return ", ".join(f"{name} {value}" for name, value in values.items())
 
 
 def status(m: MemberFacts) -> str:
-    return f"{m.role} {m.replication or m.state}" if m.state else "muet"
+    return (
+        f"{m.get(Facts.role)} {m.get(Facts.replication) or m.state}"
+        if m.get(Facts.state)
+        else "muet"
+    )
+
+
+def initialize_key(c: Cluster) -> str:
+    return c.get(lambda c: c.initialize) or ""
 
 
 def yaml_error(m: MemberFacts) -> str:
@@ -62,8 +72,8 @@ def describe(c: Cluster, finding: Finding) -> str:
     leaders, databases = names(c.leaders), names(c.databases)
     leader = c.leaders[0] if c.leaders else MemberFacts("", "")
     missing = ", ".join(
-        f"{m.name} (container {m.container}, {status(m)}"
-        + (f", {m.complaint})" if m.complaint else ")")
+        f"{m.name} (container {in_french(m.get(Facts.container))}, {status(m)}"
+        + (f", {m.complaint})" if m.get(Facts.complaint) else ")")
         for m in c.missing
     )
     no_bootstrap = (
@@ -72,6 +82,8 @@ def describe(c: Cluster, finding: Finding) -> str:
     )
     return {
         "malformed_facts": f"la réponse de {hosts} ne se lit pas",
+        "facts_missing": f"des faits manquent sur {hosts}",
+        "undecided": f"l'état de {hosts} n'a pu être établi",
         "host_unreachable": f"sans réponse : {hosts} ; Leader : {leaders or 'aucun'}",
         "docker_down": f"Docker ne répond pas sur {hosts}",
         "several_leaders": f"plusieurs Leaders : {leaders} ; décider lequel garder, "
@@ -84,17 +96,17 @@ def describe(c: Cluster, finding: Finding) -> str:
         + each(yaml_error)
         + ("" if c.is_blank else ". Le corriger à la main, puis reprise run correct"),
         "rest_unreadable": f"l'API REST ne se lit pas sur {first.name}"
-        f"{', où PostgreSQL tourne' if first.postgres else ''} ({first.rest_error})",
+        f"{', où PostgreSQL tourne' if first.get(Facts.postgres) else ''} ({first.get(Facts.rest_error)})",
         "dcs_unreadable": "l'état RAFT ne se lit depuis aucun membre ; ports fermés : "
         + (closed_ports(c, c.members) or "aucun"),
-        "leaders_disagree": f"Leader selon RAFT sur {first.name} : {first.dcs_leader or 'aucun'}, "
-        f"selon l'API REST : {leader.member_name or 'aucun'}. Une élection est peut-être en "
+        "leaders_disagree": f"Leader selon RAFT sur {first.name} : {first.get(Facts.dcs_leader) or 'aucun'}, "
+        f"selon l'API REST : {leader.get(Facts.member_name) or 'aucun'}. Une élection est peut-être en "
         "cours : refaire le diagnostic",
         "serves_without_postgres": f"Patroni dit servir sur {hosts}, sans processus PostgreSQL",
         "streams_without_leader": f"streaming sur {hosts}, sans Leader dans l'inventaire",
         "several_clusters": "plusieurs clusters : " + each(lambda m: m.namespace + m.scope),
         "standby_without_source": f"le Standby Leader {hosts} ne reçoit rien de sa source",
-        "healthy": f"le cluster est sain : 1 {'Standby ' * (leader.role == 'standby_leader')}"
+        "healthy": f"le cluster est sain : 1 {'Standby ' * (leader.get(Facts.role) == 'standby_leader')}"
         f"Leader, {len(c.members) - 1} Replicas en streaming{pause_note(c)}",
         "member_cut_off": "fermés : " + closed_ports(c, c.where(lambda m: m.state)),
         "replicas_cannot_clone": f"le Leader {leaders} sert, mais postgresql: basebackup: waldir: "
@@ -123,7 +135,7 @@ def describe(c: Cluster, finding: Finding) -> str:
         "raft_in_container_layer": "le répertoire RAFT est dans la couche du container et survit "
         f"à tout nettoyage du volume : {hosts}",
         "stale_initialize_key": "RAFT garde la clé initialize d'un cluster dont les données ont "
-        f"disparu ({c.initialize})",
+        f"disparu ({initialize_key(c)})",
         "initdb_killed": "un initdb a été tué en cours de route : la clé initialize est là, vide",
         "no_known_cause": "aucune des causes connues, et pas de base sur les disques : lire les "
         "pièces. Pour réinstaller quand même : reprise run reinstall",
@@ -132,7 +144,7 @@ def describe(c: Cluster, finding: Finding) -> str:
 
 def closed_ports(c: Cluster, targets: list[MemberFacts]) -> str:
     return " ".join(
-        f"{port} (depuis {names(m for m in c.members if port in m.closed)})"
+        f"{port} (depuis {names(m for m in c.members if port in (m.get(Facts.closed) or ()))})"
         for port in c.closed_ports(targets)
     )
 
@@ -140,6 +152,7 @@ def closed_ports(c: Cluster, targets: list[MemberFacts]) -> str:
 def in_site_terms(c: Cluster, finding: Finding) -> Verdict:
     cause = {
         "healthy": "aucune",
+        "standby_without_source": "unknown",
         "degraded": "degraded",
         "database_without_leader": "database-without-leader",
         "database_unknown_to_dcs": "database-unknown-to-raft",
@@ -167,8 +180,11 @@ def in_site_terms(c: Cluster, finding: Finding) -> Verdict:
     # A restart may rewind a second primary, and a clone ends a delay.
     sole = c.where(
         lambda m: (
-            not m.leads
-            and (m.is_primary and c.leaders or m.apply_delay and m.replication != "streaming")
+            m not in c.leaders
+            and (
+                (c.leaders and m in c.primaries)
+                or (m.get(Facts.apply_delay) and m.get(Facts.replication) != "streaming")
+            )
         )
     )
     if remedies == REJOIN and sole:
@@ -217,9 +233,9 @@ def render(c: Cluster, script_version: str) -> str:
         "défauts": describe_faults(faults) or "aucun constaté",
         "tous servent": in_french(state.rule == "healthy"),
         "cluster": f"{each(lambda m: m.scope)} dans {each(lambda m: m.namespace)} "
-        f"({c.initialize}){pause_note(c)}",
+        f"({initialize_key(c)}){pause_note(c)}",
         "membres": f"{each(status)}, "
-        f"unlocked {each(lambda m: m.unlocked)}, initialize {c.initialize}",
+        f"unlocked {each(lambda m: m.unlocked)}, initialize {initialize_key(c)}",
         "containers": f"{each(lambda m: m.container)}, redémarrages "
         f"{each(lambda m: m.restarts)}, unité systemd {each(lambda m: m.unit)}",
         "configuration": f"bootstrap {each(lambda m: m.bootstrap)}, nofailover "
@@ -232,7 +248,7 @@ def render(c: Cluster, script_version: str) -> str:
         "ports": f"fermés : {closed}" if closed else "ouverts",
         # A member that serves has recovered from whatever it logged.
         "journaux": f"lignes de la boucle {each(lambda m: m.loop)}, "
-        f"plainte : {each(lambda m: '' if m.serves else m.complaint)}",
+        f"plainte : {each(lambda m: m.complaint if m in c.missing else '')}",
         "versions": f"Patroni {each(lambda m: m.version)}, script d'installation {script_version}",
     }
     summary = [*overview(c, OVERVIEW), "", *wrapped(f"{finding.cause} : {finding.text}")]

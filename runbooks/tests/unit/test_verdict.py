@@ -7,6 +7,8 @@ import json
 import unittest
 from pathlib import Path
 
+from recordings import facts_in
+
 from keybuzz import verdict
 
 HOSTS = ["db-master-01", "db-slave-01", "db-slave-02"]
@@ -23,14 +25,12 @@ NO_DCS = {"dcs_read": False}
 
 def diagnose(recording, changes, dead=()):
     """`changes` maps a member's number, or ALL, to the facts that differ."""
-    lines = Path(__file__).parent.joinpath("facts", recording + ".tsv").read_text()
+    recorded = facts_in(Path(__file__).parent / f"facts/{recording}.tsv")
     members = [verdict.MemberFacts(h, f"10.0.0.{120 + n}") for n, h in enumerate(HOSTS)]
     for number, member in enumerate(members, 1):
         if number in dead:
             continue
-        for line in lines.splitlines():
-            if line.startswith(member.name + "\t"):
-                member.add_facts(line.partition("\t")[2])
+        member.add_facts(json.dumps(recorded[member.name]))
         for key in (ALL, number):
             member.add_facts(json.dumps(changes.get(key, {})))
     return verdict.render(verdict.Cluster(members), "3.3.0").splitlines()

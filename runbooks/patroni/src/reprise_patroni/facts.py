@@ -6,140 +6,207 @@ import json
 import re
 from typing import Literal
 
+from reprise_patroni.knowledge import Fact, Knowledge, Probe
+
 Contents = Literal["", "none", "partial", "database", "unreadable"]
+Lines = tuple[str, ...]
+
+SERVICE = Probe()
+# Whether the other probes have answered, and why not.
+OUTCOMES = Probe()
+CONFIGURATION = Probe()
+DIRECTORY = Probe()
+CONTROL = Probe()
+NETWORK = Probe()
+REST = Probe()
+# These two have more than one source.
+RECEIVER = Probe()
+DELAY = Probe()
+DCS = Probe()
+SQL = Probe()
+CLIENTS = Probe()
+SAMPLES = Probe()
+LOGS = Probe()
 
 
-class Facts:
-    """An instance stores only the facts that were collected. The others read as their defaults."""
+class Facts(Knowledge):
+    """An instance stores only the facts that are known."""
 
-    # From the service manager. `container` is the state of the service, in Docker's words.
-    manager: Literal["", "systemd", "docker"] = ""
-    docker: Literal["", "unused", "up", "down", "unknown"] = ""
-    container: str = ""
-    restarts: int = 0
-    mounts: tuple[str, ...] = ()
-    # From the data directory.
-    owner: str = ""
-    service_owner: str = ""
-    postgres: bool = False
-    data: Contents = ""
-    identifier: str = ""
-    disk_paused: bool = False
+    manager: Fact[Literal["", "systemd", "docker"]] = SERVICE("")
+    docker: Fact[Literal["", "unused", "up", "down", "unknown"]] = SERVICE("")
+    # The state of the service, in Docker's words.
+    container: Fact[str] = SERVICE("")
+    restarts: Fact[int] = SERVICE(0)
+    mounts: Fact[Lines] = SERVICE(())
+
+    inspected: Fact[bool] = OUTCOMES(False)
+    # Only what the overview needs was collected.
+    brief: Fact[bool] = OUTCOMES(False)
+    config_error: Fact[str] = OUTCOMES("")
+    rest_error: Fact[str] = OUTCOMES("")
+    dcs_read: Fact[bool] = OUTCOMES(False)
+    dcs_error: Fact[str] = OUTCOMES("")
+    # Empty if a new connection got no answer.
+    sql: Fact[Literal["", "primary", "replica"]] = OUTCOMES("")
+    sql_error: Fact[str] = OUTCOMES("")
+    control_error: Fact[str] = OUTCOMES("")
+    delay_error: Fact[str] = OUTCOMES("")
+
+    member_name: Fact[str] = CONFIGURATION("")
+    version: Fact[str] = CONFIGURATION("")
+    scope: Fact[str] = CONFIGURATION("")
+    namespace: Fact[str] = CONFIGURATION("")
+    bootstrap: Fact[Literal["", "usable", "empty", "absent"]] = CONFIGURATION("")
+    bootstrap_nested: Fact[bool] = CONFIGURATION(False)
+    nofailover: Fact[bool] = CONFIGURATION(False)
+    nostream: Fact[bool] = CONFIGURATION(False)
+    waldir_in_data: Fact[bool] = CONFIGURATION(False)
+    locale: Fact[str] = CONFIGURATION("")
+    locale_known: Fact[bool] = CONFIGURATION(True)
+    raft_self: Fact[str] = CONFIGURATION("")
+    raft_data_dir: Fact[str] = CONFIGURATION("")
+    raft_journal: Fact[bool] = CONFIGURATION(False)
+    raft_partners: Fact[Lines] = CONFIGURATION(())
+    missing_program: Fact[str] = CONFIGURATION("")
+    watchdog_missing: Fact[str] = CONFIGURATION("")
+
+    data_dir: Fact[str] = DIRECTORY("")
+    data: Fact[Contents] = DIRECTORY("")
+    data_mode: Fact[int] = DIRECTORY(0)
+    owner: Fact[str] = DIRECTORY("")
+    service_owner: Fact[str] = DIRECTORY("")
+    disk_free: Fact[int] = DIRECTORY(0)
+    disk_percent: Fact[int] = DIRECTORY(0)
+    # "PLACE<tab>DEVICE<tab>FREE BYTES", where a place is "data" or the path of a tablespace.
+    room: Fact[Lines] = DIRECTORY(())
+    # "PLACE<tab>BYTES". Measured only if a clone is running, or may be needed.
+    sizes: Fact[Lines] = DIRECTORY(())
+    disk_paused: Fact[bool] = DIRECTORY(False)
     # The unfinished runs that have put this data in place.
-    replaced_by: tuple[str, ...] = ()
-    # Only quoted, in the first site's report.
-    unit: str = ""
-    complaint: str = ""
-    # From the configuration.
-    inspected: bool = False
-    config_error: str = ""
-    member_name: str = ""
-    version: str = ""
-    scope: str = ""
-    namespace: str = ""
-    bootstrap: Literal["", "usable", "empty", "absent"] = ""
-    bootstrap_nested: bool = False
-    nofailover: bool = False
-    nostream: bool = False
-    waldir_in_data: bool = False
-    locale: str = ""
-    locale_known: bool = True
-    raft_self: str = ""
-    raft_data_dir: str = ""
-    raft_journal: bool = False
-    raft_partners: tuple[str, ...] = ()
-    # From the network.
-    closed: tuple[str, ...] = ()
-    dcs_closed: tuple[str, ...] = ()
+    replaced_by: Fact[Lines] = DIRECTORY(())
+    # PostgreSQL starts as a standby, or to recover from the archive.
+    recovery_signal: Fact[bool] = DIRECTORY(False)
+    unarchived: Fact[int] = DIRECTORY(0)
+    unarchived_seconds: Fact[int] = DIRECTORY(0)
+    postgres: Fact[bool] = DIRECTORY(False)
+    # Its status in postmaster.pid: starting, ready, standby or stopping.
+    postmaster: Fact[str] = DIRECTORY("")
+    # A signal has stopped it.
+    postmaster_halted: Fact[bool] = DIRECTORY(False)
+    # The titles of its processes, if PostgreSQL does not answer.
+    processes: Fact[Lines] = DIRECTORY(())
+    connections: Fact[str] = DIRECTORY("")
+
+    identifier: Fact[str] = CONTROL("")
+    was_primary: Fact[bool] = CONTROL(False)
+    timeline: Fact[int] = CONTROL(0)
+    # "TIMELINE POSITION" for each earlier timeline: where this member left it.
+    forks: Fact[Lines] = CONTROL(())
+    position: Fact[int] = CONTROL(0)
+
+    closed: Fact[Lines] = NETWORK(())
+    dcs_closed: Fact[Lines] = NETWORK(())
     # "MEMBER<tab>REASON" for each advertised address to which this host can't connect.
-    rest_closed: tuple[str, ...] = ()
-    sql_closed: tuple[str, ...] = ()
-    # From the REST API.
-    rest_error: str = ""
-    role: str = ""
-    state: str = ""
-    replication: str = ""
-    unlocked: bool = False
-    rest_paused: bool = False
-    # From the DCS.
-    dcs_read: bool = False
-    dcs_error: str = ""
-    dcs_leader: str = ""
-    dcs_paused: bool = False
-    initialize: str = ""
+    rest_closed: Fact[Lines] = NETWORK(())
+    sql_closed: Fact[Lines] = NETWORK(())
+    leader_closed: Fact[str] = NETWORK("")
+
+    role: Fact[str] = REST("")
+    state: Fact[str] = REST("")
+    unlocked: Fact[bool] = REST(False)
+    rest_paused: Fact[bool] = REST(False)
+
+    replication: Fact[str] = RECEIVER("")
+
+    apply_delay: Fact[str] = DELAY("")
+
+    dcs_leader: Fact[str] = DCS("")
+    dcs_paused: Fact[bool] = DCS(False)
+    initialize: Fact[str] = DCS("")
     # "NAME<tab>RUN<tab>FORMER VALUE" for each setting that a run has yet to restore.
-    temporary: tuple[str, ...] = ()
+    temporary: Fact[Lines] = DCS(())
     # What this member advertises there.
-    rest_address: str = ""
-    sql_address: str = ""
+    rest_address: Fact[str] = DCS("")
+    sql_address: Fact[str] = DCS("")
     # Where the leader of a standby cluster gets its WAL.
-    standby_source: Literal["", "stream", "archive"] = ""
+    standby_source: Fact[Literal["", "stream", "archive"]] = DCS("")
     # The members that synchronous mode allows to be promoted, or none if it is off.
-    synchronous: tuple[str, ...] = ()
-    maximum_lag: int = 1 << 20
-    checks_timeline: bool = False
-    # From SQL, over a new connection. `sql` is empty unless that has answered.
-    sql: Literal["", "primary", "replica"] = ""
-    received: int = 0
+    synchronous: Fact[Lines] = DCS(())
+    maximum_lag: Fact[int] = DCS(1 << 20)
+    checks_timeline: Fact[bool] = DCS(False)
+    dcs_alarms: Fact[Lines] = DCS(())
+    alarms_error: Fact[str] = DCS("")
+    dcs_members: Fact[Lines] = DCS(())
+    dcs_position: Fact[int] = DCS(0)
+    dcs_timeline: Fact[int] = DCS(0)
+    # The last hour's, as events.
+    promotions: Fact[Lines] = DCS(())
+
+    received: Fact[int] = SQL(0)
     # Where replay has come to. The `position` of a member that does not stream is where its last
     # record starts, which for a switch of the WAL segment is up to a segment earlier.
-    replayed: int = 0
-    has_restore_command: bool = False
-    awaits_delay: bool = False
+    replayed: Fact[int] = SQL(0)
+    has_restore_command: Fact[bool] = SQL(False)
     # Its synchronous_commit lets a commit return before a standby has it.
-    commits_locally: bool = False
-    connections_full: bool = False
-    wraparound: str = ""
+    commits_locally: Fact[bool] = SQL(False)
+    connections_full: Fact[bool] = SQL(False)
+    wraparound: Fact[str] = SQL("")
     # With fewer transaction IDs left, PostgreSQL refuses writes.
-    last_transactions: int = 3_000_000
-    invalid_settings: tuple[str, ...] = ()
-    segment_size: int = 0
+    last_transactions: Fact[int] = SQL(3_000_000)
+    invalid_settings: Fact[Lines] = SQL(())
+    segment_size: Fact[int] = SQL(0)
     # Where the oldest segment in pg_wal begins, and the last one that was archived.
-    oldest_position: int = 0
-    archived_position: int = 0
-    archived_seconds: int = 0
+    oldest_position: Fact[int] = SQL(0)
+    archived_position: Fact[int] = SQL(0)
+    archived_seconds: Fact[int] = SQL(0)
     # "NAME<tab>BYTES" that each connected standby has yet to flush, and to replay.
-    unflushed: tuple[str, ...] = ()
-    unreplayed: tuple[str, ...] = ()
-    # From several samples.
-    advances: bool = False
-    replay_stalled: str = ""
-    stalled_standbys: tuple[str, ...] = ()
-    commits_hang: bool = False
-    # From the logs, the installation, the WAL and SQL.
-    huge_pages: str = ""
-    connections: str = ""
-    loop: int = 0
-    failure: str = ""
-    errors: tuple[str, ...] = ()
-    missing_program: str = ""
-    watchdog_missing: str = ""
-    data_dir: str = ""
-    data_mode: int = 0
-    disk_free: int = 0
-    disk_percent: int = 0
-    was_primary: bool = False
-    timeline: int = 0
-    # "TIMELINE POSITION" for each earlier timeline: where this member left it.
-    forks: tuple[str, ...] = ()
-    position: int = 0
-    unarchived: int = 0
-    unarchived_seconds: int = 0
-    sql_error: str = ""
-    archive_failed: bool = False
-    replay_paused: bool = False
-    apply_delay: str = ""
-    delay_error: str = ""
-    read_only: bool = False
-    awaits_standby: bool = False
-    slots: tuple[str, ...] = ()
-    lagging: tuple[str, ...] = ()
-    dcs_alarms: tuple[str, ...] = ()
-    alarms_error: str = ""
-    dcs_members: tuple[str, ...] = ()
-    dcs_position: int = 0
-    dcs_timeline: int = 0
-    leader_closed: str = ""
+    unflushed: Fact[Lines] = SQL(())
+    unreplayed: Fact[Lines] = SQL(())
+    archive_failed: Fact[bool] = SQL(False)
+    replay_paused: Fact[bool] = SQL(False)
+    read_only: Fact[bool] = SQL(False)
+    awaits_standby: Fact[bool] = SQL(False)
+    commits_hang: Fact[bool] = SQL(False)
+    slots: Fact[Lines] = SQL(())
+    lagging: Fact[Lines] = SQL(())
+    collects_logs: Fact[bool] = SQL(False)
+
+    # Who holds a lock, and who waits for it.
+    blockers: Fact[Lines] = CLIENTS(())
+    # Connection limits of roles and databases.
+    limits_reached: Fact[Lines] = CLIENTS(())
+    lost_slots: Fact[Lines] = CLIENTS(())
+    read_only_databases: Fact[Lines] = CLIENTS(())
+    # There is a database for applications that is not read-only.
+    has_writable_data: Fact[bool] = CLIENTS(False)
+    # "ADDRESS<tab>WAIT EVENT" of each base backup that it serves.
+    clones: Fact[Lines] = CLIENTS(())
+    # Worth knowing, but no fault.
+    remarks: Fact[Lines] = CLIENTS(())
+
+    advances: Fact[bool] = SAMPLES(False)
+    awaits_delay: Fact[bool] = SAMPLES(False)
+    replay_stalled: Fact[str] = SAMPLES("")
+    stalled_standbys: Fact[Lines] = SAMPLES(())
+
+    errors: Fact[Lines] = LOGS(())
+    # The last hour's; see events.py.
+    events: Fact[Lines] = LOGS(())
+    # What Patroni logs in every cycle.
+    recurring_error: Fact[str] = LOGS("")
+    loop: Fact[int] = LOGS(0)
+    huge_pages: Fact[str] = LOGS("")
+
+    # Only quoted, and by no means always there.
+    unit: Fact[str] = Fact("")
+    complaint: Fact[str] = Fact("")
+    failure: Fact[str] = Fact("")
+    standby_names: Fact[str] = Fact("")
+    oldest_transaction: Fact[str] = Fact("")
+    startup_waits: Fact[str] = Fact("")
+    # Patroni's latest decision, and recovery's latest complaint about WAL.
+    decision: Fact[str] = Fact("")
+    wal_complaint: Fact[str] = Fact("")
 
     def to_json(self) -> str:
         return json.dumps(vars(self))
@@ -162,7 +229,7 @@ class Facts:
 def is_valid(name: str, value: object) -> bool:
     if name not in Facts.__annotations__:
         return False
-    default = getattr(Facts, name)
+    default = getattr(Facts, name).nothing
     if not isinstance(value, list):
         return type(value) is type(default)
     if name == "forks":

@@ -1,16 +1,16 @@
 """The diagnosis, on the facts recorded in the lab and on variations of them."""
 
-import json
 import tempfile
 import unittest
 from pathlib import Path
 
+from recordings import recorded
+
 from reprise_patroni.diagnosis.causes import FAULTS, diagnose
-from reprise_patroni.diagnosis.cluster import read_cluster
 from reprise_patroni.diagnosis.outlook import failover_of
 from reprise_patroni.diagnosis.repairs import choose_repairs
 from reprise_patroni.examine.log_formats import Clock
-from reprise_patroni.examine.logs import latest_errors, lines_since
+from reprise_patroni.examine.logs import dated_lines, latest_errors, lines_since
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
@@ -19,12 +19,6 @@ OUTAGES = {
     for line in (HERE / "outages.tsv").read_text().splitlines()[1:]
     for name, causes, repairs, *_ in [line.split("\t")]
 }
-
-
-def recorded(recording, **changes):
-    seen = (HERE / f"facts/{recording}.tsv").read_text()
-    seen += "".join(f"{host}\t{json.dumps(facts)}\n" for host, facts in changes.items())
-    return read_cluster({line.split("\t")[0]: "" for line in seen.splitlines()}, seen)
 
 
 def judge(recording, **changes):
@@ -73,8 +67,7 @@ class Diagnosis(unittest.TestCase):
             self.assertEqual(judge("public/" + name), expected, name)
 
     def test_a_diverged_member_is_no_candidate(self):
-        seen = (HERE / "facts/public/rewind-role-missing.tsv").read_text()
-        failover = failover_of(read_cluster(dict.fromkeys(["pg1", "pg2", "pg3"], ""), seen))
+        failover = failover_of(recorded("public/rewind-role-missing"))
         self.assertEqual([m.name for m in failover.candidates], ["pg2"])
 
     def test_healthy_needs_every_source(self):
@@ -152,9 +145,8 @@ class Diagnosis(unittest.TestCase):
         self.assertEqual(latest_errors(lines), [])
 
     def test_a_failover_is_lossless_only_if_commits_wait(self):
-        seen = (HERE / "facts/healthy.tsv").read_text()
         for is_local in (False, True):
-            cluster = read_cluster(dict.fromkeys(["pg1", "pg2", "pg3"], ""), seen)
+            cluster = recorded("healthy")
             for m in cluster.members:
                 m.synchronous, m.commits_locally = ("pg1", "pg2"), is_local
             self.assertEqual(failover_of(cluster).is_lossless, not is_local)
@@ -169,5 +161,6 @@ class Diagnosis(unittest.TestCase):
             )
             log.flush()
             self.assertEqual(
-                latest_errors(lines_since(Path(log.name), 10, Clock())), ["FATAL:  attempt 2"]
+                latest_errors(lines_since(dated_lines(Path(log.name), 10, Clock()), 10)),
+                ["FATAL:  attempt 2"],
             )

@@ -11,10 +11,10 @@ from pathlib import Path
 from reprise_patroni.access.dcs import readable
 from reprise_patroni.examine.configuration import forbids_failover
 from reprise_patroni.examine.log_formats import Clock, named_zone
-from reprise_patroni.examine.logs import latest_errors, lines_since
+from reprise_patroni.examine.logs import dated_lines, latest_errors, lines_since
 from reprise_patroni.examine.progress import Sample, judge
 from reprise_patroni.examine.sessions import holders
-from reprise_patroni.facts import Facts
+from reprise_patroni.facts import SQL, Facts
 
 NOON = int(datetime(2024, 7, 1, 12, tzinfo=UTC).timestamp())
 
@@ -24,7 +24,7 @@ class Logs(unittest.TestCase):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), name)
         path.write_text(text)
         os.utime(path, (0, written or time.time()))
-        return latest_errors(lines_since(path, NOON, clock or Clock()))
+        return latest_errors(lines_since(dated_lines(path, NOON, clock or Clock()), NOON))
 
     def test_each_time_is_read_in_its_own_zone(self):
         for old, new, clock in (
@@ -128,6 +128,7 @@ class Progress(unittest.TestCase):
     def judged(self, *changes):
         usual = Sample(100, 100, 7, "", {}, [])
         facts = Facts()
+        facts.answered(SQL)
         facts.replication = "streaming"
         return judge(facts, [usual._replace(**change) for change in changes]), facts
 

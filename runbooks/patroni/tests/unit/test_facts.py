@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 
 from reprise_patroni.diagnosis.cluster import read_cluster
+from reprise_patroni.examine import consumers
 from reprise_patroni.examine.sql import QUERY
 from reprise_patroni.facts import Facts
 
@@ -40,7 +41,9 @@ class Definition(unittest.TestCase):
             seen = "pg1\t" + json.dumps({**invalid, "state": "running"})
             (member,) = read_cluster({"pg1": ""}, seen).members
             self.assertTrue(member.malformed, invalid)
-            self.assertEqual((member.name, member.role, member.state), ("pg1", "", "running"))
+            self.assertEqual(
+                (member.name, member.get(Facts.role), member.state), ("pg1", None, "running")
+            )
 
     def test_every_recording_is_valid(self):
         for file in PATRONI.parent.glob("**/unit/facts/**/*.tsv"):
@@ -71,7 +74,7 @@ class Collectors(unittest.TestCase):
         self.assertIn("Found 3 errors", done.stdout)
 
     def test_the_query_names_only_facts(self):
-        names = re.findall(r"(?m)^  '(\w+)',", QUERY)
+        names = re.findall(r"(?m)^  '(\w+)',", QUERY + consumers.QUERY)
         self.assertGreater(len(names), 5)
         self.assertEqual([name for name in names if name not in Facts.__annotations__], [])
 

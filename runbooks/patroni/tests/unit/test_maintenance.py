@@ -2,10 +2,10 @@
 
 import json
 import unittest
-from pathlib import Path
+
+from recordings import recorded
 
 from reprise_patroni.access import successor, temporary
-from reprise_patroni.diagnosis.cluster import read_cluster
 from reprise_patroni.diagnosis.condition import condition
 from reprise_patroni.refusal import Refusal
 
@@ -53,9 +53,8 @@ class Settings(unittest.TestCase):
 
 class Condition(unittest.TestCase):
     def text(self, recording, **facts):
-        seen = Path(__file__).with_name("facts").joinpath(recording + ".tsv").read_text()
-        cluster = read_cluster(dict.fromkeys(("pg1", "pg2", "pg3"), ""), seen)
-        for member in cluster.members:
+        cluster = recorded(recording)
+        for member in cluster.where(lambda m: m.is_reached):
             member.add_json(json.dumps(facts))
         return " ".join(" ".join(condition(cluster, "ab12", "pg1")).split())
 

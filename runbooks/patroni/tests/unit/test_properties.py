@@ -6,6 +6,8 @@ import unittest
 from collections import Counter
 from dataclasses import dataclass
 
+from recordings import completed
+
 from reprise_patroni.diagnosis.causes import diagnose
 from reprise_patroni.diagnosis.cluster import read_cluster
 from reprise_patroni.diagnosis.overview import ENGLISH, WIDTH, overview
@@ -147,7 +149,7 @@ class World:
         }
         for _ in range(noise if facts else 0):
             self.random.choice(list(facts.values())).update(self.random.choice(NOISE))
-        seen = "".join(f"{name}\t{json.dumps(one)}\n" for name, one in facts.items())
+        seen = "".join(f"{name}\t{json.dumps(completed(one))}\n" for name, one in facts.items())
         return read_cluster(dict.fromkeys(self.servers, ""), seen)
 
 

@@ -8,10 +8,10 @@ from pathlib import Path
 from unittest import mock
 
 import test_topology
-from test_diagnosis import HERE, judge
+from recordings import recorded
+from test_diagnosis import judge
 
 from reprise_patroni.access.dcs import readable
-from reprise_patroni.diagnosis.cluster import read_cluster
 from reprise_patroni.diagnosis.outlook import write_obstacle
 from reprise_patroni.diagnosis.overview import lag_of
 from reprise_patroni.refusal import Refusal
@@ -26,8 +26,7 @@ def installed(version):
 
 class Diagnosis(unittest.TestCase):
     def test_a_replica_that_has_replayed_a_whole_segment_is_not_behind(self):
-        seen = (HERE / "facts/healthy-nostream.tsv").read_text()
-        cluster = read_cluster(dict.fromkeys(["pg1", "pg2", "pg3"], ""), seen)
+        cluster = recorded("healthy-nostream")
         end = max(max(m.position, m.dcs_position) for m in cluster.members)
         replica = {"position": end - (15 << 20), "received": 0, "replayed": end}
         found = judge("healthy-nostream", pg2={"nofailover": True}, pg3=replica)
@@ -47,7 +46,7 @@ class Diagnosis(unittest.TestCase):
     def test_version_13_accepts_writes_for_longer(self):
         facts = {"sql": "primary", "wraparound": "database a has 2000000 transaction IDs left"}
         for more, obstacle in (({}, "wraparound"), ({"last_transactions": 1000000}, "")):
-            cluster = read_cluster({"pg1": ""}, "pg1\t" + json.dumps({**facts, **more}))
+            cluster = recorded("healthy", pg1={**facts, **more})
             self.assertEqual(write_obstacle(cluster.members[0]), obstacle)
 
     def test_early_patroni_3_names_the_wrong_api_of_etcd(self):

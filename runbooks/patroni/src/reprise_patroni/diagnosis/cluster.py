@@ -2,122 +2,103 @@
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Callable, Iterable
-from itertools import takewhile, zip_longest
+from itertools import zip_longest
+from typing import TypeVar
 
+from reprise_patroni.diagnosis.member import MemberFacts as MemberFacts
 from reprise_patroni.facts import Facts
+from reprise_patroni.knowledge import Knowledge
+
+T = TypeVar("T")
 
 
-class MemberFacts(Facts):
-    """The facts from one host, and what follows from them."""
+class Cluster(Knowledge):
+    """A list holds the members of which something is known. That it is empty proves nothing."""
 
-    def __init__(self, name: str, address: str = "") -> None:
-        self.name = name
-        # Where the other members reach it, if that is known.
-        self.address = address
-        self.malformed = False
-
-    def add_facts(self, text: str) -> None:
-        if not self.add_json(text):
-            self.malformed = True
-
-    @property
-    def leads(self) -> bool:
-        roles = ("primary", "master", "standby_leader")
-        return self.role in roles and self.state == "running"
-
-    @property
-    def is_examined(self) -> bool:
-        return bool(self.docker and self.inspected and not self.config_error and not self.malformed)
-
-    @property
-    def is_primary(self) -> bool:
-        """Whether PostgreSQL runs outside recovery: by SQL or, failing that, by pg_control."""
-        return self.sql == "primary" or (not self.sql and self.postgres and self.was_primary)
-
-    @property
-    def follows_archive(self) -> bool:
-        return self.standby_source == "archive" if self.leads else self.nostream
-
-    @property
-    def serves(self) -> bool:
-        """It leads, streams, or has a reason not to stream."""
-        is_managed_replica = self.sql == "replica" and self.state == "running"
-        has_reason = is_managed_replica and (self.nostream or self.awaits_delay)
-        return self.leads or self.replication == "streaming" or has_reason
-
-    @property
-    def is_stopped(self) -> bool:
-        return self.container in ("exited", "created", "dead", "absent")
-
-    @property
-    def has_foreign_data(self) -> bool:
-        owner, user = (name.partition(":")[0] for name in (self.owner, self.service_owner))
-        return bool(user) and owner != user
-
-    def logged(self, pattern: str) -> str:
-        """The latest matching error."""
-        return next((line for line in reversed(self.errors) if re.search(pattern, line)), "")
-
-    @property
-    def history(self) -> list[tuple[int, int]]:
-        """Where each timeline after the first begins, and its number. Two may begin at one position."""
-        pairs = [[int(word) for word in fork.split()] for fork in self.forks]
-        successors = [number for number, _ in pairs[1:]] + [self.timeline]
-        return [(position, number) for (_, position), number in zip(pairs, successors)]
-
-    def wal_beyond(self, other: MemberFacts) -> int | None:
-        """About how many bytes of this member's WAL the other lacks. None: unknown."""
-        if not (self.position and other.position) or self.identifier != other.identifier:
-            return None
-        own, theirs = self.history, other.history
-        shared = len(list(takewhile(lambda pair: pair[0] == pair[1], zip(own, theirs))))
-        forks = [history[shared][0] for history in (own, theirs) if history[shared:]]
-        if not forks and self.was_primary and other.was_primary:
-            return None
-        # `position` is where the last record starts, so a record at a fork is past it.
-        return max(0, self.position + 1 - min([*forks, other.position + 1]))
-
-
-class Cluster:
     def __init__(self, members: list[MemberFacts]) -> None:
         self.members = members
         self.leaders = self.where(lambda m: m.leads)
-        self.missing = self.where(lambda m: not m.serves)
+        self.missing = self.where(lambda m: not m.get(lambda m: m.serves))
         self.primaries = self.where(lambda m: m.is_primary)
         self.unexamined = self.where(lambda m: not m.is_examined)
         self.databases = self.where(lambda m: m.data == "database")
         self.dcs_readers = self.where(lambda m: m.dcs_read)
-        self.initialize = min((m.initialize for m in self.dcs_readers), default="")
-        self.is_standby = any(m.standby_source for m in self.dcs_readers)
-        holders = {m.dcs_leader for m in self.dcs_readers} - {""}
-        self.lock_holder = self.where(lambda m: m.member_name in holders)
-        self.is_blank = not self.databases and self.all(
-            lambda m: not m.postgres and m.data != "unreadable"
+        self.is_standby = bool(self.where(lambda m: m.dcs_read and m.standby_source))
+        # The names in the leader key; an empty one if it is free.
+        self.holders = set(self.from_dcs(Facts.dcs_leader))
+        self.lock_holder = self.where(lambda m: m.member_name in self.holders - {""})
+        # It has won the election, and is still in recovery.
+        self.promoted = self.where(
+            lambda m: (
+                m in self.lock_holder
+                and m.sql == "replica"
+                and m.role == "replica"
+                and not m.standby_source
+                and not m.dcs_paused
+                and not m.dcs_alarms
+            )
+        )
+        self.is_blank = self.all(
+            lambda m: m.data not in ("database", "unreadable") and not m.postgres
+        )
+        self.has_no_dcs = self.all(
+            lambda m: (
+                not m.is_reached or m.get(Facts.config_error) or not m.inspected or not m.dcs_read
+            )
         )
         # The copy on a stopped member's disk may be stale: it is the last resort.
-        self.is_paused = any(
-            m.rest_paused or (m.dcs_paused if self.dcs_readers else m.disk_paused) for m in members
+        self.is_paused = any(self.from_dcs(Facts.dcs_paused)) or bool(
+            self.where(Facts.rest_paused) or (self.has_no_dcs and self.where(Facts.disk_paused))
+        )
+        # A host that was not examined does not lead unless it has the lock.
+        is_accounted_for = self.holders == {""} or self.lock_holder
+        self.is_leaderless = self.all(
+            lambda m: not m.leads if m.is_examined or m.gaps else is_accounted_for
         )
 
     def where(self, test: Callable[[MemberFacts], object]) -> list[MemberFacts]:
-        return [member for member in self.members if test(member)]
+        return [member for member in self.members if member.get(test)]
 
     def all(self, test: Callable[[MemberFacts], object]) -> bool:
-        return all(map(test, self.members))
+        return self.where(test) == self.members
+
+    def each(self, fact: Callable[[MemberFacts], T]) -> list[T]:
+        return [value for m in self.members if (value := m.get(fact)) is not None]
+
+    def from_dcs(self, fact: Callable[[MemberFacts], T]) -> list[T]:
+        return [value for m in self.dcs_readers if (value := m.get(fact)) is not None]
+
+    @property
+    def initialize(self) -> str:
+        """Empty if no member can read the DCS."""
+        return (
+            ""
+            if self.has_no_dcs
+            else min(self.from_dcs(Facts.initialize) or [m.initialize for m in self.members])
+        )
+
+    def name_in_dcs(self, m: MemberFacts) -> str:
+        """For a host that does not tell: its own name, or the only one that is left. Else empty."""
+        if name := m.get(Facts.member_name):
+            return name
+        known = self.each(Facts.member_name)
+        left = {name for names in self.from_dcs(Facts.dcs_members) for name in names} - {*known}
+        if m.name in left:
+            return m.name
+        return left.pop() if len(left) == len(self.members) - len(known) == 1 else ""
 
     @property
     def temporary(self) -> dict[str, tuple[str, str]]:
         """The settings that a run has yet to restore, each with that run and the former value."""
-        rows = [text.split("\t") for m in self.dcs_readers for text in m.temporary]
+        rows = [text.split("\t") for texts in self.from_dcs(Facts.temporary) for text in texts]
         return {row[0]: (row[1], row[2]) for row in rows if len(row) == 3}
 
     @property
     def lacks_leader(self) -> bool:
         """Certainly, since every member was examined."""
-        return not self.leaders and not self.unexamined
+        return self.is_leaderless and not self.unexamined
 
     @property
     def awaits_bootstrap(self) -> bool:
@@ -125,21 +106,29 @@ class Cluster:
 
     def stray_wal(self, m: MemberFacts) -> int:
         """About how many bytes a member has on a timeline that the leader has left."""
-        if m.serves or len(self.leaders) != 1 or m.history == self.leaders[0].history:
+        if (
+            m.get(lambda m: m.serves)
+            or len(self.leaders) != 1
+            or m.history == self.leaders[0].history
+            or m.serves
+        ):
             return 0
         return m.wal_beyond(self.leaders[0]) or 0
 
     def closed_ports(self, targets: list[MemberFacts]) -> list[str]:
         # The ports of a container in a restart loop come and go.
-        steady = [m for m in targets if m.container == "running" and not m.restarts]
+        steady = self.where(lambda m: m in targets and m.container == "running" and not m.restarts)
         return [
             port
-            for port in sorted({port for m in self.members for port in m.closed})
-            if any(port == m.raft_self or port.rpartition(":")[0] == m.address for m in steady)
+            for port in sorted({port for ports in self.each(Facts.closed) for port in ports})
+            if any(
+                port == m.get(Facts.raft_self) or port.rpartition(":")[0] == m.address
+                for m in steady
+            )
         ]
 
     def misconfigured_raft(self) -> list[MemberFacts]:
-        everyone = {m.raft_self for m in self.members}
+        everyone = set(self.each(Facts.raft_self))
         return self.where(
             lambda m: (
                 (m.address and not m.raft_self.startswith(m.address + ":"))

@@ -18,11 +18,12 @@ from reprise_patroni.diagnosis.overview import (
     table,
     wrapped,
 )
+from reprise_patroni.facts import Facts
 
 
 def about_settings(c: Cluster, run: str) -> list[str]:
     if not c.dcs_readers:
-        reason = next((m.dcs_error for m in c.members if m.dcs_error), "")
+        reason = next(filter(None, c.each(Facts.dcs_error)), "")
         unreadable = f"The DCS can't be read, so fix that first: {reason}"
         return ["Patroni is PAUSED."] * c.is_paused + [unreadable] * bool(reason)
     sentences = []
@@ -45,7 +46,7 @@ def about_settings(c: Cluster, run: str) -> list[str]:
 
 def way_without(primary: str, c: Cluster, run: str) -> list[str]:
     """A resume can do without the primary only if another member has the new data."""
-    is_absent = c.where(lambda m: m.name == primary and not m.docker)
+    is_absent = c.where(lambda m: m.name == primary and not m.is_reached)
     if not is_absent or c.temporary.get("pause", ("",))[0] != run:
         return []
     lead = f"If {primary} is lost for good, keep it down. "
@@ -67,7 +68,7 @@ def way_to_a_leader(c: Cluster) -> list[str]:
         return []
     if has_full_disk(failover.best):
         return []
-    command = f"patronictl failover --candidate {failover.best.member_name}"
+    command = f"patronictl failover --candidate {c.name_in_dcs(failover.best)}"
     return [
         "",
         "If the former leader is lost for good, keep it down, and force a failover:",

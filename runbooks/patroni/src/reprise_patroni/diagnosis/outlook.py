@@ -2,29 +2,40 @@
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
+from reprise_patroni.facts import Facts
+from reprise_patroni.knowledge import first_that_holds
 from reprise_patroni.postgres.wal import SEGMENT_BYTES
 
 
 def has_full_disk(m: MemberFacts) -> bool:
+    return bool(m.get(lacks_space))
+
+
+def lacks_space(m: MemberFacts) -> bool:
     """Writes that fit into existing files still succeed, for a while."""
     return m.disk_percent == 100 or (m.disk_percent > 0 and m.disk_free < SEGMENT_BYTES)
 
 
 def write_obstacle(m: MemberFacts) -> str:
     """Why a new client of this primary can't commit a write, as a key of the overview's words."""
-    words = [word for word in m.wraparound.split() if word.isdigit()]
-    obstacles = {
-        "full": m.connections_full,
-        "silent": not m.sql,
-        "read-only": m.read_only,
-        "wraparound": words and int(words[-1]) <= m.last_transactions,
-        "waiting": m.awaits_standby or m.commits_hang,
-        "no-space": has_full_disk(m),
-    }
-    return next((key for key, applies in obstacles.items() if applies), "")
+    return first_that_holds(
+        {
+            "stopping": lambda: m.postmaster == "stopping",
+            "full": lambda: m.connections_full,
+            "silent": lambda: not m.sql,
+            "read-only": lambda: m.read_only,
+            "wraparound": lambda: any(
+                int(n) <= m.last_transactions
+                for n in re.findall(r"has (\d+) transaction", m.wraparound)
+            ),
+            "waiting": lambda: m.awaits_standby or m.commits_hang,
+            "no-space": lambda: lacks_space(m),
+        }
+    )
 
 
 def writers(c: Cluster) -> list[MemberFacts]:
@@ -44,55 +55,95 @@ class Failover(NamedTuple):
     loss: int | None
     # Synchronous replication has kept every acknowledged write on `best`.
     is_lossless: bool
+    # Whether it is known if Patroni would promote a member.
+    is_known: bool
 
 
 def reached(m: MemberFacts) -> int:
-    return max(m.position, m.replayed, m.received)
+    """At least."""
+    return max(m.get(fact) or 0 for fact in (Facts.position, Facts.replayed, Facts.received))
 
 
 def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
     """The tests of `is_healthiest_node` in Patroni's ha.py that concern one member, and one of ours:
     Patroni may promote a member that has diverged, but that is no failover that works."""
-    obstacles = {
-        "unexamined": not m.is_examined,
-        "nofailover": m.nofailover,
-        "unmanaged": m.state != "running",
-        "no-replica": m.sql != "replica",
-        "no-dcs": not m.dcs_read,
-        "watchdog": m.watchdog_missing,
-        "asynchronous": m.synchronous
-        and m.member_name.lower() not in map(str.lower, m.synchronous),
-        "behind": m.dcs_position - reached(m) > m.maximum_lag,
-        "timeline": c.stray_wal(m) or (m.checks_timeline and m.timeline < m.dcs_timeline),
-    }
-    return next((key for key, applies in obstacles.items() if applies), "")
+    if not m.is_examined:
+        return "unexamined"
+    return first_that_holds(
+        {
+            "nofailover": lambda: m.nofailover,
+            "unmanaged": lambda: m.is_stopped or not m.postgres,
+            "no-replica": lambda: m.sql != "replica",
+            "not-ready": lambda: m.state != "running",
+            "no-dcs": lambda: not m.dcs_read,
+            "watchdog": lambda: m.watchdog_missing,
+            "asynchronous": lambda: is_asynchronous(m),
+            "behind": lambda: (
+                m.dcs_position - max(m.replayed, m.received, m.position) > m.maximum_lag
+            ),
+            "timeline": lambda: (
+                c.stray_wal(m) or (m.checks_timeline and m.timeline < m.dcs_timeline)
+            ),
+        }
+    )
+
+
+def is_asynchronous(m: MemberFacts) -> bool:
+    return bool(m.synchronous) and m.member_name.lower() not in map(str.lower, m.synchronous)
+
+
+def is_gone(m: MemberFacts, c: Cluster) -> bool:
+    """Of a host that was not examined: the DCS does not list it, or nobody reaches its PostgreSQL."""
+    if name := c.name_in_dcs(m):
+        reasons = c.from_dcs(lambda one: value_for(name, one.sql_closed))
+        return bool(reasons) and all(reasons)
+    return bool(c.where(lambda one: {*one.dcs_members} <= {*c.each(Facts.member_name)}))
 
 
 def missing_wal(m: MemberFacts, c: Cluster) -> int | None:
     for leader in c.leaders:
-        if (text := value_for(m.member_name, leader.unflushed)).isdigit():
+        if (text := value_for(m.member_name, leader.get(Facts.unflushed) or ())).isdigit():
             return int(text)
-    known = [other.position for other in c.members if other.was_primary or other.leads]
-    latest = max([m.dcs_position, *known])
+    known = c.each(lambda one: one.position if one.was_primary or one.leads else 0)
+    latest = max([m.get(Facts.dcs_position) or 0, *known])
     return max(0, latest - reached(m)) if latest and reached(m) else None
 
 
 def failover_of(c: Cluster) -> Failover:
     blockers = {
         "paused": c.is_paused,
-        "dcs-unreadable": not c.dcs_readers,
+        "dcs-unreadable": c.all(lambda m: not m.dcs_read),
         "dcs-full": c.where(lambda m: "NOSPACE" in m.dcs_alarms),
     }
     blocker = next((key for key, applies in blockers.items() if applies), "")
-    others = sorted(c.where(lambda m: not m.leads), key=lambda m: (-reached(m), has_full_disk(m)))
+    others = sorted(
+        c.where(lambda m: m not in c.leaders), key=lambda m: (-reached(m), has_full_disk(m))
+    )
     obstacles = {
         m.name: key for m in c.members if m in others and (key := promotion_obstacle(m, c))
     }
     candidates = [m for m in others if m.name not in obstacles]
-    replicas = [m for m in others if m.sql == "replica" and not c.stray_wal(m)]
+    replicas = [m for m in others if m.get(lambda m: m.sql == "replica" and not c.stray_wal(m))]
     best = next(iter(candidates or replicas), None)
     is_lossless = bool(best and best in candidates and best.synchronous)
     is_lossless = is_lossless and not c.where(lambda m: m.commits_locally)
-    return Failover(
-        blocker, candidates, obstacles, best, missing_wal(best, c) if best else None, is_lossless
+    is_open = any(
+        obstacles.get(m.name) == "unknown" or (not m.is_examined and not is_gone(m, c))
+        for m in others
     )
+    # A leader that is shutting down or hangs may keep its lock.
+    is_held = any(
+        m.get(
+            lambda m: (
+                m.postgres
+                and not m.sql
+                and (m.postmaster == "stopping" or "timeout" in m.sql_error)
+            )
+        )
+        for m in c.lock_holder
+    )
+    if is_held or c.promoted or c.where(lambda m: m.gaps):
+        return Failover(blocker, [], obstacles, None, None, False, bool(blocker))
+    loss = best.get(lambda m: missing_wal(m, c)) if best else None
+    is_known = bool(blocker or candidates) or not is_open
+    return Failover(blocker, candidates, obstacles, best, loss, is_lossless, is_known)

@@ -9,7 +9,9 @@ import textwrap
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
+from reprise_patroni.diagnosis.consumers import troubled
 from reprise_patroni.diagnosis.outlook import failover_of, has_full_disk, write_obstacle, writers
+from reprise_patroni.facts import Facts
 
 Words = dict[str, str]
 WIDTH = 79
@@ -23,6 +25,11 @@ ENGLISH: Words = {
     "primary-but": "{} runs as a primary, but {}.",
     "not-examined": "Not examined: {}.",
     "lock": "The leader lock is still held by {}.",
+    "clients": "Clients WAIT or get ERRORS on {}.",
+    "stopping": "is shutting down",
+    "unknown": "could not be fully examined",
+    "not-ready": "not ready according to Patroni",
+    "undecided": "It is UNKNOWN whether a failover would work.",
     "full": "has no connection left",
     "silent": "does not answer SQL",
     "read-only": "is read-only",
@@ -30,6 +37,7 @@ ENGLISH: Words = {
     "waiting": "its commits wait for a synchronous standby",
     "no-space": "its disk is full",
     "possible": "A failover would work now, to {}.",
+    "allowed": "Patroni's rules allow a failover to {}, but none has happened.",
     "risky": "A failover may FAIL now: Patroni could promote {}, on a full disk.",
     "impossible": "A failover would NOT work now: {}.",
     "forced": "A forced one would go to {}.",
@@ -94,17 +102,19 @@ def listed(members: list[MemberFacts]) -> str:
 def about_writes(c: Cluster, words: Words) -> str:
     accepting = writers(c)
     obstacles = {m.name: key for m in c.primaries if (key := write_obstacle(m))}
-    holder = next((m.dcs_leader for m in c.dcs_readers if m.dcs_leader and not c.lock_holder), "")
+    holder = "" if c.lock_holder else max(c.holders, default="")
+    is_open = c.where(lambda m: (m.is_examined or m.gaps) and m.get(lambda m: m.is_primary) is None)
     rivals = [m for m in c.primaries if m in accepting or obstacles[m.name] == "no-space"]
     if len(rivals) > 1:
         accepting = rivals
     if accepting:
         key = "one" if len(accepting) == 1 else "several"
-    elif c.is_standby and not c.unexamined:
+    elif c.is_standby and c.all(lambda m: not m.is_primary):
         key = "standby"
     elif (
         holder
-        or {"silent", "no-space"} & {*obstacles.values()}
+        or is_open
+        or {"silent", "no-space", "unknown"} & {*obstacles.values()}
         or c.all(lambda m: not m.is_examined)
     ):
         key = "unconfirmed"
@@ -112,15 +122,22 @@ def about_writes(c: Cluster, words: Words) -> str:
         key = "nowhere-seen" if c.unexamined else "nowhere"
     sentences = [words[key].format(listed(accepting))]
     sentences += [words["primary-but"].format(host, words[key]) for host, key in obstacles.items()]
+    sentences += [words["clients"].format(listed(hosts))] if (hosts := troubled(c)) else []
     sentences += [words["not-examined"].format(listed(c.unexamined))] if c.unexamined else []
     return " ".join(sentences + ([words["lock"].format(holder)] if holder else []))
 
 
 def about_failover(c: Cluster, words: Words) -> str:
     failover = failover_of(c)
+    if not failover.is_known:
+        return words["undecided"]
     if failover.candidates and not failover.blocker:
         full = listed([m for m in failover.candidates if has_full_disk(m)])
-        key, named = ("risky", full) if full else ("possible", failover.candidates[0].name)
+        key, named = (
+            ("risky", full)
+            if full
+            else ("allowed" if c.is_leaderless else "possible", failover.candidates[0].name)
+        )
         sentences = [words[key].format(named)]
     else:
         hosts: dict[str, list[str]] = {}
@@ -130,7 +147,7 @@ def about_failover(c: Cluster, words: Words) -> str:
         reason = words[failover.blocker] if failover.blocker else each or words["alone"]
         sentences = [words["impossible"].format(reason)]
         sentences += [words["forced"].format(failover.best.name)] if failover.best else []
-    is_live = any(m.sql for m in c.leaders)
+    is_live = any(m.get(Facts.sql) for m in c.leaders)
     if failover.is_lossless:
         sentences.append(words["lossless"])
     elif failover.loss:
@@ -145,41 +162,71 @@ def about_failover(c: Cluster, words: Words) -> str:
 
 def states_of(m: MemberFacts, c: Cluster) -> list[str]:
     if not m.is_examined:
-        return ["unexamined"]
+        name = c.name_in_dcs(m)
+        is_fed = (
+            name
+            and not m.is_reached
+            and c.where(
+                lambda one: value_for(name, one.unflushed) and not value_for(name, one.sql_closed)
+            )
+        )
+        return ["unexamined"] + ["streaming"] * bool(is_fed)
     if not m.sql:
         return ["no-sql" if m.postgres else "down"]
     if m.is_primary:
-        return [{"": "accepts", "no-space": "may-refuse"}.get(write_obstacle(m), "refuses")]
+        return [
+            {"": "accepts", "no-space": "may-refuse", "unknown": "may-refuse"}.get(
+                write_obstacle(m), "refuses"
+            )
+        ]
     streams = m.replication == "streaming"
     source = "streaming" if streams else "archive" if m.follows_archive else "idle"
-    is_stalled = m.replay_stalled or c.where(lambda other: m.member_name in other.stalled_standbys)
+    is_stalled = m.get(Facts.replay_stalled) or c.where(
+        lambda other: m.member_name in other.stalled_standbys
+    )
     return ["stalled" if is_stalled else source] + (["delayed"] if m.apply_delay else [])
 
 
 def lag_of(m: MemberFacts, c: Cluster) -> int | None:
     """The WAL that it has yet to replay."""
-    if m.leads or m.is_primary or c.stray_wal(m):
+    if m in c.leaders + c.primaries or m.shows(c.stray_wal):
         return None
     for leader in c.leaders:
-        if (text := value_for(m.member_name, leader.unreplayed)).isdigit():
+        if (text := value_for(c.name_in_dcs(m), leader.get(Facts.unreplayed) or ())).isdigit():
             return int(text)
-    latest = max([m.dcs_position, *(leader.position for leader in c.leaders)])
-    is_comparable = latest and m.position and m.identifier == c.initialize
-    return max(0, latest - max(m.position, m.replayed)) if is_comparable else None
+    latest = max([m.get(Facts.dcs_position) or 0, *(leader.position for leader in c.leaders)])
+    is_comparable = (
+        latest and m.position and m.identifier == c.initialize and not c.where(lambda m: m.gaps)
+    )
+    return max(0, latest - max(m.position, m.replayed if m.sql else 0)) if is_comparable else None
 
 
 def rows_of(c: Cluster) -> list[Row]:
     def role(m: MemberFacts) -> str:
+        is_synchronous = any(
+            c.name_in_dcs(m) in names[1:] for names in c.from_dcs(Facts.synchronous)
+        )
+        if not m.is_reached:
+            return "synchronous" * is_synchronous
         if m.is_primary or not m.sql:
             return "primary" if m.is_primary else ""
-        if m.role == "standby_leader":
+        if m.get(Facts.role) == "standby_leader":
             return "standby-leader"
-        return "synchronous" if m.member_name in m.synchronous[1:] else "replica"
+        return "synchronous" if is_synchronous else "replica"
 
     def states(m: MemberFacts) -> list[str]:
-        return states_of(m, c) + ["no-space"] * has_full_disk(m)
+        return (m.get(lambda m: states_of(m, c)) or ["unknown"]) + ["no-space"] * has_full_disk(m)
 
-    return [Row(m.name, role(m), states(m), m.timeline or None, lag_of(m, c)) for m in c.members]
+    return [
+        Row(
+            m.name,
+            m.get(role) or "",
+            states(m),
+            m.get(Facts.timeline) or None,
+            m.get(lambda m: lag_of(m, c)),
+        )
+        for m in c.members
+    ]
 
 
 def table(c: Cluster, words: Words) -> list[str]:

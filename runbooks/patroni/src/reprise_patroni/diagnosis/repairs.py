@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
+from reprise_patroni.diagnosis.outlook import is_asynchronous
+from reprise_patroni.diagnosis.ranking import Ranking
 from reprise_patroni.diagnosis.rules import Finding
+from reprise_patroni.facts import Facts
+from reprise_patroni.knowledge import Unknown
+from reprise_patroni.refusal import Refusal, require
 
 DESCRIPTIONS = {
     "resume": "end maintenance mode for the whole cluster, from {}",
-    "lead": "start Patroni first on the former leader {}",
+    "lead": "start Patroni first on {}, which has all the history",
     "chmod": "restrict the mode of the data directory on {}",
     "start": "start Patroni on {}",
     "reinit": "set the outdated data on {} aside and clone the leader, which has all its writes",
@@ -16,6 +21,12 @@ FOR_CAUSE = {"patroni-stopped": "start", "data-permissions": "chmod", "wal-remov
 # These often follow from a member's absence, and are no reason to keep it away.
 CONSEQUENCES = {
     "archiving-fails",
+    "clients-blocked",
+    "clients-refused",
+    "readers-cut-off",
+    "repeated-demotions",
+    "slot-lost",
+    "statements-fail",
     "dcs-degraded",
     "no-failover-candidate",
     "no-leader",
@@ -25,54 +36,120 @@ CONSEQUENCES = {
 }
 
 
-def has_every_write(member: MemberFacts, c: Cluster) -> bool:
-    """Of the hosts that have answered."""
-    others = c.where(lambda m: m is not member and m.docker and m.replication != "streaming")
-    is_current = member.timeline >= member.dcs_timeline and member.identifier == c.initialize
-    return is_current and all(m.wal_beyond(member) == 0 for m in others)
+Repairs = list[tuple[str, str]]
 
 
-def choose_repairs(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]:
-    """Pairs of a repair and a host. None may let a delayed replica replay, and an unknown delay
-    counts as one."""
-    repairs = safe_for_writes(c, findings)
-    for m in c.where(lambda m: m.data == "database" and (m.apply_delay or m.delay_error)):
+def choose_repairs(c: Cluster, findings: list[Finding]) -> Repairs:
+    return repairs_or_reason(c, findings)[0]
+
+
+def repairs_or_reason(c: Cluster, findings: list[Finding]) -> tuple[Repairs, str]:
+    """Pairs of a repair and a host; or none, and why."""
+    if findings[0].cause == "healthy":
+        return [], ""
+    try:
+        repairs = safe_for_writes(c, findings)
+        spare_delayed_replicas(c, repairs)
+    except Refusal as refusal:
+        return [], str(refusal)
+    except Unknown as fact:
+        return [], f"the fact `{fact}` could not be established"
+    return repairs, ""
+
+
+def spare_delayed_replicas(c: Cluster, repairs: Repairs) -> None:
+    """No repair may let a delayed replica replay, and an unknown delay counts as one."""
+    for m in c.databases:
         if any(
             not (m.postgres and m.sql) if kind == "resume" else host == m.name
             for kind, host in repairs
         ):
-            return []
-    return repairs
+            require(not m.delay_error, f"it is unknown whether {m.name} is a delayed replica")
+            require(
+                not m.apply_delay,
+                f"{m.name} is delayed, and may have the only copy of deleted data",
+            )
 
 
-def safe_for_writes(c: Cluster, findings: list[Finding]) -> list[tuple[str, str]]:
+def require_every_write(leader: MemberFacts, c: Cluster) -> None:
+    """Of the hosts that have answered."""
+    is_current = leader.timeline >= leader.dcs_timeline and c.initialize in (
+        leader.identifier,
+        "uninitialized",
+    )
+    require(is_current, f"the DCS knows of a history that {leader.name} lacks")
+    for m in c.members:
+        if m is not leader and m.is_reached and m.replication != "streaming":
+            extra = m.wal_beyond(leader)
+            require(
+                extra is not None,
+                f"the WAL of {m.name} can't be compared with that of {leader.name}",
+            )
+            require(not extra, f"{m.name} has WAL that {leader.name} lacks")
+
+
+def first_to_start(c: Cluster) -> MemberFacts:
+    complete = Ranking(c).complete
+    require(complete, "no member is known to have all the history")
+    require(
+        c.initialize.isdigit() or not c.where(Facts.disk_paused),
+        "the DCS is empty, and Patroni would restore a pause from the data directory",
+    )
+    for m in complete:
+        is_recent = m.was_primary or m.dcs_position - m.position <= m.maximum_lag
+        # A replica's last record may not be the leader's last.
+        is_confirmed = c.where(Facts.was_primary) or m.position >= m.dcs_position
+        if (
+            m.is_stopped
+            and is_recent
+            and is_confirmed
+            and not m.nofailover
+            and not is_asynchronous(m)
+        ):
+            for other in c.members:
+                require(other is m or not other.is_primary, f"{other.name} still runs as a primary")
+            require_every_write(m, c)
+            return m
+    raise Refusal(
+        f"{complete[0].name} has all the history, but starting it is not known to be enough"
+    )
+
+
+def safe_for_writes(c: Cluster, findings: list[Finding]) -> Repairs:
     """Any cause that needs a person prevents all repairs."""
     causes = {finding.cause for finding in findings} - CONSEQUENCES
-    lock_holder = c.leaders[0].member_name if c.leaders else ""
-    if not c.all(lambda m: not m.docker or (m.dcs_read and m.dcs_leader == lock_holder)):
-        return []
-    if "pause" in c.temporary:
-        return []
     # A dead host may have writes of its own. Nothing that is done to another replica affects them,
     # but a new leader or the end of a pause would.
     if c.leaders and "paused" not in causes:
         causes.discard("host-unreachable")
-    if causes == {"paused"}:
+    require(
+        "host-unreachable" not in causes, "a host that does not answer may have the latest writes"
+    )
+    require("pause" not in c.temporary, "an unfinished run has paused Patroni")
+    others = causes - {*FOR_CAUSE, "paused"} if causes else {f.cause for f in findings}
+    require(not others, f"it has no safe remedy for {', '.join(sorted(others))}")
+    lock_holder = c.leaders[0].member_name if c.leaders else ""
+    require(
+        c.all(lambda m: not m.is_reached or (m.dcs_read and m.dcs_leader == lock_holder)),
+        "the members do not agree on who holds the leader lock",
+    )
+    if "paused" in causes:
+        require(len(causes) == 1, "the cluster is paused, so somebody may be working on it")
         # Without a leader, any member may win the election.
-        is_safe = all(has_every_write(m, c) for m in c.leaders or c.members)
-        return [("resume", c.members[0].name)] if is_safe else []
-    if causes - FOR_CAUSE.keys():
-        return []
+        for m in c.leaders or c.members:
+            require_every_write(m, c)
+        return [("resume", c.members[0].name)]
     repairs = [
         (FOR_CAUSE[f.cause], host) for f in findings if f.cause in causes for host in f.evidence
     ]
-    # A container's data can't be set aside: it is a volume, or it is out of reach once that stops.
-    if c.where(lambda m: m.manager == "docker" and ("reinit", m.name) in repairs):
-        return []
+    # It is a volume, or it is out of reach once the container stops.
+    require(
+        not c.where(lambda m: m.manager == "docker" and ("reinit", m.name) in repairs),
+        "a container's data can't be set aside",
+    )
     if c.leaders:
-        return repairs if has_every_write(c.leaders[0], c) else []
-    if causes == {"patroni-stopped"}:
-        for m in c.members:
-            if m.is_stopped and m.was_primary and has_every_write(m, c):
-                return [("lead", m.name), *(pair for pair in repairs if pair[1] != m.name)]
-    return []
+        require_every_write(c.leaders[0], c)
+        return repairs
+    require(causes == {"patroni-stopped"}, "without a leader it only starts members")
+    first = first_to_start(c).name
+    return [("lead", first), *(pair for pair in repairs if pair[1] != first)]

@@ -12,12 +12,35 @@ from reprise_patroni.diagnosis.causes import diagnose
 from reprise_patroni.diagnosis.cluster import Cluster, cluster_of_run
 from reprise_patroni.diagnosis.outlook import failover_of, writers
 from reprise_patroni.diagnosis.overview import ENGLISH, overview, rows_of, wrapped
-from reprise_patroni.diagnosis.repairs import DESCRIPTIONS, choose_repairs
+from reprise_patroni.diagnosis.recent import last_hour, recent_events, remarks
+from reprise_patroni.diagnosis.repairs import DESCRIPTIONS, repairs_or_reason
+from reprise_patroni.diagnosis.room import shortage
 from reprise_patroni.diagnosis.rules import Finding
 from reprise_patroni.documents import Json
 
-# These are printed first: every further write may be lost.
-URGENT = ("several-leaders", "unmanaged-primary")
+# These are printed first, since they restrict the remedies of the others.
+WARNINGS = (
+    "several-leaders",
+    "unmanaged-primary",
+    "paused",
+    "data-corrupt",
+    "storage-error",
+    "delayed-replica-stranded",
+    "delayed-replica-stopped",
+    "several-databases",
+    "database-unknown-to-dcs",
+    "system-id-mismatch",
+    "diverged",
+    "shutting-down",
+)
+
+
+def rank(finding: Finding) -> int:
+    if finding.cause in WARNINGS:
+        return WARNINGS.index(finding.cause) - len(WARNINGS)
+    if finding.is_warning:
+        return 0
+    return 2 if finding.cause == "unknown" else 1
 
 
 def describe(finding: Finding) -> list[str]:
@@ -28,7 +51,9 @@ def describe(finding: Finding) -> list[str]:
     return [finding.cause, *(line for text in texts for line in wrapped(text, "  "))]
 
 
-def as_json(c: Cluster, findings: list[Finding], repairs: list[tuple[str, str]]) -> Json:
+def as_json(
+    c: Cluster, findings: list[Finding], repairs: list[tuple[str, str]], refusal: str
+) -> Json:
     failover = failover_of(c)
     return {
         "healthy": findings[0].cause == "healthy",
@@ -36,40 +61,60 @@ def as_json(c: Cluster, findings: list[Finding], repairs: list[tuple[str, str]])
             {"cause": f.cause, "evidence": f.evidence, "remedy": f.remedy} for f in findings
         ],
         "repairs": [{"repair": repair, "host": host} for repair, host in repairs],
+        "refusal": refusal or None,
         "writable": [m.name for m in writers(c)],
         "failover": {
             "possible": bool(failover.candidates and not failover.blocker),
+            "known": failover.is_known,
             "host": failover.best and failover.best.name,
             "missingBytes": failover.loss,
             "lossless": failover.is_lossless,
         },
         "members": [row._asdict() for row in rows_of(c)],
+        "recent": [
+            {
+                "host": host,
+                "kind": e.kind,
+                "secondsAgo": e.age,
+                "times": e.times,
+                "detail": e.detail,
+            }
+            for host, e in recent_events(c)
+        ],
+    }
+
+
+def outputs_of(cluster: Cluster) -> dict[str, str]:
+    findings = diagnose(cluster)
+    repairs, refusal = repairs_or_reason(cluster, findings)
+    # The output `repairs` keeps such a clone: with delete_data it may fit.
+    for m in cluster.where(lambda m: ("reinit", m.name) in repairs):
+        refusal = shortage(m, cluster) or refusal
+    proposal = "; ".join(DESCRIPTIONS[repair].format(host) for repair, host in repairs)
+    ranked = sorted(findings, key=rank)
+    lines = [line for finding in ranked for line in describe(finding)]
+    offer = f"changes nothing: {refusal}" if refusal else f"can {proposal}"
+    last = wrapped(f"patroni/repair {offer}.") if repairs or refusal else []
+    said = " ".join(text for finding in findings for text in finding.evidence.values())
+    is_healthy = findings[0].cause == "healthy"
+    parts = [
+        overview(cluster, ENGLISH),
+        ["The cluster is healthy."] if is_healthy else lines,
+        last_hour(cluster, said) + remarks(cluster, said),
+        last,
+    ]
+    return {
+        "causes": " ".join(dict.fromkeys(finding.cause for finding in findings)),
+        "findings": "\n".join(lines + last),
+        "overview": "\n\n".join("\n".join(part) for part in parts if part),
+        "json": json.dumps(as_json(cluster, ranked, [] if refusal else repairs, refusal), indent=1),
+        "proposal": proposal,
+        "repairs": " ".join(f"{repair}@{host}" for repair, host in repairs),
     }
 
 
 def main(argv: list[str]) -> None:
     """Prints lines OUTPUT:TEXT."""
-    cluster = cluster_of_run(argv[0])
-    findings = diagnose(cluster)
-    repairs = choose_repairs(cluster, findings)
-    proposal = "; ".join(DESCRIPTIONS[repair].format(host) for repair, host in repairs)
-    ranked = sorted(findings, key=lambda finding: finding.cause not in URGENT)
-    lines = [line for finding in ranked for line in describe(finding)]
-    lines += wrapped(f"patroni/repair can {proposal}.") if repairs else []
-    is_healthy = findings[0].cause == "healthy"
-    outputs = {
-        "causes": " ".join(dict.fromkeys(finding.cause for finding in findings)),
-        "findings": "\n".join(lines),
-        "overview": "\n".join(
-            [
-                *overview(cluster, ENGLISH),
-                "",
-                *(["The cluster is healthy."] if is_healthy else lines),
-            ]
-        ),
-        "json": json.dumps(as_json(cluster, findings, repairs), indent=1),
-        "proposal": proposal,
-        "repairs": " ".join(f"{repair}@{host}" for repair, host in repairs),
-    }
+    outputs = outputs_of(cluster_of_run(argv[0]))
     text = "".join(f"{name}:{line}\n" for name in outputs for line in outputs[name].split("\n"))
     sys.stdout.buffer.write(text.encode(errors="replace"))

@@ -1,11 +1,16 @@
-"""A rule takes a member and its cluster, and returns its evidence, or a false value."""
+"""A rule takes a member and its cluster, and returns its evidence, or a false value.
+
+A rule that needs an unknown fact says nothing.
+"""
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
+from reprise_patroni.knowledge import Unknown
 
 Rule = Callable[[MemberFacts, Cluster], object]
 
@@ -19,6 +24,8 @@ class Finding:
     evidence: dict[str, str]
     # It can be the reason why a member does not work.
     explains: bool = True
+    # Its remedy restricts those of the other findings.
+    is_warning: bool = False
 
 
 class Rules:
@@ -39,6 +46,10 @@ class Rules:
 
     def findings(self, cluster: Cluster) -> Iterator[Finding]:
         for rule, finding in self.rules:
-            evidence = {m.name: str(text) for m in cluster.members if (text := rule(m, cluster))}
+            evidence = {}
+            for m in cluster.members:
+                with contextlib.suppress(Unknown):
+                    if text := rule(m, cluster):
+                        evidence[m.name] = str(text)
             if evidence:
                 yield replace(finding, evidence=evidence)

@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import wraps
 
-from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
+from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 from reprise_patroni.diagnosis.rules import Finding, Rule, Rules
+from reprise_patroni.facts import Facts
 
 STATES = Rules()
 rule = STATES.add
@@ -25,15 +26,28 @@ BOOTSTRAP = "For a new cluster, add a top-level `bootstrap` section and restart 
 
 
 def state_of(cluster: Cluster) -> Finding:
-    return next(STATES.findings(cluster))
+    undecided = {
+        m.name: "its state could not be established" for m in cluster.missing or cluster.members
+    }
+    return next(STATES.findings(cluster), Finding("undecided", "unknown", UNKNOWN, undecided))
+
+
+def hearsay(m: MemberFacts, c: Cluster) -> list[str]:
+    """What the other members know of a host."""
+    name = c.name_in_dcs(m)
+    sources = c.where(
+        lambda one: name and value_for(name, one.unflushed) and name not in one.stalled_standbys
+    )
+    is_open = c.where(lambda one: name in one.dcs_members and not value_for(name, one.sql_closed))
+    return [
+        *[f"the DCS lists it as {'the leader' if name in c.holders else 'a member'}"] * bool(name),
+        *(f"{one.name} reaches its PostgreSQL's port" for one in is_open[:1]),
+        *(f"it streams from {one.name}" for one in sources if is_open),
+    ]
 
 
 def ownership(m: MemberFacts) -> str:
     return f"the data directory belongs to {m.owner}, not to {m.service_owner}"
-
-
-def condition(m: MemberFacts) -> str:
-    return "; ".join([f"PostgreSQL: {m.state or 'no status'}", *m.errors[-1:]])
 
 
 # First, whatever cannot be read or does not add up: no remedy may rest on a guess.
@@ -46,7 +60,7 @@ def malformed_facts(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Check the host, SSH and sudo.")
 def host_unreachable(m: MemberFacts, c: Cluster) -> object:
-    return not m.docker and "no facts could be collected"
+    return not m.is_reached and "; ".join(["no facts could be collected", *hearsay(m, c)])
 
 
 @rule("Start Docker.")
@@ -56,12 +70,12 @@ def docker_down(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Stop the clients and back up each leader: each may have writes of its own. Then keep one.")
 def several_leaders(m: MemberFacts, c: Cluster) -> object:
-    return len(c.leaders) > 1 and m.leads and f"it runs as {m.role}"
+    return len(c.leaders) > 1 and m.leads and f"it runs as {m.get(Facts.role) or 'a leader'}"
 
 
 @rule(RESUME)
 def paused(m: MemberFacts, c: Cluster) -> object:
-    is_affected = not (c.leaders and m.serves)
+    is_affected = not (c.leaders and m.shows(lambda m: m.serves))
     return c.is_paused and is_affected and "maintenance mode: Patroni starts and promotes nothing"
 
 
@@ -80,7 +94,9 @@ def container_missing(m: MemberFacts, c: Cluster) -> object:
 )
 def not_inspected(m: MemberFacts, c: Cluster) -> object:
     is_reached = m.docker not in ("", "down") and not m.malformed
-    return is_reached and not m.inspected and f"Patroni could not be inspected: {m.failure}"
+    return (
+        is_reached and not m.inspected and f"Patroni could not be inspected: {m.get(Facts.failure)}"
+    )
 
 
 @rule("Fix the configuration file, then start or reload Patroni.")
@@ -89,8 +105,13 @@ def config_unreadable(m: MemberFacts, c: Cluster) -> object:
 
 
 @unknown
+def facts_missing(m: MemberFacts, c: Cluster) -> object:
+    return m.gaps and "these facts could not be established: " + ", ".join(m.gaps[:8])
+
+
+@unknown
 def rest_unreadable(m: MemberFacts, c: Cluster) -> object:
-    return m.rest_error and (m.postgres or m.rest_error != "down") and f"REST API: {m.rest_error}"
+    return m.rest_error and (m.rest_error != "down" or m.postgres) and f"REST API: {m.rest_error}"
 
 
 @unknown
@@ -98,11 +119,13 @@ def dcs_unreadable(m: MemberFacts, c: Cluster) -> object:
     # With most members stopped Raft has no quorum, and starting them is the remedy.
     running = c.where(lambda m: m.container == "running")
     explained = not c.leaders and 2 * len(running) <= len(c.members)
-    return m.scope and not (c.dcs_readers or c.is_blank or explained) and "the DCS can't be read"
+    return m.scope and c.has_no_dcs and not (c.is_blank or explained) and "the DCS can't be read"
 
 
 @unknown
 def leaders_disagree(m: MemberFacts, c: Cluster) -> object:
+    if not (c.leaders or c.is_leaderless):
+        return False
     leader = c.leaders[0].member_name if c.leaders else ""
     text = f"the leader is {m.dcs_leader or 'nobody'} in the DCS, {leader or 'nobody'} by REST"
     is_elsewhere = c.unexamined and not c.leaders and not c.lock_holder
@@ -120,6 +143,7 @@ def serves_without_postgres(m: MemberFacts, c: Cluster) -> object:
 def streams_without_leader(m: MemberFacts, c: Cluster) -> object:
     return (
         c.lacks_leader
+        and not c.lock_holder
         and m.replication == "streaming"
         and "it streams, but the inventory has no leader"
     )
@@ -134,11 +158,18 @@ def several_clusters(m: MemberFacts, c: Cluster) -> object:
 # A cluster with a leader.
 
 
-@unknown
+@rule(
+    "Bring the source back, or correct `standby_cluster`. Promote this cluster only if the source is "
+    "certainly down: it may have later writes.",
+    cause="standby-source-lost",
+)
 def standby_without_source(m: MemberFacts, c: Cluster) -> object:
-    is_idle = m.leads and m.role == "standby_leader" and not m.replication
+    is_idle = m.leads and m.role == "standby_leader" and m.replication != "streaming"
     is_idle = is_idle and not m.follows_archive and not m.awaits_delay
-    return is_idle and "the standby leader receives nothing from its source"
+    error = m.logged("primary server|WAL stream|timeline|system identifier")
+    return is_idle and "; ".join(
+        filter(None, ["the standby leader does not stream from its source", error])
+    )
 
 
 @rule("None needed.")
@@ -158,7 +189,7 @@ def replicas_cannot_clone(m: MemberFacts, c: Cluster) -> object:
 
 @unknown
 def degraded(m: MemberFacts, c: Cluster) -> object:
-    return c.leaders and not m.serves and f"it does not stream; {condition(m)}"
+    return c.leaders and not m.serves and "it does not stream"
 
 
 # No leader, but there may be a database to lose.
@@ -171,7 +202,7 @@ def data_unreadable(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Keep the empty members stopped until this one leads: they could create a new database.")
 def database_unknown_to_dcs(m: MemberFacts, c: Cluster) -> object:
-    is_at_risk = not c.initialize.isdigit() and len(c.databases) < len(c.members)
+    is_at_risk = not c.initialize.isdigit() and c.where(lambda m: m.data != "database")
     return (
         c.lacks_leader
         and is_at_risk
@@ -183,17 +214,22 @@ def database_unknown_to_dcs(m: MemberFacts, c: Cluster) -> object:
 @rule("Decide which database is the real one, and move the others aside.")
 def several_databases(m: MemberFacts, c: Cluster) -> object:
     differ = not c.initialize.isdigit() and len({m.identifier for m in c.databases}) > 1
-    return not c.leaders and differ and m in c.databases and f"system ID {m.identifier}"
+    return c.is_leaderless and differ and m in c.databases and f"system ID {m.identifier}"
 
 
 @rule("Remove the tag from the most advanced member, and reload Patroni there.")
 def nofailover(m: MemberFacts, c: Cluster) -> object:
-    return not c.leaders and c.all(lambda m: m.nofailover) and "every member has the tag nofailover"
+    return (
+        c.is_leaderless and c.all(lambda m: m.nofailover) and "every member has the tag nofailover"
+    )
 
 
 @unknown
 def database_without_leader(m: MemberFacts, c: Cluster) -> object:
-    return not c.leaders and m in c.databases and f"there is no leader; {condition(m)}"
+    is_comparable = (
+        c.initialize.isdigit() or len(c.databases) < 2 or all(one.identifier for one in c.databases)
+    )
+    return c.is_leaderless and is_comparable and m in c.databases and "there is no leader"
 
 
 # No database: why the cluster does not bootstrap.
@@ -273,4 +309,4 @@ def initdb_killed(m: MemberFacts, c: Cluster) -> object:
 
 @bootstrap_rule(UNKNOWN, cause="unknown")
 def no_known_cause(m: MemberFacts, c: Cluster) -> object:
-    return f"there is no database; {condition(m)}"
+    return "there is no database"

@@ -9,20 +9,31 @@ import argparse
 import os
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.network import split_address
-from reprise_patroni.documents import lookup
+from reprise_patroni.documents import Json, lookup
 from reprise_patroni.examine.configuration import add_configuration, add_installation
-from reprise_patroni.examine.logs import latest_errors, logged_in_files, plain_lines, server_setting
+from reprise_patroni.examine.log_events import events_of, recurring_error
+from reprise_patroni.examine.logs import (
+    DECISION,
+    WAL_COMPLAINT,
+    last_said,
+    latest_errors,
+    lines_since,
+    logged_in_files,
+    server_setting,
+    service_lines,
+)
 from reprise_patroni.examine.network import add_network
 from reprise_patroni.examine.progress import Progress
-from reprise_patroni.examine.sessions import holders, titles
+from reprise_patroni.examine.sessions import holders, titles, workers
 from reprise_patroni.examine.sql import SqlError, add_sql
 from reprise_patroni.examine.status import add_dcs, add_rest
-from reprise_patroni.examine.storage import add_directory, add_wal
-from reprise_patroni.facts import Facts
+from reprise_patroni.examine.storage import add_directory, add_sizes, add_wal
+from reprise_patroni.facts import CONFIGURATION, LOGS, OUTCOMES, RECEIVER, REST, SERVICE, Facts
 from reprise_patroni.postgres.delay import apply_delay
 
 
@@ -39,9 +50,11 @@ def main(argv: list[str]) -> None:
     facts = Facts()
     if not facts.add_json(options.service):
         parser.error(f"invalid facts: {options.service}")
-    log = sys.stdin.buffer.read().decode(errors="replace").splitlines()
+    log = sys.stdin.buffer.read().decode(errors="replace").split("\n")
     try:
-        facts.add(examine(options, log))
+        facts.inspected = False
+        facts.answered(SERVICE)
+        facts.add(examine(options, log, facts.container))
         facts.inspected = True
     except Exception as error:
         # Patroni's own errors may quote its configuration.
@@ -52,7 +65,7 @@ def main(argv: list[str]) -> None:
     os._exit(0)
 
 
-def examine(options: argparse.Namespace, log: list[str]) -> Facts:
+def examine(options: argparse.Namespace, log: list[str], service: str) -> Facts:
     facts, path = Facts(), options.config
     try:
         member = Member.from_config(path)
@@ -70,33 +83,66 @@ def examine(options: argparse.Namespace, log: list[str]) -> Facts:
     api = member.api(options.rest_port)
     add_configuration(facts, settings)
     add_installation(facts, settings)
+    facts.answered(CONFIGURATION, OUTCOMES)
     progress = None if options.brief else Progress(environment)
     dcs = add_dcs(facts, member)
     add_rest(facts, api)
     add_directory(facts, data)
+    is_down = facts.get(Facts.postgres) is False
+    if (
+        facts.rest_error
+        and service != "paused"
+        and (service != "running" or (is_down and facts.rest_error == "down"))
+    ):
+        # Nothing runs that could have a role.
+        facts.answered(REST)
+    if is_down:
+        facts.answered(RECEIVER)
     # After the DCS, so that no position is older than the one that the leader has published there.
-    if facts.postgres or facts.state == "running":
+    if not is_down or facts.get(Facts.state) == "running":
         add_server(facts, data, environment, progress)
     if options.brief:
+        facts.brief = True
         add_wal(facts, data, environment, scan=False)
         return facts
     add_network(
         facts, settings, dcs.members, site_addresses(facts.raft_partners, api.port, options)
     )
-    leads = facts.state == "running" and facts.role != "replica"
-    is_missing = not leads and facts.replication != "streaming"
+    leads = facts.get(lambda f: f.state == "running" and f.role != "replica")
+    is_missing = not leads and facts.get(Facts.replication) != "streaming"
+    may_be_cloned = leads and facts.get(
+        lambda f: f.clones or len(f.unflushed) + 1 < len(f.dcs_members)
+    )
+    if may_be_cloned or facts.get(Facts.state) == "creating replica":
+        add_sizes(facts, data)
     add_wal(facts, data, environment, scan=is_missing)
-    if is_missing and not facts.apply_delay:
+    if (is_missing or not facts.sql) and not facts.get(Facts.apply_delay):
         try:
             facts.apply_delay = apply_delay(settings, dcs.dynamic, environment)
         except (OSError, ValueError, subprocess.SubprocessError) as error:
             facts.delay_error = type(error).__name__
-    logs = [plain_lines(log), *logged_in_files(data, settings, environment, options.since)]
+    add_logs(facts, settings, environment, log, options.since)
+    return facts
+
+
+def add_logs(
+    facts: Facts, settings: Json, environment: dict[str, str], log: list[str], since: int
+) -> None:
+    collects = facts.get(Facts.collects_logs) is not False
+    files = logged_in_files(Path(facts.data_dir), settings, environment, since, collects)
+    dated = [service_lines(log), *files]
+    replicator = str(lookup(settings, "postgresql.authentication.replication.username"))
+    facts.events = tuple(str(e) for one in dated for e in events_of(one, time.time(), replicator))
+    logs = [lines_since(one, since) for one in dated]
     facts.errors = tuple(error for lines in logs for error in latest_errors(lines))
+    facts.recurring_error = max(map(recurring_error, logs))
     facts.loop = sum("waiting for leader to bootstrap" in line for lines in logs for line in lines)
     if any("shared memory" in error for error in facts.errors):
         facts.huge_pages = server_setting("huge_pages", settings, environment)
-    return facts
+    facts.decision = last_said(DECISION, logs)
+    if facts.sql != "primary" and facts.get(Facts.replication) != "streaming":
+        facts.wal_complaint = last_said(WAL_COMPLAINT, logs)
+    facts.answered(LOGS)
 
 
 def add_server(
@@ -104,13 +150,16 @@ def add_server(
 ) -> None:
     try:
         add_sql(facts, environment)
+        # One look takes a long statement that is just committing for one that hangs.
+        progress = progress or (Progress(environment) if facts.commits_hang else None)
         if progress:
             progress.add_to(facts)
     except SqlError as error:
         facts.sql_error = str(error)
         if "too many clients" in facts.sql_error or "connection slots" in facts.sql_error:
             facts.connections_full = True
-    if facts.connections_full:
+        facts.processes = workers(titles(data))
+    if facts.get(Facts.connections_full):
         facts.connections = holders(titles(data))
 
 

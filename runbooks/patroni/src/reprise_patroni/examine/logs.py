@@ -5,14 +5,20 @@ from __future__ import annotations
 import contextlib
 import re
 import subprocess
+import time
 from collections.abc import Iterator
 from itertools import filterfalse
 from pathlib import Path
+from typing import Optional
 
 from reprise_patroni.documents import Json, lookup
+from reprise_patroni.events import HOUR
 from reprise_patroni.examine.log_formats import Clock, from_csv, from_json, named_zone
 
+Dated = tuple[Optional[float], str]
+
 TAIL_BYTES = 1 << 20
+STAMP = re.compile(r"(\d+\.\d{6}) \S+ .*?: |\d{4}-\S+Z ")
 # Of a log without times, these last lines count if it was written lately.
 UNDATED_LINES = 40
 MAX_ERRORS = 30
@@ -40,28 +46,58 @@ RECEIVER = re.compile("primary server|WAL stream")
 REFUSED = re.compile("could not connect to the primary server|could not start WAL streaming")
 # With the logging collector, the service's log ends at the redirection.
 STARTED = re.compile("database system is ready to accept|redirecting log output")
+DECISION = re.compile(
+    r"INFO(?::|\]| -) ((?:PAUSE: |following |waiting |Waiting |[Nn]ot |failed to |doing |Still |My ).*"
+    r"|no action.*|.* in progress)"
+)
+WAL_COMPLAINT = re.compile(
+    r"LOG:  ((?:could not read from|invalid (?:magic|primary|resource|contrecord)|record with"
+    r"|WAL file is from|waiting for WAL|primary server contains no more|recovery (?:stopping|has paused)).*)"
+)
 # What a successful start does not settle.
 LASTING = re.compile(RECEIVER.pattern + "|terminated by signal|Input/output error|Read-only file")
 
 
-def lines_since(path: Path, since: int, clock: Clock) -> list[str]:
+def dated_lines(path: Path, since: float, clock: Clock, fresh: float = 0) -> list[Dated]:
+    """A log without times counts if it was written since `fresh`."""
     try:
         status = path.stat()
         with path.open("rb") as file:
             file.seek(max(0, status.st_size - TAIL_BYTES))
-            raw = file.read(TAIL_BYTES).decode(errors="replace").splitlines()
+            # Any other line break may be part of a statement.
+            raw = re.split("\r?\n", file.read(TAIL_BYTES).decode(errors="replace").rstrip("\r\n"))
     except OSError:
         return []
     if status.st_mtime < since:
         return []
     lines = list(from_csv(raw)) if path.suffix == ".csv" else plain_lines(raw)
-    current, latest = [], None
+    current: list[Dated] = []
+    latest = None
     for line in lines:
         if not line.startswith("\t"):
             latest = clock.time_of(line) or latest
         if latest is not None and latest >= since:
-            current.append(line)
-    return lines[-UNDATED_LINES:] if latest is None else current
+            current.append((latest, line))
+    is_undated = latest is None and status.st_mtime >= (fresh or since)
+    return [(None, line) for line in lines[-UNDATED_LINES:]] if is_undated else current
+
+
+def service_lines(lines: list[str]) -> list[Dated]:
+    """The service's log, as `journalctl --output short-unix` or `docker logs --timestamps` prints it."""
+    dated: list[Dated] = []
+    at = None
+    for line in lines:
+        if stamp := STAMP.match(line):
+            at = float(stamp[1]) if stamp[1] else Clock().time_of(stamp[0])
+        text = line[stamp.end() if stamp else 0 :]
+        # journalctl expands tabs.
+        text = "\t" + text[8:] if text.startswith(" " * 8) else text
+        dated += [(at, plain) for plain in from_json(text)]
+    return dated
+
+
+def lines_since(log: list[Dated], since: int) -> list[str]:
+    return [line for at, line in log if at is None or at >= since]
 
 
 def plain_lines(lines: list[str]) -> list[str]:
@@ -78,10 +114,22 @@ def server_setting(name: str, settings: Json, environment: dict[str, str]) -> st
 
 
 def postgres_logs(data: Path, settings: Json, environment: dict[str, str]) -> list[Path]:
-    """The logging collector's files. A server that has stopped no longer lists them."""
-    with contextlib.suppress(OSError):
+    """The logging collector's files. The latest three, since a restart begins a new one."""
+    with contextlib.suppress(OSError, IndexError):
+        # A server that has stopped no longer lists them.
         lines = (data / "current_logfiles").read_text().splitlines()
-        return [data / line.partition(" ")[2] for line in lines]
+        current = [data / line.partition(" ")[2] for line in lines][0]
+        stem = (
+            server_setting("log_filename", settings, environment)
+            .partition("%")[0]
+            .removesuffix(".log")
+        )
+        files = [
+            f
+            for f in current.parent.iterdir()
+            if f.name.startswith(stem) and f.suffix == current.suffix
+        ]
+        return sorted(files, key=lambda file: file.stat().st_mtime)[-3:]
     with contextlib.suppress(OSError):
         if directory := server_setting("log_directory", settings, environment):
             prefix = server_setting("log_filename", settings, environment).partition("%")[0]
@@ -92,15 +140,16 @@ def postgres_logs(data: Path, settings: Json, environment: dict[str, str]) -> li
 
 
 def logged_in_files(
-    data: Path, settings: Json, environment: dict[str, str], since: int
-) -> Iterator[list[str]]:
+    data: Path, settings: Json, environment: dict[str, str], since: int, collects: bool
+) -> Iterator[list[Dated]]:
     """The lines of Patroni's log, and those of PostgreSQL's."""
+    start = min(since, time.time() - HOUR)
     if directory := lookup(settings, "log.dir"):
         clock = Clock(pattern=str(lookup(settings, "log.dateformat") or ""))
-        yield lines_since(Path(directory, "patroni.log"), since, clock)
-    if files := postgres_logs(data, settings, environment):
+        yield dated_lines(Path(directory, "patroni.log"), start, clock, since)
+    if collects and (files := postgres_logs(data, settings, environment)):
         clock = Clock(named_zone(server_setting("log_timezone", settings, environment)))
-        yield [line for file in files for line in lines_since(file, since, clock)]
+        yield [line for file in files for line in dated_lines(file, start, clock, since)]
 
 
 def may_quote_clients(line: str) -> bool:
@@ -118,14 +167,25 @@ def may_quote_clients(line: str) -> bool:
 def latest_errors(lines: list[str]) -> list[str]:
     """Oldest first. Of lines that differ only in their numbers, the last one."""
     errors: dict[str, str] = {}
+    # A standby accepts connections before it replays the record of which it dies.
+    is_ready, deadly = False, ""
     for line in filterfalse(may_quote_clients, lines):
+        if is_ready and errors and re.search(r"startup process \(PID \d+\) (exited|was)", line):
+            deadly = list(errors)[-1]
         if "starting PostgreSQL" in line:
+            is_ready = False
             # The data may have been cloned in between.
             errors = {kind: text for kind, text in errors.items() if not RECEIVER.search(text)}
         if "started streaming WAL" in line:
+            errors.pop(deadly, None)
             errors = {kind: text for kind, text in errors.items() if not REFUSED.search(text)}
         if STARTED.search(line):
-            errors = {kind: text for kind, text in errors.items() if LASTING.search(text)}
+            is_ready = True
+            errors = {
+                kind: text
+                for kind, text in errors.items()
+                if kind == deadly or LASTING.search(text)
+            }
         if (found := ERROR.search(line)) and not NOISE.search(line):
             message = line[found.start() :][:MAX_LENGTH]
             kind = re.sub(r"\d+", "", message)
@@ -134,3 +194,9 @@ def latest_errors(lines: list[str]) -> list[str]:
     # Clients' errors must not push out those that matter most.
     kept = sorted(errors.values(), key=lambda text: bool(LASTING.search(text)))[-MAX_ERRORS:]
     return [text for text in errors.values() if text in kept]
+
+
+def last_said(pattern: re.Pattern[str], logs: list[list[str]]) -> str:
+    lines = (line for log in reversed(logs) for line in reversed(log))
+    matches = (pattern.search(line) for line in filterfalse(may_quote_clients, lines))
+    return next((found[1][:MAX_LENGTH] for found in matches if found), "")

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 
+from reprise_patroni.access.dcs import CLIENTS
 from reprise_patroni.access.network import connection_error, split_address
 from reprise_patroni.documents import Json, section
 from reprise_patroni.examine.status import Advertised
-from reprise_patroni.facts import Facts
+from reprise_patroni.facts import NETWORK, Facts
 
 MAX_CONNECTIONS = 64
+HEALTH_SECONDS = 5
 
 
 def connection_errors(addresses: Iterable[str], default_port: int) -> dict[str, str]:
@@ -29,11 +32,30 @@ def etcd_addresses(settings: Json) -> list[str]:
     return [f"{name}:{port}" for name, port in pairs]
 
 
+def etcd_complaint(address: str) -> str:
+    """An etcd that has dropped out of its cluster still has an open port. Other errors prove nothing."""
+    try:
+        client = CLIENTS[0]._client
+        url = f"{client.protocol}://{address}/health"
+        response = client.http.request(
+            "GET", url, timeout=HEALTH_SECONDS, retries=False, preload_content=False
+        )
+        is_ill: bool = json.loads(response.read(4096))["health"] == "false"
+    except Exception as error:
+        return "no answer to /health" * (type(error).__name__ == "ReadTimeoutError")
+    return "it reports itself unhealthy" * is_ill
+
+
 def add_network(facts: Facts, settings: Json, members: list[Advertised], others: list[str]) -> None:
     """`others` are the addresses that belong into `closed`."""
     etcd = etcd_addresses(settings)
     advertised = [address for member in members for address in (member.rest, member.sql)]
     errors = connection_errors([*others, *etcd, *advertised], 5432)
+    # An alarm makes every member unhealthy.
+    if facts.dcs_read and not facts.dcs_alarms:
+        errors.update(
+            {one: text for one in etcd if one not in errors and (text := etcd_complaint(one))}
+        )
     facts.closed = tuple(address for address in others if address in errors)
     facts.dcs_closed = tuple(
         f"{address} ({errors[address]})" for address in etcd if address in errors
@@ -43,3 +65,4 @@ def add_network(facts: Facts, settings: Json, members: list[Advertised], others:
     for leader in members:
         if leader.name == facts.dcs_leader and leader.sql in errors:
             facts.leader_closed = leader.sql
+    facts.answered(NETWORK)

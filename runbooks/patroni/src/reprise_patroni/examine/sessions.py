@@ -30,3 +30,10 @@ def holders(titles: list[str]) -> str:
         f"{count} of {user} on {database} from {host} ({activity})"
         for (user, database, host, activity), count in sessions.most_common(MOST)
     )
+
+
+def workers(titles: list[str]) -> tuple[str, ...]:
+    """Those for which a start or a shutdown may be waiting. The idle helpers are left out."""
+    helpers = "logger|stats collector|checkpointer$|background writer|walwriter|.* launcher"
+    names = [title.split(": ", 2)[-1][:120] for title in titles]
+    return tuple(name for name in names if name and not re.match(helpers, name))[: 2 * MOST]

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import subprocess
 
-from reprise_patroni.facts import Facts
+from reprise_patroni.examine import consumers
+from reprise_patroni.facts import CLIENTS, DELAY, RECEIVER, SQL, Facts
 
 # The keys are names of facts.
 QUERY = r"""
@@ -54,11 +55,18 @@ SELECT json_strip_nulls(json_build_object(
     UNION ALL SELECT format('%s, line %s: %s', sourcefile, sourceline, error) FROM pg_file_settings
       WHERE error <> 'setting could not be applied' AND error !~ 'without restarting' LIMIT 5) problems(problem)),
   'replay_paused', CASE WHEN NOT writes THEN pg_is_wal_replay_paused() END,
-  -- Or every database but the one for maintenance is.
-  'read_only', writes AND (current_setting('default_transaction_read_only')::bool OR coalesce((
+  -- For the whole server, or for every database.
+  'read_only', writes AND ((SELECT setting::bool AND source !~ 'database|user' FROM pg_settings
+    WHERE name = 'default_transaction_read_only') OR (
     SELECT bool_and(EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) setting
       WHERE setdatabase = one.oid AND setrole = 0 AND setting ~* '^default_transaction_read_only=(on|t|y|1)'))
-    FROM pg_database one WHERE datallowconn AND NOT datistemplate AND datname <> current_database()), false)),
+    FROM pg_database one WHERE datallowconn AND NOT datistemplate)),
+  'standby_names', standbys,
+  'startup_waits', (SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'),
+  'collects_logs', current_setting('logging_collector')::bool,
+  -- Several samples tell this sooner.
+  'commits_hang', EXISTS (SELECT FROM pg_stat_activity
+    WHERE wait_event = 'SyncRep' AND query_start < now() - interval '30s'),
   'commits_locally', current_setting('synchronous_commit') IN ('off', 'local'),
   'awaits_standby', writes AND standbys <> '' AND
     current_setting('synchronous_commit') NOT IN ('off', 'local') AND
@@ -83,9 +91,21 @@ class SqlError(Exception):
 
 
 def query(text: str, environment: dict[str, str], *variables: str) -> str:
-    """Runs it over a new connection."""
+    """Runs it over a new connection. A standby may cancel any query, so that gets a second try."""
+    try:
+        return query_once(text, environment, *variables)
+    except SqlError as error:
+        if "conflict with recovery" not in str(error):
+            raise
+    return query_once(text, environment, *variables)
+
+
+def query_once(text: str, environment: dict[str, str], *variables: str) -> str:
     command = ["psql", "-XAtqw", "-vON_ERROR_STOP=1", *(f"-v{pair}" for pair in variables)]
-    environment = {**environment, "PGOPTIONS": "-c search_path=pg_catalog"}
+    environment = {
+        **environment,
+        "PGOPTIONS": "-c search_path=pg_catalog -c jit=off -c statement_timeout=14s",
+    }
     try:
         done = subprocess.run(
             command, input=text, env=environment, capture_output=True, errors="replace", timeout=15
@@ -102,5 +122,7 @@ def query(text: str, environment: dict[str, str], *variables: str) -> str:
 
 
 def add_sql(facts: Facts, environment: dict[str, str]) -> None:
-    if not facts.add_json(query(QUERY, environment, f"free={facts.disk_free}")):
+    lines = query(f"{QUERY}; {consumers.QUERY}", environment, f"free={facts.disk_free}").split("\n")
+    if len(lines) != 3 or not all(map(facts.add_json, lines[:2])):
         raise SqlError("psql printed an unexpected result")
+    facts.answered(SQL, CLIENTS, RECEIVER, DELAY)

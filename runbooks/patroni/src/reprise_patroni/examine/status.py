@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
+import time
+from datetime import datetime
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
@@ -10,7 +13,8 @@ from reprise_patroni.access.dcs import ask_dcs, dynamic_configuration, leader_na
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.rest import RestApi
 from reprise_patroni.documents import Json, is_true, section
-from reprise_patroni.facts import Facts
+from reprise_patroni.events import HOUR, Event
+from reprise_patroni.facts import DCS, Facts
 
 
 class Advertised(NamedTuple):
@@ -30,9 +34,13 @@ class DcsContents(NamedTuple):
 def add_rest(facts: Facts, api: RestApi) -> None:
     status = api.get("/patroni")
     facts.rest_error = status.get("error", "")
+    if facts.rest_error:
+        return
     facts.role = status.get("role") or ""
     facts.state = status.get("state") or ""
-    facts.replication = status.get("replication_state") or ""
+    # Patroni reports this only if its own connection works.
+    if status.get("replication_state") or facts.state != "unknown":
+        facts.replication = status.get("replication_state") or ""
     facts.unlocked = bool(status.get("cluster_unlocked"))
     facts.rest_paused = bool(status.get("pause"))
 
@@ -68,7 +76,19 @@ def read_dcs(dcs: Any, cluster: Any) -> tuple[Facts, DcsContents]:
     facts.dcs_leader = leader_name(cluster)
     add_policy(facts, dynamic, cluster.sync)
     members = [Advertised(m.name, address(m.api_url), address(m.conn_url)) for m in cluster.members]
+    facts.promotions = promotions(cluster.history.lines if cluster.history else [])
+    facts.answered(DCS)
     return facts, DcsContents(dynamic, members)
+
+
+def promotions(history: list[Any]) -> tuple[str, ...]:
+    """A line has the timeline that ended, its position and a reason; then perhaps a time and a leader."""
+    events = []
+    for line in history[-50:]:
+        with contextlib.suppress(ValueError, TypeError, LookupError):
+            age = max(0, int(time.time() - datetime.fromisoformat(line[3]).timestamp()))
+            events.append(Event(age, 1, 0, "promoted", str(line[4])))
+    return tuple(str(event) for event in events if event.age < HOUR)
 
 
 def address(url: str | None) -> str:
@@ -88,7 +108,9 @@ def add_policy(facts: Facts, dynamic: Json, sync: Any) -> None:
     elif standby.get("restore_command"):
         facts.standby_source = "archive"
     mode = dynamic.get("synchronous_mode")
-    is_synchronous = (is_true(mode) or str(mode).lower() == "quorum") and not facts.standby_source
+    is_synchronous = (is_true(mode) or str(mode).lower() == "quorum") and not facts.get(
+        Facts.standby_source
+    )
     if is_synchronous and sync and sync.leader:
         standbys = [name.strip() for name in (sync.sync_standby or "").split(",")]
         facts.synchronous = (sync.leader, *filter(None, standbys))

@@ -7,17 +7,20 @@ import glob
 import json
 import os
 import re
+import shutil
 import subprocess
 import time
 from collections import deque
 from pathlib import Path
 
 from reprise_patroni.documents import section
-from reprise_patroni.facts import Contents, Facts
+from reprise_patroni.facts import CONTROL, DIRECTORY, Contents, Facts
+from reprise_patroni.postgres import places
 from reprise_patroni.postgres.swap import NEW_DATA
 from reprise_patroni.postgres.wal import SEGMENT_BYTES, lsn
 
 SCAN_SECONDS = 15
+SIGNALS = ("standby.signal", "recovery.signal")
 
 
 def postgres_runs(data: Path) -> bool:
@@ -73,6 +76,34 @@ def add_directory(facts: Facts, data: Path) -> None:
         facts.replaced_by = tuple(mark.rpartition(NEW_DATA)[2] for mark in marks)
     facts.unarchived = len(ages)
     facts.unarchived_seconds = max(ages, default=0)
+    facts.recovery_signal = any(os.path.exists(data / name) for name in SIGNALS)
+    if facts.postgres:
+        add_postmaster(facts, data)
+    with contextlib.suppress(OSError):
+        facts.room = tuple(
+            f"{name}\t{os.stat(path).st_dev}\t{shutil.disk_usage(path).free}"
+            for name, path in cloned_places(data).items()
+        )
+    facts.answered(DIRECTORY)
+    if facts.data == "unreadable":
+        del facts.postgres
+
+
+def add_postmaster(facts: Facts, data: Path) -> None:
+    with contextlib.suppress(OSError, ValueError, IndexError):
+        lines = (data / "postmaster.pid").read_text(errors="replace").split("\n")
+        facts.postmaster = lines[7].strip()
+        facts.postmaster_halted = ") T " in Path(f"/proc/{int(lines[0])}/stat").read_text()
+
+
+def cloned_places(data: Path) -> dict[str, str]:
+    found = places.present_directories(str(data)).items()
+    return {kind if kind == "data" else path: path for path, kind in found if kind != "wal"}
+
+
+def add_sizes(facts: Facts, data: Path) -> None:
+    with contextlib.suppress(OSError):
+        facts.sizes = tuple(f"{k}\t{places.size(path)}" for k, path in cloned_places(data).items())
 
 
 def last_record(data: Path, timeline: int, start: int, environment: dict[str, str]) -> int:
@@ -89,7 +120,7 @@ def last_record(data: Path, timeline: int, start: int, environment: dict[str, st
 
 
 def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -> None:
-    with contextlib.suppress(OSError, ValueError, KeyError, subprocess.SubprocessError):
+    try:
         text = subprocess.check_output(
             ["pg_controldata", data], env=environment, text=True, timeout=10
         )
@@ -105,6 +136,6 @@ def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -
         if scan:
             start = max([lsn(control["Latest checkpoint location"]), *(at for _, at in forks)])
             facts.position = last_record(data, timeline, start, environment)
-    if not facts.timeline:
-        # A position can't be compared without its history.
-        facts.position = 0
+        facts.answered(CONTROL)
+    except (OSError, ValueError, KeyError, subprocess.SubprocessError) as error:
+        facts.control_error = type(error).__name__

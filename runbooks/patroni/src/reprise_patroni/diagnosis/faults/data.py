@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
+from reprise_patroni.diagnosis.outlook import write_obstacle
 from reprise_patroni.diagnosis.rules import Rules
+from reprise_patroni.facts import Facts
 
 RULES = Rules()
 rule = RULES.add
@@ -14,10 +16,11 @@ rule = RULES.add
     "its Patroni, which would rewind whatever clients have written here."
 )
 def unmanaged_primary(m: MemberFacts, c: Cluster) -> object:
-    if m.is_primary and (c.is_standby or m.role == "standby_leader"):
-        return "PostgreSQL accepts writes, but this is a standby cluster"
-    is_rival = m.is_primary and not m.leads and c.leaders
-    return is_rival and f"PostgreSQL accepts writes, but {c.leaders[0].name} leads"
+    does = "runs as a primary" if write_obstacle(m) else "accepts writes"
+    if m.is_primary and (c.is_standby or m.get(Facts.role) == "standby_leader"):
+        return f"PostgreSQL {does}, but this is a standby cluster"
+    is_rival = m.is_primary and c.leaders and m not in c.leaders and not m.gaps
+    return is_rival and f"PostgreSQL {does}, but {c.leaders[0].name} leads"
 
 
 @rule(
@@ -59,8 +62,10 @@ def diverged(m: MemberFacts, c: Cluster) -> object:
 )
 def rewind_fails(m: MemberFacts, c: Cluster) -> object:
     # Patroni logs in to the leader before a rewind.
-    login = "|OperationalError: .*FATAL" if c.stray_wal(m) and not m.sql_error else ""
-    return not m.serves and m.logged("pg_rewind: (error|fatal)|Failed to rewind" + login)
+    login = "|OperationalError: .*FATAL" if m.get(c.stray_wal) and not m.sql_error else ""
+    return not m.serves and (
+        m.logged("pg_rewind: (error|fatal)") or m.logged("Failed to rewind" + login)
+    )
 
 
 @rule(
@@ -81,7 +86,12 @@ def timeline_forked(m: MemberFacts, c: Cluster) -> object:
         "is not (a child of|in) this server's history|forked off|is behind recovery timeline"
         "|does not contain minimum recovery point"
     )
-    return not m.serves and not diverged(m, c) and error
+    return (
+        not m.serves
+        and not c.where(lambda m: m.gaps)
+        and not m.get(lambda m: diverged(m, c))
+        and error
+    )
 
 
 @rule(
@@ -94,7 +104,7 @@ def wal_damaged(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Start the former leader. `patronictl failover` would lose the missing writes.")
 def too_far_behind(m: MemberFacts, c: Cluster) -> object:
-    refuses = not c.leaders and m.logged("exceeds maximum replication lag")
+    refuses = c.is_leaderless and m.logged("exceeds maximum replication lag")
     amount = (
         f"about {m.dcs_position - m.position:,} bytes"
         if 0 < m.position < m.dcs_position

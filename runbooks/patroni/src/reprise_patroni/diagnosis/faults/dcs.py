@@ -66,11 +66,11 @@ def dcs_error(m: MemberFacts, c: Cluster) -> object:
 
 
 @rule(
-    "Start etcd there, or fix the route or the address. The next loss may stop all writes.",
+    "Check etcd there and its log, the route and the address. The next loss may stop all writes.",
     explains=False,
 )
 def dcs_degraded(m: MemberFacts, c: Cluster) -> object:
-    return m.dcs_read and m.dcs_closed and f"can't connect to etcd at {', '.join(m.dcs_closed)}"
+    return m.dcs_read and m.dcs_closed and f"can't use etcd at {', '.join(m.dcs_closed)}"
 
 
 @rule(

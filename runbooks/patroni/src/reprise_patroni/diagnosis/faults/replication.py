@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
-from reprise_patroni.diagnosis.outlook import reached
 from reprise_patroni.diagnosis.rules import Rules
 from reprise_patroni.diagnosis.states import OPEN_PORT
+from reprise_patroni.facts import Facts
 
 RULES = Rules()
 rule = RULES.add
@@ -18,12 +18,17 @@ RESTORE_SEGMENTS = 16
 CROWDED_PERCENT = 80
 
 
+def oldest_reader(m: MemberFacts) -> str:
+    reader = m.get(Facts.oldest_transaction)
+    return f"; its oldest transaction is that of {reader}" if reader else ""
+
+
 def replication_error(m: MemberFacts, pattern: str) -> object:
     """Only the latest attempt counts: an earlier obstacle may be gone."""
     line = m.logged("primary server|WAL stream|pg_basebackup: error")
     return (
         m.replication != "streaming"
-        and m.role not in ("primary", "master")
+        and m.get(Facts.role) not in ("primary", "master")
         and re.search(pattern, line)
         and line
     )
@@ -94,8 +99,8 @@ def slot_in_use(m: MemberFacts, c: Cluster) -> object:
 @rule("Fix what the message names. Patroni repeats the clone by itself.")
 def clone_fails(m: MemberFacts, c: Cluster) -> object:
     # A refused connection has a more precise cause.
-    error = m.logged(
-        "pg_basebackup: error(?!.*(FATAL|connect|replication slot))|Error creating replica"
+    error = m.logged("pg_basebackup: error(?!.*(FATAL|connect|replication slot))") or m.logged(
+        "Error creating replica"
     )
     return c.leaders and not m.sql and not m.serves and error
 
@@ -107,7 +112,9 @@ def leader_unreachable(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Find out why it was paused, then run `SELECT pg_wal_replay_resume()` there.")
 def replay_paused(m: MemberFacts, c: Cluster) -> object:
-    return m.replay_paused and "WAL replay is paused"
+    return m.replay_paused and "; ".join(
+        filter(None, ["WAL replay is paused", m.get(Facts.wal_complaint)])
+    )
 
 
 @rule(
@@ -115,9 +122,10 @@ def replay_paused(m: MemberFacts, c: Cluster) -> object:
     "on it can hold up replay for `max_standby_streaming_delay`."
 )
 def replication_stalled(m: MemberFacts, c: Cluster) -> object:
-    if m.replay_stalled:
+    if m.get(Facts.replay_stalled):
         return (
             f"it has WAL that it does not replay; the startup process waits for {m.replay_stalled}"
+            + oldest_reader(m)
         )
     sources = c.where(lambda source: m.member_name in source.stalled_standbys)
     return sources and f"it is connected to {sources[0].name}, but confirms no new WAL"
@@ -130,7 +138,7 @@ def replication_detached(m: MemberFacts, c: Cluster) -> object:
     if m.replication != "streaming" or not c.leaders:
         return False
     # A member whose senders are unknown may be a source, unless it is known to be down.
-    if c.where(lambda one: not one.segment_size and (one.postgres or not one.is_examined)):
+    if not c.all(lambda one: not one.gaps and (not one.postgres or one.segment_size)):
         return False
     sources = c.where(lambda one: one.leads or one.follows_archive)
     for source in sources:
@@ -146,7 +154,7 @@ def archive_recovery_stalled(m: MemberFacts, c: Cluster) -> object:
     if not m.has_restore_command:
         return "it must not stream, and has no restore_command"
     for leader in c.leaders:
-        gap = leader.archived_position - reached(m)
+        gap = leader.archived_position - max(m.position, m.replayed, m.received)
         is_due = (
             leader.archived_seconds > RESTORE_SECONDS or gap > RESTORE_SEGMENTS * m.segment_size
         )
@@ -158,7 +166,7 @@ def archive_recovery_stalled(m: MemberFacts, c: Cluster) -> object:
 @rule("Check the replica's disk, network and long-running queries.")
 def replication_lag(m: MemberFacts, c: Cluster) -> object:
     is_behind = not m.apply_delay and c.where(lambda source: m.member_name in source.lagging)
-    return is_behind and "replay is more than 16 MB and a minute behind"
+    return is_behind and "replay is more than 16 MB and a minute behind" + oldest_reader(m)
 
 
 @rule(
@@ -166,12 +174,20 @@ def replication_lag(m: MemberFacts, c: Cluster) -> object:
     "Turning off `synchronous_mode_strict` leaves new writes with one copy."
 )
 def no_synchronous_standby(m: MemberFacts, c: Cluster) -> object:
-    return (m.awaits_standby or m.commits_hang) and "commits wait for a synchronous standby"
+    names = m.get(Facts.standby_names)
+    return (
+        (m.awaits_standby or m.commits_hang)
+        and "commits wait for a synchronous standby"
+        + f"; synchronous_standby_names is '{names}'" * bool(names)
+    )
 
 
 @rule("Find out who set it and why, then reset it.", explains=False)
 def read_only(m: MemberFacts, c: Cluster) -> object:
-    return m.read_only and "default_transaction_read_only is on"
+    if m.read_only:
+        return "default_transaction_read_only is on"
+    names = ", ".join(m.read_only_databases)
+    return names and not m.has_writable_data and f"every application database is read-only: {names}"
 
 
 @rule(
@@ -181,8 +197,10 @@ def read_only(m: MemberFacts, c: Cluster) -> object:
 )
 def slot_retains_wal(m: MemberFacts, c: Cluster) -> object:
     # A delayed replica fetches no WAL after a restart, until it has replayed what it has.
-    delayed = c.where(lambda other: other.awaits_delay and m.disk_percent < CROWDED_PERCENT)
-    theirs = [re.sub("[-.]", "_", other.member_name.lower()) for other in delayed]
+    is_roomy = m.disk_percent < CROWDED_PERCENT
+    theirs = [
+        one.slot_name for one in c.members if is_roomy and (one.gaps or one.get(Facts.awaits_delay))
+    ]
     return "; ".join(
         slot for slot in m.slots if slot.split()[1:2] not in [[name] for name in theirs]
     )
@@ -197,4 +215,4 @@ def archiving_fails(m: MemberFacts, c: Cluster) -> object:
     # A command that is not found kills the archiver before it counts the failure.
     error = m.logged("FATAL.*archive command")
     text = f"WAL files waiting to be archived: {m.unarchived}. {error}"
-    return m.leads and m.was_primary and m.unarchived and (is_stuck or error) and text
+    return m.leads and m.is_primary and m.unarchived and (is_stuck or error) and text

@@ -7,8 +7,11 @@ import re
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 from reprise_patroni.diagnosis.outlook import failover_of
 from reprise_patroni.diagnosis.overview import ENGLISH
+from reprise_patroni.diagnosis.ranking import Ranking
 from reprise_patroni.diagnosis.rules import Rules
-from reprise_patroni.diagnosis.states import OPEN_PORT
+from reprise_patroni.diagnosis.states import OPEN_PORT, UNKNOWN
+from reprise_patroni.diagnosis.unexplained import decision
+from reprise_patroni.facts import Facts
 
 RULES = Rules()
 rule = RULES.add
@@ -47,11 +50,20 @@ def is_loopback(address: str) -> bool:
 
 @rule("Set `connect_address` to the address under which the other members reach this host.")
 def bad_connect_address(m: MemberFacts, c: Cluster) -> object:
-    others = [a for o in c.members if o is not m for a in (o.rest_address, o.sql_address) if a]
+    others = [
+        a
+        for pair in c.each(lambda o: (o.rest_address, o.sql_address) * (o is not m))
+        for a in pair
+        if a
+    ]
     is_remote = not all(map(is_loopback, others))
     own = [address for address in (m.rest_address, m.sql_address) if address]
     wrong = [a for a in own if a in others or (is_remote and is_loopback(a))]
-    has_twin = c.where(lambda other: other is not m and other.member_name == m.member_name)
+    has_twin = (
+        wrong
+        and [o.member_name for o in c.members if o.get(Facts.scope) or o.gaps].count(m.member_name)
+        > 1
+    )
     return wrong and not has_twin and f"it advertises {' and '.join(wrong)}"
 
 
@@ -62,8 +74,11 @@ def cut_off(reasons: dict[str, str], what: str) -> object:
 
 @rule(OPEN_PORT + " Until then a switchover fails, and an election may promote the wrong member.")
 def rest_unreachable(m: MemberFacts, c: Cluster) -> object:
-    reasons = {other.name: value_for(m.member_name, other.rest_closed) for other in c.members}
-    is_up = m.state or (m.container == "running" and m.postgres)
+    reasons = {
+        other.name: value_for(m.member_name, other.rest_closed)
+        for other in c.where(Facts.rest_closed)
+    }
+    is_up = m.get(Facts.state) or (m.container == "running" and m.postgres)
     return (
         is_up
         and not patroni_unresponsive(m, c)
@@ -74,7 +89,7 @@ def rest_unreachable(m: MemberFacts, c: Cluster) -> object:
 @rule(OPEN_PORT + " Until then they can't follow this member.", explains=False)
 def postgres_unreachable(m: MemberFacts, c: Cluster) -> object:
     # The others are `leader-unreachable`.
-    sources = c.where(lambda other: other.serves or not m.leads)
+    sources = c.where(lambda other: other.sql_closed and (other.serves or not m.leads))
     reasons = {other.name: value_for(m.member_name, other.sql_closed) for other in sources}
     return m.sql and cut_off(reasons, f"its PostgreSQL at {m.sql_address}")
 
@@ -86,27 +101,64 @@ def postgres_unreachable(m: MemberFacts, c: Cluster) -> object:
 def patroni_unresponsive(m: MemberFacts, c: Cluster) -> object:
     is_silent = m.container in ("running", "paused") and "timed out" in m.rest_error
     is_filtered = "timed out" in value_for(m.member_name, m.rest_closed)
-    return is_silent and not is_filtered and "Patroni runs, but its REST API does not answer"
+    # The API waits for PostgreSQL.
+    may_wait = m.postgres and re.search("timeout|no answer", m.sql_error)
+    return (
+        is_silent
+        and not is_filtered
+        and not may_wait
+        and "Patroni runs, but its REST API does not answer"
+    )
 
 
 @rule("Fix any other cause on this member first, then start Patroni.")
 def patroni_stopped(m: MemberFacts, c: Cluster) -> object:
     return m.is_stopped and "; ".join(
-        filter(None, ["Patroni is not running", m.logged(r"CRITICAL|^[\w.]+(Error|Exception)")])
+        filter(
+            None,
+            [
+                "Patroni is not running",
+                m.get(lambda m: m.logged(r"CRITICAL|^[\w.]+(Error|Exception)")),
+            ],
+        )
     )
 
 
-@rule("Check pg_hba.conf, and whether `psql` works there as Patroni's superuser.", cause="unknown")
+@rule(
+    "Renew the certificate of `restapi`, or correct what the message names. Then reload Patroni.",
+    explains=False,
+)
+def rest_tls(m: MemberFacts, c: Cluster) -> object:
+    is_patroni = m.postgres and not m.is_stopped
+    return is_patroni and m.rest_error.startswith("SSL") and f"REST API: {m.rest_error}"
+
+
+@rule(UNKNOWN, cause="unknown")
 def sql_unreadable(m: MemberFacts, c: Cluster) -> object:
-    is_open = (m.sql_error or not m.sql) and not (m.connections_full or superuser_login(m, c))
-    return m.serves and is_open and f"it can't be checked by SQL: {m.sql_error or 'no answer'}"
+    is_named = m.get(Facts.connections_full) or superuser_login(m, c)
+    is_open = (m.sql_error or not m.sql) and not is_named
+    may_serve = m.get(lambda m: m.serves) is not False
+    return (
+        may_serve
+        and is_open
+        and m.postgres
+        and m.postmaster != "stopping"
+        and "it can't be checked by SQL"
+    )
 
 
 @rule("Remove the obstacle on at least one of them.", explains=False)
 def no_failover_candidate(m: MemberFacts, c: Cluster) -> object:
     failover = failover_of(c)
     obstacle = failover.obstacles.get(m.name, "nofailover")
-    is_reported = c.leaders and not failover.candidates and m.serves and obstacle != "nofailover"
+    is_reported = (
+        c.leaders
+        and failover.is_known
+        and not c.where(lambda m: m.gaps)
+        and not failover.candidates
+        and m.serves
+        and obstacle != "nofailover"
+    )
     return is_reported and ENGLISH[obstacle]
 
 
@@ -116,7 +168,17 @@ def no_failover_candidate(m: MemberFacts, c: Cluster) -> object:
     explains=False,
 )
 def no_leader(m: MemberFacts, c: Cluster) -> object:
-    # The lock's holder may be a host that was not examined.
-    is_held = any(other.dcs_leader for other in c.dcs_readers) and not c.lock_holder
-    is_affected = not c.leaders and not is_held and not c.primaries and m in c.databases
-    return is_affected and ENGLISH[failover_of(c).obstacles.get(m.name, "eligible")]
+    if (
+        not c.is_leaderless
+        or m not in c.databases
+        or not c.all(lambda m: not (m.is_examined or m.gaps) or not m.is_primary)
+    ):
+        return False
+    if c.promoted or c.where(lambda m: m.gaps):
+        return False
+    obstacle = (
+        []
+        if m.is_stopped
+        else [ENGLISH[failover_of(c).obstacles.get(m.name, "eligible")] + decision(m)]
+    )
+    return "; ".join([*obstacle, Ranking(c).about(m)])

@@ -1,0 +1,40 @@
+"""The errors that a member's clients are getting now."""
+
+from __future__ import annotations
+
+from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
+from reprise_patroni.events import Event
+
+# How many in the last minute are a fault. A busy server always has a few timeouts.
+THRESHOLDS = {"refused": 3, "cut-off": 3, "failed": 3, "timed-out": 10}
+# The seconds after which they have ended.
+QUIET = 30
+
+
+def is_about_member(event: Event, c: Cluster) -> bool:
+    """A member's trouble with replication is found on that member."""
+    if any(f'slot "{name}"' in event.detail for name in c.each(lambda m: m.slot_name)):
+        return True
+    is_of_sender = any(
+        words in event.detail
+        for words in ("WAL segment", "standby conn", 'could not open file "./')
+    )
+    has_rejoined = c.where(lambda m: any(e.age <= event.age + 5 for e in m.happened("started")))
+    return is_of_sender and bool(c.missing or has_rejoined)
+
+
+def current_errors(m: MemberFacts, c: Cluster, *kinds: str) -> str:
+    events = [e for e in m.happened(*kinds) if e.age <= QUIET and e.lately >= THRESHOLDS[e.kind]]
+    is_creating_slots = any("Failed to create" in e.detail for e in m.happened("patroni-error"))
+    is_judged = m.sql and not m.connections_full and not c.where(lambda one: one.gaps)
+    return "; ".join(
+        f"{e.detail} ({e.lately} times in the last minute)"
+        for e in events
+        if is_judged
+        and not is_about_member(e, c)
+        and not (is_creating_slots and "slots" in e.detail)
+    )
+
+
+def troubled(c: Cluster) -> list[MemberFacts]:
+    return c.where(lambda m: m.blockers or current_errors(m, c, *THRESHOLDS))

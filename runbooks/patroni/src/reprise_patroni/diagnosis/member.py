@@ -1,0 +1,141 @@
+"""One member, as the rules read it. A property raises Unknown unless it follows from known facts."""
+
+from __future__ import annotations
+
+import re
+from functools import cached_property
+from itertools import takewhile
+
+from reprise_patroni import facts
+from reprise_patroni.events import Event, read_events
+from reprise_patroni.facts import Facts
+
+
+class MemberFacts(Facts):
+    """The facts from one host, and what follows from them."""
+
+    def __init__(self, name: str, address: str = "") -> None:
+        self.name = name
+        # Where the other members reach it, if that is known.
+        self.address = address
+        self.malformed = False
+
+    def add_facts(self, text: str) -> None:
+        if not self.add_json(text):
+            self.malformed = True
+
+    @property
+    def leads(self) -> bool:
+        if self.get(Facts.rest_error) and self.lacks(facts.REST):
+            holds_lock = self.postgres and self.dcs_leader == self.member_name
+            return holds_lock and (self.is_primary or bool(self.standby_source))
+        roles = ("primary", "master", "standby_leader")
+        return self.role in roles and self.state == "running"
+
+    @property
+    def is_reached(self) -> bool:
+        return self.get(Facts.docker) != "" and any(
+            name in Facts.__annotations__ for name in vars(self)
+        )
+
+    @cached_property
+    def gaps(self) -> list[str]:
+        """The facts that are unknown although no probe has reported a failure."""
+        if (
+            not self.is_reached
+            or self.get(Facts.inspected) is False
+            or self.shows(Facts.config_error)
+        ):
+            return []
+        due = [facts.SERVICE, facts.OUTCOMES, facts.CONFIGURATION, facts.NETWORK, facts.LOGS]
+        due += [facts.DIRECTORY] * (self.get(Facts.data) != "unreadable")
+        due += [facts.CONTROL] * (not self.get(Facts.control_error))
+        due += [facts.DELAY] * (not self.get(Facts.delay_error))
+        due += [facts.REST] * (not self.get(Facts.rest_error))
+        due += [facts.DCS] * bool(self.get(Facts.dcs_read))
+        if self.get(lambda m: m.sql and not m.sql_error):
+            due += [facts.SQL, facts.CLIENTS, facts.SAMPLES, facts.RECEIVER]
+        left_out = (
+            (facts.NETWORK, facts.LOGS, facts.SAMPLES, facts.DELAY) if self.get(Facts.brief) else ()
+        )
+        return self.lacks(*(probe for probe in due if probe not in left_out))
+
+    @property
+    def is_examined(self) -> bool:
+        return (
+            self.is_reached
+            and not self.malformed
+            and bool(self.get(lambda m: m.inspected and not m.config_error))
+        )
+
+    @property
+    def is_primary(self) -> bool:
+        """Whether PostgreSQL runs outside recovery: by SQL or, failing that, by its files."""
+        if self.sql or not self.postgres:
+            return self.sql == "primary"
+        # A copy of a primary has its pg_control, until recovery has begun.
+        return (
+            not self.recovery_signal
+            and self.postmaster in ("ready", "stopping")
+            and self.was_primary
+        )
+
+    @property
+    def follows_archive(self) -> bool:
+        return self.standby_source == "archive" if self.leads else self.nostream
+
+    @property
+    def serves(self) -> bool:
+        """It leads, streams, or has a reason not to stream."""
+        if self.lacks(facts.RECEIVER) and not self.gaps and not self.postgres:
+            return False
+        if self.leads or self.replication == "streaming":
+            return True
+        return (
+            self.sql == "replica"
+            and (self.nostream or self.awaits_delay)
+            and self.state == "running"
+        )
+
+    @property
+    def slot_name(self) -> str:
+        return re.sub("[-.]", "_", self.member_name.lower())
+
+    def happened(self, *kinds: str) -> list[Event]:
+        return [event for event in read_events(self.events) if event.kind in kinds]
+
+    @property
+    def is_stopped(self) -> bool:
+        return self.container in ("exited", "created", "dead", "absent")
+
+    @property
+    def has_foreign_data(self) -> bool:
+        owner, user = (name.partition(":")[0] for name in (self.owner, self.service_owner))
+        return bool(user) and owner != user
+
+    def logged(self, pattern: str) -> str:
+        """The latest matching error."""
+        return next((line for line in reversed(self.errors) if re.search(pattern, line)), "")
+
+    @property
+    def history(self) -> list[tuple[int, int]]:
+        """Where each timeline after the first begins, and its number. Two may begin at one position."""
+        pairs = [[int(word) for word in fork.split()] for fork in self.forks]
+        successors = [number for number, _ in pairs[1:]] + [self.timeline]
+        return [(position, number) for (_, position), number in zip(pairs, successors)]
+
+    def wal_beyond(self, other: MemberFacts) -> int | None:
+        """About how many bytes of this member's WAL the other lacks. None: unknown."""
+        return self.get(lambda m: m._wal_beyond(other))
+
+    def _wal_beyond(self, other: MemberFacts) -> int | None:
+        if not (self.position and other.position) or self.identifier != other.identifier:
+            return None
+        own, theirs = self.history, other.history
+        shared = len(list(takewhile(lambda pair: pair[0] == pair[1], zip(own, theirs))))
+        forks = [history[shared][0] for history in (own, theirs) if history[shared:]]
+        # A primary that is behind on its own timeline has been restored, and may have written since.
+        if not forks and self.was_primary and (other.was_primary or other.position > self.position):
+            return None
+        # `position` is where the last record starts, so a record at a fork is past it.
+        return max(0, self.position + 1 - min([*forks, other.position + 1]))
