@@ -59,10 +59,12 @@ usual_units() {
   done
 }
 
+similar_units() { listed_units '*patroni*.service'; }
+
 native_units() (
-  for candidates in "$(usual_units)" "$(listed_units '*patroni*.service')"; do
+  for listing in usual_units similar_units; do
     native=
-    for found_unit in $(filter "$candidates" sort -u); do
+    for found_unit in $(filter "$($listing)" sort -u); do
       if is_native "$found_unit" && is_configured "$found_unit"; then
         native="${native:+$native }$found_unit"
       fi

@@ -77,3 +77,10 @@ def test_an_error_recurs_until_a_cycle_passes_without_it():
 def test_the_servers_own_processes_are_no_clients():
     message = 'could not load library "libpqwalreceiver.so"'
     assert events(f"FATAL:  {message}", f"ERROR:  {message}") == [("fatal", 1, 1), ("failed", 1, 1)]
+
+
+def test_a_refused_password_has_its_reason():
+    refusal = 'password authentication failed for user "a"'
+    reason = 'User "a" does not have a valid SCRAM secret'
+    log = [(NOW, f"FATAL:  {refusal}"), (NOW, f"DETAIL:  {reason}.")]
+    assert [e.detail for e in events_of(log, NOW, "repl")] == [f"{refusal}: {reason}"]

@@ -40,6 +40,19 @@ class Complaints(logging.Handler):
             )
 
 
+def new_client(settings: Json) -> Any:
+    """Patroni reads its list of PostgreSQL's parameters on import, which libyaml does much faster."""
+    yaml: Any = importlib.import_module("yaml")
+    usual, yaml.SafeLoader = yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+    try:
+        importlib.import_module("patroni.postgresql")
+    except ImportError:
+        pass
+    finally:
+        yaml.SafeLoader = usual
+    return importlib.import_module("patroni.dcs").get_dcs(settings)
+
+
 def ask_dcs(
     settings: Json, work: Callable[[Any, Any], T], is_patient: bool = False
 ) -> tuple[T | None, str]:
@@ -55,7 +68,7 @@ def ask_dcs(
     def read() -> None:
         try:
             if not CLIENTS:
-                CLIENTS.append(importlib.import_module("patroni.dcs").get_dcs(as_client))
+                CLIENTS.append(new_client(as_client))
             results.append(work(CLIENTS[0], CLIENTS[0].get_cluster()))
         except (Exception, SystemExit) as error:
             complaints.messages.append(f"{type(error).__name__}: {error}")

@@ -54,7 +54,7 @@ ENGLISH: Words = {
     "eligible": "could be promoted",
     "unexamined": "not examined",
     "nofailover": "excluded by its tags",
-    "unmanaged": "not running under Patroni",
+    "unmanaged": "with Patroni or PostgreSQL stopped",
     "no-replica": "not answering as a replica",
     "no-dcs": "cut off from the DCS",
     "watchdog": "without its required watchdog",

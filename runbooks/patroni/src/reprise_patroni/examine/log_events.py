@@ -34,6 +34,10 @@ OF_CLIENTS = {
     rf"|could not access status of transaction \d+|index {NAME} contains (unexpected|corrupted).*"
     r"|found xm(in|ax) \d+ from before.*",
 }
+# Why a password was refused, from the line that follows.
+REASON = re.compile(
+    rf"DETAIL:  ((?:User|Role) {NAME} (?:does not|has) [\w ]+|Password does not match)"
+)
 # Health checks often log in under a name that does not exist, so this is no refusal.
 NO_SUCH_LOGIN = rf"role {NAME} does not exist"
 # The first group, if any, is the detail.
@@ -74,7 +78,7 @@ def classify(line: str) -> tuple[str, str] | None:
 def events_of(log: list[Dated], now: float, replicator: str) -> list[Event]:
     """Those that differ only in their numbers are one. The members' own logins have other rules."""
     events: dict[tuple[str, str], Event] = {}
-    for time, line in log:
+    for (time, line), (_, following) in zip(log, [*log[1:], (None, "")]):
         if time is None or time < now - HOUR or not WORTH_READING.search(line):
             continue
         if "database system is ready to accept" in line:
@@ -84,6 +88,8 @@ def events_of(log: list[Dated], now: float, replicator: str) -> list[Event]:
         found = classify(line)
         if not found or (found[0] == "refused" and f'"{replicator}"' in line):
             continue
+        if found[0] == "refused" and (reason := REASON.search(following)):
+            found = (found[0], f"{found[1]}: {reason[1][:200]}")
         key, age = (found[0], re.sub(r'host "[^"]*"|\d+', "", found[1])), max(0, int(now - time))
         last = events.pop(key, Event(0, 0, 0, *found))
         events[key] = Event(age, last.times + 1, last.lately + (age < 60), *found)
