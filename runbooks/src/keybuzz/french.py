@@ -82,6 +82,8 @@ FAULT_TEXTS = {
     "rest_tls": "TLS échoue avec l'API REST",
     "shutting_down": "PostgreSQL est en train de s'arrêter",
     "promotion_in_progress": "une promotion n'est pas terminée",
+    "runs_as_root": "Patroni est lancé en root",
+    "dynamic_configuration_invalid": "la configuration dynamique est invalide",
     "clone_in_progress": "un clonage est en cours",
     "repeated_demotions": "le Leader a été rétrogradé plusieurs fois en une heure",
     "clients_blocked": "des clients attendent un verrou",

@@ -93,7 +93,7 @@ class Facts(Knowledge):
     postmaster: Fact[str] = DIRECTORY("")
     # A signal has stopped it.
     postmaster_halted: Fact[bool] = DIRECTORY(False)
-    # The titles of its processes, if PostgreSQL does not answer.
+    # The titles of its processes, if PostgreSQL does not answer; otherwise of those whose command is slow.
     processes: Fact[Lines] = DIRECTORY(())
     connections: Fact[str] = DIRECTORY("")
 
@@ -136,6 +136,8 @@ class Facts(Knowledge):
     checks_timeline: Fact[bool] = DCS(False)
     dcs_alarms: Fact[Lines] = DCS(())
     alarms_error: Fact[str] = DCS("")
+    # Why Patroni rejects the dynamic configuration as a whole.
+    dynamic_error: Fact[str] = DCS("")
     dcs_members: Fact[Lines] = DCS(())
     dcs_position: Fact[int] = DCS(0)
     dcs_timeline: Fact[int] = DCS(0)

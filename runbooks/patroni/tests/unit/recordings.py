@@ -11,6 +11,7 @@ FACTS = Path(__file__).resolve().parent / "facts"
 
 def completed(values):
     """As if each probe that has answered had found nothing else."""
+    values = {"dynamic_error": "", **values} if values.get("dcs_read") else values
     if "brief" in values or not values.get("inspected") or values.get("config_error"):
         return values
     facts = probes.Facts()

@@ -33,6 +33,8 @@ def test_refusals_from_many_addresses_add_up_until_a_restart():
         "FATAL:  terminating connection due to idle-session timeout",
         'LOG:  background worker "logical replication launcher" (PID 9) exited with exit code 1',
         'FATAL:  password authentication failed for user "repl"',
+        # A pre_promote script may still cancel it.
+        "INFO: promoted self to leader by acquiring session lock",
         "STATEMENT:  SELECT 'ERROR:  out of memory'",
     ],
 )

@@ -32,7 +32,7 @@ def without(values, probe, **more):
         ),
         ("repeated-demotions", "last hour: 2.*DCS is not accessible.*DCS error on", "healthy"),
         ("restored-without-wal", "already been removed.*clone the leader", "pg3 primary"),
-        ("rest-certificate-expired", "certificate has expired", "not running under|NOT work"),
+        ("rest-certificate-expired", "certificate has expired", "stopped|NOT work"),
         ("sshd-down-on-synchronous-standby", "pg2 sync standby.*it streams from pg1", "NOT work"),
         ("healthy-read-only-archive", "is healthy.*shop is read-only", "NOWHERE"),
         (
@@ -47,6 +47,9 @@ def without(values, probe, **more):
             "holds the leader lock.*waits for RestoreCommand",
             "would work now|pg1 first",
         ),
+        ("archive-command-hangs", "archive_command has been running for", "healthy|/run/away"),
+        ("runs-as-root", "runs as root", "the owner of"),
+        ("ahead-of-the-leader", "are not on the leader", "pg3 replica 1 0 B"),
         ("no-synchronous-standby", "synchronous_standby_names is", "healthy"),
         ("standby-source-lost", "port 5999 failed", "unknown"),
         ("clone-in-progress", r"has copied \d+ .?B of about \d+ MB", "unknown"),

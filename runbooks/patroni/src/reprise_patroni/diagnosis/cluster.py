@@ -105,7 +105,9 @@ class Cluster(Knowledge):
         return self.lacks_leader and self.all(lambda m: m.data not in ("database", "unreadable"))
 
     def stray_wal(self, m: MemberFacts) -> int:
-        """About how many bytes a member has on a timeline that the leader has left."""
+        """About how many bytes a member has that the leader's history lacks."""
+        if len(self.leaders) == 1 and m.get(lambda m: not m.serves and m.logged("is ahead of the WAL flush")):
+            return max(0, m.position - self.leaders[0].position)
         if (
             m.get(lambda m: m.serves)
             or len(self.leaders) != 1

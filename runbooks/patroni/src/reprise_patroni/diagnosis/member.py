@@ -111,7 +111,7 @@ class MemberFacts(Facts):
     @property
     def has_foreign_data(self) -> bool:
         owner, user = (name.partition(":")[0] for name in (self.owner, self.service_owner))
-        return bool(user) and owner != user
+        return user not in ("", "0", owner)
 
     def logged(self, pattern: str) -> str:
         """The latest matching error."""
@@ -137,5 +137,8 @@ class MemberFacts(Facts):
         # A primary that is behind on its own timeline has been restored, and may have written since.
         if not forks and self.was_primary and (other.was_primary or other.position > self.position):
             return None
+        # That of a member which streams is where its last record ends.
+        if not forks and self.get(lambda m: m.replication == "streaming" and max(m.position, m.received) <= other.replayed):
+            return 0
         # `position` is where the last record starts, so a record at a fork is past it.
         return max(0, self.position + 1 - min([*forks, other.position + 1]))

@@ -159,6 +159,9 @@ def add_server(
         if "too many clients" in facts.sql_error or "connection slots" in facts.sql_error:
             facts.connections_full = True
         facts.processes = workers(titles(data))
+    else:
+        if facts.unarchived or (facts.sql == "replica" and facts.replication != "streaming"):
+            facts.processes = workers([one for one in titles(data) if "_command has been" in one])
     if facts.get(Facts.connections_full):
         facts.connections = holders(titles(data))
 

@@ -43,7 +43,7 @@ def etcd_complaint(address: str) -> str:
         is_ill: bool = json.loads(response.read(4096))["health"] == "false"
     except Exception as error:
         return "no answer to /health" * (type(error).__name__ == "ReadTimeoutError")
-    return "it reports itself unhealthy" * is_ill
+    return "it reports itself unhealthy, as it does without a quorum" * is_ill
 
 
 def add_network(facts: Facts, settings: Json, members: list[Advertised], others: list[str]) -> None:
@@ -52,10 +52,11 @@ def add_network(facts: Facts, settings: Json, members: list[Advertised], others:
     advertised = [address for member in members for address in (member.rest, member.sql)]
     errors = connection_errors([*others, *etcd, *advertised], 5432)
     # An alarm makes every member unhealthy.
-    if facts.dcs_read and not facts.dcs_alarms:
-        errors.update(
-            {one: text for one in etcd if one not in errors and (text := etcd_complaint(one))}
-        )
+    if not facts.get(Facts.dcs_alarms):
+        answering = [one for one in etcd if one not in errors]
+        with ThreadPoolExecutor(MAX_CONNECTIONS) as pool:
+            complaints = zip(answering, pool.map(etcd_complaint, answering))
+        errors.update({one: text for one, text in complaints if text})
     facts.closed = tuple(address for address in others if address in errors)
     facts.dcs_closed = tuple(
         f"{address} ({errors[address]})" for address in etcd if address in errors

@@ -12,7 +12,7 @@ from reprise_patroni.access import temporary
 from reprise_patroni.access.dcs import ask_dcs, dynamic_configuration, leader_name
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.rest import RestApi
-from reprise_patroni.documents import Json, is_true, section
+from reprise_patroni.documents import Json, is_true, lookup, section
 from reprise_patroni.events import HOUR, Event
 from reprise_patroni.facts import DCS, Facts
 
@@ -75,10 +75,24 @@ def read_dcs(dcs: Any, cluster: Any) -> tuple[Facts, DcsContents]:
     facts.initialize = names.get(cluster.initialize, cluster.initialize)
     facts.dcs_leader = leader_name(cluster)
     add_policy(facts, dynamic, cluster.sync)
+    facts.dynamic_error = malformation(dynamic)
     members = [Advertised(m.name, address(m.api_url), address(m.conn_url)) for m in cluster.members]
     facts.promotions = promotions(cluster.history.lines if cluster.history else [])
     facts.answered(DCS)
     return facts, DcsContents(dynamic, members)
+
+
+def malformation(dynamic: Json) -> str:
+    """Patroni logs this once, and keeps its former settings until it restarts."""
+    for key in ("postgresql", "postgresql.parameters", "standby_cluster"):
+        if not isinstance(lookup(dynamic, key) or {}, dict):
+            return f"`{key}` is not a mapping"
+    for key in ("ttl", "loop_wait", "retry_timeout"):
+        try:
+            int(dynamic.get(key) or 0)
+        except (ValueError, TypeError):
+            return f"`{key}` is not a number"
+    return ""
 
 
 def promotions(history: list[Any]) -> tuple[str, ...]:

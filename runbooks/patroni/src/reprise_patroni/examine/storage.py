@@ -106,10 +106,14 @@ def add_sizes(facts: Facts, data: Path) -> None:
         facts.sizes = tuple(f"{k}\t{places.size(path)}" for k, path in cloned_places(data).items())
 
 
-def last_record(data: Path, timeline: int, start: int, environment: dict[str, str]) -> int:
+def last_record(data: Path, timeline: int, start: int, size: int, environment: dict[str, str]) -> int:
     """Where the last WAL record starts, or 0. After a crash pg_control does not know."""
     command = ["timeout", str(SCAN_SECONDS), "pg_waldump", f"--path={data}/pg_wal"]
     command += [f"--timeline={timeline}", f"--start={start >> 32:X}/{start & 0xFFFFFFFF:X}"]
+    # Without these it takes the segment size from any file, even from one that is still blank.
+    first = f"{timeline:08X}{start >> 32:08X}{(start & 0xFFFFFFFF) // size:08X}"
+    names = [file.name for file in data.glob(f"pg_wal/{timeline:08X}" + "[0-9A-F]" * 16)]
+    command += [first, max([first, *names])]
     with subprocess.Popen(
         command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
     ) as dump:
@@ -135,7 +139,8 @@ def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -
         facts.forks = tuple(f"{number} {at}" for number, at in forks)
         if scan:
             start = max([lsn(control["Latest checkpoint location"]), *(at for _, at in forks)])
-            facts.position = last_record(data, timeline, start, environment)
+            size = int(control["Bytes per WAL segment"])
+            facts.position = last_record(data, timeline, start, size, environment)
         facts.answered(CONTROL)
     except (OSError, ValueError, KeyError, subprocess.SubprocessError) as error:
         facts.control_error = type(error).__name__

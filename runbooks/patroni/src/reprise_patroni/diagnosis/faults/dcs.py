@@ -7,6 +7,7 @@ import re
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
 from reprise_patroni.diagnosis.rules import Rules
 from reprise_patroni.diagnosis.states import RESUME
+from reprise_patroni.facts import Facts
 
 RULES = Rules()
 rule = RULES.add
@@ -33,7 +34,8 @@ def failure(m: MemberFacts, kind: str) -> object:
     "members: they recover by themselves. Raft needs Patroni to run on a majority of its nodes."
 )
 def dcs_unreachable(m: MemberFacts, c: Cluster) -> object:
-    return failure(m, "network")
+    text, nodes = failure(m, "network"), ", ".join(m.get(Facts.dcs_closed) or ())
+    return text and f"{text}" + f"; etcd at {nodes}" * bool(nodes)
 
 
 @rule("Rename the section `etcd` to `etcd3`, and restart Patroni. This etcd does not serve API v2.")
@@ -84,6 +86,11 @@ def dcs_full(m: MemberFacts, c: Cluster) -> object:
 @rule("Run `etcdctl alarm list`.", cause="unknown", explains=False)
 def alarms_unreadable(m: MemberFacts, c: Cluster) -> object:
     return c.all(lambda m: m.alarms_error) and f"etcd's alarms can't be read: {m.alarms_error}"
+
+
+@rule("Correct it with `patronictl edit-config` before any Patroni restarts.", explains=False)
+def dynamic_configuration_invalid(m: MemberFacts, c: Cluster) -> object:
+    return m.dynamic_error and f"Patroni can't apply the dynamic configuration: {m.dynamic_error}"
 
 
 @rule(RESUME)

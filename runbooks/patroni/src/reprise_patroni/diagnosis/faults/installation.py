@@ -37,6 +37,12 @@ def watchdog_unusable(m: MemberFacts, c: Cluster) -> object:
     return m.watchdog_missing and f"the required watchdog {m.watchdog_missing} is not writable"
 
 
+@rule("Run Patroni as the user of PostgreSQL, and give that user any file that root has created.")
+def runs_as_root(m: MemberFacts, c: Cluster) -> object:
+    is_root = m.service_owner.startswith("0:") and not m.postgres
+    return is_root and "Patroni's service runs as root, and PostgreSQL refuses to"
+
+
 @rule(CHOWN)
 def data_owner(m: MemberFacts, c: Cluster) -> object:
     return m.has_foreign_data and ownership(m)

@@ -214,5 +214,7 @@ def archiving_fails(m: MemberFacts, c: Cluster) -> object:
     is_stuck = m.archive_failed or m.unarchived_seconds > ARCHIVE_SECONDS
     # A command that is not found kills the archiver before it counts the failure.
     error = m.logged("FATAL.*archive command")
+    if m.unarchived > 2:
+        error = error or "".join(one for one in m.processes if "archive_command has been" in one)
     text = f"WAL files waiting to be archived: {m.unarchived}. {error}"
     return m.leads and m.is_primary and m.unarchived and (is_stuck or error) and text
