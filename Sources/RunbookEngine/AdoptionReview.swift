@@ -83,6 +83,8 @@ package struct AdoptionReview: Sendable {
     checkDelegates()
     checkLocks()
     checkRollbacks()
+    problems += state.passedRollbackBlocks(changedIn: PlanIndex(plan), renamed: adoption.renamed)
+      .map(AdoptionProblem.rollbackBlock)
     checkBatches()
     checkPointsOfNoReturn()
     checkAnswers()
@@ -197,6 +199,10 @@ package struct AdoptionReview: Sendable {
       case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
       case .underway: problems.append(.underway(task.id))
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
+      // Its code has yet to run.
+      case .ran where !isGone && state.index.step(step)?.rollbackBlock != nil:
+        _ = isNamed(task.id, isGone: false)
+        isKept = true
       case .ran:
         guard isNamed(task.id, isGone: isGone) else {
           open.append(task.id)
@@ -384,6 +390,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case locks
   /// A scope that was rolled back, or is being rolled back, is changed.
   case rolledBack(StepPath)
+  /// A `rollback` block that the run has passed has other steps, or is to undo a step that ran without it.
+  case rollbackBlock(StepPath)
   /// A `rolling` block that has started was changed or moved.
   case rolling(String)
   /// A crossed point of no return was removed, or an earlier step was moved after it.

@@ -99,6 +99,10 @@ package struct ErrorText {
         "\(step) has run, and the edited runbook moves it to another loop or kind of host",
         "leave it where it was. A step from outside all loops can move into one with "
           + "`--rerun \(Commands.quoted(step))`")
+    case .rollbackBlock(let block):
+      return text(
+        "the run has passed the place of the rollback block \(block), so its steps are fixed",
+        "change only their code and their checks")
     case .neverUndone(let step):
       return text(
         "\(step) is still to be undone at the end of its block, and the edited runbook moves it into one that may be skipped",

@@ -78,7 +78,20 @@ extension RunState {
       + LimitedApprovals(self).skipped(before: id, step).map {
         MissedStep(path: $0, safeguard: .skippedGuard)
       }
-    return all.filter { !waivedSteps.contains($0) }
+    return (all + missedRollbackSteps(of: step)).filter { !waivedSteps.contains($0) }
+  }
+
+  /// Without them, the step would count as undone although nothing has undone it.
+  private func missedRollbackSteps(of step: Step) -> [MissedStep] {
+    guard let block = step.undoneBy else { return [] }
+    return index.steps.filter { $0.rollbackBlock == block }.compactMap { member in
+      if binding.lost != nil, Narrowing(self).removes(member) {
+        return MissedStep(path: member.path, safeguard: .skippedGuard)
+      }
+      let places = steps.keys.filter { $0.path == member.path }
+      return !places.isEmpty && places.allSatisfy { hasNoHostLeft($0) }
+        ? MissedStep(path: member.path, safeguard: .missedStep) : nil
+    }
   }
 
   /// A step that has lost its hosts, such as a backup, counts if it comes before this point of no return, or was itself

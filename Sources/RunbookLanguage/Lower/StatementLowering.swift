@@ -12,6 +12,9 @@ struct StatementLowering: FilePass {
       literalRules.checkUser(name)
       position.setUser(valueLowering.plainText(name).map { Template(text: $0) })
     }
+    let outerBlock = position.rollbackBlock
+    defer { position.setRollbackBlock(outerBlock) }
+    if block.onFailure == .rollback { position.setRollbackBlock(nil) }
     let statements = block.statements
     var result: [Statement] = []
     // Statements are large values, so avoid reallocation.
@@ -21,6 +24,7 @@ struct StatementLowering: FilePass {
       guard builder.countStatement(at: syntax.keyword, scope.reporter) else { break }
       if let statement = statement(syntax) { result.append(statement) }
     }
+    RollbackBlockLowering(scope: scope).checkPointsOfNoReturn(in: result, of: block)
     return result
   }
 
@@ -46,6 +50,7 @@ struct StatementLowering: FilePass {
     result.documentation = phase.documentation
     result.onFailure = phase.body.onFailure ?? .stop
     let kind = Chain.Kind.sequence(continues: result.onFailure == .continue)
+    if phase.isRollback { position.setRollbackBlock(path) }
     result.body = position.within(phase.keyword, kind, prefix: path + "/") {
       let body = statements(of: phase.body)
       guard let apply = phase.body.apply,
@@ -53,7 +58,7 @@ struct StatementLowering: FilePass {
       else { return body }
       return body + [.step(step)]
     }
-    return result
+    return phase.isRollback ? RollbackBlockLowering(scope: scope).lower(result, at: phase.keyword) : result
   }
 
   /// Turns a phase's `apply` into its last step, with the hosts and the user of the steps that change files.
@@ -146,6 +151,9 @@ struct StatementLowering: FilePass {
   }
 
   private func firstOf(_ block: BlockSyntax, _ keyword: SourceRange) -> Statement {
+    let outerBlock = position.rollbackBlock
+    defer { position.setRollbackBlock(outerBlock) }
+    position.setRollbackBlock(nil)
     let alternatives = position.within(keyword, .alternatives(block.statements.count)) {
       statements(of: block).compactMap { statement -> Scope? in
         if case .scope(let scope) = statement { scope } else { nil }

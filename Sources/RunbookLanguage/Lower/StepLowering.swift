@@ -66,6 +66,10 @@ struct StepLowering: FilePass {
     step.apply = syntax.apply.map {
       codeLowering.lower($0.code, .init(role: .action, group: group))
     }
+    if case .run? = action, syntax.rollback == nil, let block = position.rollbackBlock {
+      step.rollback = .code(Code(text: ":", origin: origin), checks: [])
+      step.undoneBy = block
+    }
     HostInfluence(scope: scope).note(step)
     return step
   }

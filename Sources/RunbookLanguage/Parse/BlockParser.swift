@@ -22,6 +22,10 @@ struct BlockParser: Grammar {
         parseWhole(form, of: kind, into: &block)
         continue
       }
+      if form == .rollback, let phase = RollbackBlockParser(parser: parser).block(in: kind) {
+        block.statements.append(.phase(Shared(phase)))
+        continue
+      }
       let start = cursor.index
       formParser.reportMisplaced(form, in: kind)
       var lost = BlockSyntax()

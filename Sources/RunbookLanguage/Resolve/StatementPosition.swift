@@ -7,6 +7,8 @@ final class StatementPosition {
   private(set) var prefix: String
   /// The `as "USER"` of the innermost block that has one. It applies to the block's steps on hosts.
   private(set) var user: Template?
+  /// The `rollback` block that the statement is in, or that is rolled back whenever the statement is.
+  private(set) var rollbackBlock: StepPath?
   /// The loops of this file around the statement.
   private(set) var loops: [Loop.Source] = []
 
@@ -30,6 +32,8 @@ final class StatementPosition {
   func move(to child: Int) { chain.links[chain.links.count - 1].child = child }
 
   func setUser(_ user: Template?) { self.user = user }
+
+  func setRollbackBlock(_ path: StepPath?) { rollbackBlock = path }
 
   /// Runs `body` inside a loop.
   func within<Result>(

@@ -310,6 +310,8 @@ struct PhaseSyntax {
   var when: ExpressionSyntax?
   var documentation: String
   var body = BlockSyntax()
+  /// It begins with `rollback`, not with `phase`.
+  var isRollback: Bool = false
 }
 
 struct UseSyntax: Sendable {

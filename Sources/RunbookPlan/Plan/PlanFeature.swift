@@ -4,6 +4,7 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
   case anyHost, ownOutputs, agreedOutputs, notSecretOutputs, questionTimeouts, rebootCommands
   case failureShares, parallelBatches
   case delegation
+  case rollbackBlocks
   /// Of a run rather than of its plan. An older version would ignore the windows, and take the wrong locks.
   case environments
 }
@@ -40,6 +41,7 @@ extension Step {
       used.append(.ownOutputs)
     }
     if delegate != nil { used.append(.delegation) }
+    if rollbackBlock != nil { used.append(.rollbackBlocks) }
     if hasAgreedOutputs { used.append(.agreedOutputs) }
     if outputs.contains(where: { $0.isNotSecret == true }) { used.append(.notSecretOutputs) }
     if question != nil, timeout != nil { used.append(.questionTimeouts) }

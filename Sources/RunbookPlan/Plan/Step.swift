@@ -40,6 +40,10 @@ package struct Step: Codable, Hashable, Sendable {
   package var outputsInRollback: [String]?
   /// True for the step generated from a phase's `apply`. It acts on hosts where the phase changed files.
   package var isApply: Bool?
+  /// The `rollback` block that has this step. Its code and its checks are then its `rollback`.
+  package var rollbackBlock: StepPath?
+  /// The `rollback` block that undoes this step, whose own rollback does nothing.
+  package var undoneBy: StepPath?
   package var environment: Int
   /// Index of the name table for `as "$who"`, if the user was taken from a step of a part.
   package var userEnvironment: Int?

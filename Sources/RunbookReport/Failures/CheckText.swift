@@ -8,17 +8,17 @@ struct CheckText {
 
   func lines(_ check: Check, _ answer: ProbeAnswer?, of task: TaskState) -> [Line] {
     guard let step = state.index.step(task.id.step) else { return [] }
-    var lines = [
-      Self.line("asked", (check.isNegated ? "not " : "") + asked(check), remark: check.origin.place)
-    ]
+    let call = NamedCall((answer?.errorText ?? []).split(separator: 10).map { Printable.text(bytes: $0) })
+    let question = (check.isNegated ? "not " : "") + (call.asked ?? asked(check))
+    var lines = [Self.line("asked", question, remark: check.origin.place)] + call.answerLines
     if let answer {
       lines.append(
-        Self.line("found", found(answer, step), remark: "(" + remarks(check, answer, task) + ")"))
+        Self.line("found", found(answer, step, call), remark: "(" + remarks(check, answer, task) + ")"))
     }
     if answer == nil, let values = values(in: check, step, task.id) {
       lines.append(Self.line("found", values))
     }
-    if let answer, let line = Self.translation(check, answer)?.line {
+    if let answer, call.asked == nil, let line = Self.translation(check, answer)?.line {
       lines.append(Self.line("write", line, remark: "where \(answer.status) means no"))
     }
     if let answer, answer.answer == .cannotTell, step.user != nil {
@@ -88,9 +88,10 @@ struct CheckText {
     return values.isEmpty ? nil : values.joined(separator: ", ")
   }
 
-  private func found(_ answer: ProbeAnswer, _ step: Step) -> String {
+  private func found(_ answer: ProbeAnswer, _ step: Step, _ call: NamedCall) -> String {
     if step.keepsNothing ?? false { return "not kept (`keep nothing`)" }
-    for bytes in [answer.text, answer.errorText] {
+    let errors = call.asked == nil ? answer.errorText : Array(call.others.joined(separator: "\n").utf8)
+    for bytes in [answer.text, errors] {
       let (line, hasMore) = Printable.firstLine(bytes)
       if !line.isEmpty { return Printable.head(of: line, width: 300) + (hasMore ? " …" : "") }
     }

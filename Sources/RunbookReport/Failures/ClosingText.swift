@@ -28,7 +28,8 @@ package struct ClosingText {
 
   /// The runbook's own result, and an empty line after it.
   package var stated: [Line] {
-    situation.result.map { $0.lines(ReportWords(.en)).map { Line($0) } + [Line()] } ?? []
+    guard let result = situation.result else { return [] }
+    return result.lines(ReportWords(.en)).map { Line(StatedResult.isCommand($0, for: run) ? commands.completing($0) : $0) } + [Line()]
   }
 
   private var status: [Line] {
@@ -75,6 +76,8 @@ package struct ClosingText {
     case .succeeded: return results + notUndone + [success]
     case .failed where situation.failures.isVerdict && !state.isRollbackHalted:
       return failures + notUndone + owed + noReturn + alternatives + last("ended", ". To look again:  ")
+    case .failed where situation.failures.adviseNewRun && !state.isRollbackHalted:
+      return failures + notUndone + owed + noReturn + alternatives + last("stopped", ". After fixing it, start again:  ")
     case .failed where state.isDeadEnd:
       let what =
         situation.next.main == .rollback

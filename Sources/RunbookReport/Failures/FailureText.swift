@@ -122,11 +122,14 @@ package struct FailureText {
     case .output(let name, _):
       let origin = step.outputs.first { $0.name == name }?.origin ?? step.origin
       lines.append(CheckText.line("at", origin.place))
-      let printed = [failure.answer?.text, failure.answer?.errorText].flatMap {
-        ($0 ?? []).split(separator: 10).suffix(3)
+      let calls = [failure.answer?.text, failure.answer?.errorText].map { bytes in
+        NamedCall((bytes ?? []).split(separator: 10).suffix(5).map { Printable.text(bytes: $0) })
       }
-      for (position, bytes) in printed.enumerated() {
-        let text = Printable.head(of: Printable.text(bytes: bytes), width: 300)
+      for call in calls {
+        if let asked = call.asked { lines += [CheckText.line("asked", asked)] + call.answerLines }
+      }
+      for (position, said) in calls.flatMap({ $0.others.suffix(3) }).enumerated() {
+        let text = Printable.head(of: said, width: 300)
         lines.append(CheckText.line(position == 0 ? "said" : "", text))
       }
     case .notStarted(let reason): lines += SudoAdvice.lines(for: reason)
@@ -147,8 +150,9 @@ package struct FailureText {
     if failure.isWritten, let code = step.apply {
       (text, origin) = (code.firstLine, code.origin)
     }
-    var lines = [CheckText.line("ran", text, remark: origin.place)]
-    for (position, said) in failure.tail.enumerated() {
+    let call = NamedCall(failure.tail)
+    var lines = [CheckText.line("ran", call.asked ?? text, remark: origin.place)] + call.answerLines
+    for (position, said) in call.others.enumerated() {
       lines.append(CheckText.line(position == 0 ? "said" : "", said))
     }
     lines.append(

@@ -55,6 +55,7 @@ package struct PlainLog: Sendable {
       state.apply(fact)
       if isEnding, case .ownerTook = fact.event { continue }
       if case .attemptStarted(let id, _) = fact.event { toldDoubts[id] = nil }
+      if isArming(fact) { continue }
       if let group = group(of: fact) {
         let known = groups.firstIndex {
           $0.instance == group.instance && $0.shown == group.shown && $0.isAway == group.isAway
@@ -72,6 +73,18 @@ package struct PlainLog: Sendable {
       }
     }
     return lines + groups.map(told) + inconclusiveChecks(facts) + offer(after: facts)
+  }
+
+  /// The run passes a step of a `rollback` block, which does nothing now.
+  private func isArming(_ fact: Fact) -> Bool {
+    let path: StepPath? =
+      switch fact.event {
+      case .attemptStarted(let id, let attempt) where attempt.purpose == .forward: id.step
+      case .taskEnded(let id, let outcome) where outcome.isGood: id.step
+      case .stepLeftOut(let place): place.path
+      default: nil
+      }
+    return path.flatMap(state.index.step)?.rollbackBlock != nil
   }
 
   /// How to go on without the hosts that are newly awaited.

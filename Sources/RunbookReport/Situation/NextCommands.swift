@@ -13,11 +13,11 @@ package struct NextCommands: Sendable {
     (answers + alternatives + (main.map { [$0] } ?? [])).withoutRepeats
   }
 
-  init(_ state: RunState, status: RunSummary.State, hasVerdict: Bool) {
+  init(_ state: RunState, status: RunSummary.State, needsNewRun: Bool, result: StatedResult?) {
     switch status {
     case .ended where state.description?.notStarted != nil: break
     // A resume would judge the same findings again.
-    case .ended(.failed) where hasVerdict && !state.isRollbackHalted:
+    case .ended(.failed) where needsNewRun && !state.isRollbackHalted:
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
     case .running:
       answers = state.questionSteps.flatMap { [.approve($0), .deny($0)] }
@@ -25,6 +25,11 @@ package struct NextCommands: Sendable {
     case .interrupted: main = .resume
     case .stopped(let reason): choose(stopped: reason, state)
     case .ended(let outcome): choose(ended: outcome, state)
+    }
+    // The runbook knows better how to go on without a host.
+    if result?.offersWayWithoutHosts(for: state.runID) == true {
+      let own = Self.leaving(state)
+      alternatives.removeAll(where: own.contains)
     }
   }
 

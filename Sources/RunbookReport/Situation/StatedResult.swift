@@ -55,6 +55,18 @@ package struct StatedResult: Sendable, Encodable {
       }
   }
 
+  /// Whether the line is a command for this run, such as `reprise resume 7f3c`.
+  static func isCommand(_ line: some StringProtocol, for run: String) -> Bool {
+    let words = line.split(separator: " ")
+    return words.count > 2 && words[0] == "reprise" && words[2] == run && (words[1] == "resume" || words[1] == "rollback") && !words.contains("--state")
+  }
+
+  func offersWayWithoutHosts(for run: String) -> Bool {
+    text.split(separator: "\n").contains {
+      Self.isCommand($0, for: run) && $0.split(separator: " ").contains("--without")
+    }
+  }
+
   private static func statements(of step: Step, in state: RunState) -> [Statement] {
     let ended: [TaskState] = state.tasks {
       $0.id.step == step.path && $0.outcome != nil && $0.outcome != .abandoned

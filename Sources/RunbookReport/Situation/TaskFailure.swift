@@ -76,6 +76,11 @@ package struct TaskFailure: Sendable {
 }
 
 extension [TaskFailure] {
+  /// The runbook's own advice is a new run, which the last line must not contradict.
+  var adviseNewRun: Bool {
+    !isEmpty && allSatisfy { $0.remedy?.hasPrefix("start a new run") == true }
+  }
+
   /// A check has judged the run's result, and no action has failed that a resume could repeat.
   var isVerdict: Bool {
     contains(where: \.isVerdict) && allSatisfy { $0.isVerdict || !$0.step.changesHost }
