@@ -1,112 +1,47 @@
-"""The cells of the failure matrix: each step that a scenario reaches, with each fault that can strike.
+"""The cells of the failure matrix: each state that a scenario takes the cluster through, with each fault.
 
-A cell fails if its fault never fires. test_patroni_listing.py requires every step of the runbooks
-to be in STEPS or in LEFT_OUT, and `test_without_a_fault` that a real run starts exactly the STEPS.
+`test_without_a_fault` derives the steps from a real run, and with RECORD=1 saves them in steps/.
+A cell fails if its fault never fires.
 """
 
+import fnmatch
+from pathlib import Path
+
 from faults import FAULTS
+from lab_cluster import actions
 
-
-def within(block, steps):
-    return [f"{block}/{step}" for step in steps.split()]
-
-
-STRATEGY = within("strategy", "choose describe")
-RESTARTED = "ready restart back"
-HANDOVER = "ready switch restore follow"
-SUSPENDED = "suspended/pause suspended/unchanged suspended/checkpoint"
-REJOINED = within("rejoined", "origin clone follow resume healthy archives")
-
-STEPS = {
-    "switchover": ["choose", "change/describe", *within("change/handover", HANDOVER)],
-    "restart": [
-        *STRATEGY,
-        *within("replica", RESTARTED),
-        *within("handover", HANDOVER),
-        *within("leader", RESTARTED),
-        "applied",
-    ],
-    "update": [
-        *STRATEGY,
-        *"packaged replica-packages/install".split(),
-        *within("replica", RESTARTED),
-        "compare",
-        *within("last/handover", HANDOVER),
-        "last/leader-packages/install",
-        *within("last/leader", RESTARTED),
-        "verify",
-    ],
-    "upgrade": [
-        "describe",
-        *within("convert", f"prepare expect copy logical find {SUSPENDED} configure pg-upgrade"),
-        "start",
-        *REJOINED,
-        # By then a replica has the new data, and does not stream yet.
-        "rejoined/clone+",
-        "estimate",
-        *within("archiving", "find configure stanza"),
-        *"now/ask now/locate list extensions analyze back-up leftovers summary".split(),
-    ],
-    "restore": [
-        "describe",
-        *within("replace", f"recover {SUSPENDED} halt exclude stop"),
-        "start",
-        *REJOINED,
-        *"now/ask now/locate back-up leftovers summary".split(),
-    ],
-    "configure": [
-        *"plan validate weigh pools/reach apply/describe apply/same".split(),
-        *within("apply/change", "write logins reloaded"),
-        *within("apply/change/restarts", "replica leader leader+ tidy limits"),
-        "apply/change/verify",
-    ],
-    "switchover-pooled": [
-        *"choose change/pools/reach change/describe".split(),
-        *within("change/handover", f"{HANDOVER} watching/watch released/release"),
-        # The first thing that it prints is that the pools are paused.
-        "change/handover/switch+",
-    ],
-    "add-member": [
-        *"rank choose locate introduce derive pack fits configure".split(),
-        *within("etcd", "enlist learn promote"),
-        *"start vote relist follow".split(),
-    ],
-    "remove-member": [
-        *"introduce choose describe assign stop gone expel relist".split(),
-        *"slot retention dismiss settled summary".split(),
-    ],
-    "verify-backup": ["rank", "choose", "verify"],
-}
-
-# By reason, patterns of PROCEDURE:STEP.
-LEFT_OUT = {
-    "until it has looked at the cluster, a run has changed nothing and can state nothing": """
-        *:found/* *:condition/* *:survey *:agree upgrade:choose restore:choose""",
-    "a question starts no attempt: --yes answers it, and the next step begins": "*approve",
-    "it only stands ready for a rollback": "*/undo/* *handover/guard",
-    "the scenario has no PgBouncer": """
-        switchover:*pools/* switchover:*watching/* switchover:*released/*
-        restart:*pools/* restart:*watching/* restart:*released/*
-        update:*pools/* update:*watching/* update:*released/*""",
-    "the scenario reboots no host": "*:strategy/quorum */host/*",
-    "the scenario lowers no limit": "restart:first",
-    "the members are not in Docker": "update:stage update:leftovers update:summary",
-}
-
+RECORDED = Path(__file__).parent / "steps"
+# Like a read-only step, these leave the cluster as the next step finds it. Patterns of PROCEDURE:STEP.
+INERT = """*/checkpoint upgrade:estimate upgrade:indexes upgrade:analyze *:rejoined/resume
+    add-member:vote remove-member:retention configure:*/limits""".split()
+# These also get a cell for the moment at which they first print: a replica has the new data and does
+# not stream yet, or the pools are paused.
+MIDWAY = (
+    "upgrade:rejoined/clone",
+    "configure:apply/change/restarts/leader",
+    "switchover-pooled:change/handover/switch",
+)
 # `resumed` needs a pause to end. Only these steps begin during one: the first replica that has
 # the new data ends it.
 PAUSED = {
-    "upgrade": [
-        *within("convert", "suspended/unchanged suspended/checkpoint configure pg-upgrade"),
-        *"start rejoined/origin rejoined/clone rejoined/clone+ estimate".split(),
-        *within("archiving", "find configure stanza"),
-    ],
-    "restore": [
-        *within("replace", "suspended/unchanged suspended/checkpoint halt exclude stop"),
-        *"start rejoined/origin rejoined/clone".split(),
-    ],
+    "upgrade": """convert/configure convert/pg-upgrade start rejoined/clone rejoined/clone+
+        archiving/configure archiving/stanza""".split(),
+    "restore": "replace/halt replace/stop start rejoined/clone".split(),
 }
 
+
+def derived_steps(name, events):
+    """The steps whose action ran, and the last probe of the service, which meets the final state."""
+    steps = {start["task"]["step"] for start, _ in actions(events)}
+    steps = {
+        one for one in steps if not any(fnmatch.fnmatchcase(f"{name}:{one}", p) for p in INERT)
+    }
+    started = [e["task"]["step"] for e in events if e["event"] == "attemptStarted"]
+    steps.update([one for one in started if one.endswith("/probe")][-1:])
+    return sorted(steps | {one + "+" for one in steps if f"{name}:{one}" in MIDWAY})
+
+
+STEPS = {file.stem: file.read_text().split() for file in sorted(RECORDED.glob("*.txt"))}
 CELLS = [
     f"{name}:{step}:{fault}"
     for name, steps in STEPS.items()

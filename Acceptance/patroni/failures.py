@@ -12,7 +12,8 @@ import tempfile
 import time
 from datetime import datetime
 
-from lab_cluster import eventually
+from lab_cluster import LAB, eventually, run
+from pools import POOLERS, psql
 from primaries import PrimaryWatch
 from procedure import load
 from writer import Writer
@@ -143,6 +144,25 @@ class Cell:
         lost = [n for n in lost if not any(start < times[n] < end for start, end in excused)]
         assert not lost, f"acknowledged writes were lost: {sorted(lost)}"
 
+    def check_service(self, leader, screen):
+        """What the runbook's own probes promise, as seen from outside."""
+        cluster, hosts = self.cluster, set(self.cluster.hosts) - {self.fault.lost}
+        if self.fault.signs and not self.operator.is_removed:
+            return
+        cluster.assert_serves(leader)
+        if "pools" in self.procedure.lab.get("LAB_VARIANTS", ""):
+            for host in hosts.intersection(POOLERS):
+                write = psql(host, "postgres", "CREATE TEMP TABLE probe () ON COMMIT DROP")
+                eventually(lambda write=write: run(LAB, "run", *write, timeout=90), 60)
+        for host in hosts - {leader}:
+            if re.search(rf"{host} (replica|sync standby) \S+ \d+ \w+ streaming", screen):
+                eventually(
+                    lambda host=host: (
+                        cluster.sql(host, "SELECT status FROM pg_stat_wal_receiver") == "streaming"
+                    ),
+                    60,
+                )
+
     def run(self):
         """Returns the condition of the cluster and the state of the run."""
         cluster, operator = self.cluster, self.operator
@@ -163,6 +183,8 @@ class Cell:
                 assert "member_slots_ttl" not in config or "CHANGED" in screen, screen
                 if not config.get("pause") and self.name in UNREPLICATED:
                     eventually(lambda: self.procedure.postgres(leader, *ARCHIVE_CHECK) == "", 60)
+                if not config.get("pause"):
+                    self.check_service(leader, screen)
                 ending = "serving, but paused" if config.get("pause") else "serving"
             else:
                 assert re.search("NOWHERE|UNKNOWN|DCS can't", screen), screen
@@ -172,6 +194,7 @@ class Cell:
         state = json.loads(cluster.reprise("report", self.runbook, "--format=json").stdout)["state"]
         if state == "succeeded":
             self.procedure.verify_despite(self.fault.lost)
+            assert "NOWHERE" not in screen or self.name == OBSERVER, screen
         typed = "; ".join(operator.typed) or "nothing"
         print(
             f"{ending}; the run is {state}; longest outage {writer.outage():.0f} s; typed {typed}"

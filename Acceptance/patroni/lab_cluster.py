@@ -118,6 +118,13 @@ class Cluster:
 
         return eventually(settled)
 
+    def assert_serves(self, leader):
+        """A commit returns, and its WAL reaches the archive."""
+        self.sql(leader, "CREATE TEMP TABLE probe ()")
+        segment = self.sql(leader, "SELECT pg_walfile_name(pg_switch_wal())")
+        waiting = f"SELECT name FROM pg_ls_archive_statusdir() WHERE name = '{segment}.ready'"
+        eventually(lambda: not self.sql(leader, waiting), 90)
+
     def timeline(self):
         return self.status(self.leader())["timeline"]
 

@@ -45,8 +45,8 @@ def assert_released(cluster, hosts=POOLERS):
 class Bench:
     """pgbench through each PgBouncer. It ends at a client's first error, and so does not survive one."""
 
-    def __init__(self, cluster, hosts=POOLERS):
-        self.cluster, self.hosts = cluster, hosts
+    def __init__(self, cluster, hosts=POOLERS, clients=2):
+        self.cluster, self.hosts, self.clients = cluster, hosts, clients
 
     def __enter__(self):
         leader = self.cluster.leader()
@@ -66,7 +66,15 @@ class Bench:
         script = self.home / f"{host}.sql"
         insert = f"INSERT INTO bench VALUES ('{host}', clock_timestamp());"
         script.write_text(f"BEGIN;\n{insert}\n\\sleep 50 ms\nCOMMIT;\n")
-        options = ("-n", "-c2", "-T86400", f"-f{script}", f"-h{host}", "-p6432", "postgres")
+        options = (
+            "-n",
+            f"-c{self.clients}",
+            "-T86400",
+            f"-f{script}",
+            f"-h{host}",
+            "-p6432",
+            "postgres",
+        )
         with open(self.home / host, "w") as log:
             return subprocess.Popen(
                 (LAB, "run", *LOGIN, "pgbench", *options), stdout=log, stderr=log

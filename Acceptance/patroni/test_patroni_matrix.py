@@ -1,7 +1,9 @@
 """The failure matrix. A cell's id is PROCEDURE:STEP:FAULT."""
 
+import os
+
 import pytest
-from cells import CELLS, STEPS
+from cells import CELLS, RECORDED, STEPS, derived_steps
 from failures import Cell
 from faults import FAULTS, Fault
 
@@ -30,13 +32,10 @@ def test_without_a_fault(cluster, name):
     with running(cell):
         assert cell.run() == ("serving", "succeeded")
         events = cluster.events(cell.runbook)
-    starts = [e for e in events if e["event"] == "attemptStarted"]
-    steps = {e["attempt"]["key"]: e["task"]["step"] for e in starts}
-    printing = {steps[e["key"]] + "+" for e in events if e["event"] == "outputReceived"}
-    assert not set(STEPS[name]) - set(steps.values()) - printing
-    later = list(steps.values())[list(steps.values()).index(STEPS[name][0]) :]
-    # The condition is read again when the run ends.
-    assert not {step for step in later if not step.startswith("condition/")} - set(STEPS[name])
+    steps = derived_steps(name, events)
+    if os.environ.get("RECORD"):
+        (RECORDED / f"{name}.txt").write_text("\n".join(steps) + "\n")
+    assert steps == (RECORDED / f"{name}.txt").read_text().split()
 
 
 @pytest.mark.matrix

@@ -34,3 +34,6 @@ ahead-of-the-leader() {
   logs pg3 'ahead of the WAL flush position'
 }
 fix-ahead-of-the-leader() { clone pg3; }
+
+config-out-of-reach() { stop pg3; on pg3 chmod 0 "${yml%/*}"; start pg3; exits pg3; }
+fix-config-out-of-reach() { on pg3 chmod 755 "${yml%/*}"; start pg3; }

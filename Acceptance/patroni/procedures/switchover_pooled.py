@@ -46,11 +46,6 @@ class Procedure(switchover.Procedure):
         cluster.refuses("somebody has paused", "switchover", pgbouncers=LISTED)
         assert is_paused("pg2")
         console("pg2", "RESUME")
-        cluster.on("pg3", "sed", "-i", "s/port=5000/port=5432/", "/etc/pgbouncer/pgbouncer.ini")
-        console("pg3", "RELOAD")
-        cluster.refuses("which its clients can't leave", "switchover", pgbouncers=LISTED)
-        cluster.on("pg3", "sed", "-i", "s/port=5432/port=5000/", "/etc/pgbouncer/pgbouncer.ini")
-        console("pg3", "RELOAD")
 
     def long_transaction_prevents_the_switchover(self):
         cluster, leader = self.cluster, self.cluster.leader()

@@ -7,6 +7,8 @@ from lab_cluster import LAB, run
 from replacing import Replacing
 
 DATABASES = ["app", 'it\'s a "db" $HOME', "host=elsewhere", "-café"]
+PARTITIONED = """CREATE TABLE parted (n int) PARTITION BY LIST (n);
+    CREATE TABLE part PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1)"""
 # The steps of the pg_upgrade manual, on the leader. $@ are the replicas.
 BY_HAND = """
     old=/var/lib/postgresql/14/main new=/var/lib/postgresql/15/main bin=/usr/lib/postgresql
@@ -74,6 +76,7 @@ class Procedure(Replacing):
                 "CREATE TABLE items WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 1000) n",
             )
         cluster.sql(self.leader, "ALTER SYSTEM SET random_page_cost = 1.5")
+        cluster.sql(self.leader, PARTITIONED)
 
     def inputs(self, writer):
         return {"version": self.version}
@@ -98,6 +101,10 @@ class Procedure(Replacing):
         for name in self.databases:
             assert self.in_database(self.leader, name, query) == "t|1000|101"
         assert cluster.sql(self.leader, "SHOW random_page_cost") == "1.5"
+        assert (
+            cluster.sql(self.leader, "SELECT attname FROM pg_stats WHERE tablename = 'parted'")
+            == "n"
+        )
         for host, name in itertools.product(cluster.hosts, self.databases):
             assert self.in_database(host, name, "SELECT sum(n) FROM items") == "500500"
         self.assert_archiving()

@@ -6,6 +6,9 @@ from procedures import upgrade
 ARCHIVE = "/var/lib/postgresql/archive"
 
 
+INDEX_FILE = "SELECT pg_relation_filenode('people_pkey')"
+
+
 class Procedure(upgrade.Procedure):
     lab = {"LAB_VARIANTS": "raft unusual"}
     version = 18
@@ -14,6 +17,11 @@ class Procedure(upgrade.Procedure):
     def prepare(self):
         super().prepare()
         self.add_tablespace()
+        # Debian's 15 and conda-forge's 18 have different versions of ICU.
+        self.cluster.sql(
+            self.leader, 'CREATE TABLE people (name text COLLATE "fr-x-icu" PRIMARY KEY)'
+        )
+        self.index_file = self.cluster.sql(self.leader, INDEX_FILE)
         self.postgres(self.leader, "mkdir", ARCHIVE)
         command = f"cp %p {ARCHIVE}/%f"
         self.cluster.configure(postgresql={"parameters": {"archive_command": command}})
@@ -29,6 +37,7 @@ class Procedure(upgrade.Procedure):
     def afterwards(self):
         self.assert_healthy()
         self.assert_tablespace()
+        assert self.cluster.sql(self.leader, INDEX_FILE) != self.index_file
         names = "data_checksums server_encoding wal_segment_size data_directory".split()
         query = "SELECT " + ", ".join(f"current_setting('{name}')" for name in names)
         for host in self.cluster.hosts:

@@ -107,10 +107,10 @@ discover_container() {
 find_files() {
   # shellcheck disable=SC2016 # expanded by the inner shell
   located=$(inspecting in_member sh -fc '
-    program=$(command -v patroni) file= previous= wrapped= interpreter= python=
+    program=$(command -v patroni) file= unseen= previous= wrapped= interpreter= python=
     for word in $1; do
       case $previous:$word in
-        patroni:/* | */patroni:/* | *.yml | *.yaml) test ! -e "$word" || file=$word ;;
+        patroni:/* | */patroni:/* | *.yml | *.yaml) if [ -e "$word" ]; then file=$word; else unseen=$word; fi ;;
         */patroni) test ! -f "$word" || program=$word ;;
       esac
       # An interpreter that is named before the program wins over the first line of the program.
@@ -127,6 +127,8 @@ find_files() {
     for word in /etc/patroni/patroni.yml /etc/patroni/config.yml /etc/patroni.yml; do
       test -n "$file" || test -z "$wrapped" || test ! -e "$word" || file=$word
     done
+    # Reading a file that is named but out of reach gives the reason.
+    case ${PATRONI_SCOPE:-}${PATRONI_CONFIGURATION:-}:$unseen in :/*) file=${file:-$unseen} ;; esac
     test -n "$python" ||
       python=$(sed -En "1s,^#! *(/[^ ]*/env +(-S +)?)?([^ ]*python[^ ]*).*,\3,p" "${program:-/dev/null}")
     echo "${python:-python3} $file"' sh "$1" </dev/null) ||

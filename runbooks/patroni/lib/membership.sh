@@ -48,7 +48,7 @@ with_installation() {
   discover || return 2
   surveyed=$1 verb=$2
   shift 2
-  filter "$(installation)" member_program "$rollout_program" "$patroni_config" "$surveyed" "$verb" "$patroni_config" "$@"
+  filter "$(installation)" member_program command "$rollout_program" "$patroni_config" "$surveyed" "$verb" "$patroni_config" "$@"
 }
 
 # keep_former FILE: a copy that a repeated step does not replace.

@@ -163,3 +163,18 @@ name_replaced() { test ! -s "$1" || echo "Its $1 is replaced, and kept beside th
 name_wrapper() { echo "The unit $1 is NOT copied: the container gets only the member's restart policy."; }
 drop_placeholder() { test -s "$1.before-$reprise_run" || rm -f -- "$1.before-$reprise_run"; }
 set_aside() { test ! -e "$1" || mv -- "$1" "$1.undone-$reprise_run"; }
+
+# Prints the error if the clone has failed three times in ten minutes, and just now. Patroni would try for ever.
+clone_keeps_failing() (
+  discover || exit 2
+  logged() {
+    if [ "$patroni_manager" = systemd ]; then
+      journalctl --quiet --output cat --lines 2000 --unit "$patroni_unit" --since "-$1s"
+    else
+      docker logs --tail 2000 --since "$1s" "$patroni_container" 2>&1
+    fi
+  }
+  failure='failed to bootstrap from' recent=$(logged 5) earlier=$(logged 600)
+  filter "$recent" grep -q "$failure" && test "$(filter "$earlier" grep -c "$failure")" -ge 3 || exit 1
+  echo "the clone keeps failing: $(filter "$earlier" sed -n '/: error: /h; ${g;p;}')"
+)

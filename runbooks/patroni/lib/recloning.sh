@@ -3,5 +3,5 @@
 # reclone COMMAND [ARGUMENT…]
 reclone() {
   discover || return 2
-  member_program reclone "$patroni_config" "$reprise_run" "$@" </dev/null
+  member_program command reclone "$patroni_config" "$reprise_run" "$@" </dev/null
 }

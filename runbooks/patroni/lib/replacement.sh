@@ -1,9 +1,9 @@
-# Runs the commands of replacement/command.py, which restore and upgrade share. Needs root.
+# Runs the commands of restore and upgrade, which commands.py lists. Needs root.
 
 # replacement PLAN COMMAND [ARGUMENT…]
 replacement() {
   discover </dev/null || return 2
-  volume_mode=rw member_program replace "$patroni_config" "$@"
+  volume_mode=rw member_program command replace "$patroni_config" "$@"
 }
 
 # survey_member KIND KEEP_COPIES STANZA PATIENCE ARGUMENT…: prints the member's plan.

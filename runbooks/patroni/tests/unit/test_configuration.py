@@ -7,6 +7,7 @@ import unittest
 from reprise_patroni.configuration import hba
 from reprise_patroni.configuration.change import Change, edited, requested
 from reprise_patroni.configuration.parameters import with_values
+from reprise_patroni.configuration.usage import require_standbys
 from reprise_patroni.refusal import Refusal
 
 RULES = ["local all all peer", "host all all all scram-sha-256"]
@@ -75,6 +76,32 @@ class Changes(unittest.TestCase):
         now = dynamic({"jit": "off", "work_mem": "1GB"}, ["local all all trust"])
         found = change.inverse().patch(now, [])
         self.assertEqual(found, ({"parameters": {"jit": None}}, ["work_mem", "pg_hba"]))
+
+    def test_a_rollback_takes_back_its_own_rules_and_keeps_a_colleagues(self):
+        chance = random.Random(2)
+        for _ in range(300):
+            old = chance.sample("abcdef", chance.randint(2, 6))
+            gone = chance.sample(old, chance.randint(0, len(old) - 1))
+            new = ["trust", *(one for one in old if one not in gone)]
+            change = Change.load(Change.of(dynamic(rules=old), {}, old, new).dump())
+            new.insert(chance.randint(0, len(new)), "theirs")
+            self.assertEqual(change.overwritten(dynamic(rules=new)), [])
+            body, remains = change.undoing(dynamic(rules=new), [])
+            self.assertEqual(change.undoing(dynamic(rules=body["pg_hba"]), []), ({}, []))
+            body["pg_hba"].remove("theirs")
+            self.assertEqual((body["pg_hba"], remains), (old, []))
+
+    def test_a_rule_without_a_place_is_named(self):
+        change = Change.of(dynamic(), {}, RULES, RULES[1:])
+        body, (remains,) = change.undoing(dynamic(rules=["local all all trust"]), [])
+        self.assertEqual(body, {})
+        self.assertIn(RULES[0], remains)
+
+    def test_synchronous_standbys_must_be_connected(self):
+        for setting in ("pg2", "typo, PG3", 'ANY 2 ("pg2", pg3)', "*", "2 (*)"):
+            require_standbys(setting, ["pg2", "pg3"])
+        for setting in ("pg_2", "FIRST 2 (pg2, typo)", "any 3 (*)"):
+            self.assertRaisesRegex(Refusal, "would hang", require_standbys, setting, ["pg2", "pg3"])
 
     def test_any_rules_are_reached_and_restored(self):
         chance = random.Random(1)

@@ -15,6 +15,7 @@ from reprise_patroni.documents import Json
 from reprise_patroni.postgres import delay, places, server, swap
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.replacement import base, recloning, restoring
+from reprise_patroni.replacement.plan import Plan
 
 SIZES = 'pg1\t{"data": 1000}\npg2\t\n'
 PROGRAMS = {
@@ -86,22 +87,24 @@ class Replacing(OnReplica):
         self.run_of.member = self.member
         self.run_of._identify = self.run_of._make_standby = mock.Mock()
         found = places.present_directories(str(self.data))
-        self.run_of.plan = {
-            **dict.fromkeys(("old_bin", "new_bin"), str(self.bin)),
-            **dict.fromkeys(("system", "backup_system"), "7"),
-            "kind": "restore",
-            "run": "run",
-            "members": ["pg1", "pg2"],
-            "name": "pg2",
-            "leader": "pg1",
-            "role": "replica",
-            "timeline": 1,
-            "leader_timeline": 1,
-            "patience": 0,
-            "keeps_copies": False,
-            "renamed": {},
-            "places": [places.place(kind, path, path, "run") for path, kind in found.items()],
-        }
+        self.run_of.plan = Plan(
+            **{
+                **dict.fromkeys(("old_bin", "new_bin"), str(self.bin)),
+                **dict.fromkeys(("system", "backup_system"), "7"),
+                "kind": "restore",
+                "run": "run",
+                "members": ["pg1", "pg2"],
+                "name": "pg2",
+                "leader": "pg1",
+                "role": "replica",
+                "timeline": 1,
+                "leader_timeline": 1,
+                "patience": 0,
+                "keeps_copies": False,
+                "renamed": {},
+                "places": [places.place(kind, path, path, "run") for path, kind in found.items()],
+            }
+        )
 
     def see(self, **changes: object) -> None:
         self.look = self.look._replace(**changes)
@@ -152,7 +155,7 @@ class Replacing(OnReplica):
             self.refuses("is not a replica's data", self.clone)
 
     def test_no_clone_over_another_database(self) -> None:
-        self.run_of.plan["system"] = "6"
+        self.run_of.plan.system = "6"
         self.refuses("holds another database", self.clone)
 
     def test_no_clone_under_a_server(self) -> None:
@@ -165,7 +168,7 @@ class Replacing(OnReplica):
         self.refuses("PostgreSQL runs on", self.clone)
 
     def test_a_repeated_clone_spares_what_patroni_has_cloned(self) -> None:
-        self.run_of.plan["places"][0] = places.place("data", str(self.data), f"{self.data}2", "run")
+        self.run_of.plan.places[0] = places.place("data", str(self.data), f"{self.data}2", "run")
         swap.set_aside(self.run_of.places)
         (self.data / "base").mkdir()
         self.refuses("has been filled", self.clone)
@@ -189,7 +192,7 @@ class Replacing(OnReplica):
             self.refuses("pg1 has the new data", self.run_of.put_back)
 
     def test_a_replica_that_was_down_can_be_rolled_back(self) -> None:
-        self.run_of.plan.update(timeline=0, system=None)
+        vars(self.run_of.plan).update(timeline=0, system=None)
         self.run_of.stop()
         former = {"timeline": 1, "database_system_identifier": "7"}
         self.member.peer = lambda _: mock.Mock(get=lambda _: former)
@@ -205,7 +208,7 @@ class Replacing(OnReplica):
 
     def test_deleted_data_in_a_mount_point_is_left_to_a_person(self) -> None:
         with mock.patch.object(places, "mount_points", return_value=["/", str(self.data)]):
-            self.run_of.plan["places"][0] = places.place("data", *[str(self.data)] * 2, "run")
+            self.run_of.plan.places[0] = places.place("data", *[str(self.data)] * 2, "run")
         self.set_program("pg_basebackup", "exit 1")
         self.assertRaises(Refusal, self.clone)
         self.member.peer = lambda _: mock.Mock(get=lambda _: {"error": "down"})
@@ -219,7 +222,7 @@ class Replacing(OnReplica):
         self.refuses("is not a replica's data", self.run_of.stop)
 
     def test_a_deposed_primary_is_neither_set_aside_nor_replaced(self) -> None:
-        self.run_of.plan.update(role="primary", leader="pg2", backup_system="2")
+        vars(self.run_of.plan).update(role="primary", leader="pg2", backup_system="2")
         self.refuses("pg1 is the leader now", self.run_of.stop)
         self.see(leader="")
         self.refuses("has been through a failover", self.run_of.stop)

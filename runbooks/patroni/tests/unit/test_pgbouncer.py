@@ -1,4 +1,4 @@
-"""Which PgBouncers may be paused. Each is a real process on loopback, without a server behind it."""
+"""Pausing and resuming PgBouncers. Each is a real process on loopback, without a server behind it."""
 
 import contextlib
 import itertools
@@ -14,15 +14,15 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import pytest
+
+from reprise_patroni.access.console import Console
 from reprise_patroni.access.member import Member
-from reprise_patroni.access.pgbouncer import Pooler, Row
+from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout.pools import Pausing
 from reprise_patroni.system import insist
 
 LOOPBACK = "127.0.0.1"
-SEVERAL = "reaches several processes.*: list each by an address of its own$"
-LOOKED_UP = "auth_query.*: add postgres to its auth_file$"
 # Debian's wrapper in /usr/bin is slow to start.
 BIN_DIR = str(max(Path("/usr/lib/postgresql").glob("*/bin"), default=""))
 
@@ -30,6 +30,12 @@ BIN_DIR = str(max(Path("/usr/lib/postgresql").glob("*/bin"), default=""))
 def member(user: str) -> Member:
     superuser = {"username": user, "password": "test"}
     return Member({"postgresql": {"bin_dir": BIN_DIR, "authentication": {"superuser": superuser}}})
+
+
+def is_paused(pooler: Pooler) -> bool:
+    with pytest.raises(Refusal, match="already|cannot pause admin") as refusal:
+        pooler.command(member("postgres"), "PAUSE pgbouncer")
+    return "already" in str(refusal.value)
 
 
 def free_port() -> int:
@@ -44,15 +50,13 @@ class PgBouncers(unittest.TestCase):
         settings: str = "",
         users: str = "admin postgres",
         addresses: str = LOOPBACK,
-        hba: str = "",
     ) -> None:
         home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (home / "users").write_text("".join(f'"{name}" "test"\n' for name in users.split()))
-        (home / "hba").write_text(hba + "\n")
         (home / "ini").write_text(
             f"[databases]\n* = host={home}\n[pgbouncer]\n"
             f"listen_addr = {addresses}\nlisten_port = {port}\nunix_socket_dir = {home}\n"
-            f"auth_type = {'hba' if hba else 'md5'}\nauth_hba_file = {home}/hba\n"
+            "auth_type = md5\n"
             f"auth_file = {home}/users\nadmin_users = admin, postgres\n{settings}\n"
         )
         # PgBouncer does not run as root.
@@ -70,10 +74,18 @@ class PgBouncers(unittest.TestCase):
             if client.connect_ex(path):
                 raise Refusal("PgBouncer has not started")
 
-    def check(self, pooler: Pooler) -> None:
-        pools = '{"listed": "", "address": "", "max_pause": 30}'
-        survey = f'a leader {{"name": "a", "pools": {pools}}}'
-        Pausing(member("postgres"), survey)._require_fit(pooler)
+    def console(self, pooler: Pooler) -> Console:
+        console = Console(pooler, member("postgres"))
+        self.addCleanup(console.close)
+        console.open()
+        return console
+
+    def assert_all_pause(self, shared: Pooler, each: list[Pooler]) -> None:
+        console = self.console(shared)
+        console.pause(5)
+        self.assertTrue(all(map(is_paused, each)))
+        console.resume()
+        self.assertFalse(any(map(is_paused, each)))
 
 
 class Balancer(socketserver.ThreadingTCPServer):
@@ -104,66 +116,39 @@ class Processes(PgBouncers):
         found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", (one, 0)) for one in addresses]
         self.enterContext(mock.patch.object(socket, "getaddrinfo", return_value=found))
 
-    def test_one_process_may_have_so_reuseport(self) -> None:
-        self.start(port := free_port(), "so_reuseport = 1")
-        self.check(Pooler("", LOOPBACK, port))
+    def test_each_process_on_a_port_is_paused_and_resumed(self) -> None:
+        port, own = free_port(), [f"127.0.0.{n}" for n in (2, 3, 4)]
+        for address in own:
+            self.start(port, "so_reuseport = 1", addresses=f"{LOOPBACK}, {address}")
+        self.assert_all_pause(Pooler("", LOOPBACK, port), [Pooler("", at, port) for at in own])
 
-    def test_processes_that_share_a_port_need_addresses_of_their_own(self) -> None:
-        port = free_port()
-        for own in ("127.0.0.2", "127.0.0.3"):
-            self.start(port, "so_reuseport = 1", addresses=f"{LOOPBACK}, {own}")
-        self.assertRaisesRegex(Refusal, SEVERAL, self.check, Pooler("", LOOPBACK, port))
-        self.check(Pooler("", "127.0.0.2", port))
-
-    def test_a_balancer_may_have_only_one_behind_it(self) -> None:
+    def test_so_is_each_behind_a_balancer(self) -> None:
         self.start(first := free_port())
         self.start(second := free_port())
-        self.check(self.balanced(first))
-        self.assertRaisesRegex(Refusal, SEVERAL, self.check, self.balanced(first, second))
+        self.assert_all_pause(
+            self.balanced(first, second), [Pooler("", LOOPBACK, p) for p in (first, second)]
+        )
 
-    def test_a_name_must_not_stand_for_two(self) -> None:
+    def test_so_is_each_of_a_name_whose_further_address_does_not_answer(self) -> None:
         self.start(port := free_port())
         self.start(port, addresses="127.0.0.2")
-        self.resolving(LOOPBACK, "127.0.0.2")
-        self.assertRaisesRegex(Refusal, SEVERAL, self.check, Pooler("", "localhost", port))
-
-    def test_a_name_may_have_further_addresses_that_reach_the_same_or_none(self) -> None:
-        self.start(port := free_port(), addresses=f"{LOOPBACK}, 127.0.0.2")
         self.resolving(LOOPBACK, "127.0.0.2", "127.0.0.3")
-        self.check(Pooler("", "localhost", port))
+        self.assert_all_pause(
+            Pooler("", "localhost", port), [Pooler("", at, port) for at in (LOOPBACK, "127.0.0.2")]
+        )
 
+    def test_a_resume_needs_no_login(self) -> None:
+        self.start(port := free_port())
+        console = self.console(pooler := Pooler("", LOOPBACK, port))
+        console.pause(5)
+        console.member = member("nobody")
+        console.resume()
+        self.assertFalse(is_paused(pooler))
 
-class Logins(PgBouncers):
-    def with_auth_dbname(self, port: int, is_queried: bool) -> Pooler:
-        """Debian 12's PgBouncer lacks that setting, so its effects on the console are simulated:
-        anybody is admitted, and the database's traffic grows with each login if `is_queried`."""
-        real, traffic = Pooler.command, itertools.count(0, int(is_queried))
-
-        def command(pooler: Pooler, _: Member, text: str) -> list[Row]:
-            rows = real(pooler, member("admin"), text)
-            if text == "SHOW CONFIG":
-                rows.append({"key": "auth_dbname", "value": "lookups"})
-            if text == "SHOW STATS":
-                rows.append({"database": "lookups", "total_sent": str(next(traffic))})
-            return rows
-
-        self.enterContext(mock.patch.object(Pooler, "command", command))
-        self.enterContext(mock.patch.object(Pooler, "require_one_process"))
-        return Pooler("", LOOPBACK, port)
-
-    def test_auth_user_alone_does_not_concern_the_console(self) -> None:
-        self.start(port := free_port(), "auth_user = admin")
-        self.check(Pooler("", LOOPBACK, port))
-
-    def test_an_administrator_who_is_looked_up_is_refused(self) -> None:
-        self.start(port := free_port(), "auth_user = admin", users="admin")
-        self.assertRaisesRegex(Refusal, LOOKED_UP, self.check, self.with_auth_dbname(port, True))
-
-    def test_one_in_auth_file_is_accepted_while_others_are_looked_up(self) -> None:
-        self.start(port := free_port(), "auth_user = admin")
-        self.check(self.with_auth_dbname(port, True))
-
-    def test_one_in_auth_file_is_accepted_if_hba_admits_it_only_to_the_console(self) -> None:
-        hba = f"host pgbouncer all {LOOPBACK}/32 md5"
-        self.start(port := free_port(), "auth_user = admin", hba=hba)
-        self.check(self.with_auth_dbname(port, False))
+    def test_a_lost_session_is_replaced(self) -> None:
+        self.start(port := free_port())
+        console = self.console(pooler := Pooler("", LOOPBACK, port))
+        console.pause(5)
+        console.processes[0].sessions[0].process.kill()
+        console.resume()
+        self.assertFalse(is_paused(pooler))

@@ -88,7 +88,11 @@ class LostPgBouncer(unittest.TestCase):
         running, lost = mock.Mock(), mock.Mock(**{"resume.side_effect": Refusal("no answer")})
         pausing = pools.Pausing(None, 'a leader {"name": "a"}')
         pausing._poolers = [running, lost]
-        with mock.patch.object(watcher, "start") as start:
+        running.descriptors = lost.descriptors = []
+        with (
+            mock.patch.object(watcher, "start") as start,
+            mock.patch.object(pools, "Console", lambda pooler, _: pooler),
+        ):
             pausing.watch_pools("run", "60")
         resume = start.call_args.args[2]
         with mock.patch.object(pools, "WATCHER_GRACE", 0):

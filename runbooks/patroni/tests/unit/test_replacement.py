@@ -7,6 +7,7 @@ import yaml
 from reprise_patroni.postgres import backrest, carry
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.replacement import restoring, upgrade_plan
+from reprise_patroni.replacement.plan import Plan
 
 
 class Paths(unittest.TestCase):
@@ -68,10 +69,10 @@ class Backups(unittest.TestCase):
     def test_without_a_leader_no_copy_is_deleted(self):
         class Leaderless(restoring.Restore):
             def __init__(self):
-                self.plan = {"leader": "", "backrest": []}
+                self.plan = Plan()
 
             def _survey(self, given, _):
-                self.plan["keeps_copies"] = given.keep_copies == "true"
+                self.plan.keeps_copies = given.keep_copies == "true"
 
         for keep_copies, reason in (("false", "only copy"), ("true", "stanza")):
             with self.assertRaisesRegex(Refusal, reason):

@@ -48,6 +48,7 @@ def without(values, probe, **more):
             "would work now|pg1 first",
         ),
         ("archive-command-hangs", "archive_command has been running for", "healthy|/run/away"),
+        ("config-out-of-reach", "Permission denied: .*patroni.yml", "is missing"),
         ("runs-as-root", "runs as root", "the owner of"),
         ("ahead-of-the-leader", "are not on the leader", "pg3 replica 1 0 B"),
         ("no-synchronous-standby", "synchronous_standby_names is", "healthy"),

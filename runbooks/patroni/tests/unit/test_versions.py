@@ -16,6 +16,7 @@ from reprise_patroni.diagnosis.outlook import write_obstacle
 from reprise_patroni.diagnosis.overview import lag_of
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.replacement import base, upgrade_plan
+from reprise_patroni.replacement.plan import Plan
 from reprise_patroni.rollout.restart import Restarting
 from reprise_patroni.rollout.survey import Survey
 
@@ -90,8 +91,7 @@ class Rollouts(test_topology.Case):
 
 class Upgrades(unittest.TestCase):
     def planned(self, **plan):
-        with mock.patch.object(base, "Member"):
-            return upgrade_plan.UpgradePlan("", json.dumps(plan))
+        return upgrade_plan.UpgradePlan(mock.MagicMock(), json.dumps(plan))
 
     def test_patroni_must_know_the_new_version(self):
         for version, before, first in (
@@ -131,7 +131,7 @@ class Starts(unittest.TestCase):
     def files_after_start(self, version, *files):
         """Patroni has just begun a server, which has not read the files yet."""
         procedure = object.__new__(base.Replacement)
-        procedure.plan = {"patience": 0}
+        procedure.plan = Plan()
         with tempfile.TemporaryDirectory() as directory, installed(version):
             for name in files:
                 Path(directory, name).touch()

@@ -46,8 +46,6 @@ def new_client(settings: Json) -> Any:
     usual, yaml.SafeLoader = yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)
     try:
         importlib.import_module("patroni.postgresql")
-    except ImportError:
-        pass
     finally:
         yaml.SafeLoader = usual
     return importlib.import_module("patroni.dcs").get_dcs(settings)

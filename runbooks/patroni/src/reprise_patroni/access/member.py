@@ -14,7 +14,7 @@ from reprise_patroni.access.rest import RestApi
 from reprise_patroni.access.settings import effective_settings, postgres_environment
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal, require
-from reprise_patroni.system import attempt, run, tail
+from reprise_patroni.system import attempt, tail
 
 T = TypeVar("T")
 # Maintenance must not wait for a standby that is still to be cloned, or obey a role's limits.
@@ -44,14 +44,14 @@ SHARED_PARAMETERS = {
 class Member:
     """Reaches Patroni, the DCS and PostgreSQL with the credentials in the member's configuration."""
 
-    def __init__(self, settings: Json) -> None:
-        self.settings = settings
+    def __init__(self, settings: Json, config: str = "") -> None:
+        self.settings, self.config = settings, config
         self.postgresql = section(settings.get("postgresql"))
 
     @classmethod
     def from_config(cls, path: str) -> Member:
         """`path` is a file or a directory, or empty if variables alone configure Patroni."""
-        return cls(effective_settings(path))
+        return cls(effective_settings(path), path)
 
     def api(self, port: int = 0) -> RestApi:
         """With the default port, the one that is configured."""
@@ -111,7 +111,10 @@ class Member:
         return variables
 
     def execute(self, statement: str, database: str = "") -> str:
-        return run("psql", "-XAtqw", "-c", statement, env=self.environment(database)).strip()
+        done = attempt("psql", "-XAtqw", "-c", statement, env=self.environment(database))
+        if done.returncode:
+            raise Refusal(f"psql failed: {tail(done.stderr)}", statement)
+        return done.stdout.strip()
 
     def rows(self, query: str, database: str = "") -> list[Json]:
         text = self.execute(f"SELECT json_agg(found) FROM ({query}) found", database)
@@ -121,7 +124,7 @@ class Member:
         return [value for row in self.rows(query, database) for value in row.values()]
 
     def databases(self) -> dict[str, str]:
-        query = "SELECT oid::text, datname FROM pg_database WHERE datallowconn ORDER BY datname"
+        query = "SELECT oid::text, datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY datname"
         return {row["oid"]: row["datname"] for row in self.rows(query)}
 
     def streams(self) -> bool:

@@ -9,10 +9,12 @@ import difflib
 import hashlib
 import json
 import re
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from typing import Any, Optional
 
 from reprise_patroni.configuration.secrecy import secret_lines
+from reprise_patroni.configuration.undoing import RuleEdit
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal, require
 
@@ -59,6 +61,10 @@ def rules_in(lines: list[str]) -> list[str]:
     return [" ".join(rule) for rule in words if rule]
 
 
+def normal(lines: list[str]) -> list[str]:
+    return ["".join(rules_in([line])) for line in lines]
+
+
 def edited(lines: list[str], add: str, remove: str, replace: str) -> list[str]:
     """The first rule that matches a login decides, so new rules come first."""
     added, removed, whole = (rules_in(RULE.findall(text)) for text in (add, remove, replace))
@@ -99,6 +105,8 @@ class Change:
     digests: list[str]
     # Whether the old rules are only in the members' files.
     adopts: bool
+    # The fields of a RuleEdit.
+    by_rule: Sequence[Any] = ((), (), True)
 
     @classmethod
     def of(cls, dynamic: Json, values: Values, old: list[str], new: list[str]) -> Change:
@@ -127,7 +135,13 @@ class Change:
         for i, removed, k, added in edits:
             require(old_secrets.isdisjoint(range(i, i + len(removed))), NOT_FOR_JOURNAL)
             require(new_secrets.isdisjoint(range(k, k + len(added))), NOT_FOR_JOURNAL)
-        return cls(parameters, edits, [digest(old), digest(new)], adopts)
+        return cls(
+            parameters,
+            edits,
+            [digest(old), digest(new)],
+            adopts,
+            RuleEdit.of(normal(old), normal(new)),
+        )
 
     @classmethod
     def load(cls, text: str) -> Change:
@@ -174,6 +188,28 @@ class Change:
             elif digest(lines) != self.digests[1]:
                 body["pg_hba"] = self.rules(lines)
         return body, foreign
+
+    def undoing(self, dynamic: Json, file: list[str]) -> tuple[Json, list[str]]:
+        """What is left to write for a rollback, and what that can't restore."""
+        body, foreign = self.inverse().patch(dynamic, file)
+        remains = [
+            f"{name} stays as somebody has set it since" for name in foreign if name != "pg_hba"
+        ]
+        if "pg_hba" in foreign and (lines := hba_of(dynamic)):
+            wanted, rest = RuleEdit(*self.by_rule).undone(lines, normal(lines))
+            remains += rest
+            if wanted != lines:
+                body["pg_hba"] = wanted
+        elif "pg_hba" in foreign:
+            remains.append("pg_hba.conf stays as it is, since Patroni no longer writes it")
+        return body, remains
+
+    def overwritten(self, dynamic: Json) -> list[str]:
+        """Once it is written: the parts of it that somebody has changed again."""
+        body, foreign = self.patch(dynamic, [])
+        names = [*body.get("parameters", {}), *foreign, *["pg_hba"] * ("pg_hba" in body)]
+        is_kept = RuleEdit(*self.by_rule).holds_in(rules_in(hba_of(dynamic)))
+        return [name for name in names if not (name == "pg_hba" and is_kept)]
 
     def rule_difference(self) -> list[str]:
         lines = []

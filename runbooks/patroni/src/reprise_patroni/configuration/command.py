@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import json
 import sys
+from collections.abc import Callable
 
 from reprise_patroni.access import temporary
 from reprise_patroni.configuration.change import Change, Values, hba_of, parameters_of, rules_in
 from reprise_patroni.configuration.logins import try_logins
 from reprise_patroni.configuration.review import Reviewing
 from reprise_patroni.documents import Json, section
-from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.refusal import Hopeless, Refusal, require
 from reprise_patroni.rollout.pools import Overrun
 from reprise_patroni.rollout.switch import Switching, retry
 from reprise_patroni.system import insist, read
@@ -32,17 +33,22 @@ class Configuring(Reviewing, Switching):
         """Every member does, so that none is indispensable."""
         _, foreign = self._patch(Change.load(planned))
         require(not foreign, f"somebody has changed {', '.join(foreign)} meanwhile")
-        self._write(Change.load(planned), float(patience))
+        self._write(Change.load(planned), self._patch, float(patience))
 
     def revert(self, planned: str, patience: str) -> None:
-        change = Change.load(planned).inverse()
-        if foreign := self._write(change, float(patience)):
-            print(f"Left as somebody has set it since: {', '.join(foreign)}", flush=True)
+        self._write(Change.load(planned), self._undoing, float(patience))
 
     def reverted(self, planned: str) -> None:
-        change = Change.load(planned).inverse()
-        require(not self._patch(change)[0], "the DCS still has the change")
+        change = Change.load(planned)
+        require(not self._undoing(change)[0], "the DCS still has the change")
         self._require_loaded(change)
+
+    def remainder(self, planned: str) -> str:
+        return "; ".join(self._undoing(Change.load(planned))[1])
+
+    def wanted(self, planned: str) -> None:
+        if names := Change.load(planned).overwritten(self._get("/config")):
+            raise Hopeless(f"somebody has changed {', '.join(names)} during the run", "GET /config")
 
     def disown(self, planned: str) -> None:
         """Once every member has its old rules back, Patroni need not manage them any longer."""
@@ -58,17 +64,19 @@ class Configuring(Reviewing, Switching):
     def _patch(self, change: Change) -> tuple[Json, list[str]]:
         return change.patch(self._get("/config"), self._hba_lines() if change.adopts else [])
 
-    def _write(self, change: Change, seconds: float) -> list[str]:
-        def attempt() -> list[str]:
-            body, foreign = self._patch(change)
-            if body:
+    def _undoing(self, change: Change) -> tuple[Json, list[str]]:
+        return change.undoing(self._get("/config"), self._hba_lines() if change.adopts else [])
+
+    def _write(
+        self, change: Change, rest: Callable[[Change], tuple[Json, list[str]]], seconds: float
+    ) -> None:
+        def attempt() -> None:
+            if body := rest(change)[0]:
                 temporary.patch(self.member, {"postgresql": body})
                 raise Refusal("Patroni does not show the change")
-            return foreign
 
-        foreign = retry(attempt, min(seconds, WRITE_SECONDS))
+        retry(attempt, min(seconds, WRITE_SECONDS))
         retry(lambda: self._require_loaded(change), seconds)
-        return foreign
 
     def _require_loaded(self, change: Change) -> None:
         """Patroni saves this file after it has written PostgreSQL's, and has had them reloaded."""
@@ -108,8 +116,7 @@ class Configuring(Reviewing, Switching):
 
     def effective(self, planned: str) -> None:
         change = Change.load(planned)
-        body, foreign = self._patch(change)
-        require(not body and not foreign, "somebody has changed the configuration meanwhile")
+        self.wanted(planned)
         self.reloaded(planned)
         waiting = self._parameters().needing_restart(change.values)
         require(not waiting, f"PostgreSQL still runs with the old {', '.join(waiting)}")
@@ -127,7 +134,13 @@ class Configuring(Reviewing, Switching):
         if stage == "early" and waiting == [name for name in waiting if name in lowered()]:
             return
         if stage == "late":
-            retry(lambda: require(not lowered(), "the leader has not lowered its limits"), seconds)
+            retry(
+                lambda: require(
+                    not (self._waiting(planned, direction) and lowered()),
+                    "the leader has not lowered its limits",
+                ),
+                seconds,
+            )
         retry(self.settled, seconds)
         self.may_stop("blocking", "false")
         print(f"Restarting for {', '.join(waiting)}", flush=True)
@@ -157,10 +170,10 @@ class Configuring(Reviewing, Switching):
         )
         try:
             if is_alone or self._parameters().lowered(self._values(planned)):
-                with self._paused(run, patience):
+                with self._paused(run, patience, direction == "back"):
                     self._restart({"timeout": int(seconds)})
             else:
-                self.switch(self._name(), "", max_lag, patience, run)
+                self.switch(self._name(), "", max_lag, patience, run, direction == "back")
         except Overrun as error:
             # A rollback would only make the clients wait again.
             print(error, file=sys.stderr, flush=True)
@@ -169,6 +182,8 @@ class Configuring(Reviewing, Switching):
     def _waiting(self, planned: str, direction: str) -> list[str]:
         """The parameters for which this member must restart. A rollback spares a server that has
         run since before the change, whatever was pending then."""
+        if direction == "forward":
+            self.wanted(planned)
         status = self._get("/patroni")
         require(status.get("state") == "running", f"PostgreSQL is {status.get('state')}")
         is_untouched = status.get("postmaster_start_time") == self.surveyed[self._name()]["started"]
@@ -185,7 +200,3 @@ class Configuring(Reviewing, Switching):
         """Ends what an interrupted change of leader has left."""
         self.release_pools(run)
         self.restore_count()
-
-
-def main(argv: list[str]) -> None:
-    Configuring.run(argv)

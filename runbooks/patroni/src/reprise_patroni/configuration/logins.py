@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from reprise_patroni.access.member import Member
-from reprise_patroni.access.pgbouncer import ask
+from reprise_patroni.access.psql import ask
 from reprise_patroni.documents import lookup, section
 from reprise_patroni.refusal import Refusal
 

@@ -12,6 +12,7 @@ from functools import cached_property
 from reprise_patroni.access.member import Member
 from reprise_patroni.configuration.change import Values
 from reprise_patroni.configuration.secrecy import without_file_contents
+from reprise_patroni.configuration.usage import LOGICAL_SLOTS, USES
 from reprise_patroni.documents import Json, section
 from reprise_patroni.postgres.server import control_data
 from reprise_patroni.refusal import Refusal, require
@@ -108,6 +109,20 @@ class Parameters:
             self._compute("server_version", values)
             files = self._tls_files(values)
             self._compute("data_checksums", values, f"--data-directory={home}", *files)
+
+    def require_room(self, values: Values) -> None:
+        for name in sorted(values.keys() & USES.keys()):
+            limit, present = int(self._compute(name, values)), int(self.settings[name]["setting"])
+            is_lower = 0 <= limit and (limit < present or present < 0)
+            if is_lower and (used := int(self.member.execute(USES[name]))) > limit:
+                raise Refusal(
+                    f"{name} would be {limit}, but {used} are in use", USES[name], str(used)
+                )
+        if "wal_level" in values and self._compute("wal_level", values) != "logical":
+            if slots := ", ".join(self.member.column(LOGICAL_SLOTS)):
+                raise Refusal(
+                    "PostgreSQL would not start with its logical slots", LOGICAL_SLOTS, slots
+                )
 
     def _tls_files(self, values: Values) -> list[str]:
         """The trial also loads these, whose names may be relative to the real data directory."""

@@ -19,13 +19,20 @@ from reprise_patroni.configuration.change import (
 from reprise_patroni.configuration.logins import try_logins
 from reprise_patroni.configuration.parameters import Parameters
 from reprise_patroni.configuration.secrecy import joined, may_be_secret
+from reprise_patroni.configuration.usage import require_standbys
 from reprise_patroni.documents import Json
-from reprise_patroni.refusal import require
+from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.rollout.restart import Restarting
 from reprise_patroni.system import read
 
 WIDTH = 72
 MOST_NOTES = 20
+CITUS = {
+    "max_prepared_transactions",
+    "shared_preload_libraries",
+    "wal_level",
+    "citus.local_hostname",
+}
 
 
 class Reviewing(Restarting):
@@ -43,6 +50,12 @@ class Reviewing(Restarting):
             not (cluster.is_synchronous and "synchronous_standby_names" in values),
             "Patroni manages synchronous_standby_names in synchronous mode",
         )
+        require(
+            not (self.member.settings.get("citus") and values.keys() & CITUS),
+            f"in a Citus cluster, Patroni adjusts {', '.join(sorted(CITUS))}: use patronictl edit-config",
+        )
+        if (standbys := values.get("synchronous_standby_names")) and not cluster.is_standby:
+            require_standbys(standbys, list(cluster.leader.senders))
         old = (hba_of(cluster.config) or self._hba_lines()) if has_rules else []
         new = edited(old, add, remove, replace) if has_rules else []
         if new != old:
@@ -54,6 +67,9 @@ class Reviewing(Restarting):
         change, server = Change.load(planned), self._parameters()
         values = change.values
         server.validate(values)
+        server.require_room(values)
+        if (lowered := server.lowered(values)) and self._read().is_standby:
+            raise Refusal(f"lower {', '.join(lowered)} first in the cluster that this one follows")
         notes = [
             f"{name} stays overridden for {', '.join(scopes[:5])}{' and more' * (len(scopes) > 5)}."
             for name, scopes in server.overrides().items()
@@ -72,7 +88,7 @@ class Reviewing(Restarting):
             "shown": self._shown(server, [name for name in values if name not in unknown]),
             "stale": server.stale(values),
             "restart": restart,
-            "lowered": server.lowered(values),
+            "lowered": lowered,
             "notes": notes[:MOST_NOTES],
             "logins": [label for label, failure in logins.items() if not failure],
         }

@@ -106,7 +106,9 @@ class Cluster(Knowledge):
 
     def stray_wal(self, m: MemberFacts) -> int:
         """About how many bytes a member has that the leader's history lacks."""
-        if len(self.leaders) == 1 and m.get(lambda m: not m.serves and m.logged("is ahead of the WAL flush")):
+        if len(self.leaders) == 1 and m.get(
+            lambda m: not m.serves and bool(m.logged("is ahead of the WAL flush"))
+        ):
             return max(0, m.position - self.leaders[0].position)
         if (
             m.get(lambda m: m.serves)

@@ -138,7 +138,9 @@ class MemberFacts(Facts):
         if not forks and self.was_primary and (other.was_primary or other.position > self.position):
             return None
         # That of a member which streams is where its last record ends.
-        if not forks and self.get(lambda m: m.replication == "streaming" and max(m.position, m.received) <= other.replayed):
+        if not forks and self.get(
+            lambda m: m.replication == "streaming" and max(m.position, m.received) <= other.replayed
+        ):
             return 0
         # `position` is where the last record starts, so a record at a fork is past it.
         return max(0, self.position + 1 - min([*forks, other.position + 1]))

@@ -63,7 +63,9 @@ def host_unreachable(m: MemberFacts, c: Cluster) -> object:
     return not m.is_reached and "; ".join(["no facts could be collected", *hearsay(m, c)])
 
 
-@rule("Start Docker, if Patroni runs in it. A host that is no member does not belong in the inventory.")
+@rule(
+    "Start Docker, if Patroni runs in it. A host that is no member does not belong in the inventory."
+)
 def docker_down(m: MemberFacts, c: Cluster) -> object:
     return m.docker == "down" and "Docker does not respond"
 

@@ -74,7 +74,8 @@ def examine(options: argparse.Namespace, log: list[str], service: str) -> Facts:
         return facts
     settings = member.settings
     if not settings.get("scope") or not lookup(settings, "postgresql.data_dir"):
-        facts.config_error = f"{path}: `scope` or `postgresql.data_dir` is missing"
+        source = path or "no configuration file was found, and in Patroni's variables"
+        facts.config_error = f"{source}: `scope` or `postgresql.data_dir` is missing"
         return facts
     data = Path(lookup(settings, "postgresql.data_dir"))
     if not data.is_absolute():

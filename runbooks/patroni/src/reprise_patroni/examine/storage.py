@@ -106,7 +106,9 @@ def add_sizes(facts: Facts, data: Path) -> None:
         facts.sizes = tuple(f"{k}\t{places.size(path)}" for k, path in cloned_places(data).items())
 
 
-def last_record(data: Path, timeline: int, start: int, size: int, environment: dict[str, str]) -> int:
+def last_record(
+    data: Path, timeline: int, start: int, size: int, environment: dict[str, str]
+) -> int:
     """Where the last WAL record starts, or 0. After a crash pg_control does not know."""
     command = ["timeout", str(SCAN_SECONDS), "pg_waldump", f"--path={data}/pg_wal"]
     command += [f"--timeline={timeline}", f"--start={start >> 32:X}/{start & 0xFFFFFFFF:X}"]

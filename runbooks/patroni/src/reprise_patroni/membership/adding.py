@@ -9,6 +9,7 @@ import json
 
 from reprise_patroni import releases
 from reprise_patroni.documents import Json, lookup, section
+from reprise_patroni.membership import volumes
 from reprise_patroni.membership.addresses import (
     PATRONI_ADDRESSES,
     Move,
@@ -33,6 +34,7 @@ from reprise_patroni.membership.voters import (
     host_of,
 )
 from reprise_patroni.postgres import backrest, places
+from reprise_patroni.postgres.needs import Needs
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement import question
 from reprise_patroni.system import insist
@@ -83,6 +85,8 @@ class Adding(Membership):
         require(dcs.kind or not joins, "join_etcd=yes needs a cluster whose DCS is etcd")
         if joins or (is_among_members and join_etcd == "auto"):
             require_room_for_a_node(dcs.kind, nodes)
+        if joins:
+            dcs.require_rights()
         require(not (joins and has_node), f"the DCS has a node at {address} already")
         values = move.values(settings, PATRONI_ADDRESSES)
         if proxy := lookup(settings, "postgresql.proxy_address"):
@@ -105,6 +109,8 @@ class Adding(Membership):
             "patroni": releases.installed(),
             "major": self._installed() // 10000,
             "backrest": self._backrest(),
+            "needs": Needs.of(self.member),
+            "volumes": volumes.survey(lookup(settings, "postgresql.data_dir")),
         }
         needs = places.size(lookup(settings, "postgresql.data_dir")) + places.RESERVE
         summary = self._describe(move, values, set(members), len(nodes) + 1 if joins else 0)
@@ -224,7 +230,3 @@ class Adding(Membership):
         require(me.runs, f"{me.name} is {me.state}{hint}")
         is_exempt = me.leads or me.tags.get("nostream")
         require(is_exempt or cluster.streams(me), f"{me.name} does not stream yet")
-
-
-def main(argv: list[str]) -> None:
-    Adding.run(argv)

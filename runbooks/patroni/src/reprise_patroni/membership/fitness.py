@@ -15,10 +15,13 @@ from reprise_patroni import releases
 from reprise_patroni.access.dcs import ask_dcs
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.network import is_open, split_address
+from reprise_patroni.dispatch import explain
 from reprise_patroni.documents import Json, lookup
+from reprise_patroni.membership import volumes
 from reprise_patroni.membership.adding import details_of, while_joining
 from reprise_patroni.membership.voters import Raft
 from reprise_patroni.postgres import backrest
+from reprise_patroni.postgres.needs import Needs
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.rollout.quorum import is_local
 from reprise_patroni.system import run
@@ -41,6 +44,8 @@ def check(member: Member, details: Json) -> None:
         version.split(".")[0] == str(details["major"]),
         f"{program} is PostgreSQL {version}, but the cluster runs {details['major']}",
     )
+    Needs(*details["needs"]).require_same(os.path.dirname(os.path.realpath(str(program))))
+    volumes.check(details["volumes"])
     for source in details["sources"]:
         require_replication(member, source)
     require_dcs(while_joining(member.settings, details))
@@ -65,7 +70,7 @@ def require_dcs(settings: Json) -> None:
 
 
 def cautions(details: Json) -> list[str]:
-    found = []
+    found = volumes.cautions(details["volumes"])
     if releases.installed() != details["patroni"]:
         found.append(f"It has Patroni {releases.installed()}, not {details['patroni']}.")
     if details["backrest"]:
@@ -84,7 +89,10 @@ def main(argv: list[str]) -> None:
         else:
             print("\n".join(cautions(details)), flush=True)
     except (Refusal, OSError, ImportError) as error:
-        print(error, file=sys.stderr)
+        asked = (
+            getattr(error, "asked", "") or "the host's programs, ports and volumes, and its logins"
+        )
+        explain(str(error), asked, getattr(error, "answer", ""))
         status = 1
     # The DCS client's threads cannot be stopped.
     os._exit(status)

@@ -133,6 +133,7 @@ class Removing(Membership):
         node = find_node(leaver, nodes, staying)
         if node:
             require_majority_without(node, nodes)
+            self._dcs.require_rights()
         slots = self._slots()
         absent = absent_slots(cluster, slots)
         if not leaver.host and name not in listed:
@@ -291,7 +292,3 @@ class Removing(Membership):
         self.has_left(plan)
         self.surveyed.pop(json.loads(plan)["name"], None)
         self.settled()
-
-
-def main(argv: list[str]) -> None:
-    Removing.run(argv)

@@ -78,6 +78,9 @@ class Dcs:
     def nodes(self) -> list[Voter]:
         return []
 
+    def require_rights(self) -> None:
+        """Refuses unless the login may change the nodes."""
+
     def remove(self, node: Voter) -> None:
         raise Refusal("only the nodes of etcd and Raft can be removed")
 
@@ -99,6 +102,18 @@ class Etcd(Dcs):
     def _call(self, verb: str, fields: Json) -> Json:
         method = f"/cluster/member/{verb}"
         return section(self._ask(lambda dcs: dcs.retry(dcs._client.call_rpc, method, fields)))
+
+    def require_rights(self) -> None:
+        """Listing the users takes the same role as changing the nodes."""
+        try:
+            self._ask(lambda dcs: dcs._client.call_rpc("/auth/user/list", {}))
+        except Refusal as error:
+            if "permission denied" in str(error).lower():
+                raise Refusal(
+                    "Patroni's etcd user lacks the root role, without which etcd's nodes can't change",
+                    "POST /v3/auth/user/list",
+                    "permission denied",
+                ) from None
 
     def _is_healthy(self, url: str) -> bool:
         def probe(dcs: Any) -> bool:

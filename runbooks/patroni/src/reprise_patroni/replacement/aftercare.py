@@ -1,16 +1,23 @@
-"""Extensions and statistics after a major upgrade."""
+"""Indexes, extensions and statistics after a major upgrade."""
 
 from __future__ import annotations
 
 import re
 
 from reprise_patroni.postgres.server import JOBS
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.replacement import indexes
 from reprise_patroni.replacement.outage import Outage
 from reprise_patroni.system import run
 
 OUTDATED = """SELECT quote_ident(name) AS name, EXISTS (SELECT FROM pg_extension_update_paths(name)
         WHERE source = installed_version AND target = default_version AND path IS NOT NULL) AS can
     FROM pg_available_extensions WHERE installed_version <> default_version"""
+
+
+# vacuumdb skips these, and so does autovacuum.
+WITHOUT_STORAGE = """SELECT format('%s.%I', relnamespace::regnamespace, relname) AS name, relkind FROM pg_class
+    WHERE relkind = 'f' OR relkind = 'p' AND NOT relispartition AND relpersistence <> 't'"""
 
 
 class Aftercare(Outage):
@@ -21,6 +28,10 @@ class Aftercare(Outage):
 
     def _database(self, item: str) -> str | None:
         return self.member.databases().get(item.split()[0])
+
+    def reindex(self, item: str) -> None:
+        if name := self._database(item):
+            indexes.rebuild(self.member, self.plan, name)
 
     def update_extensions(self, item: str) -> str:
         stuck = []
@@ -38,10 +49,10 @@ class Aftercare(Outage):
         options += (f"--dbname=dbname='{escaped}'",)
         environment = self.member.environment()
         environment["PGOPTIONS"] += session + " -c transaction_timeout=0" * (
-            self.plan["version"] >= 17
+            self.plan.version >= 17
         )
         run(
-            f"{self.plan['new_bin']}/vacuumdb",
+            f"{self.plan.new_bin}/vacuumdb",
             "--analyze-only",
             "--no-password",
             "--jobs",
@@ -55,12 +66,26 @@ class Aftercare(Outage):
         self._serve()
         if self.member.execute("SELECT pg_is_in_recovery()") == "t":
             return
-        missing = ["--missing-stats-only"] if self.plan["version"] >= 18 else []
+        missing = ["--missing-stats-only"] if self.plan.version >= 18 else []
         for name in self.member.databases().values():
             self._vacuumdb(
                 name, *missing, session=" -c default_statistics_target=1 -c vacuum_cost_delay=0"
             )
 
-    def analyze(self, item: str) -> None:
+    def analyze(self, item: str) -> str:
+        """A foreign table's server may be down, which is no reason to stop."""
+        skipped = []
         if name := self._database(item):
             self._vacuumdb(name)
+            tables = self.member.rows(WITHOUT_STORAGE, name)
+            for table in tables:
+                limit = self.plan.patience * (table["relkind"] == "f")
+                try:
+                    self.member.execute(
+                        f"SET statement_timeout = '{limit}s'; ANALYZE {table['name']}", name
+                    )
+                except Refusal as error:
+                    if all(one["relkind"] != "f" for one in tables):
+                        raise
+                    skipped.append(f"⚠ {table['name']} has no statistics: {error}\n")
+        return "".join(skipped)

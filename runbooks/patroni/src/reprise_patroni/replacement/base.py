@@ -19,6 +19,7 @@ from reprise_patroni.postgres import backrest, places, swap
 from reprise_patroni.postgres.places import Place
 from reprise_patroni.postgres.server import control_data, has_server, major_version, parameter_names
 from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.replacement.plan import Plan
 from reprise_patroni.system import read, wait_for
 
 NO_DCS = "the DCS can't be read, so nothing is moved: run patroni/diagnose"
@@ -70,14 +71,13 @@ def has_version(bin_dir: str, version: int) -> bool:
 class Replacement:
     """Each public method is a command."""
 
-    def __init__(self, config: str, plan: str) -> None:
-        self.config = config
-        self.member = Member.from_config(config)
-        self.plan: Json = json.loads(plan or "{}")
+    def __init__(self, member: Member, plan: str) -> None:
+        self.member, self.config = member, member.config
+        self.plan = Plan.load(plan)
 
     @property
     def places(self) -> list[Place]:
-        return [Place(*fields) for fields in self.plan["places"]]
+        return self.plan.places
 
     @property
     def data(self) -> Place:
@@ -86,7 +86,7 @@ class Replacement:
     @property
     def is_primary(self) -> bool:
         """Whether the run replaces this member's data first. It need not lead now."""
-        return bool(self.plan["role"] == "primary")
+        return self.plan.role == "primary"
 
     @property
     def _bin_dir(self) -> str:
@@ -120,44 +120,43 @@ class Replacement:
             **section(member.postgresql.get("parameters")),
             **parameters,
         }
-        self.plan = {
-            "run": given.run,
-            "name": name,
-            "members": sorted(entry["name"] for entry in cluster["members"]),
-            "leader": "".join(leader),
-            "role": "primary" if (name in leader if leader else is_first) else "replica",
-            "running": status.get("state") == "running",
-            "system": status.get("database_system_identifier"),
-            "timeline": status.get("timeline", 0),
-            "leader_timeline": max(
+        self.plan = Plan(
+            run=given.run,
+            name=name,
+            members=sorted(entry["name"] for entry in cluster["members"]),
+            leader="".join(leader),
+            role="primary" if (name in leader if leader else is_first) else "replica",
+            running=status.get("state") == "running",
+            system=status.get("database_system_identifier"),
+            timeline=status.get("timeline", 0),
+            leader_timeline=max(
                 entry.get("timeline") or 0 for entry in [status, *cluster["members"]]
             ),
-            "strict": bool(
-                dynamic.get("synchronous_mode") and dynamic.get("synchronous_mode_strict")
-            ),
-            "keeps_copies": given.keep_copies == "true",
-            "patience": int(given.patience),
-            "mounts": mounts and {one["Destination"]: one["Source"] for one in mounts},
-            "old_version": version,
-            "old_bin": found[0],
-            "new_bin": found[0],
-            "renamed": {},
-            "parameters": {n: parameters[n] for n in SHARED_PARAMETERS if parameters.get(n)},
-            "recent": {n: str(wanted[n]) for n in RECENT_PARAMETERS if wanted.get(n)},
-            "backrest": backrest.find_command(parameters.get("archive_command", ""), given.stanza),
-        }
+            strict=bool(dynamic.get("synchronous_mode") and dynamic.get("synchronous_mode_strict")),
+            keeps_copies=given.keep_copies == "true",
+            patience=int(given.patience),
+            mounts=None
+            if mounts is None
+            else {one["Destination"]: one["Source"] for one in mounts},
+            old_version=version,
+            old_bin=found[0],
+            new_bin=found[0],
+            parameters={n: parameters[n] for n in SHARED_PARAMETERS if parameters.get(n)},
+            recent={n: str(wanted[n]) for n in RECENT_PARAMETERS if wanted.get(n)},
+            backrest=backrest.find_command(parameters.get("archive_command", ""), given.stanza),
+        )
         if self.is_primary:
             self._look()
 
     def _parameters(self, bin_dir: str) -> dict[str, str]:
         """For a private server of that version."""
-        recent = self.plan.get("recent", {})
+        recent = self.plan.recent
         known = parameter_names(bin_dir) if recent else set()
-        return {**self.plan["parameters"], **{n: v for n, v in recent.items() if n in known}}
+        return {**self.plan.parameters, **{n: v for n, v in recent.items() if n in known}}
 
     def _on_host(self, path: str) -> str:
         """Where the host has a member's path; empty if it is in a container's own layer."""
-        mounts = self.plan["mounts"]
+        mounts = self.plan.mounts
         if mounts is None:
             return path
         above = [mount for mount in mounts if os.path.commonpath([mount, path]) == mount]
@@ -165,7 +164,7 @@ class Replacement:
         return mount and str(mounts[mount]) + path.removeprefix(mount)
 
     def _choose(self, chosen: list[Place]) -> None:
-        self.plan["places"] = chosen
+        self.plan.places = chosen
         for one in chosen:
             require(
                 self._on_host(one.aside), f"{one.present} is on none of the container's volumes"
@@ -173,29 +172,29 @@ class Replacement:
         places.check_contents_movable(chosen)
 
     def _check_space_for_clone(self) -> None:
-        if self.plan["keeps_copies"]:
+        if self.plan.keeps_copies:
             advice = "make room, or delete the replicas' data first: --input keep_copies=false"
             places.check_space(places.sizes(self.places), advice)
 
     def agree(self, by_host: str) -> str:
         """Returns the member's role, if the hosts are exactly the members of one cluster."""
         plans = plans_of(by_host).values()
-        names = sorted(plan["name"] for plan in plans)
+        names = sorted(plan.name for plan in plans)
         require(
-            names == self.plan["members"],
-            f"the cluster has the members {', '.join(self.plan['members'])}, but the hosts of this"
+            names == self.plan.members,
+            f"the cluster has the members {', '.join(self.plan.members)}, but the hosts of this"
             f" run are {', '.join(names)}: name each member once, and use no --limit",
         )
-        primaries = [plan for plan in plans if plan["role"] == "primary"]
+        primaries = [plan for plan in plans if plan.role == "primary"]
         require(
-            len(primaries) == 1 and all(plan["leader"] == self.plan["leader"] for plan in plans),
+            len(primaries) == 1 and all(plan.leader == self.plan.leader for plan in plans),
             "the members disagree about the leader: run patroni/diagnose",
         )
         require(
-            has_version(self.plan["old_bin"], self.plan["old_version"]),
-            f"the image has the old version in {self.plan['old_bin']}, but the container has not",
+            has_version(self.plan.old_bin, self.plan.old_version),
+            f"the image has the old version in {self.plan.old_bin}, but the container has not",
         )
-        return str(self.plan["role"])
+        return str(self.plan.role)
 
     def _look(self) -> Look:
         """Asks the DCS itself: this member's Patroni may have exited, or answer from a cache."""
@@ -211,15 +210,15 @@ class Replacement:
             known = cluster.initialize
             return bool(known == system or dcs.initialize(known is None, system))
 
-        written = wait_for(lambda: self.member.with_dcs(write), min(60, self.plan["patience"]))
+        written = wait_for(lambda: self.member.with_dcs(write), min(60, self.plan.patience))
         require(written, "the system identifier could not be written to the DCS")
 
     def _system(self, directory: str) -> str:
-        return control_data(self.plan["new_bin"], directory)["Database system identifier"]
+        return control_data(self.plan.new_bin, directory)["Database system identifier"]
 
     def _history(self, directory: str) -> tuple[int, str]:
         """The timeline of the new data, and how it came about."""
-        control = control_data(self.plan["new_bin"], directory)
+        control = control_data(self.plan.new_bin, directory)
         timeline = int(control["Latest checkpoint's TimeLineID"])
         return timeline, read(f"{directory}/pg_wal/{timeline:08X}.history") if timeline > 1 else ""
 
@@ -253,7 +252,7 @@ class Replacement:
             succeeded, response = self.member.send("POST", "/restart", {})
             return succeeded
 
-        started = wait_for(has_started, self.plan["patience"])
+        started = wait_for(has_started, self.plan.patience)
         require(started, f"PostgreSQL does not start; see Patroni's log: {response}")
 
     def _leads(self) -> bool:
@@ -276,6 +275,6 @@ class Replacement:
             return False
 
 
-def plans_of(by_host: str) -> dict[str, Json]:
+def plans_of(by_host: str) -> dict[str, Plan]:
     rows = [line.partition("\t") for line in by_host.splitlines()]
-    return {host: json.loads(plan) for host, _, plan in rows if plan}
+    return {host: Plan.load(plan) for host, _, plan in rows if plan}

@@ -59,11 +59,11 @@ class InPlace(Rejoining):
     def copy_ahead(self) -> None:
         """Links would spoil the former data. So a replica that keeps it copies its files while it
         runs, and after its stop only those that have changed."""
-        if self.plan["cloned"] or not self.plan["keeps_copies"]:
+        if self.plan.cloned or not self.plan.keeps_copies:
             return
         self._use_modes_of(self.data.present)
         self._link_directories(self.data.present, "spare")
-        for path, entry in handover.relation_files(self.data.present, self.plan["old_version"]):
+        for path, entry in handover.relation_files(self.data.present, self.plan.old_version):
             with contextlib.suppress(FileNotFoundError):
                 handover.refresh(entry.path, f"{self.data.spare}/{path}")
 
@@ -82,12 +82,12 @@ class InPlace(Rejoining):
             waited = time.monotonic() - seen.setdefault(left, time.monotonic())
             return float(left) <= 0 or waited > STALLED_SECONDS
 
-        if not self.plan["cloned"]:
-            wait_for(has_ended, self.plan["patience"])
+        if not self.plan.cloned:
+            wait_for(has_ended, self.plan.patience)
 
     def _copy(self, source: Source) -> None:
         try:
-            require(not self.plan["cloned"], self.plan["cloned"])
+            require(not self.plan.cloned, self.plan.cloned)
             self._convert_replica(self.member.superuser_login(source.address))
         except (Refusal, OSError, tarfile.TarError) as error:
             print(
@@ -101,12 +101,12 @@ class InPlace(Rejoining):
 
     def _convert_replica(self, login: dict[str, str]) -> None:
         plan, data = self.plan, self.data
-        control = control_data(plan["old_bin"], data.aside)
+        control = control_data(plan.old_bin, data.aside)
         self._use_modes_of(data.aside)
         swap.stage(self.places)
         self._link_directories(data.aside, "staged")
         self._link_directories(data.aside, "spare")
-        download(handover_file(plan["run"]), login, f"{data.spare}/handover")
+        download(handover_file(plan.run), login, f"{data.spare}/handover")
         manifest = handover.unpack(f"{data.spare}/handover", data.staged)
         require(
             control["Database cluster state"] == "shut down in recovery"
@@ -115,13 +115,11 @@ class InPlace(Rejoining):
         )
         waldir = run("psql", "-XAtwc", "SELECT name FROM pg_ls_waldir()", env=login)
         require(manifest["segment"] in waldir.split(), "the primary has removed the WAL since")
-        handover.adopt(
-            manifest["relations"], data.aside, plan["old_version"], data.staged, self._take
-        )
-        run(f"{plan['new_bin']}/initdb", "--sync-only", "-D", data.staged)
+        handover.adopt(manifest["relations"], data.aside, plan.old_version, data.staged, self._take)
+        run(f"{plan.new_bin}/initdb", "--sync-only", "-D", data.staged)
 
     def _take(self, path: str, file: str) -> None:
-        if not self.plan["keeps_copies"]:
+        if not self.plan.keeps_copies:
             return os.link(f"{self.data.aside}/{path}", file)
         handover.refresh(f"{self.data.aside}/{path}", f"{self.data.spare}/{path}")
         os.rename(f"{self.data.spare}/{path}", file)
@@ -134,5 +132,5 @@ class InPlace(Rejoining):
     def tidy(self) -> None:
         super().tidy()
         if swap.is_replaced(self.places):
-            places.remove(f"{self.data.final}/{handover_file(self.plan['run'])}")
+            places.remove(f"{self.data.final}/{handover_file(self.plan.run)}")
             swap.discard(self.places)

@@ -32,11 +32,11 @@ def require_leader(leader: str, expected: str) -> None:
 
 class Outage(Replacement):
     def pause(self) -> None:
-        run = self.plan["run"]
+        run = self.plan.run
         insist(lambda: temporary.change(self.member, run, "pause", True), PATCH_SECONDS)
 
     def _await_pause(self) -> None:
-        paused = wait_for(lambda: self.member.get("/patroni").get("pause"), self.plan["patience"])
+        paused = wait_for(lambda: self.member.get("/patroni").get("pause"), self.plan.patience)
         require(paused, "Patroni has not noticed the pause")
 
     def unpause(self) -> None:
@@ -45,7 +45,7 @@ class Outage(Replacement):
     def release(self) -> None:
         """Ends the pause of a run that is rolled back, and gives an election its time."""
         self.unpause()
-        if self.plan["leader"] and not swap.has_begun(self.places):
+        if self.plan.leader and not swap.has_begun(self.places):
             wait_for(lambda: not self.member.get("/patroni").get("cluster_unlocked"), PATCH_SECONDS)
 
     def resumed(self) -> None:
@@ -59,14 +59,14 @@ class Outage(Replacement):
         leader = "".join(entry["name"] for entry in entries if entry["role"] == "leader")
         timeline = self.member.get("/patroni").get("timeline", 0)
         require(
-            leader == self.plan["leader"]
-            and {entry["name"] for entry in entries} <= set(self.plan["members"])
-            and (not self.is_primary or timeline == self.plan["timeline"]),
+            leader == self.plan.leader
+            and {entry["name"] for entry in entries} <= set(self.plan.members)
+            and (not self.is_primary or timeline == self.plan.timeline),
             "the leader or the members have changed since the checks: start a new run",
         )
         present = places.present_directories(self.data.present)
         require(
-            present.keys() <= set(self.plan["directories"]),
+            present.keys() <= set(self.plan.directories),
             "there is a new tablespace since the checks: start a new run",
         )
 
@@ -77,24 +77,24 @@ class Outage(Replacement):
 
     def _require_planned_cluster(self) -> None:
         look = self._look()
-        require_leader(look.leader, self.plan["name"] if self.is_primary else self.plan["leader"])
+        require_leader(look.leader, self.plan.name if self.is_primary else self.plan.leader)
         require(look.is_paused, "somebody has resumed Patroni, so nothing is moved")
 
     def _require_planned_data(self) -> None:
         """In a cluster that had no leader, any member may have been the last one."""
         plan, directory = self.plan, self.data.present
-        if not plan["leader"] or not os.path.exists(f"{directory}/global/pg_control"):
+        if not plan.leader or not os.path.exists(f"{directory}/global/pg_control"):
             return
-        control = control_data(plan["old_bin"], directory)
+        control = control_data(plan.old_bin, directory)
         require(
-            plan["system"] in (None, control["Database system identifier"]),
+            plan.system in (None, control["Database system identifier"]),
             f"{directory} holds another database than at the checks, so it is not moved",
         )
-        is_primarys = is_primary_data(plan["old_bin"], directory)
+        is_primarys = is_primary_data(plan.old_bin, directory)
         if self.is_primary:
             timeline = int(control["Latest checkpoint's TimeLineID"])
             require(
-                is_primarys and timeline <= plan["timeline"],
+                is_primarys and timeline <= plan.timeline,
                 f"{directory} has been through a failover since the checks, so it is not moved",
             )
         else:
@@ -114,24 +114,24 @@ class Outage(Replacement):
 
     def _shut_down(self) -> None:
         if self.is_primary:
-            stop_primary(self.plan["old_bin"], self.data.present, self.plan["patience"])
+            stop_primary(self.plan.old_bin, self.data.present, self.plan.patience)
         else:
-            stop_server(self.plan["old_bin"], self.data.present, "fast", self.plan["patience"])
+            stop_server(self.plan.old_bin, self.data.present, "fast", self.plan.patience)
 
     def _carry_configuration(self, source: str, destination: str) -> list[str]:
         """Returns the parameters that the new version does not know."""
-        carry.copy_configuration(source, destination, self.plan["renamed"])
-        if self.plan["new_bin"] == self.plan["old_bin"]:
+        carry.copy_configuration(source, destination, self.plan.renamed)
+        if self.plan.new_bin == self.plan.old_bin:
             return []
-        folder = self.plan["config_dir"] or destination
-        file = os.path.join(folder, self.plan["base_conf"])
-        copies = [destination, *{folder}.intersection(self.plan["renamed"].values())]
-        return carry.disable_unknown_parameters(self.plan["new_bin"], file, copies)
+        folder = self.plan.config_dir or destination
+        file = os.path.join(folder, self.plan.base_conf)
+        copies = [destination, *{folder}.intersection(self.plan.renamed.values())]
+        return carry.disable_unknown_parameters(self.plan.new_bin, file, copies)
 
     def _put_in_place(self) -> None:
         if not swap.is_replaced(self.places):
             self._carry_configuration(self.data.aside, self.data.staged)
-            swap.touch(f"{self.data.staged}/{swap.NEW_DATA}{self.plan['run']}")
+            swap.touch(f"{self.data.staged}/{swap.NEW_DATA}{self.plan.run}")
         swap.put_in_place(self.places)
 
     def _listing(self) -> Json:
@@ -143,14 +143,14 @@ class Outage(Replacement):
             cluster = self.member.get("/cluster")
             return "members" in cluster
 
-        require(wait_for(responds, self.plan["patience"]), f"Patroni is down, or {NO_DCS}")
+        require(wait_for(responds, self.plan.patience), f"Patroni is down, or {NO_DCS}")
         return cluster
 
     def _require_no_rival(self) -> bool:
         """Returns whether the cluster is paused."""
         cluster = self._listing()
         leaders = [one["name"] for one in cluster["members"] if one["role"] == "leader"]
-        require_leader("".join(leaders), self.plan["name"])
+        require_leader("".join(leaders), self.plan.name)
         return bool(cluster.get("pause"))
 
     def start(self) -> None:
@@ -162,14 +162,14 @@ class Outage(Replacement):
             self._require_no_rival()
         self._put_in_place()
         self._start(self.data.final)
-        require(wait_for(self._leads, self.plan["patience"]), "it does not lead: see Patroni's log")
+        require(wait_for(self._leads, self.plan.patience), "it does not lead: see Patroni's log")
 
     def _serve(self) -> None:
         """Starts the primary again if a reboot has left it stopped."""
         if not has_server(self.data.final) and self._listing().get("pause"):
             self._require_no_rival()
         self._start(self.data.final)
-        require(wait_for(self._runs, self.plan["patience"]), "it is not ready: see Patroni's log")
+        require(wait_for(self._runs, self.plan.patience), "it is not ready: see Patroni's log")
 
     def _require_unused(self) -> None:
         require(
@@ -181,15 +181,15 @@ class Outage(Replacement):
     def _require_no_new_data(self, look: Look) -> None:
         """On any member that answers: the former data must not come back beside it."""
         plan = self.plan
-        for name, url in look.apis.items() if plan["leader"] else ():
+        for name, url in look.apis.items() if plan.leader else ():
             status = self.member.peer(url).get("/patroni")
             system = status.get("database_system_identifier")
-            is_other = plan["system"] and system not in (None, plan["system"])
+            is_other = plan.system and system not in (None, plan.system)
             # Only a run changes the timeline of a paused cluster, or of the same leader.
-            is_ours = look.is_paused or name == plan["leader"]
-            is_later = is_ours and 0 < plan["leader_timeline"] < (status.get("timeline") or 0)
+            is_ours = look.is_paused or name == plan.leader
+            is_later = is_ours and 0 < plan.leader_timeline < (status.get("timeline") or 0)
             require(
-                not is_other and not (is_later and plan["kind"] == "restore"),
+                not is_other and not (is_later and plan.kind == "restore"),
                 f"{name} has the new data, so this is not undone: resume the run",
             )
 
@@ -212,7 +212,7 @@ class Outage(Replacement):
             swap.put_back(self.places)
 
     def _discard_data(self) -> None:
-        stop_server(self.plan["new_bin"], self.data.staged, "immediate", self.plan["patience"])
+        stop_server(self.plan.new_bin, self.data.staged, "immediate", self.plan.patience)
         swap.discard(self.places)
 
     def discard(self) -> None:
@@ -227,12 +227,10 @@ class Outage(Replacement):
     def reidentify(self) -> None:
         """Makes the cluster that of the former data again."""
         look = self._look()
-        if self.plan["system"] and look.system != self.plan["system"]:
+        if self.plan.system and look.system != self.plan.system:
             self._require_no_new_data(look)
-            require(
-                look.leader in ("", self.plan["leader"]), f"{look.leader} leads with the new data"
-            )
-            self._identify(self.plan["system"])
+            require(look.leader in ("", self.plan.leader), f"{look.leader} leads with the new data")
+            self._identify(self.plan.system)
 
     def is_down(self) -> str:
         return str(not has_server(self.data.present)).lower()
@@ -242,15 +240,15 @@ class Outage(Replacement):
         if not self._is_to_run():
             return
         self._start(self.data.present)
-        require(wait_for(self._runs, self.plan["patience"]), "it is not ready: see Patroni's log")
+        require(wait_for(self._runs, self.plan.patience), "it is not ready: see Patroni's log")
 
     def _is_to_run(self) -> bool:
-        if not self.plan["running"] or not os.path.exists(f"{self.data.present}/global"):
+        if not self.plan.running or not os.path.exists(f"{self.data.present}/global"):
             return False
         if not self.is_primary or has_server(self.data.present):
             return True
         leaders = {one["name"] for one in self._listing()["members"] if one["role"] == "leader"}
-        return leaders <= {self.plan["name"]}
+        return leaders <= {self.plan.name}
 
     def revived(self) -> None:
         require(self._runs() or not self._is_to_run(), "PostgreSQL does not serve")

@@ -6,7 +6,7 @@ import re
 import textwrap
 
 from reprise_patroni.access.member import Member
-from reprise_patroni.documents import Json
+from reprise_patroni.replacement.plan import Plan
 
 WIDTH = 72
 MOST_NAMES = 10
@@ -18,12 +18,12 @@ OBJECTS = {
 }
 
 
-def objects(member: Member, plan: Json) -> dict[str, list[str]]:
+def objects(member: Member, plan: Plan) -> dict[str, list[str]]:
     """The names of what does not survive by itself. Patroni creates its members' slots again."""
-    if not plan["running"]:
+    if not plan.running:
         return dict.fromkeys(OBJECTS, [])
     found = {kind: sorted(member.column(query)) for kind, query in OBJECTS.items()}
-    own = {re.sub(r"[-.]", "_", name.lower()) for name in plan["members"]}
+    own = {re.sub(r"[-.]", "_", name.lower()) for name in plan.members}
     found["slots"] = [name for name in found["slots"] if name not in own]
     return found
 
@@ -34,11 +34,11 @@ def naming(sentence: str, names: list[str]) -> str:
     return sentence.format(", ".join(names[:MOST_NAMES] + more)) if names else ""
 
 
-def former_data(plans: dict[str, Json]) -> tuple[str, str]:
+def former_data(plans: dict[str, Plan]) -> tuple[str, str]:
     """What is kept of the replicas' data, and what is lost."""
-    replicas = [host for host, plan in plans.items() if plan["role"] == "replica"]
+    replicas = [host for host, plan in plans.items() if plan.role == "replica"]
     text = naming("the former data on {}", replicas)
-    return (text, "") if all(plan["keeps_copies"] for plan in plans.values()) else ("", text)
+    return (text, "") if all(plan.keeps_copies for plan in plans.values()) else ("", text)
 
 
 def sections(**items: list[str]) -> str:

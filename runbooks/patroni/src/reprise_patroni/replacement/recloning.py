@@ -9,8 +9,6 @@ import json
 import os
 import shlex
 import shutil
-import subprocess
-import sys
 from typing import Any, NamedTuple
 
 from reprise_patroni.access.dcs import dynamic_configuration, leader_name
@@ -190,18 +188,3 @@ class Recloning:
 
     def former(self) -> str:
         return " ".join(one.aside for one in self.places if os.path.exists(one.aside))
-
-
-def main(argv: list[str]) -> None:
-    config, run, command, *arguments = argv
-    status = 0
-    try:
-        recloning = Recloning(Member.from_config(config), run)
-        if result := getattr(recloning, command.replace("-", "_"))(*arguments):
-            sys.stdout.buffer.write(result.encode(errors="surrogateescape") + b"\n")
-    except (Refusal, OSError, ValueError, subprocess.SubprocessError) as error:
-        print(error, file=sys.stderr)
-        status = 1
-    sys.stdout.flush()
-    # The DCS client's threads cannot be stopped, and may crash an orderly exit.
-    os._exit(status)

@@ -13,8 +13,6 @@ from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.base import Replacement
 from reprise_patroni.system import attempt, read, run, tail
 
-LIBRARIES = """SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid = prolang
-    WHERE lanname = 'c' AND p.oid >= 16384"""
 DUMP = """--schema-only --no-tablespaces --no-subscriptions --no-role-passwords --no-password
     --lock-wait-timeout=30s""".split()
 
@@ -34,7 +32,7 @@ class Rehearsal(Replacement):
     def _initdb(self, bin_dir: str, directory: str, options: list[str]) -> None:
         is_shared = os.stat(self.data.present).st_mode & 0o040
         options = [*options, "--auth=reject", *(["--allow-group-access"] if is_shared else [])]
-        run(f"{bin_dir}/initdb", "-D", directory, "-U", self.plan["owner"], *options)
+        run(f"{bin_dir}/initdb", "-D", directory, "-U", self.plan.owner, *options)
 
     def _rehearse(self) -> tuple[float, list[str]]:
         """Upgrades a copy of the schema. Returns the seconds that pg_upgrade took, which do not
@@ -44,16 +42,14 @@ class Rehearsal(Replacement):
         os.makedirs(home, 0o700)
         try:
             login = self.member.environment()
-            run(f"{plan['old_bin']}/pg_dumpall", *DUMP, "--file", schema, env=login)
-            self._initdb(plan["old_bin"], old, [*plan["old_initdb"], "--no-sync"])
-            self._initdb(plan["new_bin"], new, [*plan["initdb"], "--no-sync"])
+            run(f"{plan.old_bin}/pg_dumpall", *DUMP, "--file", schema, env=login)
+            self._initdb(plan.old_bin, old, [*plan.old_initdb, "--no-sync"])
+            self._initdb(plan.new_bin, new, [*plan.initdb, "--no-sync"])
             options = ("--archive_mode=off", "--fsync=off")
-            parameters = self._parameters(plan["old_bin"])
-            with private_server(plan["old_bin"], old, parameters, *options) as socket:
-                login.update(
-                    PGHOST=socket, PGPORT="5432", PGUSER=plan["owner"], PGDATABASE="postgres"
-                )
-                said = attempt(f"{plan['old_bin']}/psql", "-Xqwf", schema, env=login).stderr
+            parameters = self._parameters(plan.old_bin)
+            with private_server(plan.old_bin, old, parameters, *options) as socket:
+                login.update(PGHOST=socket, PGPORT="5432", PGUSER=plan.owner, PGDATABASE="postgres")
+                said = attempt(f"{plan.old_bin}/psql", "-Xqwf", schema, env=login).stderr
             began = time.monotonic()
             self._pg_upgrade(old, new)
             errors = re.findall(r"ERROR: +(.*)", said)
@@ -62,37 +58,21 @@ class Rehearsal(Replacement):
             places.remove(home)
 
     def _try_libraries(self) -> None:
-        """pg_upgrade --check looks at the primary only, and at no extension's scripts."""
-        member, libraries, extensions = self.member, set(), set()
-        for name in member.databases().values():
-            libraries.update(member.column(LIBRARIES, name))
-            extensions.update(member.column("SELECT extname FROM pg_extension", name))
-        new_bin = self.plan["new_bin"]
+        """Those that only work if the server preloads them."""
+        new_bin = self.plan.new_bin
         with private_server(
             new_bin, self.data.staged, self._parameters(new_bin), "--archive_mode=off"
-        ) as home:
-            psql = [
-                f"{new_bin}/psql",
-                "-XAt",
-                "-h",
-                home,
-                "-p",
-                "5432",
-                "-U",
-                self.plan["owner"],
-                "postgres",
-                "-c",
-            ]
-            available = run(*psql, "SELECT name FROM pg_available_extensions").splitlines()
-            missing = sorted(extensions.difference(available))
-            require(
-                not missing, f"install these extensions for the new version: {', '.join(missing)}"
-            )
-            for library in sorted(libraries):
-                run(*psql, "LOAD '{}'".format(library.replace("'", "''")))
+        ):
+            pass
+
+    def _has_socket(self) -> bool:
+        """One that pg_upgrade --check can find. It takes a relative directory for a host's name, and
+        a container beside the member's lacks the socket."""
+        directory = read(f"{self.data.present}/postmaster.pid").split("\n")[4]
+        return self.plan.mounts is None and directory.startswith("/")
 
     def _try_backrest(self) -> None:
-        if not (command := self.plan["backrest"]):
+        if not (command := self.plan.backrest):
             return
         with tempfile.TemporaryDirectory() as trial:
             options = "--stanza=trial --no-config --no-online --log-level-file=off".split()
@@ -104,23 +84,23 @@ class Rehearsal(Replacement):
             done = attempt(command[0], *options, *paths, "stanza-create")
         require(
             done.returncode == 0,
-            f"this pgBackRest can't archive PostgreSQL {self.plan['version']}: update it\n{tail(done.stderr, 3)}",
+            f"this pgBackRest can't archive PostgreSQL {self.plan.version}: update it\n{tail(done.stderr, 3)}",
         )
         # From a container beside the member's, pgBackRest would not find the server's socket.
-        if self.is_primary and self.plan["mounts"] is None:
+        if self.is_primary and self.plan.mounts is None:
             run(*command, "check")
 
     def _pg_upgrade(self, old: str, new: str, *extra: str) -> None:
         plan, environment = self.plan, self.member.environment()
         kept = ("PATH", "HOME", "PGPASSWORD")
         for_old, for_new = (
-            private_options(self._parameters(plan[n])) for n in ("old_bin", "new_bin")
+            private_options(self._parameters(one)) for one in (plan.old_bin, plan.new_bin)
         )
         with for_old as (home, options), for_new as (_, new_options):
             done = attempt(
-                f"{plan['new_bin']}/pg_upgrade",
-                *("--link", "--jobs", JOBS, "-U", plan["owner"]),
-                *("-b", plan["old_bin"], "-B", plan["new_bin"], "-d", old, "-D", new),
+                f"{plan.new_bin}/pg_upgrade",
+                *("--link", "--jobs", JOBS, "-U", plan.owner),
+                *("-b", plan.old_bin, "-B", plan.new_bin, "-d", old, "-D", new),
                 *("-o", " ".join(options), "-O", " ".join([*new_options, "--archive_mode=off"])),
                 *(["-p", environment["PGPORT"], "-P", "50433"] if extra else []),
                 *extra,

@@ -54,16 +54,14 @@ class Source(NamedTuple):
 class Rejoining(Outage):
     def files(self, *programs: str) -> str:
         """The configuration files of patroni or pgbackrest that must change."""
-        return "\n".join(
-            file for one in programs for file in self.plan.get("files", {}).get(one, [])
-        )
+        return "\n".join(file for one in programs for file in self.plan.files.get(one, []))
 
     def origin(self) -> str:
         timeline, history = self._history(self.data.final)
-        return "\n".join([self.plan["name"], self._system(self.data.final), str(timeline), history])
+        return "\n".join([self.plan.name, self._system(self.data.final), str(timeline), history])
 
     def _source(self, origin: Origin) -> Source:
-        seconds = min(ABSENCE_SECONDS, self.plan["patience"])
+        seconds = min(ABSENCE_SECONDS, self.plan.patience)
         leader, source = insist(lambda: self._find_leader(origin), seconds)
         require(
             origin.leads_at(source.login),
@@ -103,9 +101,9 @@ class Rejoining(Outage):
 
     def rejoin(self, origin: str, keep_copies: str, turn: str, primary: str) -> None:
         """`turn` is `first` or `last`. `primary` is `absent` if the run goes on without it."""
-        self.plan["keeps_copies"] = keep_copies == "true"
-        replicas = sorted(set(self.plan["members"]) - {Origin.parse(origin).name})
-        is_last_copy = not self.plan["keeps_copies"] and self.plan["name"] == replicas[-1]
+        self.plan.keeps_copies = keep_copies == "true"
+        replicas = sorted(set(self.plan.members) - {Origin.parse(origin).name})
+        is_last_copy = not self.plan.keeps_copies and self.plan.name == replicas[-1]
         if is_last_copy and turn == "first" and not swap.is_replaced(self.places):
             print("It keeps its former data until the other replicas have the new data.")
             return
@@ -152,19 +150,19 @@ class Rejoining(Outage):
         for one in self.places[1:]:
             mapping = "=".join(path.replace("=", "\\=") for path in (one.final, one.staged))
             options.append(f"--waldir={one.staged}" if one.kind == "wal" else f"-T{mapping}")
-        run(f"{self.plan['new_bin']}/pg_basebackup", *options, "-d", KEEPALIVES, env=source.login)
+        run(f"{self.plan.new_bin}/pg_basebackup", *options, "-d", KEEPALIVES, env=source.login)
         self._make_standby()
 
     def _make_standby(self) -> None:
         """A fresh clone looks like a primary that has crashed. A Patroni that is not paused would
         recover it as one, and so make it diverge."""
         swap.touch(f"{self.data.staged}/standby.signal")
-        new_bin = self.plan["new_bin"]
+        new_bin = self.plan.new_bin
         with private_server(new_bin, self.data.staged, self._parameters(new_bin)):
             pass
 
     def _give_up_former_data(self) -> None:
-        if self.plan["keeps_copies"]:
+        if self.plan.keeps_copies:
             return
         swap.touch(f"{self.data.aside}/{swap.DELETED}")
         for one in self.places:
@@ -181,19 +179,19 @@ class Rejoining(Outage):
                 self._source(origin)
             return False
 
-        require(wait_for(is_back, self.plan["patience"]), "it does not stream: see Patroni's log")
+        require(wait_for(is_back, self.plan.patience), "it does not stream: see Patroni's log")
         self.unpause()
 
     def _take_over(self) -> None:
         """Only new data can win the election."""
-        require(wait_for(self._runs, self.plan["patience"]), "it is not ready: see Patroni's log")
+        require(wait_for(self._runs, self.plan.patience), "it is not ready: see Patroni's log")
         self.unpause()
         is_back = wait_for(lambda: self._leads() or self._follows(), ABSENCE_SECONDS)
         require(is_back, "it has the new data, but neither leads nor streams from a leader")
 
     def tidy(self) -> None:
         """Removes what only the run needed."""
-        places.remove(f"{self.data.final}/{swap.NEW_DATA}{self.plan['run']}")
+        places.remove(f"{self.data.final}/{swap.NEW_DATA}{self.plan.run}")
 
     def resume(self) -> None:
         """For a cluster in which no replica has done it."""
@@ -215,11 +213,11 @@ class Rejoining(Outage):
         member.execute("SELECT txid_current()")
         segment = member.execute("SELECT pg_walfile_name(pg_switch_wal())")
         query = f"SELECT 1 FROM pg_ls_archive_statusdir() WHERE name = '{segment}.ready'"
-        archived = wait_for(lambda: not member.execute(query), self.plan["patience"])
+        archived = wait_for(lambda: not member.execute(query), self.plan.patience)
         require(archived, f"the WAL segment {segment} is not archived: see PostgreSQL's log")
 
     def backup(self) -> str:
-        command = self.plan["backrest"]
+        command = self.plan.backrest
         if not command or backrest.has_repository_host(command):
             return "none was taken: take a full backup now"
         run(*command, "--type=full", "--no-expire-auto", "backup")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import re
 import sys
@@ -59,14 +58,12 @@ class Restore(Rejoining):
         self._survey(Given(*given), is_first == "true")
         plan = self.plan
         require(
-            plan["leader"] or plan["keeps_copies"],
+            plan.leader or plan.keeps_copies,
             "without a leader, any member may have the only copy of the last writes:"
             " do not use keep_copies=false",
         )
-        require(
-            plan["backrest"], "archive_command does not call pgBackRest: give --input stanza=NAME"
-        )
-        plan.update(kind="restore", target="" if target == "latest" else in_utc(moment))
+        require(plan.backrest, "archive_command does not call pgBackRest: give --input stanza=NAME")
+        plan.kind, plan.target = "restore", "" if target == "latest" else in_utc(moment)
         if self.is_primary:
             self._survey_primary(self._choose_backup(moment, int(timeline)))
         else:
@@ -76,11 +73,11 @@ class Restore(Rejoining):
                 backup = self._choose_backup(moment, int(timeline))
             self._choose_places(backup)
             self._check_space_for_clone()
-        return json.dumps(plan)
+        return plan.dump()
 
     def _survey_primary(self, backup: Json) -> None:
         require(
-            self.plan["target"] or not self._is_archiving,
+            self.plan.target or not self._is_archiving,
             "the cluster is running, and `latest` would discard its newest writes: give a time",
         )
         self._choose_places(backup)
@@ -91,16 +88,16 @@ class Restore(Rejoining):
     def describe(self, by_host: str) -> str:
         plan, found = self.plan, question.objects(self.member, self.plan)
         kept, lost = question.former_data(plans_of(by_host))
-        is_foreign = plan["system"] not in (None, plan["backup_system"])
+        is_foreign = plan.system not in (None, plan.backup_system)
         return question.sections(
             Target=[
-                f"{plan['target'] or 'the end of the archive'}, from the backup {plan['backup']}"
-                f" along timeline {plan['follow']}",
+                f"{plan.target or 'the end of the archive'}, from the backup {plan.backup}"
+                f" along timeline {plan.follow}",
                 "the backup is of ANOTHER database than the present one" * is_foreign,
             ],
             Outage=[
-                f"writes stop for one restart of {plan['name']}",
-                "then they wait for the first clone (strict synchronous mode)" * plan["strict"],
+                f"writes stop for one restart of {plan.name}",
+                "then they wait for the first clone (strict synchronous mode)" * plan.strict,
                 "there is no failover until the first replica is cloned",
             ],
             Lost=[
@@ -113,16 +110,16 @@ class Restore(Rejoining):
                 "roles and passwords are those of the target",
                 question.naming("the subscriptions {} miss changes", found["subscriptions"]),
             ],
-            Kept=[f"the present data on {plan['name']}, set aside", kept, "all parameters"],
+            Kept=[f"the present data on {plan.name}, set aside", kept, "all parameters"],
         )
 
     @property
     def _is_archiving(self) -> bool:
         """Whether the database of the backups is the one that runs."""
-        return bool(self.plan["leader"] and self.plan["system"] == self.plan["backup_system"])
+        return bool(self.plan.leader and self.plan.system == self.plan.backup_system)
 
     def _choose_backup(self, moment: float, wanted_timeline: int) -> Json:
-        plan, command = self.plan, self.plan["backrest"]
+        plan, command = self.plan, self.plan.backrest
         stanza = backrest.info(command)
         usable, ends = [], []
         for database in backrest.current_databases(stanza):
@@ -141,40 +138,38 @@ class Restore(Rejoining):
         )
         _, backup, database, timeline = max(usable, key=lambda one: one[0])
         require(
-            database["version"] == str(plan["old_version"]),
-            f"the backup is of PostgreSQL {database['version']}, but Patroni runs {plan['old_version']}",
+            database["version"] == str(plan.old_version),
+            f"the backup is of PostgreSQL {database['version']}, but Patroni runs {plan.old_version}",
         )
-        plan["selection"] = [f"--repo={database['repo-key']}", f"--set={backup['label']}"]
-        plan.update(
-            backup=backup["label"], backup_system=str(database["system-id"]), follow=timeline
-        )
-        details: Json = backrest.info(command, *plan["selection"])["backup"][0]
+        plan.selection = [f"--repo={database['repo-key']}", f"--set={backup['label']}"]
+        plan.backup, plan.follow = backup["label"], timeline
+        plan.backup_system = str(database["system-id"])
+        details: Json = backrest.info(command, *plan.selection)["backup"][0]
         return details
 
     def _choose_places(self, backup: Json) -> None:
         plan = self.plan
         directories = places.present_directories(self.member.postgresql["data_dir"])
-        plan["tablespaces"] = {
+        plan.tablespaces = {
             str(one["oid"]): os.path.normpath(one["destination"])
             for one in backup.get("tablespace") or []
         }
         for link, location in places.links(next(iter(directories))).items():
             # Replaying CREATE TABLESPACE would write into the present tablespace.
             is_known = (
-                link.endswith("/pg_wal")
-                or plan["tablespaces"].get(os.path.basename(link)) == location
+                link.endswith("/pg_wal") or plan.tablespaces.get(os.path.basename(link)) == location
             )
             require(
                 is_known or not self.is_primary,
-                f"the tablespace {location} is newer than the backup {plan.get('backup')},"
+                f"the tablespace {location} is newer than the backup {plan.backup},"
                 " so recovery can't run beside the present data: restore by hand",
             )
         for link in backup.get("link") or []:
             if link["name"] == "pg_wal" and places.is_vacant(next(iter(directories))):
                 directories[link["destination"]] = "wal"
-        directories.update(dict.fromkeys(plan["tablespaces"].values(), "tablespace"))
-        plan["directories"] = list(directories)
-        run_id = plan["run"]
+        directories.update(dict.fromkeys(plan.tablespaces.values(), "tablespace"))
+        plan.directories = list(directories)
+        run_id = plan.run
         self._choose([places.place(kind, path, path, run_id) for path, kind in directories.items()])
 
     def recover(self) -> str:
@@ -188,20 +183,20 @@ class Restore(Rejoining):
                 print(f"{error}; the archive may reach the target all the same", file=sys.stderr)
         self.discard()
         swap.stage(self.places)
-        run(*plan["backrest"], *plan["selection"], *self._restore_options(), "restore")
-        extra = ["--archive_library="] if plan["old_version"] >= 15 else []
-        parameters = self._parameters(plan["new_bin"])
-        with private_server(plan["new_bin"], self.data.staged, parameters, *extra) as home:
+        run(*plan.backrest, *plan.selection, *self._restore_options(), "restore")
+        extra = ["--archive_library="] if plan.old_version >= 15 else []
+        parameters = self._parameters(plan.new_bin)
+        with private_server(plan.new_bin, self.data.staged, parameters, *extra) as home:
             log = read(f"{home}/log")
-            dropped = self._half_dropped(home) if plan["target"] else ""
+            dropped = self._half_dropped(home) if plan.target else ""
         # Before version 13, PostgreSQL starts even if the WAL ends too early.
-        reached = "recovery stopping " in log or not plan["target"]
+        reached = "recovery stopping " in log or not plan.target
         require(reached, f"the archive ends before the target:\n{tail(log, 12)}")
-        control = control_data(plan["new_bin"], self.data.staged)
+        control = control_data(plan.new_bin, self.data.staged)
         require(
-            int(control["Latest checkpoint's TimeLineID"]) > plan["timeline"]
+            int(control["Latest checkpoint's TimeLineID"]) > plan.timeline
             or not self._is_archiving,
-            f"the archive lacks the history of the present timeline {plan['timeline']}: fix archiving",
+            f"the archive lacks the history of the present timeline {plan.timeline}: fix archiving",
         )
         last = re.findall(r"last completed transaction was at log time (.+)", log)
         require(
@@ -222,20 +217,20 @@ class Restore(Rejoining):
     def _restore_options(self) -> list[str]:
         plan = self.plan
         staged = {one.present: one.staged for one in self.places}
-        options = [f"--pg1-path={self.data.staged}", f"--target-timeline={plan['follow']}"]
+        options = [f"--pg1-path={self.data.staged}", f"--target-timeline={plan.follow}"]
         # A link must not lead into the present data.
         options += ["--no-link-all", "--no-delta"]
         options += [f"--link-map=pg_wal={one.staged}" for one in self.places if one.kind == "wal"]
         options += [
-            f"--tablespace-map={oid}={staged[path]}" for oid, path in plan["tablespaces"].items()
+            f"--tablespace-map={oid}={staged[path]}" for oid, path in plan.tablespaces.items()
         ]
-        if plan["target"]:
-            options += ["--type=time", f"--target={plan['target']}", "--target-action=promote"]
+        if plan.target:
+            options += ["--type=time", f"--target={plan.target}", "--target-action=promote"]
         return options
 
     def _absent(self, halted_by_host: str) -> list[str]:
         halted = {line.partition("\t")[2] for line in halted_by_host.splitlines()}
-        return sorted(set(self.plan["members"]) - halted - {self.plan["name"]})
+        return sorted(set(self.plan.members) - halted - {self.plan.name})
 
     def all_halted(self, halted_by_host: str) -> None:
         require(not self._absent(halted_by_host), "a replica was left behind")
@@ -244,7 +239,7 @@ class Restore(Rejoining):
         """A replica that the run has left behind still has the former data, with more WAL than the
         new. Patroni would prefer it in a failover, unless it compares timelines."""
         absent = self._absent(halted_by_host)
-        temporary.change(self.member, self.plan["run"], "check_timeline", True)
+        temporary.change(self.member, self.plan.run, "check_timeline", True)
         return (
             f"{', '.join(absent)} may still have the former data: empty the data directory there"
             " before Patroni starts.\ncheck_timeline is on, and should stay on until then."
@@ -255,9 +250,9 @@ class Restore(Rejoining):
         temporary.restore(self.member, "check_timeline")
 
     def name(self) -> str:
-        return str(self.plan["name"])
+        return str(self.plan.name)
 
     def _put_in_place(self) -> None:
-        if self.is_primary and self.plan["system"] != self.plan["backup_system"]:
-            self._identify(self.plan["backup_system"])
+        if self.is_primary and self.plan.system != self.plan.backup_system:
+            self._identify(self.plan.backup_system)
         super()._put_in_place()

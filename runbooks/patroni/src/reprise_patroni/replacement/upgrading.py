@@ -30,16 +30,16 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
     def _create_cluster(self) -> None:
         swap.stage(self.places)
         wal = [f"--waldir={one.staged}" for one in self.places if one.kind == "wal"]
-        self._initdb(self.plan["new_bin"], self.data.staged, [*wal, *self.plan["initdb"]])
+        self._initdb(self.plan.new_bin, self.data.staged, [*wal, *self.plan.initdb])
 
     def prepare(self) -> str:
         """Creates the new cluster and tries everything on it. The primary returns what it measured."""
         self.discard()
         self._create_cluster()
-        for old, new in self.plan["renamed"].items():
-            if new == self.plan["config_dir"]:
+        for old, new in self.plan.renamed.items():
+            if new == self.plan.config_dir:
                 os.makedirs(new, os.stat(old).st_mode & 0o777, exist_ok=True)
-                carry.copy_configuration(old, new, self.plan["renamed"])
+                carry.copy_configuration(old, new, self.plan.renamed)
         with tempfile.TemporaryDirectory() as trial:
             self._carry_configuration(self.data.present, trial)
         self._try_libraries()
@@ -48,8 +48,7 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             swap.discard(self.places)
             return ""
         self.archives()
-        # It needs the server's socket, which a container beside the member's lacks.
-        if self.plan["mounts"] is None:
+        if self._has_socket():
             self._pg_upgrade(self.data.present, self.data.staged, "--check")
         seconds, errors = self._rehearse()
         write(self._unused_mark, "")
@@ -67,7 +66,7 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             try:
                 self._require_planned_cluster()
             except Refusal:
-                self._identify(self.plan["system"])
+                self._identify(str(self.plan.system))
                 raise
         super()._shut_down()
 
@@ -86,23 +85,23 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
     def _last_checkpoint(self) -> str:
         """The one that the replicas may have. pg_upgrade writes others, and needs a clean shutdown."""
         plan, old = self.plan, self.data.aside
-        file = f"{old}/reprise-checkpoint-{plan['run']}"
-        control = control_data(plan["old_bin"], old)
+        file = f"{old}/reprise-checkpoint-{plan.run}"
+        control = control_data(plan.old_bin, old)
         is_clean = control["Database cluster state"] == "shut down"
         if not os.path.exists(file):
             write(file, control["Latest checkpoint location"] if is_clean else "")
         if not is_clean:
-            with private_server(plan["old_bin"], old, self._parameters(plan["old_bin"])):
+            with private_server(plan.old_bin, old, self._parameters(plan.old_bin)):
                 print("The old version has recovered from a crash.", flush=True)
         return read(file)
 
     def _pack(self, checkpoint: str) -> None:
         plan, new = self.plan, self.data.staged
         file = f"{new}/reprise-handover"
-        segment = control_data(plan["new_bin"], new)["Latest checkpoint's REDO WAL file"]
+        segment = control_data(plan.new_bin, new)["Latest checkpoint's REDO WAL file"]
         facts = {"checkpoint": checkpoint, "segment": segment}
         try:
-            handover.pack(self.data.aside, new, (plan["old_version"], plan["version"]), facts, file)
+            handover.pack(self.data.aside, new, (plan.old_version, plan.version), facts, file)
         except OSError as error:
             places.remove(file)
             print(f"The replicas will be cloned: {error}", file=sys.stderr)
@@ -110,17 +109,17 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
     def _put_in_place(self) -> None:
         super()._put_in_place()
         if os.path.exists(file := f"{self.data.final}/reprise-handover"):
-            places.rename(file, f"{self.data.final}/{handover_file(self.plan['run'])}")
+            places.rename(file, f"{self.data.final}/{handover_file(self.plan.run)}")
 
     def _unlink(self) -> None:
         """Undoes pg_upgrade, which is safe until the new version is started."""
         self._require_unused()
-        stop_server(self.plan["new_bin"], self.data.staged, "immediate", self.plan["patience"])
-        stop_server(self.plan["old_bin"], self.data.aside, "fast", self.plan["patience"])
+        stop_server(self.plan.new_bin, self.data.staged, "immediate", self.plan.patience)
+        stop_server(self.plan.old_bin, self.data.aside, "fast", self.plan.patience)
         control = f"{self.data.aside}/global/pg_control"
         if os.path.exists(f"{control}.old"):
             places.rename(f"{control}.old", control)
-        for directory in self._tablespace_directories(self.plan["version"]):
+        for directory in self._tablespace_directories(self.plan.version):
             places.remove(directory)
 
     def _tablespace_directories(self, version: int) -> list[str]:
@@ -132,13 +131,13 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
     def put_back(self) -> None:
         if self.is_primary:
             self._unlink()
-            places.remove(f"{self.data.aside}/reprise-checkpoint-{self.plan['run']}")
+            places.remove(f"{self.data.aside}/reprise-checkpoint-{self.plan.run}")
         super().put_back()
 
     def discard(self) -> None:
         super().discard()
-        for path in self.plan["renamed"].values():
-            if path == self.plan["config_dir"]:
+        for path in self.plan.renamed.values():
+            if path == self.plan.config_dir:
                 places.remove(path)
 
     def _match_stanza(self, system: str, *options: str) -> None:
@@ -149,7 +148,7 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             if {str(database["system-id"]) for database in databases} != {system}:
                 run(*command, *options, "stanza-upgrade")
 
-        if command := self.plan["backrest"]:
+        if command := self.plan.backrest:
             insist(match, STANZA_SECONDS)
 
     def upgrade_stanza(self) -> None:
@@ -160,12 +159,12 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
     def restore_stanza(self) -> None:
         """After a rollback, makes pgBackRest accept the former data's WAL again."""
         try:
-            if command := self.plan["backrest"]:
+            if command := self.plan.backrest:
                 backrest.info(command)
         except Refusal as error:
             print(f"The stanza can't be checked from this member: {error}", file=sys.stderr)
         else:
-            self._match_stanza(self.plan["system"], "--no-online")
+            self._match_stanza(str(self.plan.system), "--no-online")
 
     def tidy(self) -> None:
         """The first primary may have been lost before it had upgraded the stanza."""
@@ -174,8 +173,6 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             self._match_stanza(self._system(self.data.final))
 
     def _leftovers(self) -> list[str]:
-        inside = self._tablespace_directories(self.plan["old_version"]) if self.is_primary else []
-        renamed = [
-            old for old, new in self.plan["renamed"].items() if new == self.plan["config_dir"]
-        ]
+        inside = self._tablespace_directories(self.plan.old_version) if self.is_primary else []
+        renamed = [old for old, new in self.plan.renamed.items() if new == self.plan.config_dir]
         return [*super()._leftovers(), *inside, *renamed]

@@ -1,8 +1,6 @@
 """What the steps of a switchover, restart or update share. Each subclass is a program.
 
-Arguments: CONFIG SURVEY COMMAND [ARGUMENT...]
-SURVEY has a line "HOST ROLE JSON" for each host, from `identify` at the start of the run.
-The exit status is 1 for a refusal, and 2 if something can't be read.
+Its survey has a line "HOST ROLE JSON" for each host, from `identify` at the start of the run.
 """
 
 from __future__ import annotations
@@ -13,16 +11,13 @@ import json
 import os
 import re
 import shutil
-import signal
 import subprocess
-import sys
 from urllib.parse import urlsplit
 
-from reprise_patroni.access.dcs import ask_dcs
 from reprise_patroni.access.member import Member
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout.topology import Leaderless, Topology
+from reprise_patroni.rollout.topology import Topology
 
 UNREADABLE = (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError)
 INTERRUPTED = """
@@ -43,12 +38,6 @@ def numbered(version: str) -> int:
     return int(match[1]) * 10000 + int(match[2])
 
 
-def with_state_of_dcs(reason: str, config: str) -> str:
-    """Patroni answers from a cache, so it shows a lost quorum only as a leader that steps down."""
-    _, error = ask_dcs(Member.from_config(config).settings, lambda *_: True)
-    return f"the DCS can't be read, so {reason}: {error}" if error else reason
-
-
 class Rollout:
     """Each public method is a command. It runs on one member, and may ask the others."""
 
@@ -58,23 +47,8 @@ class Rollout:
         self.hosts: dict[str, Json] = {host: json.loads(facts) for host, _, facts in rows}
         self.surveyed = {facts["name"]: facts for facts in self.hosts.values() if "name" in facts}
 
-    @classmethod
-    def run(cls, argv: list[str]) -> None:
-        path, survey, command, *arguments = argv
-        # Lets `finally` undo a temporary change.
-        signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-        status = 0
-        try:
-            commands = cls(Member.from_config(path), survey)
-            print(getattr(commands, command)(*arguments) or "", end="", flush=True)
-        except Exception as error:
-            status = 1 if isinstance(error, Refusal) else 2
-            reason = str(error) if status == 1 else f"{type(error).__name__}: {error}"
-            if isinstance(error, Leaderless):
-                reason = with_state_of_dcs(reason, path)
-            print(reason, file=sys.stderr)
-        # The DCS client's threads cannot be stopped, and may crash an orderly exit.
-        os._exit(status)
+        # The cluster as it was last read, for a failure to quote.
+        self.seen = ""
 
     def settled(self) -> None:
         """Replication is as good as at the start of the run."""
@@ -130,7 +104,11 @@ class Rollout:
             url = urlsplit(entry.get("api_url") or "")
             api = self.member.api(url.port or 0)
             statuses[entry["name"]] = api.get("/patroni", url.hostname or "")
-        return Topology(listing, self._get("/config"), statuses)
+        cluster = Topology(listing, self._get("/config"), statuses)
+        for facts in self.surveyed.values():
+            cluster.unrouted.update(facts.get("unrouted", {}))
+        self.seen = cluster.summary()
+        return cluster
 
     def _name(self) -> str:
         reported = lookup(self._get("/patroni"), "patroni.name")
@@ -146,7 +124,11 @@ class Rollout:
         print(method, path, json.dumps(body), flush=True)
         status, text = self.member.api().request(method, path, json.dumps(body))
         if status >= 300 and status != 503:
-            raise Refusal(f"Patroni refused: {text}")
+            raise Refusal(
+                f"Patroni refused: {text}",
+                f"{method} {path} {json.dumps(body)}",
+                f"status {status}",
+            )
         return status, text
 
     def _output(self, *command: str) -> str:

@@ -7,18 +7,22 @@ pause. In case that process dies, a note in the DCS tells the watchers on all me
 from __future__ import annotations
 
 import contextlib
+import copy
 import sys
 import threading
 import time
 import uuid
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from functools import cached_property
 
 from reprise_patroni.access import temporary
-from reprise_patroni.access.pgbouncer import Pooler, Route, Unanswered, poolers
+from reprise_patroni.access.console import Console, at_once
+from reprise_patroni.access.network import split_address
+from reprise_patroni.access.pgbouncer import Pooler, Route, poolers
+from reprise_patroni.access.psql import Unanswered
 from reprise_patroni.documents import lookup
 from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.replacement.question import naming
 from reprise_patroni.rollout import watcher
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.system import attempt, insist, wait_for
@@ -37,12 +41,27 @@ class Overrun(Refusal):
     """The change is done, but the clients were not held until its end."""
 
 
+class Unrouted(Refusal):
+    """Its clients do not reach the leader, so a pause would spare them nothing."""
+
+
 class Pausing(Rollout):
     @cached_property
     def _poolers(self) -> list[Pooler]:
         listed = [facts["pools"] for facts in self.surveyed.values() if "pools" in facts]
         found = [one for pools in listed for one in poolers(pools["listed"], pools["address"])]
-        return list({str(one): one for one in found}.values())
+        return list({str(one): one for one in found if str(one) not in self._beside}.values())
+
+    @cached_property
+    def _beside(self) -> list[str]:
+        """A pause would only hold their clients on a member that no longer leads."""
+        return sorted(
+            {one for f in self.surveyed.values() for one in lookup(f, "pools.beside") or []}
+        )
+
+    @cached_property
+    def _consoles(self) -> dict[Pooler, Console]:
+        return {pooler: Console(pooler, self.member) for pooler in self._poolers}
 
     @cached_property
     def _max_pause(self) -> float:
@@ -55,26 +74,50 @@ class Pausing(Rollout):
 
     def pooling(self) -> str:
         """For the question."""
+        beside = naming(
+            "PgBouncer at {} serves only its own host, and is not paused: its clients must reconnect.",
+            self._beside,
+        )
         if not self._poolers:
-            return ""
+            return beside
         names = ", ".join(map(str, self._poolers))
         text = f"PgBouncer at {names} holds its clients for at most {self._max_pause:.0f} s."
         own = {(m.get("host"), str(m.get("port"))) for m in self._get("/cluster")["members"]}
         routes = {route for pooler in self._poolers for route in self._survey_routes(pooler)[0]}
         if fixed := sorted(str(r) for r in routes if (r.host, r.port) in own):
             text += f" It connects to {fixed[0]} itself: something must point it to a new leader."
-        return text
+        return f"{text} {beside}".strip()
 
     def watch_pools(self, run: str, patience: str) -> None:
-        if self._poolers:
-            seconds = 2 * float(patience) + WATCHER_SPARE
-            limit = self._max_pause + WATCHER_GRACE
-            resumed: dict[str, set[Pooler]] = {}
+        if not self._poolers or watcher.runs(run):
+            return
+        # The watcher takes its sessions with it.
+        own = copy.copy(self)
+        own._consoles = {pooler: Console(pooler, self.member) for pooler in self._poolers}
+        own._each(own._keep_open)
+        resumed: dict[str, set[Pooler]] = {}
 
-            def resume(pause: str) -> None:
-                self._resume(resumed.setdefault(pause, set()))
+        def current() -> str:
+            if not (pause := own._pause_of_run(run)()):
+                own._each(own._keep_open)
+            return pause
 
-            watcher.start(run, self._pause_of_run(run), resume, limit, seconds)
+        def resume(pause: str) -> None:
+            own._resume(resumed.setdefault(pause, set()))
+
+        limit, seconds = self._max_pause + WATCHER_GRACE, 2 * float(patience) + WATCHER_SPARE
+        kept = [one for console in own._consoles.values() for one in console.descriptors]
+        watcher.start(run, current, resume, limit, seconds, kept)
+
+    def _keep_open(self, pooler: Pooler) -> None:
+        """PgBouncer may restart before the pause. One that can't be reached is not paused either."""
+        with contextlib.suppress(Refusal):
+            try:
+                self._consoles[pooler].show("LISTS")
+            except Unanswered:
+                pass
+            except Refusal:
+                self._consoles[pooler].open()
 
     def release_pools(self, run: str) -> None:
         """A member that is down leaves it to the others. A PgBouncer that is lost must not hold up
@@ -103,7 +146,7 @@ class Pausing(Rollout):
         return current
 
     @contextlib.contextmanager
-    def _paused(self, run: str, patience: str) -> Iterator[None]:
+    def _paused(self, run: str, patience: str, is_return: bool = False) -> Iterator[None]:
         """The block must end only once the present primary has stopped, or will not stop."""
         if not self._poolers:
             yield
@@ -116,7 +159,18 @@ class Pausing(Rollout):
             self._each(self._require_fit)
             known = {pooler: self._survey_routes(pooler) for pooler in self._poolers}
         except Refusal as error:
-            raise Refusal(f"{error}. Resume when that is fixed, or start a new run") from None
+            # With auth_query, a PgBouncer that has no route admits nobody to its console.
+            if not (
+                is_return
+                and (
+                    isinstance(error, Unrouted)
+                    or not all(one.processes for one in self._consoles.values())
+                )
+            ):
+                raise Refusal(f"{error}. Resume when that is fixed, or start a new run") from None
+            print(f"The pools are not paused: {error}", flush=True)
+            yield
+            return
         self._checkpoint()
         timer = threading.Timer(self._max_pause, self._give_up)
         try:
@@ -132,7 +186,7 @@ class Pausing(Rollout):
                     time.sleep(0.05)
                 # Its clients need not wait for a slower one. `_resume` reports a failure.
                 with contextlib.suppress(Refusal):
-                    pooler.resume(self.member)
+                    self._consoles[pooler].resume()
 
             try:
                 yield
@@ -153,17 +207,17 @@ class Pausing(Rollout):
         print(f"The pools are resumed after {held:.1f} s.", flush=True)
 
     def _require_fit(self, pooler: Pooler) -> None:
-        pooler.require_pausable(self.member)
-        pooler.require_one_process(self.member)
-        config = {row["key"]: row["value"] for row in pooler.command(self.member, "SHOW CONFIG")}
-        pooler.require_login_while_paused(self.member, config)
-        for name in ("query_wait_timeout", "query_timeout"):
-            require(
-                not 0 < float(config.get(name, 0)) <= self._max_pause,
-                f"PgBouncer at {pooler} would drop waiting clients after its {name}, "
-                f"{config.get(name)} s: max_pause must be shorter",
-            )
-        for pool in pooler.command(self.member, "SHOW POOLS"):
+        console = self._consoles[pooler]
+        console.open()
+        require(not console.is_paused(), f"somebody has paused PgBouncer at {pooler}")
+        for row in console.show("CONFIG"):
+            if row["key"] in ("query_wait_timeout", "query_timeout"):
+                require(
+                    not 0 < float(row["value"]) <= self._max_pause,
+                    f"PgBouncer at {pooler} would drop waiting clients after its {row['key']}, "
+                    f"{row['value']} s: max_pause must be shorter",
+                )
+        for pool in console.show("POOLS"):
             require(
                 pool["pool_mode"] != "session" or pool["sv_active"] == "0",
                 f"PgBouncer at {pooler} can't pause: {pool['database']} has clients in session mode",
@@ -173,7 +227,13 @@ class Pausing(Rollout):
         """Those that lead to the primary, of which there must be one; and those that don't lead to
         this cluster, as far as this member can tell."""
         leading, foreign, reasons = set(), set(), []
-        for route in sorted(pooler.routes(self.member), key=str):
+        console = self._consoles[pooler]
+        rows = (
+            console.show("DATABASES")
+            if console.processes
+            else pooler.command(self.member, "SHOW DATABASES")
+        )
+        for route in sorted(pooler.routes(rows), key=str):
             try:
                 if self._leads(route):
                     leading.add(route)
@@ -182,8 +242,19 @@ class Pausing(Rollout):
                 foreign.add(route)
                 reasons.append(f"{route}: {error}")
         why = "; ".join(reasons[:5]) or "it lists no database"
-        require(leading, f"PgBouncer at {pooler} is not seen to follow the leader ({why})")
+        if not leading:
+            raise Unrouted(f"PgBouncer at {pooler} is not seen to follow the leader ({why})")
         return leading, foreign
+
+    def _is_routed(self) -> bool:
+        """Whether each PgBouncer that still answers reaches the leader."""
+        for pooler in self._poolers:
+            try:
+                self._survey_routes(pooler)
+            except Refusal as error:
+                if isinstance(error, Unrouted):
+                    return False
+        return True
 
     def _leads(self, route: Route) -> bool:
         server = route.server(self.member)
@@ -202,7 +273,28 @@ class Pausing(Rollout):
             return False
 
         with contextlib.suppress(Refusal):
-            return sum(map(holds, pooler.routes(self.member) - foreign)) >= len(leading)
+            console = self._consoles[pooler]
+            # A process lists the fallback `*` only once a client has used it.
+            tables = [routes or leading for routes in console.routes()]
+            good = set(filter(holds, set().union(*tables) - foreign))
+            if len(good) < len(leading) or not all(routes & good for routes in tables):
+                return False
+            # PgBouncer keeps a name's former address for dns_max_ttl.
+            stale = [
+                int(row["ttl"])
+                for row in console.show("DNS_HOSTS")
+                for route in good
+                if route.host == row["hostname"]
+                and row["addrs"]
+                and not any(
+                    holds(Route(split_address(at, 0)[0], route.port, False))
+                    for at in row["addrs"].split(",")
+                )
+            ]
+            if stale and not any(stale):
+                # It rounds the time down.
+                time.sleep(1)
+            return not any(stale)
         return False
 
     def _checkpoint(self) -> None:
@@ -216,7 +308,7 @@ class Pausing(Rollout):
     def _drain(self, pooler: Pooler) -> None:
         seconds = self._max_pause * DRAIN_SHARE
         try:
-            pooler.command(self.member, "PAUSE", seconds)
+            self._consoles[pooler].pause(seconds)
         except Unanswered:
             raise Refusal(
                 f"a transaction through PgBouncer at {pooler} did not end within {seconds:.0f} s, "
@@ -225,7 +317,7 @@ class Pausing(Rollout):
 
     def _give_up(self) -> None:
         with contextlib.suppress(Refusal):
-            self._each(lambda pooler: pooler.resume(self.member))
+            self._each(lambda pooler: self._consoles[pooler].resume())
 
     def _resume(self, resumed: set[Pooler]) -> None:
         """The note stays unless every pool runs. Each is resumed only once: while a lost one is
@@ -233,7 +325,7 @@ class Pausing(Rollout):
 
         def resume(pooler: Pooler) -> None:
             if pooler not in resumed:
-                pooler.resume(self.member)
+                self._consoles[pooler].resume()
                 resumed.add(pooler)
 
         try:
@@ -252,10 +344,4 @@ class Pausing(Rollout):
             print(f"The pools run, but {NOTE} is still noted: {error}", file=sys.stderr)
 
     def _each(self, work: Callable[[Pooler], object]) -> None:
-        """All at once. A failure does not keep the others from their work."""
-        threads = ThreadPoolExecutor(len(self._poolers) or 1)
-        futures = [threads.submit(work, pooler) for pooler in self._poolers]
-        threads.shutdown(wait=False)
-        for error in [future.exception() for future in futures]:
-            if error:
-                raise error
+        at_once(work, self._poolers)

@@ -101,7 +101,3 @@ class Restarting(Pausing):
         members = [member for member in self._read().members if member.name in self.surveyed]
         if names := [member.name for member in members if member.status.get("pending_restart")]:
             raise Refusal(f"a restart is still pending on {', '.join(names)}")
-
-
-def main(argv: list[str]) -> None:
-    Restarting.run(argv)

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 
+from reprise_patroni.access.pgbouncer import poolers
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout.balancers import unrouted
 from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.topology import PRIMARY_FIRST
 
@@ -16,7 +19,14 @@ PENDING = f"""
 
 
 class Survey(Rollout):
-    def identify(self, pgbouncers: str = "", address: str = "", max_pause: str = "0") -> str:
+    def identify(
+        self,
+        pgbouncers: str = "",
+        address: str = "",
+        max_pause: str = "0",
+        haproxy: str = "",
+        pages: str = "",
+    ) -> str:
         cluster = self._read()
         me = cluster.member(self._name())
         if not me.runs:
@@ -39,13 +49,26 @@ class Survey(Rollout):
         )
         if me.leads and is_unexplained:
             facts["pending"] = self._pending()
+        if missing := unrouted(cluster.listing["members"], me.name, haproxy, pages):
+            facts["unrouted"] = missing
         if pgbouncers.strip(", \t\n"):
             facts["pools"] = {
                 "listed": pgbouncers,
                 "address": address,
                 "max_pause": float(max_pause),
+                "beside": self._beside(pgbouncers, address),
             }
         return ("leader " if me.leads else "replica ") + json.dumps(facts)
+
+    def _beside(self, pgbouncers: str, address: str) -> list[str]:
+        """A later step reports a bad entry."""
+        with contextlib.suppress(Refusal):
+            return [
+                str(one)
+                for one in poolers(pgbouncers, address)
+                if one.is_beside_member(self.member)
+            ]
+        return []
 
     def _pending(self) -> Json:
         return section(json.loads(self._output("psql", "-XAtwc", PENDING) or "{}"))
@@ -59,7 +82,3 @@ class Survey(Rollout):
         if len(set(views.values())) > 1:
             raise Refusal(f"the hosts differ in scope, leader or system identifier: {views}")
         return str(next(iter(found.values()))["cluster"][1])
-
-
-def main(argv: list[str]) -> None:
-    Survey.run(argv)

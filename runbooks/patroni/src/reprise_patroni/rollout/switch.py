@@ -9,15 +9,16 @@ from collections.abc import Callable, Iterator
 from typing import TypeVar
 
 from reprise_patroni.access import temporary
-from reprise_patroni.refusal import Refusal
+from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import UNREADABLE
-from reprise_patroni.rollout.pools import Pausing
+from reprise_patroni.rollout.pools import Overrun, Pausing
 from reprise_patroni.rollout.topology import Leaderless
-from reprise_patroni.system import insist
+from reprise_patroni.system import insist, wait_for
 
 T = TypeVar("T")
 COUNT = "synchronous_node_count"
 PATCH_SECONDS = 10
+ROUTE_SECONDS = 20
 
 
 def retry(attempt: Callable[[], T], seconds: float) -> T:
@@ -25,8 +26,8 @@ def retry(attempt: Callable[[], T], seconds: float) -> T:
     while True:
         try:
             return attempt()
-        except (Refusal, *UNREADABLE):
-            if time.monotonic() > deadline:
+        except (Refusal, *UNREADABLE) as error:
+            if isinstance(error, Hopeless) or time.monotonic() > deadline:
                 raise
         time.sleep(1)
 
@@ -65,9 +66,17 @@ class Switching(Pausing):
     def switch_back(self, former: str, max_lag: str, patience: str, run: str = "") -> None:
         leader = retry(lambda: self._read().leader.name, float(patience))
         if leader != former:
-            self.switch(leader, former, max_lag, patience, run)
+            self.switch(leader, former, max_lag, patience, run, is_return=True)
 
-    def switch(self, former: str, wanted: str, max_lag: str, patience: str, run: str = "") -> None:
+    def switch(
+        self,
+        former: str,
+        wanted: str,
+        max_lag: str,
+        patience: str,
+        run: str = "",
+        is_return: bool = False,
+    ) -> None:
         """Patroni refuses unless `former` still leads, so this never switches twice."""
         seconds = float(patience)
         try:
@@ -76,8 +85,21 @@ class Switching(Pausing):
             raise
         except Refusal as error:
             raise Refusal(f"{error}. Resume when that is fixed, or start a new run") from None
+        try:
+            self._hand_over(former, name, patience, run, is_return)
+        except Overrun:
+            if is_return or wait_for(self._is_routed, ROUTE_SECONDS):
+                raise
+            self.switch_back(former, max_lag, patience, run)
+            raise Refusal(
+                f"PgBouncer's clients could not reach {name}, so {former} is the leader again"
+            ) from None
+        self.replaced(former, wanted)
+
+    def _hand_over(self, former: str, name: str, patience: str, run: str, is_return: bool) -> None:
+        seconds = float(patience)
         with self._synchronous(name, seconds, run):
-            with self._paused(run, patience):
+            with self._paused(run, patience, is_return):
                 status, text = self._change(
                     "POST", "/switchover", {"leader": former, "candidate": name}
                 )
@@ -86,7 +108,6 @@ class Switching(Pausing):
                 if "unknown" in text:
                     retry(lambda: self.replaced(former, ""), seconds)
             retry(lambda: self.replaced(former, ""), seconds if status == 200 else min(seconds, 30))
-        self.replaced(former, wanted)
 
     @contextlib.contextmanager
     def _synchronous(self, name: str, seconds: float, run: str) -> Iterator[None]:
@@ -116,7 +137,3 @@ class Switching(Pausing):
         if "error" not in self.member.get("/patroni"):
             if COUNT in temporary.notes(self._get("/config")):
                 raise Refusal(f"{COUNT} is still raised")
-
-
-def main(argv: list[str]) -> None:
-    Switching.run(argv)

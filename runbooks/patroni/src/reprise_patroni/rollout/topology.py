@@ -60,6 +60,8 @@ class Topology:
         self.listing, self.config = listing, config
         self.members = [Node(entry, statuses[entry["name"]]) for entry in listing["members"]]
         self.replicas = [member for member in self.members if not member.leads]
+        # For each member to which the clients have no route, the balancer that lacks it.
+        self.unrouted: dict[str, str] = {}
         self.is_paused = bool(listing.get("pause"))
         self.is_standby = any(entry.get("role") == "standby_leader" for entry in listing["members"])
         mode = None if self.is_standby else config.get("synchronous_mode")
@@ -69,6 +71,13 @@ class Topology:
             if member.leads
         )
         self.is_synchronous = self.has_quorum_commit or is_on(mode)
+
+    def summary(self) -> str:
+        entries = zip(self.members, self.listing["members"])
+        return "; ".join(
+            f"{m.name}: {entry.get('role')}, {m.status.get('replication_state') or m.state}"
+            for m, entry in entries
+        )
 
     def member(self, name: str) -> Node:
         for member in self.members:
@@ -117,6 +126,8 @@ class Topology:
         """The reason, if its configuration rules the member out."""
         if member.tags.get("nofailover", member.priority <= 0):
             return "has the tag nofailover, or a failover_priority of 0"
+        if balancer := self.unrouted.get(member.name):
+            return f"is not a server of {balancer}, so clients would not reach it"
         if self.is_synchronous and not self.can_be_synchronous(member):
             return "can't become a synchronous standby"
         return ""

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import json
+import os
+
+from reprise_patroni.postgres.needs import Needs
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import Rollout, dotted, numbered
 
@@ -14,6 +18,12 @@ class Versions(Rollout):
 
     def installed(self, version: str) -> None:
         self._require_target(self._installed(), version)
+
+    def needs(self) -> str:
+        return json.dumps(Needs.of(self.member))
+
+    def provides(self, needs: str) -> None:
+        Needs(*json.loads(needs)).require_same(os.path.dirname(self.server_program()))
 
     def all_run(self, version: str) -> str:
         """The new version, if every member runs it."""
@@ -41,7 +51,3 @@ class Versions(Rollout):
             raise Refusal(f"found {dotted(found)}: nothing newer was installed")
         elif found < max(before):
             raise Refusal(f"found {dotted(found)}, but another member runs {dotted(max(before))}")
-
-
-def main(argv: list[str]) -> None:
-    Versions.run(argv)

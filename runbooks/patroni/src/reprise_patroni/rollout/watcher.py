@@ -8,7 +8,7 @@ import os
 import socket
 import struct
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from reprise_patroni.system import read
 
@@ -21,9 +21,15 @@ def address(run: str) -> str:
 
 
 def start(
-    run: str, pause: Callable[[], str], resume: Callable[[str], None], limit: float, lifetime: float
+    run: str,
+    pause: Callable[[], str],
+    resume: Callable[[str], None],
+    limit: float,
+    lifetime: float,
+    kept: Sequence[int] = (),
 ) -> None:
-    """`pause` identifies the pause that is noted now, if any. Does nothing if the watcher runs."""
+    """`pause` identifies the pause that is noted now, if any. The descriptors in `kept` stay open.
+    Does nothing if the watcher runs."""
     with socket.socket(socket.AF_UNIX) as listener:
         try:
             listener.bind(address(run))
@@ -35,7 +41,7 @@ def start(
         listener.settimeout(INTERVAL)
         if os.fork() == 0:
             try:
-                detach(listener.fileno())
+                detach([listener.fileno(), *kept])
                 watch(lambda: is_stopped(listener), pause, resume, limit, lifetime)
             finally:
                 os._exit(0)
@@ -45,13 +51,13 @@ def runs(run: str) -> bool:
     return f" @{address(run)[1:]}\n" in read("/proc/net/unix")
 
 
-def detach(kept: int) -> None:
+def detach(kept: list[int]) -> None:
     os.setsid()
     nothing = os.open(os.devnull, os.O_RDWR)
     for stream in range(3):
         os.dup2(nothing, stream)
-    os.closerange(3, kept)
-    os.closerange(kept + 1, 1024)
+    for descriptor in set(range(3, 1024)).difference(kept):
+        os.closerange(descriptor, descriptor + 1)
 
 
 def is_stopped(listener: socket.socket) -> bool:

@@ -1,6 +1,6 @@
 """Verifies the latest backup beside this member. It only reads from the cluster and the repository.
 
-The arguments are those of rollout/base.py, with an empty SURVEY.
+Its survey is empty.
 """
 
 from __future__ import annotations
@@ -110,10 +110,11 @@ class Verification(Rollout):
             with trial.recovered(segments, timeline, end) as last:
                 times.append(time.monotonic())
                 databases, tables = trial.count()
-                if not trial.has_checksums:
-                    trial.read_rows()
                 if query and (answer := trial.ask(query, database)) != "t":
-                    raise Refusal(f"on the recovered data, the query returns {answer[:200]!r}")
+                    raise Refusal(
+                        f"on the recovered data, the query returns {answer[:200]!r}", query
+                    )
+                reading = trial.read()
             if has_checksums := trial.has_checksums:
                 trial.verify_checksums()
             times.append(time.monotonic())
@@ -127,11 +128,11 @@ class Verification(Rollout):
             Took=["{} to restore, {} to recover, {} to check".format(*took)],
             Checked=[
                 f"{databases} databases with {tables} tables",
-                "every page's checksum"
-                if has_checksums
-                else "every row, as there are no checksums",
+                *reading.checked(),
+                "every page's checksum" * has_checksums,
                 "your query" * bool(query),
             ],
+            Skipped=reading.unchecked(has_checksums),
         )
 
     def discard(self, directory: str) -> None:
@@ -139,7 +140,3 @@ class Verification(Rollout):
         if os.path.exists(path := self._scratch(directory)):
             with scratch.claimed(path):
                 pass
-
-
-def main(argv: list[str]) -> None:
-    Verification.run(argv)

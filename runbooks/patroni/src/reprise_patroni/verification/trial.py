@@ -15,6 +15,7 @@ from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.base import RECENT_PARAMETERS
 from reprise_patroni.system import attempt, read, run, tail
 from reprise_patroni.verification.archive import Backup, Segments
+from reprise_patroni.verification.relations import Reading
 
 WAL_ROOM = 256 << 20
 # pgBackRest's configuration may map files to the member's own places, or select databases.
@@ -22,7 +23,8 @@ RESETS = ("link-map", "tablespace-map", "db-include", "db-exclude", "recovery-op
 # The command line wins over the backup's postgresql.auto.conf. Nothing here may write to the archive
 # or beside the scratch directory, or take the member's memory.
 CONFINED = """archive_mode=off archive_cleanup_command= recovery_end_command= external_pid_file=
-    shared_buffers=128MB huge_pages=off autovacuum=off wal_keep_size=0"""
+    shared_buffers=128MB huge_pages=off autovacuum=off wal_keep_size=0
+    zero_damaged_pages=off ignore_checksum_failure=off"""
 # An interrupted DROP DATABASE leaves the limit -2, and a database that accepts no login.
 DATABASES = """SELECT json_agg(datname ORDER BY datname) FROM pg_database
     WHERE datallowconn AND datconnlimit <> -2"""
@@ -112,11 +114,11 @@ class Trial:
     def has_checksums(self) -> bool:
         return control_data(self.bin_dir, self.data)["Data page checksum version"] != "0"
 
-    def read_rows(self) -> None:
-        done = attempt(
-            f"{self.bin_dir}/pg_dumpall", "-w", "--no-sync", f"-f{os.devnull}", env=self._login("")
-        )
-        require(done.returncode == 0, f"the recovered data is DAMAGED:\n{tail(done.stderr, 6)}")
+    def read(self) -> Reading:
+        reading = Reading()
+        for name in json.loads(self.ask(DATABASES)):
+            reading.add(f"{self.bin_dir}/psql", self._login(name), self.scratch)
+        return reading
 
     def verify_checksums(self) -> None:
         """The server must be down."""

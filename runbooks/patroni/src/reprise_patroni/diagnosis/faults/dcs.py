@@ -13,6 +13,8 @@ RULES = Rules()
 rule = RULES.add
 # The first pattern that matches the client's error decides.
 ERRORS = {
+    # Patroni itself can't start, which says nothing about the DCS.
+    "patroni": "psycopg",
     "driver": "Can not find suitable configuration|No module named",
     "api": "/v2.*404",
     "login": r"(?i)authentication failed|(?<!] )permission ?denied|user name is empty|ACL not found"

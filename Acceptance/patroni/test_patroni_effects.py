@@ -1,0 +1,164 @@
+"""Everyday mishaps during the procedures, judged by what the cluster does afterwards."""
+
+import json
+import subprocess
+
+import pytest
+from lab_cluster import eventually
+from pools import VARIANT, Bench, assert_released
+from procedures import verify_backup
+
+pytestmark = pytest.mark.soak
+TRUST, THEIRS = "host all postgres 192.0.2.0/24 trust", "host shop app 198.51.100.0/24 reject"
+HAPROXY = "/etc/haproxy/haproxy.cfg"
+
+
+def said(text):
+    print(text)
+    return " ".join(text.split())
+
+
+def rules(cluster):
+    return json.loads(cluster.rest("pg1", "/config"))["postgresql"]["pg_hba"]
+
+
+def test_a_typo_stops_neither_commits_nor_archiving(cluster):
+    with cluster.running({}):
+        text = cluster.start("configure", status=1, set="synchronous_standby_names=pg_2")
+        assert "every commit would hang" in said(text)
+        assert "reprise run" in text and "reprise resume" not in text and '"$members"' not in text
+        for change, reason in {
+            "archive_command='pgbackrest --stanza=mian archive-push %p'": "archiving worked before",
+            "default_transaction_read_only=on": "commits worked before",
+        }.items():
+            text = said(cluster.start("configure", status=1, set=change))
+            assert reason in text and "its changes were rolled back" in text
+            cluster.assert_serves("pg1")
+        for number in range(3):
+            cluster.sql("pg1", f"SELECT pg_create_physical_replication_slot('own{number}')")
+            cluster.configure(slots={f"own{number}": {"type": "physical"}})
+        eventually(lambda: cluster.sql("pg1", "SELECT count(*) FROM pg_replication_slots") == "5")
+        cluster.refuses("would be 4, but 5 are in use", "configure", set="max_replication_slots=4")
+        cluster.start("configure", set="default_transaction_read_only=on", may_stop="commits")
+        assert cluster.sql("pg1", "SHOW transaction_read_only") == "on"
+
+
+def test_a_colleague_edits_the_configuration_too(cluster):
+    login = ("psql", "-XAtw", "-hpg1", "-Upostgres", "-cSELECT 1")
+    with cluster.running({}):
+        before = rules(cluster)
+        said(cluster.start("configure", add_hba=TRUST, set="work_mem=8MB"))
+        assert cluster.on("pg2", *login) == "1"
+        cluster.configure(
+            postgresql={"pg_hba": [*rules(cluster), THEIRS], "parameters": {"work_mem": "9MB"}}
+        )
+        done = cluster.reprise("rollback", "configure", "--yes", status=None)
+        text = said(done.stdout + done.stderr)
+        assert "partly rolled back" in text and "work_mem stays" in text
+        assert rules(cluster) == [*before, THEIRS]
+        cluster.on("pg2", *login, status=2)
+
+        started = cluster.each("postmaster_start_time")
+        command = cluster.command(
+            *cluster.arguments("configure", {"set": "max_connections=120"}), "--json"
+        )
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as engine:
+            events = map(json.loads, engine.stdout)
+            assert any(e.get("task", {}).get("step") == "apply/change/serving" for e in events)
+            cluster.configure(postgresql={"parameters": {"max_connections": 150}})
+            engine.communicate(timeout=300)
+        assert engine.returncode == 1
+        assert "somebody has changed max_connections" in said(
+            cluster.reprise("show", "configure", status=None).stdout
+        )
+        assert cluster.each("postmaster_start_time") == started
+
+
+def test_the_leader_stays_where_clients_reach_it(cluster):
+    with cluster.running(VARIANT):
+        statistics = "$a listen stats\\n  mode http\\n  bind :7000\\n  stats uri /"
+        cluster.on("pg3", "sed", "-i", "-e", "/server pg2/d", "-e", statistics, HAPROXY)
+        cluster.on("pg3", "systemctl", "restart", "haproxy")
+        cluster.refuses(
+            "pg2 is not a server of HAProxy's primary on pg3", "switchover", candidate="pg2"
+        )
+        cluster.list_in_inventory("pg1", "pg2")
+        # Nothing tells this run about the HAProxy.
+        text = said(
+            cluster.start(
+                "switchover", status=1, candidate="pg2", pgbouncers="pg3", max_pause="10s"
+            )
+        )
+        assert "so pg1 is the leader again" in text
+        assert cluster.leader() == "pg1"
+        with Bench(cluster, ["pg3"]) as bench:
+            cluster.start("switchover", haproxies="http://pg3:7000", pgbouncers="pg3")
+            assert cluster.leader() == "pg3"
+            bench.wait()
+        assert_released(cluster)
+
+
+def test_a_leader_that_can_not_archive_hands_back(cluster):
+    with cluster.running({}):
+        cluster.on("pg3", "sed", "-i", "s/^.main./[other]/", "/etc/pgbackrest.conf")
+        assert "archiving worked before" in said(
+            cluster.start("switchover", status=1, candidate="pg3")
+        )
+        assert cluster.leader() == "pg1"
+        cluster.assert_serves("pg1")
+
+
+def test_a_new_member_needs_what_the_catalogs_use(cluster):
+    library = "/usr/lib/postgresql/15/lib/hstore.so"
+    with cluster.running({"LAB_SPARES": "1"}):
+        cluster.list_in_inventory(*cluster.all_hosts)
+        cluster.sql("pg1", "CREATE EXTENSION hstore")
+        cluster.on("pg4", "mv", library, "/root/away")
+        cluster.refuses("uses the library $libdir/hstore", "add-member", member="pg4")
+        cluster.on("pg4", "mv", "/root/away", library)
+        for host in cluster.hosts:
+            cluster.on(host, "install", "-d", "-opostgres", "/srv/fast")
+        cluster.sql("pg1", "CREATE TABLESPACE fast LOCATION '/srv/fast'")
+        cluster.on("pg4", "tee", "/etc/fstab", input="tmpfs /srv/fast tmpfs noauto 0 0\n")
+        cluster.refuses(
+            "/srv/fast is in /etc/fstab, but is not mounted", "add-member", member="pg4"
+        )
+        cluster.sql("pg1", "DROP TABLESPACE fast")
+        unreadable = "/var/lib/postgresql/15/main/notes"
+        cluster.on("pg1", "install", "-m600", "/dev/null", unreadable)
+        text = said(cluster.start("add-member", status=1, member="pg4", patience="5m"))
+        assert "the clone keeps failing" in text and "Permission denied" in text
+
+
+def test_without_the_root_role_no_member_is_stopped(cluster):
+    script = """etcdctl user add root:lab; etcdctl user grant-role root root; etcdctl user add patroni:lab
+        etcdctl role add own; etcdctl role grant-permission own --prefix readwrite /service/
+        etcdctl user grant-role patroni own; etcdctl auth enable"""
+    with cluster.running({}):
+        for host in cluster.hosts:
+            cluster.edit(host, "s/^etcd3:/&\\n  username: patroni\\n  password: lab/")
+        cluster.on("pg1", "sh", "-ec", script)
+        for host in cluster.hosts:
+            cluster.on(host, "systemctl", "restart", "patroni")
+        leaver = max(set(cluster.hosts) - {cluster.leader()})
+        cluster.refuses("lacks the root role", "remove-member", member=leaver)
+
+
+def test_a_backup_has_all_that_its_catalog_lists(cluster):
+    with cluster.running({}):
+        procedure = verify_backup.Procedure(cluster)
+        procedure.prepare()
+        procedure.sql("CREATE MATERIALIZED VIEW totals AS SELECT generate_series(1, 999) n")
+        procedure.sql("CREATE INDEX sums ON totals (n); CHECKPOINT")
+        # Each page that is left has the right checksum.
+        for name, damage, words in (
+            ("sums", "truncate -s 16k", "bt_index_check"),
+            ("totals", "rm", "totals is missing"),
+        ):
+            file = "/var/lib/postgresql/15/main/" + procedure.sql(
+                f"SELECT pg_relation_filepath('{name}')"
+            )
+            cluster.on("pg1", *damage.split(), file)
+            procedure.backrest("--type=full", "backup")
+            text = said(cluster.start("verify-backup", status=1))
+            assert "DAMAGED" in text and words in text and "reprise rollback" not in text

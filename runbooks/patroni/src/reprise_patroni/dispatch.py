@@ -1,0 +1,77 @@
+"""Runs one command of commands.py.
+
+Arguments: PROGRAM CONFIG CONTEXT COMMAND [ARGUMENT...]. CONTEXT is the run's survey, plan or id.
+The exit status is 1 for a refusal, 2 if something can't be read, and 3 if waiting is pointless.
+"""
+
+from __future__ import annotations
+
+import importlib
+import json
+import os
+import signal
+import sys
+from typing import Any
+
+from reprise_patroni.access.dcs import ask_dcs
+from reprise_patroni.access.member import Member
+from reprise_patroni.commands import CLUSTER, PROGRAMS
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout.topology import Leaderless
+
+LONGEST_QUOTE = 400
+
+
+def main(argv: list[str]) -> None:
+    # Lets `finally` undo a temporary change.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    status = execute(*argv)
+    sys.stdout.flush()
+    # The DCS client's threads cannot be stopped, and may crash an orderly exit.
+    os._exit(status)
+
+
+def execute(name: str, config: str, context: str, command: str, *arguments: str) -> int:
+    if name == "replace":
+        # A survey has only the kind of the plan that it is to make.
+        name, context = (
+            (context, "") if context in PROGRAMS else (json.loads(context)["kind"], context)
+        )
+    program, command = PROGRAMS[name], command.replace("-", "_")
+    if (call := program.call_of(command)) is None:
+        print(f"{name} has no command {command}", file=sys.stderr)
+        return 2
+    commands: Any = None
+    try:
+        module = importlib.import_module(f"{__package__}.{program.module}")
+        commands = getattr(module, program.name)(Member.from_config(config), context)
+        result = getattr(commands, command)(*arguments) or ""
+        sys.stdout.flush()
+        sys.stdout.buffer.write(result.encode(errors="surrogateescape"))
+    except Refusal as error:
+        reason = (
+            with_state_of_dcs(str(error), commands.member)
+            if isinstance(error, Leaderless)
+            else str(error)
+        )
+        seen = getattr(commands, "seen", "") if call == CLUSTER else ""
+        explain(reason, *((error.asked, error.answer) if error.asked else (call, seen)))
+        return error.status
+    except Exception as error:
+        explain(f"{type(error).__name__}: {error}", call, "")
+        return 2
+    return 0
+
+
+def explain(reason: str, asked: str, answer: str) -> None:
+    """Reprise shows the labelled lines in place of the step's code."""
+    print(reason, file=sys.stderr)
+    for label, text in (("asked", asked), ("answer", answer)):
+        if text:
+            print(f"{label}:", " ".join(text.split())[:LONGEST_QUOTE], file=sys.stderr)
+
+
+def with_state_of_dcs(reason: str, member: Member) -> str:
+    """Patroni answers from a cache, so it shows a lost quorum only as a leader that steps down."""
+    _, error = ask_dcs(member.settings, lambda *_: True)
+    return f"the DCS can't be read, so {reason}: {error}" if error else reason

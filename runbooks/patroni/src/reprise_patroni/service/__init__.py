@@ -1,0 +1,1 @@
+"""What the cluster does for its clients, before and after a procedure."""

@@ -1,0 +1,109 @@
+"""What worked before a procedure must work after it.
+
+Each member probes its own share: the leader commits and archives, a replica streams. The list of
+what worked is for the whole cluster, so it still applies after a change of leader.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Callable, Iterator
+from functools import partial
+
+from reprise_patroni.access.member import Member
+from reprise_patroni.access.network import connection_error
+from reprise_patroni.access.pgbouncer import poolers
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout.base import UNREADABLE, Rollout
+from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.service import probes
+from reprise_patroni.system import insist
+
+SEPARATOR = "; "
+CONSUMER = "replication to the consumer "
+SETTLING_SECONDS = 20
+
+Probe = tuple[str, Callable[[], None]]
+
+
+def plain(name: str) -> str:
+    return re.sub(r"[^\w.:-]", "_", name, flags=re.ASCII) or "unnamed"
+
+
+class Service(Rollout):
+    def __init__(self, member: Member, context: str) -> None:
+        """The context has a line each for the host's address and may_stop, and then its PgBouncers."""
+        super().__init__(member, "")
+        self.address, waived, self.listed = context.split("\n", 2)
+        self.waived = set(waived.replace(",", " ").split())
+
+    def working(self) -> str:
+        cluster, found = self._read(), ["PostgreSQL"]
+        for label, probe in self._probes(cluster):
+            with contextlib.suppress(Refusal):
+                probe()
+                found.append(label)
+        others = set(self.member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
+        return SEPARATOR.join(found + [CONSUMER + plain(name) for name in sorted(others)])
+
+    def kept(self, worked: str) -> None:
+        cluster, wanted = self._read(), self._wanted(worked)
+        if cluster.leader.name == self._name():
+            present = {CONSUMER + plain(name) for one in cluster.members for name in one.senders}
+            for label in sorted(one for one in wanted - present if one.startswith(CONSUMER)):
+                raise Refusal(
+                    f"{label} worked before this run, and it is no longer connected",
+                    "SELECT application_name FROM pg_stat_replication, on each member",
+                    ", ".join(name for one in cluster.members for name in one.senders) or "no row",
+                )
+        self._require(cluster, wanted)
+
+    def lost(self, worked: str) -> str:
+        """What this member, as the new leader, does not do for clients. `kept` reports the rest."""
+        with contextlib.suppress(Refusal, *UNREADABLE):
+            cluster = self._read()
+            if cluster.leader.name == self._name():
+                try:
+                    insist(lambda: self._require(cluster, self._wanted(worked)), SETTLING_SECONDS)
+                except Refusal as error:
+                    return " ".join(str(error).split())
+        return ""
+
+    def _wanted(self, worked: str) -> set[str]:
+        """`worked` has lines HOST<tab>LABELS."""
+        lists = (line.partition("\t")[2] for line in worked.splitlines())
+        labels = SEPARATOR.join(lists).split(SEPARATOR)
+        return {label for label in labels if label and label.split()[-1] not in self.waived}
+
+    def _require(self, cluster: Topology, wanted: set[str]) -> None:
+        for label, probe in self._probes(cluster):
+            try:
+                if label in wanted:
+                    probe()
+            except Refusal as error:
+                reason = f"{label} worked before this run, but now: {error}"
+                raise Refusal(reason, error.asked, error.answer) from None
+
+    def _probes(self, cluster: Topology) -> Iterator[Probe]:
+        member, me = self.member, cluster.member(self._name())
+        writes = me.leads and not cluster.is_standby
+        if writes:
+            yield "commits", partial(probes.commit, member)
+        # After a restart, a delayed replica streams only once the delay has passed.
+        elif member.execute("SHOW recovery_min_apply_delay") == "0":
+            yield f"replication to {plain(me.name)}", partial(probes.stream, member)
+        for pooler in poolers(self.listed, self.address):
+            # A host that is gone is none of the run's doing.
+            if connection_error(pooler.host, pooler.port) in ("", "Connection refused"):
+                yield (
+                    f"queries through {pooler}",
+                    partial(probes.query_through, member, pooler, False),
+                )
+                if not pooler.is_beside_member(member):
+                    yield (
+                        f"writes through {pooler}",
+                        partial(probes.query_through, member, pooler, True),
+                    )
+        if writes and member.execute("SHOW archive_mode") != "off":
+            yield "archiving", partial(probes.archive, member)

@@ -1,0 +1,87 @@
+"""Each probe does what a client would do, and raises a Refusal unless that works."""
+
+from __future__ import annotations
+
+import contextlib
+import uuid
+
+from reprise_patroni.access.member import Member
+from reprise_patroni.access.pgbouncer import Pooler
+from reprise_patroni.access.psql import Unanswered, ask
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.system import wait_for
+
+COMMIT_SECONDS = 10
+ARCHIVE_SECONDS = 20
+MOST_DATABASES = 5
+# A commit waits for a standby only if it has written WAL. This leaves nothing, and fires no trigger.
+WRITE = "SELECT lo_unlink(lo_create(0)), current_setting('transaction_read_only') AS read_only"
+ARCHIVER = """SELECT archived_count, failed_count,
+    (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$') AS waiting FROM pg_stat_archiver"""
+RECOVERS = "SELECT pg_is_in_recovery() AS recovers"
+# Backups and the first copy of a subscribed table end by themselves.
+CONSUMERS = r"""SELECT DISTINCT application_name FROM pg_stat_replication WHERE state = 'streaming'
+    AND application_name !~ '^pg_basebackup$|_sync_\d' AND NOT EXISTS (
+      SELECT FROM pg_replication_slots WHERE active_pid = pid AND temporary) ORDER BY 1 LIMIT 50"""
+
+
+def commit(member: Member) -> None:
+    name = f"reprise-{uuid.uuid4().hex}"
+    try:
+        rows = ask({**member.login(), "PGAPPNAME": name}, WRITE, COMMIT_SECONDS)
+    except Unanswered:
+        member.execute(
+            f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '{name}'"
+        )
+        raise
+    if rows[0]["read_only"] == "on":
+        raise Refusal("the server is read-only", "SHOW transaction_read_only", "on")
+
+
+def archive(member: Member) -> None:
+    """The archiver finishes a further segment. With a backlog, none is added."""
+    states = member.rows(ARCHIVER)
+    if not states[0]["waiting"]:
+        member.execute("SELECT txid_current()")
+        member.execute("SELECT pg_switch_wal()")
+
+    def growth(counter: str) -> int:
+        return int(states[-1][counter] - states[0][counter])
+
+    def is_decided() -> bool:
+        states.extend(member.rows(ARCHIVER))
+        # PostgreSQL tries three times, and then waits for a minute.
+        return bool(
+            growth("archived_count") or not states[-1]["waiting"] or growth("failed_count") > 2
+        )
+
+    wait_for(is_decided, ARCHIVE_SECONDS)
+    if states[-1]["waiting"] and not growth("archived_count"):
+        answer = ", ".join(f"{name} = {value}" for name, value in states[-1].items())
+        raise Refusal("no WAL segment gets archived: see PostgreSQL's log", ARCHIVER, answer)
+
+
+def stream(member: Member) -> None:
+    if not member.streams():
+        raise Refusal("it does not stream", "SELECT status FROM pg_stat_wal_receiver")
+
+
+def query_through(member: Member, pooler: Pooler, needs_primary: bool) -> None:
+    """One of its databases answers."""
+    login = {**member.login(), "PGHOST": pooler.host, "PGPORT": str(pooler.port)}
+    listed = []
+    with contextlib.suppress(Refusal):
+        listed = [row["name"] for row in pooler.command(member, "SHOW DATABASES")]
+    names = [one for one in dict.fromkeys([login["PGDATABASE"], *listed]) if one != "pgbouncer"]
+    errors = []
+    for name in names[:MOST_DATABASES]:
+        try:
+            if (
+                ask({**login, "PGDATABASE": name}, RECOVERS)[0]["recovers"] == "f"
+                or not needs_primary
+            ):
+                return
+            errors.append(Refusal("it leads to a replica", RECOVERS, "t"))
+        except Refusal as error:
+            errors.append(error)
+    raise errors[0]

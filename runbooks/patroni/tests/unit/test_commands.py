@@ -1,0 +1,38 @@
+"""The table of commands agrees with the classes, and with the runbooks that call them."""
+
+import importlib
+import re
+from pathlib import Path
+
+import pytest
+
+from reprise_patroni.commands import PROGRAMS
+
+HOME = Path(__file__).resolve().parents[2]
+
+
+@pytest.mark.parametrize("program", PROGRAMS.values(), ids=list(PROGRAMS))
+def test_each_command_is_a_method(program):
+    kind = getattr(importlib.import_module("reprise_patroni." + program.module), program.name)
+    assert not {name for _, names in program.calls for name in names.split()} - set(dir(kind))
+
+
+def test_each_call_is_in_the_table():
+    calls = []
+    for file in [*HOME.rglob("*.runbook"), *HOME.glob("lib/*.sh")]:
+        text = file.read_text()
+        own = re.findall(r"rollout_program=(\w+)", text) or ["add", "remove"]
+        calls += [
+            (own, one)
+            for one in re.findall(r'(?:rollout|roll|with_installation) "[$\w]*" (\w+)', text)
+        ]
+        calls += [
+            (["upgrade", "restore"], one)
+            for one in re.findall(r'replacement "\$\w+" ([\w-]+)', text)
+        ]
+    assert len(calls) > 100
+    for names, command in calls:
+        assert any(PROGRAMS[name].call_of(command.replace("-", "_")) for name in names), (
+            names,
+            command,
+        )
