@@ -103,7 +103,7 @@ def test_one_beside_each_member_in_session_mode(cluster):
         ]
         cluster.configure(postgresql={"pg_hba": rules})
         start(cluster, cluster.hosts, "host=/run/postgresql port=5432", mode="session")
-        text = cluster.start("switchover", pgbouncers="pg1,pg2,pg3", candidate="pg2")
-        assert "its clients must reconnect" in " ".join(text.split()), text
+        cluster.start("switchover", pgbouncers="pg1,pg2,pg3", candidate="pg2")
+        assert "its clients must reconnect" in str(cluster.events("switchover"))
         assert query("pg2", "SELECT pg_is_in_recovery()") == "f"
         assert_released(cluster, cluster.hosts)

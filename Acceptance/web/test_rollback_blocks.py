@@ -4,6 +4,7 @@ RECORD=VERSION saves a stopped run of the current program.
 """
 
 import itertools
+import json
 import os
 import unittest
 
@@ -81,6 +82,33 @@ class RollbackBlocks(unittest.TestCase):
         place.reprise("resume", "work", "--adopt", "--yes", status=1)
         place.reprise("rollback", "work", "--yes")
         self.assertEqual(self.log(), ["own", "fixed", "a", "b", "first"])
+
+    def test_a_change_that_the_block_misses_is_named(self):
+        body = """input v = "a"
+            rollback { step undo WHEN { run `rm -f "f.$v"` } }
+            step wait { check `test -e go` }
+            step make { run `touch "f.$v"` }"""
+        for when, more, stays in (
+            ("", [], True),
+            ("when false", [], True),
+            ("", ["--rerun=undo"], False),
+        ):
+            place = self.start(body=body.replace("WHEN", when))
+            place.reprise("run", "work", status=1)
+            (place.runbooks / "go").touch()
+            place.reprise("resume", "work", "--adopt", "--input=v=b", "--yes", *more)
+            said = place.reprise("rollback", "work", "--yes", status=None, warnings=True)
+            self.assertEqual((place.runbooks / "f.b").exists(), stays, said)
+            self.assertEqual("partly rolled back" in said, stays, said)
+
+    def test_a_rehearsal_counts_on_it_and_a_report_does_not_call_it_done(self):
+        place = self.start(
+            body="rollback { step u { run `rm f` } }\nstep s { run `touch f` check `test -e f` }"
+        )
+        place.reprise("test", "work")
+        place.reprise("run", "work")
+        tasks = json.loads(place.reprise("report", "work", "--format=json"))["tasks"]
+        self.assertEqual([one["step"] for one in tasks if one["state"] == "done"], ["s"])
 
     def test_a_step_that_the_block_would_not_undo_is_an_error(self):
         block, step = "rollback { step u { run `:` } }", "step s { run `:` }"

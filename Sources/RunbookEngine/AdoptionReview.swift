@@ -200,7 +200,7 @@ package struct AdoptionReview: Sendable {
       case .underway: problems.append(.underway(task.id))
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
       // Its code has yet to run.
-      case .ran where !isGone && state.index.step(step)?.rollbackBlock != nil:
+      case .ran where !isGone && state.index.step(step)?.rollbackBlock != nil && !startsAgain(task.id):
         _ = isNamed(task.id, isGone: false)
         isKept = true
       case .ran:

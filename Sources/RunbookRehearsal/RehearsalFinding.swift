@@ -187,7 +187,8 @@ struct Expected {
 
   /// The index of the event that started the task; nil if it needed no action or was never reached.
   private func first(_ place: TestCase.Place, _ purpose: Attempt.Purpose) -> Int? {
-    run.facts.firstIndex { fact in
+    let purpose = run.state.index.step(place.step)?.rollbackBlock == nil ? purpose : .rollback
+    return run.facts.firstIndex { fact in
       let task: TaskID
       switch fact.event {
       case .attemptStarted(let id, let attempt) where attempt.purpose == purpose: task = id

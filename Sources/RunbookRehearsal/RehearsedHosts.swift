@@ -178,7 +178,7 @@ final class RehearsedHosts: Sendable {
   ) -> SimulatedFleet.Result {
     let purpose = purpose(key) ?? .forward
     let isIdle =
-      if purpose == .rollback, case .code(let code, _) = step.rollback { code.isIdle } else {
+      if purpose == .rollback, step.undoneBy == nil, case .code(let code, _) = step.rollback { code.isIdle } else {
         false
       }
     let text = step.outputs.first { $0.source == nil }.map { output($0, place) } ?? ""
@@ -212,7 +212,7 @@ final class RehearsedHosts: Sendable {
         result.isCutShort = true
         result.effect = nil
         // The engine completes a handover, however far its script got.
-        if isDone || purpose == .forward && step.action?.handover != nil, isEffective {
+        if isDone || purpose == .rollback && step.undoneBy != nil || purpose == .forward && step.action?.handover != nil, isEffective {
           state.done[place] = purpose == .forward ? clock.now() : nil
         }
       case .failure, nil: break

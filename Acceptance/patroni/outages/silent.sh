@@ -19,7 +19,7 @@ fix-dynamic-configuration-invalid() { configure '{"loop_wait": 2}'; }
 
 runs-as-root() {
   stop pg3
-  service pg3 user User=root
+  service pg3 user User=
   start pg3
   logs pg3 'is not permitted|run as root'
 }
@@ -37,3 +37,5 @@ fix-ahead-of-the-leader() { clone pg3; }
 
 config-out-of-reach() { stop pg3; on pg3 chmod 0 "${yml%/*}"; start pg3; exits pg3; }
 fix-config-out-of-reach() { on pg3 chmod 755 "${yml%/*}"; start pg3; }
+
+binaries-not-in-path() { edit '/^  bin_dir:/d'; logs pg3 'consider doing reinitialize'; }

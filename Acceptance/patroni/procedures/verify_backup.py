@@ -11,6 +11,12 @@ LEFTOVERS = ("find", "/var/lib/postgresql", "/tmp", "-name", "*verify*")
 ARCHIVED = "SELECT last_archived_wal FROM pg_stat_archiver"
 
 
+# Sound, although the indexes' function works only in the application's search path.
+SEARCHING = """CREATE FUNCTION g(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1';
+    CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT g($1)';
+    CREATE MATERIALIZED VIEW seen AS TABLE proof; CREATE INDEX ON seen (f(n)); CREATE INDEX ON proof (f(n))"""
+
+
 class Procedure(Replacing):
     runbook = "verify-backup"
     switchovers = 0
@@ -19,6 +25,7 @@ class Procedure(Replacing):
     def prepare(self):
         self.leader = self.cluster.leader()
         self.sql("CREATE TABLE proof AS SELECT 0 AS n")
+        self.sql(SEARCHING)
         self.backrest("--type=full", "backup")
         self.segments = [self.write(n) for n in (1, 2, 3)]
 

@@ -88,8 +88,8 @@ extension RunState {
       if binding.lost != nil, Narrowing(self).removes(member) {
         return MissedStep(path: member.path, safeguard: .skippedGuard)
       }
-      let places = steps.keys.filter { $0.path == member.path }
-      return !places.isEmpty && places.allSatisfy { hasNoHostLeft($0) }
+      let armed = armedTasks(of: member.path, in: [])
+      return !armed.isEmpty && armed.allSatisfy({ isLeftBehind($0) })
         ? MissedStep(path: member.path, safeguard: .missedStep) : nil
     }
   }

@@ -69,7 +69,7 @@ extension PlanIndex {
 extension PlanIndex {
   /// Reads from a step without copying all of it, for code that runs for every task. It is in this module so that the
   /// compiler can specialize it.
-  func part<Part>(of path: StepPath, _ read: (Step) -> Part?) -> Part? {
+  package func part<Part>(of path: StepPath, _ read: (Step) -> Part?) -> Part? {
     guard let id = node(of: path), case .step(let step) = nodes[id].kind else { return nil }
     return read(step)
   }

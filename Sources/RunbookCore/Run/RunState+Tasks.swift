@@ -175,6 +175,10 @@ extension RunState {
     let orphaned = Set(ChangeRecord.orphaned(in: self).filter(isUndone).map(\.step))
     return index.steps.compactMap { step in
       if orphaned.contains(step.path) { return (step.path, ChangeRecord.reasonForOrphans) }
+      if step.undoneBy != nil, touched.contains(step.path) {
+        let undone = tasks.values.filter { $0.id.step == step.path && $0.isUndoneWell && $0.rollbackSkippedBy == nil }
+        return undone.compactMap { reasonThatBlockLeaves($0.id) }.min().map { (step.path, $0) }
+      }
       guard touched.contains(step.path), let reason = step.reasonForNoRollback else {
         return nil
       }

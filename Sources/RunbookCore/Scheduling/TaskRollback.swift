@@ -30,6 +30,8 @@ enum TaskRollback {
       // Take the locks first: another run may have started on these hosts since this run stopped.
       guard pass.state.owner.refusedLocks.isEmpty else { return .idle }
       return pass.state.hostsToLock.isEmpty ? AttemptStarter.start(id, .rollback, &pass) : .active
+    // Its own rollback does nothing, so there is nothing to decide.
+    case .inDoubt where step.undoneBy != nil: return pass.endRollback(id, .done)
     case .inDoubt: return .active
     case .ended(let outcome): return outcome.isGood ? .ended : .failed
     case .inFlight:

@@ -251,6 +251,7 @@ package struct RunDocument: Sendable {
     case .inFlight?, .polling?, .settling?: undo = atWork
     case .inDoubt(let doubt)?: undo = .doubt(doubt)
     case .ended? where task?.rollbackSkippedBy != nil: undo = .leftOut
+    case .ended? where task.flatMap({ state.reasonThatBlockLeaves($0.id) }) != nil: undo = .leftOut
     case .ended(let outcome)?: undo = self.rowState(outcome, task?.undoAnswers ?? [])
     }
     let isOrphaned = task.map { ChangeRecord.isOrphaned($0, in: state) } ?? false
@@ -275,6 +276,7 @@ package struct RunDocument: Sendable {
     case .inFlight, .polling, .pausing: atWork
     case .inDoubt(let doubt): .doubt(doubt)
     case .ended(.abandoned): .abandoned(hasStarted: task.isTouched)
+    case .ended where task.undo == .none && state.standsReady(task): .leftOut
     case .ended(let outcome): state.isUnchanged(task) ? .satisfied : rowState(outcome, task.lastAnswers)
     }
   }

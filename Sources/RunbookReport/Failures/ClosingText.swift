@@ -246,7 +246,7 @@ package struct ClosingText {
     line.append(ShownState.done.glyph)
     line.append(" " + (state.plan.title ?? state.plan.name) + (state.identity.environment.map { " in " + $0 } ?? ""), .strong)
     let skipped = situation.skippedByLimit.count
-    line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count - skipped, "step"))
+    line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count(where: { $0.rollbackBlock == nil && !situation.skippedByLimit.contains($0.path) }), "step"))
     let lost = state.namesLeftBehind
     let count: Int = Set(state.tasks.keys.compactMap(\.host)).intersection(state.remainingHosts).count
     if count > 0 { line.append(" on " + Words.count(count, "host")) }

@@ -87,6 +87,14 @@ package struct RollbackPreview: Hashable, Sendable {
       guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
       var how = "revert " + (step.action?.line ?? step.name)
       if case .code(let code, _) = step.rollback { how = "`\(code.firstLine)`" }
+      if let block = step.undoneBy {
+        how = "undone by " + block
+        for id in pending {
+          guard let reason = state.reasonThatBlockLeaves(id) else { continue }
+          add(.cannotUndo, [id], reason, state)
+          pending.removeAll { $0 == id }
+        }
+      }
       add(.wouldUndo, pending, how, state)
     }
   }

@@ -303,6 +303,10 @@ package struct PlainLog: Sendable {
         state(.failed, "the rollback of \(place) failed: \(FailureWords.of(failure, answers))")
       } else if outcome == .partlyUndone {
         state(.rolledBack, "\(place) undone only in part")
+      } else if let reason = self.state.reasonThatBlockLeaves(id) {
+        state(.leftOut, "\(place) is not undone: \(reason)")
+      } else if self.state.index.step(id.step)?.rollbackBlock != nil {
+        state(.rolledBack, "\(place) done")
       } else if self.state.isCleanup(id) {
         state(.done, "cleanup: \(place) reverted")
       } else {

@@ -26,7 +26,7 @@ package struct TaskText {
         return elapsed
       }
       return elapsed + " of ~" + DurationText.elapsed(expected)
-    case .done where step.rollbackBlock != nil: return "runs only in a rollback"
+    case .leftOut where step.rollbackBlock != nil: return "runs only in a rollback"
     case .done:
       if let by = task.confirmedBy { return "by " + by }
       return state.length(of: task, now: now).map(DurationText.of) ?? ""

@@ -10,8 +10,9 @@ extension RunState {
     case .ended(let outcome):
       guard outcome.isGood else { return .failed }
       // A step that is undone at the end of its block by design shows as done, not as rolled back.
-      if !isCleanup(task.id), task.rollbackSkippedBy == nil { return .rolledBack }
+      if !isCleanup(task.id), task.rollbackSkippedBy == nil, reasonThatBlockLeaves(task.id) == nil { return .rolledBack }
     }
+    if standsReady(task) { return .leftOut }
     if asks(task) { return .waiting }
     switch task.phase {
     case .toCome: return .toCome
@@ -23,6 +24,11 @@ extension RunState {
     case .ended(.failed): return .failed
     case .ended(.abandoned): return .abandoned
     }
+  }
+
+  /// The run has only passed this step of a `rollback` block.
+  func standsReady(_ task: TaskState) -> Bool {
+    task.hasSucceeded && index.part(of: task.id.step, { $0.rollbackBlock }) != nil
   }
 
   /// What the host has said about each file of the task that someone else has changed.

@@ -70,7 +70,7 @@ package struct StepGraphText {
     case .notNeeded: break
     case .noReturn(let point): line.append("   point of no return: \(point.reason)", .attention)
     case .refused(let why): line.append("   no rollback: \(why)", .quiet)
-    case .code(let code, _): line.append("   rollback: \(code.firstLine)", .quiet)
+    case .code(let code, _): line.append("   rollback: \(step.undoneBy.map { "by " + $0 } ?? code.firstLine)", .quiet)
     case .byAction: line.append("   can be undone", .quiet)
     }
     return [line]

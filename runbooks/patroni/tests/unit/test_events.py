@@ -86,3 +86,8 @@ def test_a_refused_password_has_its_reason():
     reason = 'User "a" does not have a valid SCRAM secret'
     log = [(NOW, f"FATAL:  {refusal}"), (NOW, f"DETAIL:  {reason}.")]
     assert [e.detail for e in events_of(log, NOW, "repl")] == [f"{refusal}: {reason}"]
+
+
+def test_the_parameter_that_keeps_a_server_from_starting_is_named():
+    line = 'LOG:  unrecognized configuration parameter "wal_keep_segments" in file "/a" line 3'
+    assert "wal_keep_segments" in events_of([(NOW, line)], NOW, "repl")[0].detail

@@ -49,7 +49,8 @@ def without(values, probe, **more):
         ),
         ("archive-command-hangs", "archive_command has been running for", "healthy|/run/away"),
         ("config-out-of-reach", "Permission denied: .*patroni.yml", "is missing"),
-        ("runs-as-root", "runs as root", "the owner of"),
+        ("binaries-not-in-path", "pg_controldata: FileNotFound", "valid pg_control|aside"),
+        ("runs-as-root", "root.*Run Patroni as", "the owner of"),
         ("ahead-of-the-leader", "are not on the leader", "pg3 replica 1 0 B"),
         ("no-synchronous-standby", "synchronous_standby_names is", "healthy"),
         ("standby-source-lost", "port 5999 failed", "unknown"),
@@ -123,3 +124,9 @@ def test_patronis_own_errors_are_not_those_of_clients():
     own = "1\t9\t9\tpatroni-error\tFailed to create physical replication slot 'pg3'"
     assert "Clients WAIT" in screen(recorded("healthy", pg1={"events": [full]}))
     assert "Clients WAIT" not in screen(recorded("healthy", pg1={"events": [full, own]}))
+
+
+def test_a_member_that_was_ahead_has_diverged_although_the_leader_has_overtaken_it():
+    assert "Copy the data directory first" in screen(
+        recorded("ahead-of-the-leader", pg1={"position": 1 << 32})
+    )

@@ -90,6 +90,12 @@ def readable(message: str, settings: Json) -> str:
     message = re.sub(r'MaxRetryError\(.*?\(Caused by (.*)\)["\']\)', r"\1", message)
     message = re.sub(r"<[\w.]+ object at \w+>[:,] |HTTPS?Connection\(host=.*?\): ", "", message)
     message = re.sub(r"//[^/@\s]*@", "//", message)
+    # Patroni reads the status at the start of etcd's page "404 page not found" as JSON.
+    message = re.sub(
+        r"(/v3\w*: )AttributeError\(.*'int' object.*",
+        r"\1an HTTP error in plain text, as when etcd's gRPC gateway is off",
+        message,
+    )
     if "etcd3" in settings and "etcd" not in settings:
         # Before 3.0.4, Patroni names API v2 whichever it has asked.
         message = message.replace("/v2:", "/v3:")

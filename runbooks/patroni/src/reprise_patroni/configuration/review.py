@@ -55,7 +55,10 @@ class Reviewing(Restarting):
             f"in a Citus cluster, Patroni adjusts {', '.join(sorted(CITUS))}: use patronictl edit-config",
         )
         if (standbys := values.get("synchronous_standby_names")) and not cluster.is_standby:
-            require_standbys(standbys, list(cluster.leader.senders))
+            require_standbys(
+                standbys,
+                [one["application_name"] for one in cluster.leader.status.get("replication") or []],
+            )
         old = (hba_of(cluster.config) or self._hba_lines()) if has_rules else []
         new = edited(old, add, remove, replace) if has_rules else []
         if new != old:

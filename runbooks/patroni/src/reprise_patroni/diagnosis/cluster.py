@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Callable, Iterable
 from itertools import zip_longest
@@ -10,6 +11,7 @@ from typing import TypeVar
 from reprise_patroni.diagnosis.member import MemberFacts as MemberFacts
 from reprise_patroni.facts import Facts
 from reprise_patroni.knowledge import Knowledge
+from reprise_patroni.postgres.wal import lsn
 
 T = TypeVar("T")
 
@@ -106,10 +108,12 @@ class Cluster(Knowledge):
 
     def stray_wal(self, m: MemberFacts) -> int:
         """About how many bytes a member has that the leader's history lacks."""
-        if len(self.leaders) == 1 and m.get(
-            lambda m: not m.serves and bool(m.logged("is ahead of the WAL flush"))
+        line = m.get(lambda m: m.logged("is ahead of the WAL flush") * (not m.serves))
+        if ahead := re.search(
+            r"point ([0-9A-F]+/[0-9A-F]+) is ahead.* ([0-9A-F]+/[0-9A-F]+)$", line or ""
         ):
-            return max(0, m.position - self.leaders[0].position)
+            # The leader may have overtaken it since, with other WAL.
+            return max(1, lsn(ahead[1]) - lsn(ahead[2])) * len(self.leaders[:1])
         if (
             m.get(lambda m: m.serves)
             or len(self.leaders) != 1

@@ -12,6 +12,7 @@ from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 from reprise_patroni.diagnosis.consumers import troubled
 from reprise_patroni.diagnosis.outlook import failover_of, has_full_disk, write_obstacle, writers
 from reprise_patroni.facts import Facts
+from reprise_patroni.postgres.wal import SEGMENT_BYTES
 
 Words = dict[str, str]
 WIDTH = 79
@@ -195,6 +196,9 @@ def lag_of(m: MemberFacts, c: Cluster) -> int | None:
         if (text := value_for(c.name_in_dcs(m), leader.get(Facts.unreplayed) or ())).isdigit():
             return int(text)
     latest = max([m.get(Facts.dcs_position) or 0, *(leader.position for leader in c.leaders)])
+    # Its files only tell where its last record starts, which may be a segment before that ends.
+    if not m.sql and (not c.leaders or latest - m.position < SEGMENT_BYTES):
+        return None
     is_comparable = (
         latest and m.position and m.identifier == c.initialize and not c.where(lambda m: m.gaps)
     )

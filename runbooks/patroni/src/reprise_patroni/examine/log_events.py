@@ -44,6 +44,7 @@ NO_SUCH_LOGIN = rf"role {NAME} does not exist"
 OF_SERVERS = {
     "started": "LOG: .*starting PostgreSQL",
     "crashed": r"LOG: +(.*\(PID \d+\) was terminated by signal \d+)",
+    "bad-setting": r'LOG: +((?:unrecognized configuration|invalid value for) parameter "[\w.]+")',
     "promoted": "LOG: +selected new timeline ID|promoted self to a standby leader",
     "demoted": r"Demoting self \((?:offline|immediate)",
     "why-demoted": r"[Dd]emot(?:ed|ing) self (?:because|after) (.*?)(?: and [iI] was a leader)?$",

@@ -26,6 +26,7 @@ MAX_LENGTH = 400
 ERROR = re.compile(
     r"\b(FATAL|PANIC|CRITICAL)([:,\"\]]| -)|^[\w.]+(Error|Exception): "
     r"|(initdb|pg_basebackup|pg_rewind): (error|fatal)|could not bind"
+    r'|"root" execution of|pg_ctl: cannot be run as root|Error when calling pg_controldata'
     r"|My wal position exceeds|consider doing reinitialize"
     r"|ERROR(:|\]| -) +(Error creating replica|Failed to rewind|post_init script|No initialize key)"
     r"|LOG: +(.*\(PID \d+\) was terminated by signal|new timeline \d+ forked off"

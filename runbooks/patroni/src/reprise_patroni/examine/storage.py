@@ -145,4 +145,6 @@ def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -
             facts.position = last_record(data, timeline, start, size, environment)
         facts.answered(CONTROL)
     except (OSError, ValueError, KeyError, subprocess.SubprocessError) as error:
-        facts.control_error = type(error).__name__
+        # With another status the program itself has failed, as for lack of a library.
+        has_run = getattr(error, "returncode", 1) == 1
+        facts.control_error = type(error).__name__ if has_run else "OSError"

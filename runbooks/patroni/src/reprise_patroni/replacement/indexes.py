@@ -9,7 +9,10 @@ from reprise_patroni.replacement.plan import Plan
 # From this version, text search and pg_trgm fold case with the database's provider instead of libc.
 FOLDS_BY_PROVIDER = 18
 STALE = """
-    WITH own AS (SELECT coalesce(to_json(d) ->> 'datlocprovider', 'c') AS provider, datcollate
+    WITH RECURSIVE nesting(oid) AS (
+      SELECT oid FROM pg_type WHERE typname = 'jsonb' OR oid >= 16384 AND typtype IN ('c', 'r', 'm')
+      UNION SELECT t.oid FROM pg_type t JOIN nesting ON nesting.oid = greatest(typelem, typbasetype)),
+    own AS (SELECT coalesce(to_json(d) ->> 'datlocprovider', 'c') AS provider, datcollate
       FROM pg_database d WHERE datname = current_database()),
     used AS (SELECT oid, CASE collprovider WHEN 'd' THEN provider ELSE collprovider::text END AS provider,
       CASE collprovider WHEN 'd' THEN datcollate ELSE collcollate END AS locale FROM pg_collation, own),
@@ -20,6 +23,10 @@ STALE = """
     WHERE relkind = 'i' AND relpersistence <> 't' AND indisvalid AND c.oid >= 16384 AND (
       EXISTS (SELECT FROM changed WHERE oid = ANY (indcollation)
         OR concat(indexprs, indpred) ~ (':inputcollid ' || oid || ' '))
+      -- These sort the text inside them, although the key itself has no collation.
+      OR '{providers}' <> '' AND EXISTS (SELECT FROM pg_opclass o WHERE o.oid = ANY (indclass) AND opcname = 'jsonb_ops')
+      OR '{providers}' <> '' AND EXISTS (SELECT FROM pg_attribute WHERE atttypid IN (TABLE nesting)
+        AND (attrelid = c.oid OR attrelid = indrelid AND attnum = ANY (indkey)))
       OR {folds} AND provider <> 'c' AND (pg_get_indexdef(c.oid) ~ 'to_tsvector' OR EXISTS (
         SELECT FROM pg_opclass o WHERE o.oid = ANY (indclass) AND opcname ~ 'tsvector|trgm')))
     ORDER BY 1"""

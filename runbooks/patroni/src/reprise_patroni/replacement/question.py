@@ -7,14 +7,17 @@ import textwrap
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.replacement.plan import Plan
+from reprise_patroni.service.probes import CONSUMERS
 
 WIDTH = 72
 MOST_NAMES = 10
+CUT_OFF = "the run fails at its end unless {} replicate again, or may_stop names them"
 OBJECTS = {
     "slots": "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary",
     "logical": "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'",
     "subscriptions": "SELECT subname FROM pg_subscription",
     "prepared": "SELECT gid FROM pg_prepared_xacts",
+    "consumers": CONSUMERS,
 }
 
 
@@ -25,6 +28,7 @@ def objects(member: Member, plan: Plan) -> dict[str, list[str]]:
     found = {kind: sorted(member.column(query)) for kind, query in OBJECTS.items()}
     own = {re.sub(r"[-.]", "_", name.lower()) for name in plan.members}
     found["slots"] = [name for name in found["slots"] if name not in own]
+    found["consumers"] = [name for name in found["consumers"] if name not in plan.members]
     return found
 
 

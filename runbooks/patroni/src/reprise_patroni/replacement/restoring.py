@@ -99,6 +99,7 @@ class Restore(Rejoining):
                 f"writes stop for one restart of {plan.name}",
                 "then they wait for the first clone (strict synchronous mode)" * plan.strict,
                 "there is no failover until the first replica is cloned",
+                question.naming(question.CUT_OFF, found["consumers"]),
             ],
             Lost=[
                 "every write after the target",

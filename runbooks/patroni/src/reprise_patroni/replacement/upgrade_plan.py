@@ -129,6 +129,7 @@ class UpgradePlan(Replacement):
                 f"writes stop while pg_upgrade runs on {plan.name}",
                 "then they wait for the first replica (strict synchronous mode)" * plan.strict,
                 "failover returns with the first replica",
+                question.naming(question.CUT_OFF, found["consumers"]),
             ],
             Replicas=[
                 question.naming("{} in place", in_place),
@@ -153,7 +154,6 @@ class UpgradePlan(Replacement):
                 *(f"{old} becomes {new}" for p in plans.values() for old, new in p.renamed.items()),
                 question.naming("edits to {}", [f for fs in plan.files.values() for f in fs]),
                 "extensions are updated",
-                *plan.recollated.values(),
                 question.naming(
                     "the indexes {} may miss rows until REINDEX has rebuilt them, which locks their tables",
                     [

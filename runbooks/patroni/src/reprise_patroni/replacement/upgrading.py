@@ -56,7 +56,13 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             f"{math.ceil(seconds)} s of outage and one restart, as measured on a copy of the schema"
         )
         gaps = f"the copy is incomplete: {errors[0][:200]}" if errors else ""
-        return question.sections(Expect=[took, gaps])
+        return question.sections(
+            Expect=[
+                took,
+                gaps,
+                *(f"a REINDEX, since {why}" for why in self.plan.recollated.values()),
+            ]
+        )
 
     def _shut_down(self) -> None:
         """Once the DCS names the new database, no Patroni promotes the old one. A resume that comes

@@ -22,7 +22,7 @@ FOR_READERS = re.compile(
 def unrouted(members: list[Json], own: str, configuration: str, pages: str) -> dict[str, str]:
     """For each such member, the proxy that has the present leader and lacks it."""
     leader = next(one for one in members if "leader" in one["role"])
-    if not (configuration or pages.strip()):
+    if pages == "none" or not (configuration or pages.strip()):
         return {}
     places = {
         one["name"]: aliases(
@@ -55,13 +55,12 @@ def configured(text: str, port: int) -> Iterator[tuple[str, set[str]]]:
         asks_patroni = re.search(rf"\bport\s+{port}\b", defaults + block)
         servers = re.findall(r"(?m)^\s*server\s+(\S+)\s+(\S+)(?!.*\sdisabled\b)", block)
         if (
-            servers
+            len(servers) > 1
             and asks_patroni
             and not FOR_READERS.search(block)
             and "server-template" not in block
         ):
-            names = {name for name, _ in servers}
-            yield block.split()[1], names | aliases(*(host_of(address) for _, address in servers))
+            yield block.split()[1], aliases(*(host_of(address) for _, address in servers))
 
 
 def fetch(page: str) -> str:
@@ -84,11 +83,12 @@ def reported(text: str, leader: set[str]) -> Iterator[tuple[str, set[str]]]:
     proxies: dict[str, list[tuple[str, set[str]]]] = {}
     for row in csv.DictReader(text.removeprefix("# ").splitlines(), restval=""):
         if row.get("type") == "2":
-            names = {row["svname"], host_of(row.get("addr", ""))} - {""}
+            names = {host_of(row.get("addr", "")) or row["svname"]}
             proxies.setdefault(row["pxname"], []).append((row["status"], names))
     for name, servers in proxies.items():
         up = [names for status, names in servers if status.startswith("UP")]
-        if up and all(names & leader for names in up):
+        # A proxy for one fixed server does not follow the leader.
+        if up and len(servers) > 1 and all(names & leader for names in up):
             yield (
                 name,
                 {

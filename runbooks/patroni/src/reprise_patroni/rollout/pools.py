@@ -21,10 +21,12 @@ from reprise_patroni.access.network import split_address
 from reprise_patroni.access.pgbouncer import Pooler, Route, poolers
 from reprise_patroni.access.psql import Unanswered
 from reprise_patroni.documents import lookup
+from reprise_patroni.membership.voters import aliases, host_of
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.question import naming
 from reprise_patroni.rollout import watcher
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
+from reprise_patroni.rollout.topology import Topology
 from reprise_patroni.system import attempt, insist, wait_for
 
 NOTE = "paused_pools"
@@ -66,6 +68,20 @@ class Pausing(Rollout):
     @cached_property
     def _max_pause(self) -> float:
         return max(float(lookup(f, "pools.max_pause") or 0) for f in self.surveyed.values())
+
+    def _read(self) -> Topology:
+        """If the leader's clients use the PgBouncer beside it, its successor needs one too."""
+        cluster = super()._read()
+        if self._beside:
+            hosts = aliases(*map(host_of, self._beside))
+            bare = [
+                one["name"]
+                for one in cluster.listing["members"]
+                if not hosts & aliases(one.get("host", ""))
+            ]
+            if not any(self.surveyed.get(name, {}).get("leads") for name in bare):
+                cluster.unrouted.update(dict.fromkeys(bare, "any of the pgbouncers"))
+        return cluster
 
     def may_pause(self) -> None:
         require(not self._read().is_standby, "a standby cluster has no writes to hold")

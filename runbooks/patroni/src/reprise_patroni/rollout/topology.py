@@ -127,7 +127,7 @@ class Topology:
         if member.tags.get("nofailover", member.priority <= 0):
             return "has the tag nofailover, or a failover_priority of 0"
         if balancer := self.unrouted.get(member.name):
-            return f"is not a server of {balancer}, so clients would not reach it"
+            return f"is not a server of {balancer}, so clients would not reach it (as this run found at its start)"
         if self.is_synchronous and not self.can_be_synchronous(member):
             return "can't become a synchronous standby"
         return ""

@@ -12,10 +12,11 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from reprise_patroni.access.member import Member
-from reprise_patroni.access.network import connection_error
 from reprise_patroni.access.pgbouncer import poolers
+from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
+from reprise_patroni.rollout.switch import retry
 from reprise_patroni.rollout.topology import Topology
 from reprise_patroni.service import probes
 from reprise_patroni.system import insist
@@ -39,6 +40,13 @@ class Service(Rollout):
         self.waived = set(waived.replace(",", " ").split())
 
     def working(self) -> str:
+        """Nothing if the member is down."""
+        poolers(self.listed, self.address)
+        if self.member.get("/patroni").get("state") != "running":
+            return ""
+        return retry(self._working, SETTLING_SECONDS)
+
+    def _working(self) -> str:
         cluster, found = self._read(), ["PostgreSQL"]
         for label, probe in self._probes(cluster):
             with contextlib.suppress(Refusal):
@@ -47,7 +55,10 @@ class Service(Rollout):
         others = set(self.member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
         return SEPARATOR.join(found + [CONSUMER + plain(name) for name in sorted(others)])
 
-    def kept(self, worked: str) -> None:
+    def kept(self, worked: str, seconds: str = "0") -> None:
+        retry(lambda: self._kept(worked), float(seconds))
+
+    def _kept(self, worked: str) -> None:
         cluster, wanted = self._read(), self._wanted(worked)
         if cluster.leader.name == self._name():
             present = {CONSUMER + plain(name) for one in cluster.members for name in one.senders}
@@ -93,17 +104,18 @@ class Service(Rollout):
         # After a restart, a delayed replica streams only once the delay has passed.
         elif member.execute("SHOW recovery_min_apply_delay") == "0":
             yield f"replication to {plain(me.name)}", partial(probes.stream, member)
+        names = {one["name"]: aliases(one.get("host", "")) for one in cluster.listing["members"]}
         for pooler in poolers(self.listed, self.address):
-            # A host that is gone is none of the run's doing.
-            if connection_error(pooler.host, pooler.port) in ("", "Connection refused"):
+            home = "".join(name for name, at in names.items() if at & aliases(pooler.host))
+            # One on a member's host is no longer due once that member is down, lost or removed.
+            label = f"queries{f' on {plain(home)}' * bool(home)} through {pooler}"
+            if home and not cluster.member(home).runs:
+                continue
+            yield label, partial(probes.query_through, member, pooler, False)
+            if not pooler.is_beside_member(member):
                 yield (
-                    f"queries through {pooler}",
-                    partial(probes.query_through, member, pooler, False),
+                    label.replace("queries", "writes"),
+                    partial(probes.query_through, member, pooler, True),
                 )
-                if not pooler.is_beside_member(member):
-                    yield (
-                        f"writes through {pooler}",
-                        partial(probes.query_through, member, pooler, True),
-                    )
-        if writes and member.execute("SHOW archive_mode") != "off":
+        if writes:
             yield "archiving", partial(probes.archive, member)

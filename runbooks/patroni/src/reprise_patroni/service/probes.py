@@ -8,7 +8,7 @@ import uuid
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.access.psql import Unanswered, ask
-from reprise_patroni.refusal import Refusal
+from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.system import wait_for
 
 COMMIT_SECONDS = 10
@@ -39,14 +39,12 @@ def commit(member: Member) -> None:
 
 
 def archive(member: Member) -> None:
-    """The archiver finishes a further segment. With a backlog, none is added."""
+    """A segment is archived whose command starts from now on. A backlog gets no further one."""
+    require(member.execute("SHOW archive_mode") != "off", "archive_mode is off")
     states = member.rows(ARCHIVER)
-    if not states[0]["waiting"]:
-        member.execute("SELECT txid_current()")
-        member.execute("SELECT pg_switch_wal()")
 
     def growth(counter: str) -> int:
-        return int(states[-1][counter] - states[0][counter])
+        return int(states[-1][counter] - first[counter])
 
     def is_decided() -> bool:
         states.extend(member.rows(ARCHIVER))
@@ -55,10 +53,16 @@ def archive(member: Member) -> None:
             growth("archived_count") or not states[-1]["waiting"] or growth("failed_count") > 2
         )
 
-    wait_for(is_decided, ARCHIVE_SECONDS)
-    if states[-1]["waiting"] and not growth("archived_count"):
-        answer = ", ".join(f"{name} = {value}" for name, value in states[-1].items())
-        raise Refusal("no WAL segment gets archived: see PostgreSQL's log", ARCHIVER, answer)
+    # The one that is underway may still have the former command.
+    for _ in range(2 if states[0]["waiting"] else 1):
+        first = member.rows(ARCHIVER)[0]
+        if not first["waiting"]:
+            member.execute("SELECT txid_current()")
+            member.execute("SELECT pg_switch_wal()")
+        wait_for(is_decided, ARCHIVE_SECONDS)
+        if states[-1]["waiting"] and not growth("archived_count"):
+            answer = ", ".join(f"{name} = {value}" for name, value in states[-1].items())
+            raise Refusal("no WAL segment gets archived: see PostgreSQL's log", ARCHIVER, answer)
 
 
 def stream(member: Member) -> None:

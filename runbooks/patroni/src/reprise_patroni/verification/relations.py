@@ -11,6 +11,7 @@ from reprise_patroni.system import attempt, tail, write
 SCRIPT = r"""
 SET session_replication_role = replica;
 SET client_min_messages = error;
+SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = current_database() \gexec
 SET search_path = pg_catalog;
 CREATE SCHEMA IF NOT EXISTS reprise_verification;
 SELECT format('CREATE EXTENSION IF NOT EXISTS %I SCHEMA reprise_verification', name)
@@ -25,8 +26,8 @@ SELECT format('damage: the file of %s is missing', name) FROM stored
 SELECT format($$SELECT format('damage: %%s, block %%s: %%s', %2$L, blkno, msg) FROM %1$s(%2$L) LIMIT 1$$, tool, name)
   FROM stored, tools WHERE proname = 'verify_heapam' AND relam = (SELECT oid FROM pg_am WHERE amname = 'heap') \gexec
 \o /dev/null
-SELECT format('SELECT count(ROW(t.*)::text) FROM ONLY %s t', name) FROM stored
-  WHERE relkind IN ('r', 'm', 'S') AND relispopulated \gexec
+SELECT format(CASE relkind WHEN 'r' THEN 'COPY %s TO STDOUT' ELSE 'TABLE %s' END, name) FROM stored
+  WHERE relkind IN ('r', 'S') \gexec
 SELECT format('SELECT %s(%L)', tool, name) FROM stored, tools
   WHERE proname = 'pg_prewarm' AND relkind IN ('i', 't') \gexec
 -- An expression's functions may fail outside the application's search path.
@@ -34,6 +35,9 @@ SELECT format('SELECT %s(%L%s)', tool, name,
     CASE WHEN arguments > 1 AND indexprs IS NULL AND indpred IS NULL THEN ', true' END)
   FROM stored JOIN pg_index ON indexrelid = stored.oid, tools WHERE proname = 'bt_index_check'
     AND indisvalid AND indisready AND relam = (SELECT oid FROM pg_am WHERE amname = 'btree') \gexec
+-- COPY reads no view, and planning a query expands the functions of its indexes. This is only a copy.
+UPDATE pg_index SET indisvalid = false FROM stored WHERE indrelid = oid AND relkind = 'm';
+SELECT format('COPY (TABLE %s) TO STDOUT', name) FROM stored WHERE relkind = 'm' AND relispopulated \gexec
 \o
 
 SELECT 'tool: ' || proname FROM tools;
@@ -55,7 +59,7 @@ class Reading:
 
     def add(self, psql: str, login: dict[str, str], scratch: str) -> None:
         write(f"{scratch}/read.sql", SCRIPT)
-        options = ("-XAtqwb", "-vON_ERROR_STOP=1", "-vVERBOSITY=terse", "-fread.sql")
+        options = ("-XAtqwb", "-vON_ERROR_STOP=1", "-vVERBOSITY=verbose", "-fread.sql")
         done = attempt(psql, *options, env={**login, "PGCLIENTENCODING": "SQL_ASCII"}, cwd=scratch)
 
         def said(label: str) -> list[str]:
@@ -66,8 +70,11 @@ class Reading:
             error, _, statement = done.stderr.partition("STATEMENT:")
             cause = error.partition("ERROR:")[2].partition("\n")[0].strip() or tail(error, 3)
             what = "; ".join(said("damage")[:5]) or cause
+            # The classes of errors for files, and for corruption.
+            is_damaged = said("damage") or cause.startswith(("58", "XX"))
+            verdict = "is DAMAGED" if is_damaged else "can NOT be verified"
             raise Refusal(
-                f"the recovered data is DAMAGED in {login['PGDATABASE']}: {what}", statement
+                f"the recovered data {verdict} in {login['PGDATABASE']}: {what}", statement
             )
         self.tools.intersection_update(said("tool"))
         self.skipped.update(said("skipped"))

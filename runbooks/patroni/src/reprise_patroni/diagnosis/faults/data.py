@@ -42,9 +42,11 @@ def system_id_mismatch(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Move the data directory aside, then let Patroni clone the leader. Keep the old copy.")
 def data_damaged(m: MemberFacts, c: Cluster) -> object:
-    # Without pg_controldata, Patroni logs the same about intact data.
+    # Patroni logs the same about intact data that it can't read, or if pg_controldata does not run.
     is_judged = c.leaders and not m.serves and not m.missing_program
-    is_refused = is_judged and m.logged("consider doing reinitialize")
+    was_tried = m.data != "unreadable" and m.control_error in ("", "CalledProcessError")
+    is_invalid = m.data == "partial" or (was_tried and not m.get(Facts.identifier))
+    is_refused = is_judged and is_invalid and not m.gaps and m.logged("consider doing reinitialize")
     return is_refused and f"{m.data_dir} is not empty, and has no valid pg_control"
 
 

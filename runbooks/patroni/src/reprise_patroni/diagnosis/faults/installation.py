@@ -20,7 +20,13 @@ def duplicate_name(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Install PostgreSQL or fix `postgresql.bin_dir`, then restart Patroni.")
 def binaries_missing(m: MemberFacts, c: Cluster) -> object:
-    return m.missing_program and f"{m.missing_program} was not found"
+    if m.missing_program:
+        return f"{m.missing_program} was not found"
+    # Our own search may fail only because a stopped unit does not show its PATH.
+    is_missed = m.control_error == "FileNotFoundError" and not m.serves
+    return is_missed and m.logged(
+        "Error when calling pg_controldata: FileNotFound|No such file.*'(pg_ctl|pg_controldata|postgres|initdb|pg_basebackup)'"
+    )
 
 
 @rule("Find the other process with `ss -ltnp` and stop it, then start Patroni.")
@@ -39,8 +45,7 @@ def watchdog_unusable(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Run Patroni as the user of PostgreSQL, and give that user any file that root has created.")
 def runs_as_root(m: MemberFacts, c: Cluster) -> object:
-    is_root = m.service_owner.startswith("0:") and not m.postgres
-    return is_root and "Patroni's service runs as root, and PostgreSQL refuses to"
+    return not m.postgres and m.logged('"root" execution|cannot be run as root')
 
 
 @rule(CHOWN)

@@ -62,7 +62,10 @@ def no_replication_rule(m: MemberFacts, c: Cluster) -> object:
     return replication_error(m, r"(no pg_hba.conf entry for|pg_hba.conf rejects) replication")
 
 
-@rule("Make the role's password match `postgresql.authentication.replication`. Do not reinit.")
+@rule(
+    "The role must exist, with the password of `postgresql.authentication.replication`. The leader's "
+    "log says what is wrong. Do not reinit."
+)
 def replication_password(m: MemberFacts, c: Cluster) -> object:
     return replication_error(m, "password authentication failed")
 

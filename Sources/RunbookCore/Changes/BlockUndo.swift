@@ -1,0 +1,56 @@
+/// Whether a `rollback` block really undoes a task that relies on it.
+extension RunState {
+  /// Nil if it does, or if the task has a rollback of its own.
+  package func reasonThatBlockLeaves(_ id: TaskID) -> String? {
+    guard let block = index.part(of: id.step, { $0.undoneBy }), let step = index.step(id.step),
+      let node = index.node(named: block)
+    else { return nil }
+    let batch = id.batch.prefix(index.batchDepth(of: node))
+    var isArmed = false
+    for member in index.steps where member.rollbackBlock == block {
+      if binding.lost != nil, Narrowing(self).removes(member) {
+        return "--limit leaves out \(member.path), which undoes it"
+      }
+      let all = armedTasks(of: member.path, in: batch)
+      let own = all.filter { $0.target == id.target }
+      for other in own.isEmpty ? all : own {
+        guard let task = tasks[other], task.rollbackSkippedBy == nil, task.outcome != .abandoned else {
+          return "\(member.path), which undoes it, was skipped"
+        }
+        isArmed = true
+        if task.changeLog.hasRecords, let name = outdatedName(in: other, member, for: id, step) {
+          return "\(member.path), which undoes it, has an earlier value of `\(name)`"
+        }
+      }
+    }
+    return isArmed ? nil : "no step of \(block) applies"
+  }
+
+  func armedTasks(of member: StepPath, in batch: ArraySlice<Int>) -> [TaskID] {
+    let depth = index.node(of: member).map(index.batchDepth)
+    let places =
+      depth == batch.count
+      ? [Instance(member, batch: Array(batch))]
+      : steps.keys.filter { $0.path == member && $0.batch.starts(with: batch) }
+    return places.flatMap { place in
+      (steps[place]?.hosts ?? []).map { TaskID(member, on: $0, batch: place.batch) }
+    }
+  }
+
+  /// A name that both read, and that had another value in the task than in every pass of the block's step.
+  private func outdatedName(in other: TaskID, _ member: Step, for id: TaskID, _ step: Step) -> String? {
+    let (passes, changes) = (ChangeRecord.all(of: other, in: self), ChangeRecord.all(of: id, in: self))
+    let undoing = StepReads(member, plan.environments[member.environment], isRollback: true)
+    let acting = StepReads(step, plan.environments[step.environment])
+    return Set(passes.flatMap(\.values.keys)).filter(undoing.mentions).filter(acting.mentions).sorted().first { name in
+      func values(_ records: [ChangeRecord], _ task: TaskID, _ step: Step) -> [Value?] {
+        let present = evaluate(.name(name), environment: step.environment, at: task.instance, on: task.host)
+        return records.isEmpty ? [present] : records.map { $0.values[name] ?? present }
+      }
+      let known = values(passes, other, member)
+      // One that differs between hosts or items is not outdated for that.
+      guard values([], other, member) == values([], id, step) else { return false }
+      return values(changes, id, step).contains { $0?.type != .duration && !known.contains($0) }
+    }
+  }
+}
