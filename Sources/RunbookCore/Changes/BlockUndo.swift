@@ -14,7 +14,8 @@ extension RunState {
       let all = armedTasks(of: member.path, in: batch)
       let own = all.filter { $0.target == id.target }
       for other in own.isEmpty ? all : own {
-        guard let task = tasks[other], task.rollbackSkippedBy == nil, task.outcome != .abandoned else {
+        guard let task = tasks[other], task.rollbackSkippedBy == nil, task.outcome != .abandoned
+        else {
           return "\(member.path), which undoes it, was skipped"
         }
         isArmed = true
@@ -38,19 +39,25 @@ extension RunState {
   }
 
   /// A name that both read, and that had another value in the task than in every pass of the block's step.
-  private func outdatedName(in other: TaskID, _ member: Step, for id: TaskID, _ step: Step) -> String? {
-    let (passes, changes) = (ChangeRecord.all(of: other, in: self), ChangeRecord.all(of: id, in: self))
+  private func outdatedName(in other: TaskID, _ member: Step, for id: TaskID, _ step: Step)
+    -> String?
+  {
+    let (passes, changes) = (
+      ChangeRecord.all(of: other, in: self), ChangeRecord.all(of: id, in: self)
+    )
     let undoing = StepReads(member, plan.environments[member.environment], isRollback: true)
     let acting = StepReads(step, plan.environments[step.environment])
-    return Set(passes.flatMap(\.values.keys)).filter(undoing.mentions).filter(acting.mentions).sorted().first { name in
-      func values(_ records: [ChangeRecord], _ task: TaskID, _ step: Step) -> [Value?] {
-        let present = evaluate(.name(name), environment: step.environment, at: task.instance, on: task.host)
-        return records.isEmpty ? [present] : records.map { $0.values[name] ?? present }
+    return Set(passes.flatMap(\.values.keys)).filter(undoing.mentions).filter(acting.mentions)
+      .sorted().first { name in
+        func values(_ records: [ChangeRecord], _ task: TaskID, _ step: Step) -> [Value?] {
+          let present = evaluate(
+            .name(name), environment: step.environment, at: task.instance, on: task.host)
+          return records.isEmpty ? [present] : records.map { $0.values[name] ?? present }
+        }
+        let known = values(passes, other, member)
+        // One that differs between hosts or items is not outdated for that.
+        guard values([], other, member) == values([], id, step) else { return false }
+        return values(changes, id, step).contains { $0?.type != .duration && !known.contains($0) }
       }
-      let known = values(passes, other, member)
-      // One that differs between hosts or items is not outdated for that.
-      guard values([], other, member) == values([], id, step) else { return false }
-      return values(changes, id, step).contains { $0?.type != .duration && !known.contains($0) }
-    }
   }
 }

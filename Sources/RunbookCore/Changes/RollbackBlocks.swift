@@ -28,14 +28,18 @@ extension PlanIndex {
 
 extension RunState {
   /// The `rollback` blocks that the run has passed, and whose steps or duties the edit changes.
-  package func passedRollbackBlocks(changedIn edited: PlanIndex, renamed: [StepPath: StepPath]) -> [StepPath] {
+  package func passedRollbackBlocks(changedIn edited: PlanIndex, renamed: [StepPath: StepPath])
+    -> [StepPath]
+  {
     let begun = Set(steps.keys.map(\.path))
     var found: Set<StepPath> = []
     for old in index.steps where begun.contains(old.path) {
       let new = edited.step(renamed[old.path] ?? old.path)
       if let block = new?.undoneBy, block != old.undoneBy { found.insert(block) }
       guard let block = old.rollbackBlock ?? old.undoneBy ?? new?.rollbackBlock else { continue }
-      let members = [index, edited].map { Set($0.steps.filter { $0.rollbackBlock == block }.map(\.path)) }
+      let members = [index, edited].map {
+        Set($0.steps.filter { $0.rollbackBlock == block }.map(\.path))
+      }
       if members[0] != members[1] { found.insert(block) }
     }
     return found.sorted()

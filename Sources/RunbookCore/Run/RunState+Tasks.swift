@@ -176,7 +176,9 @@ extension RunState {
     return index.steps.compactMap { step in
       if orphaned.contains(step.path) { return (step.path, ChangeRecord.reasonForOrphans) }
       if step.undoneBy != nil, touched.contains(step.path) {
-        let undone = tasks.values.filter { $0.id.step == step.path && $0.isUndoneWell && $0.rollbackSkippedBy == nil }
+        let undone = tasks.values.filter {
+          $0.id.step == step.path && $0.isUndoneWell && $0.rollbackSkippedBy == nil
+        }
         return undone.compactMap { reasonThatBlockLeaves($0.id) }.min().map { (step.path, $0) }
       }
       guard touched.contains(step.path), let reason = step.reasonForNoRollback else {

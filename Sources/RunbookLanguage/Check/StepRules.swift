@@ -15,7 +15,8 @@ struct StepRules: FilePass {
     }
     // Unterminated code may have swallowed the `rollback`.
     if case .run(let code, let keyword)? = step.action, step.rollback == nil, !code.isDamaged,
- position.rollbackBlock == nil || step.onFailure == .rollback {
+      position.rollbackBlock == nil || step.onFailure == .rollback
+    {
       report(
         .missingRollback, "step `\(step.name.text)` has no rollback", keyword,
         help: "add `rollback` with the code that undoes it, or `no rollback \"why\"`")

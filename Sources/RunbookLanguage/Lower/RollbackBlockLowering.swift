@@ -51,7 +51,8 @@ struct RollbackBlockLowering: FilePass {
         later.contains(where: { $0.undoneBy == path })
       else { continue }
       report(
-        .misplacedForm, "`\(point.path)` is a point of no return among the steps that this block undoes",
+        .misplacedForm,
+        "`\(point.path)` is a point of no return among the steps that this block undoes",
         phase.value.keyword, help: "put the block and those steps into a phase without the point")
     }
   }

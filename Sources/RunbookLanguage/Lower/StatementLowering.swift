@@ -58,7 +58,8 @@ struct StatementLowering: FilePass {
       else { return body }
       return body + [.step(step)]
     }
-    return phase.isRollback ? RollbackBlockLowering(scope: scope).lower(result, at: phase.keyword) : result
+    return phase.isRollback
+      ? RollbackBlockLowering(scope: scope).lower(result, at: phase.keyword) : result
   }
 
   /// Turns a phase's `apply` into its last step, with the hosts and the user of the steps that change files.

@@ -20,6 +20,7 @@ struct NamedCall {
   var answerLines: [Line] { answer.map { [CheckText.line("answer", $0)] } ?? [] }
 
   private static func text(after label: String, in line: String) -> String? {
-    line.hasPrefix(label) ? Printable.head(of: String(line.dropFirst(label.count)), width: 400) : nil
+    line.hasPrefix(label)
+      ? Printable.head(of: String(line.dropFirst(label.count)), width: 400) : nil
   }
 }

@@ -79,9 +79,8 @@ package struct PlainLog: Sendable {
   private func isArming(_ fact: Fact) -> Bool {
     let path: StepPath? =
       switch fact.event {
-      case .attemptStarted(let id, let attempt) where attempt.purpose == .forward: id.step
       case .taskEnded(let id, let outcome) where outcome.isGood: id.step
-      case .stepLeftOut(let place): place.path
+      case .stepStarted(let place, _), .stepLeftOut(let place): place.path
       default: nil
       }
     return path.flatMap(state.index.step)?.rollbackBlock != nil

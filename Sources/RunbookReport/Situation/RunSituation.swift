@@ -36,7 +36,9 @@ package struct RunSituation: Sendable {
     skippedByLimit = Narrowing(state).skippedSteps
     let isOver = if case .ended(let outcome) = status { outcome.isFinal } else { false }
     decisions = RunDecision.available(in: state, isOver: isOver, owner: owner)
-    next = NextCommands(state, status: status, needsNewRun: failures.isVerdict || failures.adviseNewRun, result: result)
+    next = NextCommands(
+      state, status: status, needsNewRun: failures.isVerdict || failures.adviseNewRun,
+      result: result)
   }
 
   /// With the status that the events give. They can't tell whether the run's process is alive.

@@ -58,7 +58,8 @@ package struct StatedResult: Sendable, Encodable {
   /// Whether the line is a command for this run, such as `reprise resume 7f3c`.
   static func isCommand(_ line: some StringProtocol, for run: String) -> Bool {
     let words = line.split(separator: " ")
-    return words.count > 2 && words[0] == "reprise" && words[2] == run && (words[1] == "resume" || words[1] == "rollback") && !words.contains("--state")
+    return words.count > 2 && words[0] == "reprise" && words[2] == run
+      && (words[1] == "resume" || words[1] == "rollback") && !words.contains("--state")
   }
 
   func offersWayWithoutHosts(for run: String) -> Bool {

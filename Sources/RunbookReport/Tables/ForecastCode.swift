@@ -33,7 +33,9 @@ struct ForecastCode {
     let action: Role = step.action.flatMap { Role(rawValue: $0.name) } ?? .content
     var undo: Code?
     // The `apply` of a phase is its own rollback.
-    if case .code(let code, _) = step.rollback, step.isApply != true, step.undoneBy == nil { undo = code }
+    if case .code(let code, _) = step.rollback, step.isApply != true, step.undoneBy == nil {
+      undo = code
+    }
     let groups: [[ForecastCode]] = [
       listed(.require, codes(step.requires)), listed(.unless, codes(step.unless)),
       listed(action, [step.action?.code]), listed(.validate, [step.validate]),

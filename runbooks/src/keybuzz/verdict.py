@@ -12,6 +12,7 @@ from keybuzz.french import FAULT_TEXTS, OVERVIEW
 from reprise_patroni.diagnosis.causes import FAULTS
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, cluster_of_run, names
 from reprise_patroni.diagnosis.overview import overview, wrapped
+from reprise_patroni.diagnosis.ranking import Ranking
 from reprise_patroni.diagnosis.rules import Finding
 from reprise_patroni.diagnosis.states import state_of
 from reprise_patroni.facts import Facts
@@ -192,7 +193,26 @@ def in_site_terms(c: Cluster, finding: Finding) -> Verdict:
             f". À régler à la main : {names(sole)} a peut-être la seule copie de certaines données"
         )
         return Verdict(cause, NOTHING, text)
+    if remedies == REJOIN and (danger := risk_of_rejoining(c)):
+        return Verdict(cause, NOTHING, danger)
     return Verdict(cause, remedies, text)
+
+
+def risk_of_rejoining(c: Cluster) -> str:
+    """The site's correction starts the members in any order, and clones those that do not follow."""
+    if damaged := c.where(lambda m: m.leads and m.happened("damaged")):
+        return f"des données sont endommagées sur le Leader {names(damaged)} : ne pas le cloner"
+    ranking = Ranking(c)
+    lacking = [m for m in ranking.order if any(ranking.losses(m).values())]
+    is_forgotten = initialize_key(c) == "uninitialized" or c.all(
+        lambda m: m.raft_self and not m.raft_journal
+    )
+    if c.leaders or not lacking or not (is_forgotten or lacking == ranking.order):
+        return ""
+    return (
+        f"sans Leader, et il manque des écritures à {names(lacking)} : ne PAS tout redémarrer. Copier les"
+        f" données, puis démarrer d'abord {ranking.order[0].name} (voir reprise run patroni/diagnose)"
+    )
 
 
 def describe_faults(faults: list[Finding]) -> str:
@@ -235,7 +255,7 @@ def render(c: Cluster, script_version: str) -> str:
         "cluster": f"{each(lambda m: m.scope)} dans {each(lambda m: m.namespace)} "
         f"({initialize_key(c)}){pause_note(c)}",
         "membres": f"{each(status)}, "
-        f"unlocked {each(lambda m: m.unlocked)}, initialize {initialize_key(c)}",
+        f"unlocked {each(lambda m: None if m.rest_error else m.unlocked)}, initialize {initialize_key(c)}",
         "containers": f"{each(lambda m: m.container)}, redémarrages "
         f"{each(lambda m: m.restarts)}, unité systemd {each(lambda m: m.unit)}",
         "configuration": f"bootstrap {each(lambda m: m.bootstrap)}, nofailover "

@@ -7,7 +7,7 @@ import json
 import unittest
 from pathlib import Path
 
-from recordings import facts_in
+from recordings import facts_in, recorded
 
 from keybuzz import verdict
 
@@ -147,3 +147,10 @@ class Rules(unittest.TestCase):
 
     def test_a_log_line_cannot_pose_as_a_remedy(self):
         self.expect("paused", {ALL: {"complaint": "x\nremèdes : A"}}, "paused")
+
+    def test_no_member_is_restarted_or_cloned_at_the_cost_of_rows(self):
+        damaged = {"events": ["5\t9\t9\tdamaged\tinvalid page in block 0"]}
+        self.led({1: damaged, 3: STOPPED}, "degraded")
+        self.assertRegex(
+            verdict.render(recorded("blackout"), "1"), "d'abord pg2.*\nremèdes : aucun"
+        )

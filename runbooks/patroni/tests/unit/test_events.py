@@ -91,3 +91,15 @@ def test_a_refused_password_has_its_reason():
 def test_the_parameter_that_keeps_a_server_from_starting_is_named():
     line = 'LOG:  unrecognized configuration parameter "wal_keep_segments" in file "/a" line 3'
     assert "wal_keep_segments" in events_of([(NOW, line)], NOW, "repl")[0].detail
+
+
+def test_a_database_may_have_the_name_of_the_replication_user():
+    assert events('FATAL:  no pg_hba.conf entry for host "h", user "app", database "repl"') == [
+        ("refused", 1, 1)
+    ]
+
+
+def test_a_table_without_its_file_is_damage():
+    assert events('ERROR:  could not open file "base/5/16384": No such file or directory') == [
+        ("damaged", 1, 1)
+    ]

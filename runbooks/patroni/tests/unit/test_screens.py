@@ -130,3 +130,8 @@ def test_a_member_that_was_ahead_has_diverged_although_the_leader_has_overtaken_
     assert "Copy the data directory first" in screen(
         recorded("ahead-of-the-leader", pg1={"position": 1 << 32})
     )
+
+
+def test_the_advice_and_the_repair_agree_on_the_order():
+    assert "until pg2 leads" in screen(recorded("public/sync-pair-lost", pg1={"nofailover": True}))
+    assert not outputs_of(recorded("blackout", pg1={"container": "running"}))["repairs"]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
-from reprise_patroni.diagnosis.outlook import reached
+from reprise_patroni.diagnosis.outlook import is_asynchronous, reached
 from reprise_patroni.diagnosis.overview import ENGLISH, listed, size
 from reprise_patroni.facts import Facts
 from reprise_patroni.postgres.wal import SEGMENT_BYTES
@@ -29,6 +29,7 @@ class Ranking:
             readable, key=lambda m: (-m.timeline, -m.position, not m.get(Facts.was_primary))
         )
         self.complete = [m for m in self.order if not self.losses(m) and not m.get(is_behind_dcs)]
+        self.complete.sort(key=lambda m: bool(m.get(lambda m: m.nofailover or is_asynchronous(m))))
 
     def losses(self, leader: MemberFacts) -> dict[MemberFacts, int | None]:
         """The bytes of each member's WAL that this leader would lack. None: unknown."""
@@ -53,7 +54,13 @@ class Ranking:
         if not stopped or not self.order:
             return ""
         first = (self.complete or self.order)[0]
-        stale = self.c.where(
+        stale = self.rivals_of(first)
+        halt = f"Before anything else, stop Patroni and PostgreSQL on {listed(stale)}, which could lead without all the history. "
+        return halt * bool(stale) + self._start_order(first, stopped)
+
+    def rivals_of(self, first: MemberFacts) -> list[MemberFacts]:
+        """The running members that could lead without all the history."""
+        return self.c.where(
             lambda m: (
                 m is not first
                 and m not in self.complete
@@ -62,8 +69,6 @@ class Ranking:
                 )
             )
         )
-        halt = f"Before anything else, stop Patroni and PostgreSQL on {listed(stale)}, which could lead without all the history. "
-        return halt * bool(stale) + self._start_order(first, stopped)
 
     def _start_order(self, first: MemberFacts, stopped: list[MemberFacts]) -> str:
         rest = listed([m for m in stopped if m is not first])

@@ -108,6 +108,8 @@ def first_to_start(c: Cluster) -> MemberFacts:
         ):
             for other in c.members:
                 require(other is m or not other.is_primary, f"{other.name} still runs as a primary")
+            for other in Ranking(c).rivals_of(m):
+                raise Refusal(f"{other.name} runs, and could lead without all the history")
             require_every_write(m, c)
             return m
     raise Refusal(

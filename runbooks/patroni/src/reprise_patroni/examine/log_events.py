@@ -10,6 +10,7 @@ from reprise_patroni.examine.logs import SEVERITY, Dated, may_quote_clients
 
 MOST_PER_KIND = 5
 NAME = '"[^"]*"'
+LOST_FILE = r'could not open file "(base|global|pg_tblspc)/[\w/]*\b\d+(\.\d+)?".*: No such file'
 # PostgreSQL's messages, from their first word. Only the match is quoted: the rest may hold rows.
 OF_CLIENTS = {
     "refused": rf"\w+ authentication failed for user {NAME}|no pg_hba.conf entry for .*"
@@ -25,12 +26,15 @@ OF_CLIENTS = {
     r"|logical decoding (requires|cannot).*|all replication slots are in use"
     r'|background worker "logical replication[ a-z]* worker" \(PID \d+\) exited with exit code 1',
     "failed": r"cannot execute [\w ()]+ in a read-only transaction|out of (shared )?memory"
-    r"|could not (extend|write|resize|create|open|access|load) (to )?(file|shared memory|library"
+    r"|(?!"
+    + LOST_FILE
+    + r")could not (extend|write|resize|create|open|access|load) (to )?(file|shared memory|library"
     r"|temporary|directory|block).*|nextval: reached.*|temporary file size exceeds.*"
     rf"|cannot (update|delete from) table {NAME} because it does not have a replica identity",
     "timed-out": r"(canceling statement|terminating connection) due to (?!idle-session)[\w-]+ timeout"
     r"|deadlock detected",
-    "damaged": r"invalid page in block.*|could not read blocks? \d.*|(missing|unexpected) chunk number.*"
+    "damaged": LOST_FILE
+    + r"|invalid page in block.*|could not read blocks? \d.*|(missing|unexpected) chunk number.*"
     rf"|could not access status of transaction \d+|index {NAME} contains (unexpected|corrupted).*"
     r"|found xm(in|ax) \d+ from before.*",
 }
@@ -76,6 +80,12 @@ def classify(line: str) -> tuple[str, str] | None:
     return None
 
 
+def is_login_of(replicator: str, refusal: str) -> bool:
+    """A replication connection has no database."""
+    is_named = any(f'{kind} "{replicator}"' in refusal for kind in ("user", "role"))
+    return is_named and 'database "' not in refusal
+
+
 def events_of(log: list[Dated], now: float, replicator: str) -> list[Event]:
     """Those that differ only in their numbers are one. The members' own logins have other rules."""
     events: dict[tuple[str, str], Event] = {}
@@ -87,7 +97,7 @@ def events_of(log: list[Dated], now: float, replicator: str) -> list[Event]:
         if CLONED in line:
             events = {key: event for key, event in events.items() if event.kind != "damaged"}
         found = classify(line)
-        if not found or (found[0] == "refused" and f'"{replicator}"' in line):
+        if not found or (found[0] == "refused" and is_login_of(replicator, found[1])):
             continue
         if found[0] == "refused" and (reason := REASON.search(following)):
             found = (found[0], f"{found[1]}: {reason[1][:200]}")
