@@ -176,5 +176,6 @@ clone_keeps_failing() (
   }
   failure='failed to bootstrap from' recent=$(logged 5) earlier=$(logged 600)
   filter "$recent" grep -q "$failure" && test "$(filter "$earlier" grep -c "$failure")" -ge 3 || exit 1
+  # shellcheck disable=SC2016 # sed's last line
   echo "the clone keeps failing: $(filter "$earlier" sed -n '/: error: /h; ${g;p;}')"
 )
