@@ -14,6 +14,16 @@ struct GeneratedEffectTests {
     }
   }
 
+  @Test func aRollbackBlockUndoesOrNamesEachChange() async throws {
+    let seeds = (UInt64(0)...).lazy.filter {
+      EffectRunbook.draft(seed: $0).steps.contains { $0.has(.undoneByBlock) }
+    }
+    for seed in seeds.prefix(100) {
+      let report = try await EffectTrial.run(seed: seed)
+      #expect(report.findings.isEmpty, "make soak-runs RUNS='effects 1 \(seed)'\n\(report)")
+    }
+  }
+
   @Test func passTheirGuards() async throws {
     var actions = 0
     for seed in Sample.of(UInt64(0)..<400, 60, for: "guards") {

@@ -38,13 +38,17 @@ extension RunState {
     }
   }
 
-  /// A name that both read, and that had another value in the task than in every pass of the block's step.
+  /// A name that both read, or `as` for their user, and that had another value in the task than in every pass of the block's step.
   private func outdatedName(in other: TaskID, _ member: Step, for id: TaskID, _ step: Step)
     -> String?
   {
     let (passes, changes) = (
       ChangeRecord.all(of: other, in: self), ChangeRecord.all(of: id, in: self)
     )
+    if user(of: other) == user(of: id), !passes.isEmpty {
+      let users = changes.isEmpty ? [user(of: id)] : changes.map(\.user)
+      if !Set(users).isSubset(of: passes.map(\.user)) { return "as" }
+    }
     let undoing = StepReads(member, plan.environments[member.environment], isRollback: true)
     let acting = StepReads(step, plan.environments[step.environment])
     return Set(passes.flatMap(\.values.keys)).filter(undoing.mentions).filter(acting.mentions)

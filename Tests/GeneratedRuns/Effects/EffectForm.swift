@@ -9,7 +9,7 @@ package enum EffectForm: CaseIterable, Sendable {
   case when, require, unless, unlessExpression
   case check, within, holdsFor, lastingCheck, expressionCheck, ownOutputCheck
   case retry, backsOff, timeout, rerunIfInterrupted, asUser, stepRollsBack, stepContinues
-  case atEnd, noRollback, noReturn, partialRollback, rollbackCheck, cleansUp
+  case atEnd, noRollback, noReturn, partialRollback, rollbackCheck, cleansUp, undoneByBlock
   case stepApply, applyNeedsRoot
   case failsHalfway, failsAtOnce, slow, catchesCancel
   case rolling, batchSizes, parallelBatches, mayFail, mayFailShare, items, loopContinues
@@ -29,11 +29,18 @@ package enum EffectForm: CaseIterable, Sendable {
   static let idle: Set<Self> = [.looks, .confirms, .asks, .reboots, .reconnects]
 
   /// Those of one set would be written in the same place.
-  private static let alternatives: [Set<Self>] = [
-    idle.union([.printedOutput, .fetchedOutput, .value, .file]), [.local, .onLeader, .onFiltered],
-    [.local, .onAny], [.local, .onOneHost], [.local, .delegated], [.failsHalfway, .failsAtOnce],
-    [.mayFail, .mayFailShare],
-  ]
+  private static let alternatives: [Set<Self>] =
+    [
+      idle.union([.printedOutput, .fetchedOutput, .value, .file]),
+      [.local, .onLeader, .onFiltered],
+      [.local, .onAny], [.local, .onOneHost], [.local, .delegated], [.failsHalfway, .failsAtOnce],
+      [.mayFail, .mayFailShare],
+    ]
+    + idle.union([
+      .printedOutput, .fetchedOutput, .value, .file, .atEnd, .noRollback, .noReturn,
+      .partialRollback, .rollbackCheck,
+    ])
+    .map { (form: Self) -> Set<Self> in [form, .undoneByBlock] }
 
   /// The forms without which it means nothing.
   private var needs: Set<Self> {

@@ -7,6 +7,8 @@ struct EffectOracle {
   struct Past {
     /// The input has had the value at which conditions skip their steps.
     var mayHaveSkipped = false
+    /// After an edit, an election or the loss of a host, a `rollback` block may miss a change.
+    var hasWorldChanged = false
     /// These steps were accepted with an output that may be incomplete, and so may mislead their rollback.
     var vouched: Set<Int> = []
     /// An attempt of these may never have started. Undoing it is right all the same.
@@ -58,7 +60,10 @@ struct EffectOracle {
     func has(_ path: StepPath, _ forms: EffectForm...) -> Bool {
       runbook.steps.contains { path.hasSuffix("/" + $0.name) && forms.contains(where: $0.has) }
     }
-    let steps = changed.irreversible.map(\.step).filter { !has($0, .noRollback, .noReturn) }
+    let steps = changed.irreversible.map(\.step).filter {
+      !has($0, .noRollback, .noReturn)
+        && !(has($0, .undoneByBlock) && (past.hasWorldChanged || !past.skipped.isEmpty))
+    }
     let remainders = changed.remainders.map(\.task).filter {
       !has($0.step, .partialRollback) && !past.troubled.contains($0)
     }
@@ -72,7 +77,9 @@ struct EffectOracle {
 
   private var wrongUndos: [String] {
     world.wrongUndos.filter {
-      !past.vouched.contains($0.step) && !past.doubted.contains(where: $0.isOf)
+      // A block runs however far its steps have come.
+      runbook.step($0.step)?.has(.undoneByBlock) != true && !past.vouched.contains($0.step)
+        && !past.doubted.contains(where: $0.isOf)
     }.map {
       "on \($0), what no action had made was undone"
     }

@@ -92,7 +92,23 @@ private struct Drawing {
       }
       blocks.append(block)
     }
-    return blocks
+    return withRollbackBlocks(blocks)
+  }
+
+  /// Few steps can have one, so it is offered to each of them.
+  private func withRollbackBlocks(_ blocks: [[EffectRunbook.Step]]) -> [[EffectRunbook.Step]] {
+    var choices = choices
+    return blocks.map { block in
+      block.map { step in
+        var step = step
+        if choices.chance(1, in: 2), !excluded.contains(.undoneByBlock),
+          step.forms.allSatisfy(EffectForm.undoneByBlock.isLegal)
+        {
+          step.forms.insert(.undoneByBlock)
+        }
+        return step
+      }
+    }
   }
 
   private mutating func step(_ id: Int, in around: [EffectForm]) -> EffectRunbook.Step {
@@ -105,7 +121,9 @@ private struct Drawing {
     ]
     var drawn = add(quiet, to: around, oneIn: 40)
     drawn = add(frequent, to: drawn, oneIn: 6)
-    drawn = add(EffectForm.ofSteps.subtracting(quiet), to: drawn, oneIn: choices.pick(5, 8, 12))
+    drawn = add(
+      EffectForm.ofSteps.subtracting(quiet).subtracting([.undoneByBlock]), to: drawn,
+      oneIn: choices.pick(5, 8, 12))
     let forms = EffectForm.completed(drawn)
     let fails = forms.contains(.failsHalfway) || forms.contains(.failsAtOnce)
     return EffectRunbook.Step(

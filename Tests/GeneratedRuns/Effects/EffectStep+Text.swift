@@ -24,8 +24,15 @@ extension EffectRunbook.Step {
 
   func text(_ setting: EffectSetting, after: String) -> String {
     let clauses = guards + [action(setting)] + outputs + checks + rollback + options(setting)
-    return "step \(name)\(place)\(after)\(has(.when) ? Self.condition : "") "
+    return block + "step \(name)\(place)\(after)\(has(.when) ? Self.condition : "") "
       + "{ \(clauses.compactMap(\.self).joined(separator: " ")) }"
+  }
+
+  /// Its step has the same name, so that the oracle takes the two for one.
+  private var block: String {
+    guard has(.undoneByBlock) else { return "" }
+    let account = user.map { " as \"\($0)\"" } ?? ""
+    return "rollback b\(id) { step \(name)\(place) { run `drop \(id) \(object)`\(account) } }\n"
   }
 
   private var group: String { has(.onLeader) || has(.onFiltered) ? "g\(id)" : "g" }
@@ -96,6 +103,7 @@ extension EffectRunbook.Step {
   }
 
   private var rollback: [String?] {
+    if has(.undoneByBlock) { return [] }
     let refusals = [
       clause(.noRollback, "no rollback \"a test\""),
       clause(.noReturn, "point of no return \"a test\""),

@@ -102,6 +102,7 @@ package struct EffectTrial {
 
   private mutating func elect(_ host: String) throws {
     try venue.elect(host)
+    past.hasWorldChanged = true
     report.story.append("\(host) leads")
   }
 
@@ -225,6 +226,7 @@ package struct EffectTrial {
         "edit: \($0)"
       }
       runbook = edited
+      past.hasWorldChanged = true
       if edited.tag == EffectRunbook.skippingTag { past.mayHaveSkipped = true }
     }
     let skipped = command.options.skippedRollbacks.map(\.description)

@@ -85,6 +85,7 @@ final class ModelledHosts: Sendable {
     -> SimulatedFleet.Result
   {
     func holds(_ isTrue: Bool) -> SimulatedFleet.Result { .init(status: isTrue ? 0 : 1) }
+    if words[0] == ":" { return holds(true) }
     if words[0] == "echo" { return .init(output: words[1]) }
     if words[0] == "vet" {
       world.deeds.append(.vetted(tag: words[1]))
