@@ -106,7 +106,9 @@ class Service(Rollout):
             yield f"replication to {plain(me.name)}", partial(probes.stream, member)
         names = {one["name"]: aliases(one.get("host", "")) for one in cluster.listing["members"]}
         for pooler in poolers(self.listed, self.address):
-            home = "".join(name for name, at in names.items() if at & aliases(pooler.host))
+            home = min(
+                (name for name, at in names.items() if at & aliases(pooler.host)), default=""
+            )
             # One on a member's host is no longer due once that member is down, lost or removed.
             label = f"queries{f' on {plain(home)}' * bool(home)} through {pooler}"
             if home and not cluster.member(home).runs:
