@@ -24,12 +24,24 @@ from reprise_patroni.system import insist
 SEPARATOR = "; "
 CONSUMER = "replication to the consumer "
 SETTLING_SECONDS = 20
+RETRY_SECONDS = 0.5
 
 Probe = tuple[str, Callable[[], None]]
 
 
 def plain(name: str) -> str:
     return re.sub(r"[^\w.:-]", "_", name, flags=re.ASCII) or "unnamed"
+
+
+def works(probe: Callable[[], None]) -> bool:
+    """A single failure, such as a refused login at a peak, must not excuse a later outage."""
+    with contextlib.suppress(Refusal):
+        probe()
+        return True
+    with contextlib.suppress(Refusal):
+        retry(probe, RETRY_SECONDS)
+        return True
+    return False
 
 
 class Service(Rollout):
@@ -49,9 +61,7 @@ class Service(Rollout):
     def _working(self) -> str:
         cluster, found = self._read(), ["PostgreSQL"]
         for label, probe in self._probes(cluster):
-            with contextlib.suppress(Refusal):
-                probe()
-                found.append(label)
+            found.append(label if works(probe) else f"not: {label}")
         others = set(self.member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
         return SEPARATOR.join(found + [CONSUMER + plain(name) for name in sorted(others)])
 
