@@ -1,8 +1,10 @@
 """Real container engines for tests, each in namespaces of its own."""
 
 import contextlib
+import json
 import os
 
+import engine_cluster
 from engine_image import SHELL, image
 from engine_machine import isolated, program, run
 
@@ -54,6 +56,40 @@ class Engine:
         return self.client("exec", name, SHELL, "-c", code)
 
 
+class Cluster(Engine):
+    def ctr(self, *arguments):
+        return self.machine.run("ctr", "--namespace=k8s.io", *arguments)
+
+    def load(self, archive):
+        self.ctr("images", "import", archive)
+
+    def start(self, name, without=()):
+        app = {"name": "app", "image": self.image(without), "imagePullPolicy": "Never"}
+        spec = {
+            "containers": [app],
+            "hostNetwork": True,
+            "nodeName": "lab",
+            "restartPolicy": "Never",
+        }
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+        options = ["--namespace=shop", "--validate=false", "--filename=-"]
+        self.client("create", *options, input=json.dumps(pod))
+        self.machine.until(self.sh, name, ":")
+
+    def remove(self, name):
+        # Even a forced deletion leaves the processes some seconds.
+        labels = f'labels."io.kubernetes.pod.name"=="{name}"'
+        self.machine.until(self.kill, self.ctr("containers", "list", "--quiet", labels).split())
+        self.client("delete", "--namespace=shop", "--force", f"pod/{name}")
+
+    def kill(self, containers):
+        for task in set(containers) & set(self.ctr("tasks", "list", "--quiet").split()):
+            self.ctr("tasks", "kill", "--signal=SIGKILL", task)
+
+    def sh(self, name, code):
+        return self.client("exec", "--namespace=shop", f"pod/{name}", "--", SHELL, "-c", code)
+
+
 @contextlib.contextmanager
 def docker():
     with isolated("docker", "dockerd", "containerd") as machine:
@@ -83,3 +119,19 @@ def podman():
             "etc/containers/policy.json", '{"default": [{"type": "insecureAcceptAnything"}]}'
         )
         yield Engine(machine, "podman", *machine.enter, program("podman"))
+
+
+@contextlib.contextmanager
+def kubernetes():
+    with isolated("containerd", "runc", "etcd", "openssl") as machine:
+        programs = engine_cluster.install()
+        enter = ["nsenter", "--net", "--target", machine.pid]
+        cluster = Cluster(machine, "kubectl", *enter, programs / "kubectl")
+        engine_cluster.start_control_plane(machine, programs)
+        machine.until(cluster.client, "get", "--raw=/readyz")
+        engine_cluster.start_node(machine, programs)
+        # The first image is also that of every pod's sandbox.
+        cluster.image()
+        cluster.client("create", "namespace", "shop")
+        machine.until(cluster.client, "get", "node/lab")
+        yield cluster
