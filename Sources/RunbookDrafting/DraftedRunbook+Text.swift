@@ -7,6 +7,7 @@ extension DraftedRunbook {
     let title: String =
       self.title ?? name.prefix(1).uppercased() + name.dropFirst().replacing("-", with: " ")
     let declarations: [String] = self.declarations
+    let body: String = command?.batchSize.map { "rolling \(hosts?.group ?? "") by \($0) {\n\(self.body)}\n" } ?? self.body
     return "runbook \(name) \(title.literal) {\n" + declarations.map { "  \($0)\n" }.joined()
       + (declarations.isEmpty ? "" : "\n") + body + Self.comment(notes) + "}\n"
   }
@@ -25,7 +26,7 @@ extension DraftedRunbook {
 
   private var declarations: [String] {
     let automated: [Step] = steps.filter { !$0.isByHand }
-    var lines: [String] = known.siteSelectsShell ? [] : ["shell is \"bash\""]
+    var lines: [String] = known.siteSelectsShell || command != nil ? [] : ["shell is \"bash\""]
     if needsStart { lines.append("input \(TypedShell.startInput): string") }
     for line in automated.compactMap({ ($0.hosts ?? hosts)?.declarations }).joined()
     where !lines.contains(line) {
@@ -128,6 +129,7 @@ extension DraftedRunbook {
     } else {
       text += "    no rollback \"rollback not written yet\"\n"
     }
+    if let timeout = command?.timeout { text += "    timeout \(timeout)\n" }
     if let user = step.user { text += "    as \(user.literal)\n" }
     return text
   }

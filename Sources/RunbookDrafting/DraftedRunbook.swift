@@ -79,6 +79,8 @@ struct DraftedRunbook {
   var shell: TypedShell
   var names: DraftNames
   let known: KnownHosts
+  /// The `exec` that it repeats. That needed no bash on its hosts.
+  var command: AdHocCommand?
 
   init(_ name: String, hosts: KnownHosts.Selection?, known: KnownHosts, shell: TypedShell) {
     self.name = name
@@ -236,7 +238,7 @@ struct DraftedRunbook {
       return steps[index].silenced[place ?? step.command, default: []].insert(String(name)).inserted
     }
     let isOfShell: Bool = [.shellSyntax, .bashSyntax, .actionPipeline].contains(diagnostic.code)
-    if isOfShell, known.siteSelectsShell, !step.needsBash {
+    if isOfShell, known.siteSelectsShell || command != nil, !step.needsBash {
       steps[index].needsBash = true
     } else {
       guard diagnostic.isError else { return false }

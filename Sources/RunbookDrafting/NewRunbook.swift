@@ -57,15 +57,28 @@ package struct NewRunbook {
       draft.add(command, isWanted: wanted.contains(index), doubt: list?.doubts[command])
     }
     if draft.steps.isEmpty { throw Self.nothing }
+    try finish(&draft, &person, directory, file, isExample: typed == nil)
+    if let caution = list?.caution { Output.error.write("warning: \(caution)\n") }
+  }
+
+  @MainActor package func create(repeating run: RunState) throws(CommandError) {
+    let (directory, file) = try target()
+    var person = asksNothing ? nil : Questions(isInputTaken: false)
+    var draft = try DraftedRunbook(Path.name(of: String(file.dropLast(".runbook".count))), repeating: run, known: KnownHosts(directory))
+    try finish(&draft, &person, directory, file, isExample: false)
+  }
+
+  @MainActor private func finish(
+    _ draft: inout DraftedRunbook, _ person: inout Questions?, _ directory: RunbookDirectory, _ file: String, isExample: Bool
+  ) throws(CommandError) {
     for index in draft.steps.indices where draft.steps[index].kind == .changes {
       try ask(about: index, of: &draft, &person, directory, file)
     }
     let text = try draft.mended(as: file, in: directory)
     try write([(file, text)], in: directory)
     let summary: DraftSummary = DraftSummary(draft: draft, file: file, isFound: isFound)
-    summary.write(gaps: summary.gaps(ofHistory: known, isExample: typed == nil))
-    summary.suggestInventory(known)
-    if let caution = list?.caution { Output.error.write("warning: \(caution)\n") }
+    summary.write(gaps: summary.gaps(ofHistory: draft.known, isExample: isExample))
+    if draft.command == nil { summary.suggestInventory(draft.known) }
   }
 
   @MainActor private func draft(

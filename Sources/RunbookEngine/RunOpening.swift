@@ -57,7 +57,7 @@ package struct RunOpening: Sendable {
     facts = []
     record(.runStarted(description), opener)
     takeOver(opener)
-    for feature in state.plan.features { record(.featureUsed(feature), opener) }
+    for feature in state.plan.features + state.binding.features { record(.featureUsed(feature), opener) }
     if description.environment != nil { record(.featureUsed(.environments), opener) }
     override(overrides, opener)
     if !previewed.isEmpty { record(.filesRead(previewed, .preview), opener) }
@@ -97,7 +97,7 @@ package struct RunOpening: Sendable {
     for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
     for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
     if let review = resumeOptions.review, !review.difference.isEmpty {
-      for feature in review.adoption.plan.features { record(.featureUsed(feature), opener) }
+      for feature in review.adoption.plan.features + review.adoption.binding.features { record(.featureUsed(feature), opener) }
       record(.adopted(review.adoption), opener)
       for phase in review.reopenedPhases where self.state.leftOutScopes.contains(phase) { record(.conditionReopened(phase), opener) }
       for id in review.rechecked { record(.roundBegun(id, .outputs), opener) }

@@ -34,7 +34,7 @@ enum Projection {
     case .stopRequested, .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .featureUsed,
       .hostLost, .hostAwaited, .hostNoLongerAwaited,
-      .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .stepStarted, .stepFailed,
+      .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .omitted, .stepStarted, .stepFailed,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .rollbackStarted, .rollbackEnded,
       .attemptStarted,
       .secretsSealed, .outputReceived, .outputSkipped, .probeAnswered, .exchangeEnded, .polled,

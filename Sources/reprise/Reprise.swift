@@ -28,7 +28,7 @@ struct Reprise: ParsableCommand {
     (
       "Run and recover",
       [
-        RunCommand.self, ResumeCommand.self, RollbackCommand.self, ApproveCommand.self,
+        RunCommand.self, ExecCommand.self, ResumeCommand.self, RollbackCommand.self, ApproveCommand.self,
         StopCommand.self, CancelCommand.self, CloseCommand.self,
       ]
     ),

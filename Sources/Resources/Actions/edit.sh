@@ -69,6 +69,7 @@ reprise_apply_edits() {
   case $_path in *.ini | *.cfg) _is_ini=1 ;; *) _is_ini=0 ;; esac
   reprise_edits=$reprise_edits LC_ALL=C awk -v dialect="$_dialect" -v isIni="$_is_ini" '
     function trim(text) { sub(/^[ \t]+/, "", text); sub(/[ \t]+$/, "", text); return text }
+    function withoutTail(text) { sub("([ \t\r]|\302\240)+$", "", text); return text "" }
     function hasKey(text) { return index(text, "=") || dialect == "" && text ~ /:[ \t]|:$/ }
     function key(text) {
       if (dialect == "" && text ~ /^[ \t]*[-A-Za-z0-9_.]+:[ \t]/) sub(/:.*/, "", text)
@@ -101,6 +102,7 @@ reprise_apply_edits() {
       if (!covers(e, n) || n in taken || n in head && isByKey(e) && line[e] !~ /^[ \t]/ && hasKey(line[e])) return 0
       if (text[n] == line[e] && (verb[e] == "set" || line[e] != "")) return 1
       if (n in wanted) return 0
+      if (verb[e] == "remove" && line[e] != "" && withoutTail(text[n]) == line[e]) return 1
       if (pattern[e] != "") return ((e, n) in matches)
       return isByKey(e) && !(n in head) && key(text[n]) == key(line[e])
     }

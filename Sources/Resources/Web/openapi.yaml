@@ -444,6 +444,9 @@ components:
                 additionalProperties:
                   anyOf: [{type: string}, {type: number}, {type: boolean}]
               limit: {$ref: "#/components/schemas/Limit"}
+              only: {$ref: "#/components/schemas/Steps"}
+              skip: {$ref: "#/components/schemas/Steps"}
+              startAt: {type: string, description: The first step or phase to run}
               override: {$ref: "#/components/schemas/StartOverride"}
               environment: {$ref: "#/components/schemas/Environment"}
               secrets: {$ref: "#/components/schemas/Secrets"}
@@ -459,6 +462,9 @@ components:
               runbook: *runbook
               inputs: *inputs
               limit: {$ref: "#/components/schemas/Limit"}
+              only: {$ref: "#/components/schemas/Steps"}
+              skip: {$ref: "#/components/schemas/Steps"}
+              startAt: {type: string, description: The first step or phase to run}
               override: {$ref: "#/components/schemas/StartOverride"}
               environment: {$ref: "#/components/schemas/Environment"}
               secrets: {$ref: "#/components/schemas/Secrets"}
@@ -529,7 +535,8 @@ components:
               message: {type: string}
   schemas:
     Next: {type: string, description: Pass it as `after`. The last page has none.}
-    Limit: {type: string, minLength: 1, description: "Hosts or groups, separated by commas"}
+    Limit: {type: string, minLength: 1, description: "Hosts, groups or patterns, separated by commas"}
+    Steps: {type: array, minItems: 1, items: {type: string}, description: Names or paths of steps and phases}
     Task: {type: string, description: "`STEP`, `STEP@HOST` or `STEP@HOST#BATCH`"}
     Without:
       type: array
@@ -675,6 +682,7 @@ components:
                 edits: {type: array, items: {type: string}, description: "What has changed since the start, and who did it"}
                 authors: {type: array, items: {type: string}, description: Those who can't answer a question `by another`}
             skippedByLimit: {type: array, items: {type: string}, description: The steps that the limit leaves without hosts}
+            notSelected: {type: array, items: {type: string}, description: "The steps that `only`, `skip` and `startAt` leave out"}
             doubts:
               type: array
               items:

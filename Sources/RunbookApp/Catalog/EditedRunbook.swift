@@ -39,13 +39,12 @@ package struct EditedRunbook: Sendable {
     inputs.merge(shared) { $1 }
     var (binding, warnings) = try RunbookDirectory.bind(
       loaded, inventory: inventory ?? state.description?.inventory, inputs: inputs,
-      runsAnsible: runsAnsible)
+      limit: state.description?.limit ?? [], runsAnsible: runsAnsible)
     binding.environmentInputs = shared.keys.sorted().unlessEmpty
-    let texts = loaded.sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }
     return EditedRunbook(
       plan: loaded.plan,
-      binding: try binding.limited(to: state.description?.limit ?? [], loaded.plan),
-      sources: Dictionary(texts) { first, _ in first },
+      binding: try binding.narrowed(to: state.binding.selection ?? StepSelection(), loaded.plan, after: state),
+      sources: loaded.texts,
       inventory: inventory.map(Path.whole),
       warnings: warnings, provenance: provenance)
   }
@@ -66,6 +65,9 @@ package struct EditedRunbook: Sendable {
   }
 
   static func loaded(for state: RunState) throws(CommandError) -> RunbookDirectory.Loaded {
+    guard state.binding.command == nil else {
+      throw .usage("run \(state.runID) has no runbook to edit", help: "give the corrected command to a new `reprise exec`")
+    }
     let file = file(of: state)
     var loaded = try RunbookDirectory(of: file).load(file)
     if let environment = try Environment.of(state) { loaded.plan = environment.applied(to: loaded.plan) }

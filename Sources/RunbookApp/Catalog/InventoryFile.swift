@@ -23,16 +23,25 @@ struct InventoryFile {
     if needsAnsible, runsAnsible { reading = export(path) }
     // Ansible resolves a key's path against the current directory, which a resume may not share.
     for (index, row) in (reading.inventory?.rows ?? []).enumerated() {
-      guard let key = row.host.identityFile else { continue }
-      reading.inventory?.rows[index].host.identityFile = key.isEmpty ? nil : Path.whole(key)
+      reading.inventory?.rows[index].host = Self.withWholeKeyPath(row.host)
     }
     return reading
+  }
+
+  private static func withWholeKeyPath(_ host: Host) -> Host {
+    var host = host
+    host.identityFile = host.identityFile.flatMap { $0.isEmpty ? nil : Path.whole($0) }
+    if var client = host.containerClient {
+      client.machine = client.machine.map(withWholeKeyPath)
+      host.route = .container(client)
+    }
+    return host
   }
 
   private func parse() throws(CommandError) -> Reading {
     // Ansible runs every executable in a directory, so a mistyped path must not reach it.
     let markers = ["group_vars", "host_vars", "hosts", "hosts.ini", "hosts.yml", "hosts.yaml"]
-    if !path.isEmpty, TextFile.names(in: path).contains(where: markers.contains) {
+    if !path.isEmpty, TextFile.names(in: path).contains(where: { markers.contains($0.lowercased()) }) {
       return (nil, [AnsibleSource.notRun(on: SourceFile(name: path, bytes: []))])
     }
     let file = try TextFile.read(
@@ -45,7 +54,7 @@ struct InventoryFile {
 
   /// A directory needs all of Ansible's plugins, so its log has to show that no failed script was read as a list of hosts.
   private func export(_ source: String) -> Reading {
-    let plugins: [String] = Self.isScript(source) ? [AnsibleSource.scriptsOnly] : []
+    let plugins: [String] = Self.isScript(source) ? [AnsibleSource.scriptsOnly] : AnsibleSource.settings(toRead: TextFile.entries(in: source) ?? [source])
     let verbosity: Int = TextFile.entries(in: source) == nil ? 0 : 3
     let command: [String] =
       plugins + [

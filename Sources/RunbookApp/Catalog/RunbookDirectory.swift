@@ -15,6 +15,11 @@ package struct RunbookDirectory {
     package var sources: [SourceFile]
     /// Warnings.
     package var diagnostics: [Diagnostic]
+
+    /// The sources as a run stores them.
+    package var texts: [String: String] {
+      Dictionary(sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }) { first, _ in first }
+    }
   }
 
   package var names: [String] { TextFile.runbooks(in: path).filter { $0 != "site" } }
@@ -129,7 +134,15 @@ package struct RunbookDirectory {
 
   /// Compiles a runbook, and throws if it has errors.
   package func load(_ file: String) throws(CommandError) -> Loaded {
-    let result = try compile(file)
+    try Self.loaded(compile(file))
+  }
+
+  /// The same for a text that has no file.
+  package func load(generated text: String, as name: String) throws(CommandError) -> Loaded {
+    try Self.loaded(compile(SourceFile(name: Path.join(path, name), text: text)))
+  }
+
+  private static func loaded(_ result: Compiler.Result) throws(CommandError) -> Loaded {
     guard let plan = result.plan else { throw .mistakes(result.diagnostics) }
     return Loaded(plan: plan, sources: result.sources, diagnostics: result.diagnostics)
   }
@@ -157,7 +170,7 @@ package struct RunbookDirectory {
   ///   and refuse inputs that are reserved or restricted.
   package static func bind(
     _ loaded: Loaded, inventory override: String?, inputs: [String: String],
-    onlyAllowed: Bool = false, runsAnsible: Bool = true
+    limit: [String] = [], onlyAllowed: Bool = false, runsAnsible: Bool = true
   ) throws(CommandError) -> (binding: Binding, warnings: [Diagnostic]) {
     let (inventory, mistakes) = try inventory(
       of: loaded.plan, sources: loaded.sources, override: override,
@@ -183,6 +196,6 @@ package struct RunbookDirectory {
     let (binding, diagnostics) = Binder.bind(
       loaded.plan, inventory: inventory, inputs: inputs, sources: loaded.sources)
     guard let binding else { throw .mistakes(diagnostics) }
-    return (binding, loaded.diagnostics + mistakes + diagnostics)
+    return (try binding.limited(to: limit, loaded.plan, inventory), loaded.diagnostics + mistakes + diagnostics)
   }
 }

@@ -97,14 +97,14 @@ extension Invitations.Guest {
     !grants(on: run.identity, startedBy: run.operator).isEmpty
   }
 
-  /// A run with other values than the fixed ones can only be viewed.
+  /// A run with other values than the fixed ones can only be viewed. So can one of `exec`, which nobody has offered.
   package func roles(on run: RunState) -> Set<Role> {
     grants(on: run.identity, startedBy: run.description?.operator).reduce([]) { roles, grant in
       let fits = run.plan.inputs.allSatisfy { input in
         grant.inputs[input.name].map { input.value(of: $0) == run.binding.inputs[input.name] }
           ?? true
       }
-      return roles.union(fits ? grant.roles : [.view])
+      return roles.union(fits && run.binding.command == nil ? grant.roles : [.view])
     }
   }
 

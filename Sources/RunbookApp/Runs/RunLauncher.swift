@@ -123,7 +123,7 @@ import RunbookSystem
 
   package func request(
     for identity: RunIdentity, inputs given: [String: String], secrets: [String: String] = [:],
-    limit: String?,
+    limit: String?, steps: StepSelection = StepSelection(),
     overriding overrides: [Safeguard] = [],
     by guest: Invitations.Guest
   ) throws -> Request {
@@ -132,20 +132,20 @@ import RunbookSystem
       throw Refusal(kind: .forbidden, reason: Role.force.lack)
     }
     let passed = try inputs.admit(given)
-    if limit?.utf8.contains(0) == true {
+    if (steps.arguments + [limit ?? ""]).contains(where: { $0.utf8.contains(0) }) {
       throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
     }
     let start: [String] =
       [identity.name] + (identity.environment.map { ["--environment=" + $0] } ?? [])
     func words(_ shown: (String) -> String) -> [String] {
       start + passed.sorted { $0.key < $1.key }.map { "--input=\($0.key)=\(shown($0.value))" }
-        + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? []) + overrides.map(\.argument)
+        + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? []) + steps.arguments + overrides.map(\.argument)
     }
     let mask = CredentialMask(
       inputs.plan, Binding(hosts: [], groups: [:], inputs: passed.mapValues(Value.string)))
     let record = ([guest.name, "previewed"] + words { mask($0) }).map(Commands.quoted).joined(
       separator: " ")
-    let isLimitToBlame = limit?.isEmpty == false && inputs.areValid(passed)
+    let isLimitToBlame = (limit?.isEmpty == false || !steps.isEmpty) && inputs.areValid(passed)
     return Request(
       words: words { $0 }, record: record, misuse: isLimitToBlame ? .failed : .invalid,
       maySkipApprovals: guest.rights.has(.force, for: identity), person: guest.name,

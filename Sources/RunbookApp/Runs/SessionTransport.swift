@@ -5,10 +5,11 @@ import RunbookReport
 import RunbookSystem
 import RunbookTransport
 
-/// Reaches this machine through a child shell, and all other hosts over SSH.
+/// Reaches this machine through a child shell, containers through their clients, and all other hosts over SSH.
 package struct SessionTransport: Transport {
   private let remote: SupervisedTransport
   private let local: SupervisedTransport
+  private let containers: SupervisedTransport
   private let prompter: LoginPrompter?
   private let notice: @Sendable (String) -> Void
 
@@ -27,10 +28,10 @@ package struct SessionTransport: Transport {
       }
     }
     prompter = ssh.prompter
-    remote = SupervisedTransport(
-      dialer: hosts.transport.dialer(options: ssh, notice: notice), sudo: SudoLogin.passwords)
-    local = SupervisedTransport(
-      dialer: LocalDialer(hiding: secrets.union(Self.ownSecrets)), sudo: SudoLogin.passwords)
+    let (far, near) = (hosts.transport.dialer(options: ssh, notice: notice), LocalDialer(hiding: secrets.union(Self.ownSecrets)))
+    remote = SupervisedTransport(dialer: far, sudo: SudoLogin.passwords)
+    local = SupervisedTransport(dialer: near, sudo: SudoLogin.passwords)
+    containers = SupervisedTransport(dialer: ContainerDialer(local: near, ssh: far), sudo: SudoLogin.passwords)
     self.notice = notice
   }
 
@@ -45,8 +46,12 @@ package struct SessionTransport: Transport {
     to host: Destination, handshake: Handshake,
     receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
-    let made = try await (host == .local ? local : remote)
-      .connect(to: host, handshake: handshake, receive: receive)
+    let made: (link: any HostLink, facts: HostFacts)
+    do {
+      made = try await transport(to: host).connect(to: host, handshake: handshake, receive: receive)
+    } catch {
+      throw host.host?.containerClient.map { ContainerDialer.explained(error, by: $0) } ?? error
+    }
     // Only runs have an owner. The state of other commands is temporary anyway.
     if let fallback = made.facts.fallback, !handshake.owner.isEmpty {
       notice(
@@ -58,13 +63,22 @@ package struct SessionTransport: Transport {
   }
 
   package func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
-    try await (host == .local ? local : remote).bring(uploadData, to: host)
+    try await transport(to: host).bring(uploadData, to: host)
   }
 
   package func shutDown() async {
     if let prompter { await blocking { prompter.close() } }
+    await containers.shutDown()
     await remote.shutDown()
     await local.shutDown()
+  }
+
+  private func transport(to destination: Destination) -> SupervisedTransport {
+    switch destination.host?.route {
+    case .container?: containers
+    case .local?: local
+    case nil: destination == .local ? local : remote
+    }
   }
 }
 

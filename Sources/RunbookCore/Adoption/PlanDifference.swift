@@ -111,6 +111,7 @@ package struct PlanDifference: Hashable, Sendable {
     func text(_ host: Host) -> String {
       "\(host.name): " + (host.user.map { $0 + "@" } ?? "") + host.address
         + (host.port.map { " port \($0)" } ?? "") + (host.proxy.map { " \($0)" } ?? "")
+        + (host.route.map { " (\($0))" } ?? "") + (host.containerClient?.machine.map { ", " + text($0) } ?? "")
     }
     let changed = before.hosts.compactMap { old in
       after.host(old.name).map { (text(old), text($0)) }

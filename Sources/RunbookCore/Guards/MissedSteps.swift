@@ -20,7 +20,7 @@ extension RunState {
     }
     let why =
       safeguard == .skippedGuard
-      ? "did not run because of --limit"
+      ? "did not run because of " + (missed.contains { omits($0.path) } ? "the choice of steps" : "--limit")
       : "had no host left"
         + (index.pointsOfNoReturn.isEmpty ? "" : ", and the run has a point of no return")
     let needed = Safeguard.allCases.filter(missed.map(\.safeguard).contains)
@@ -30,7 +30,7 @@ extension RunState {
 
   /// The steps that the failures of `missingPrecondition` are about.
   var missedStepsShown: Set<MissedStep> {
-    guard hasLostHosts || binding.lost != nil || lastCorrection > 0 else { return [] }
+    guard hasLostHosts || binding.isNarrowed || lastCorrection > 0 else { return [] }
     let failed = Dictionary(grouping: tasks.values.filter(\.hasFailed), by: \.id.instance)
     return Set(failed.values.flatMap { obstacles(to: $0[0].id) })
   }
@@ -68,14 +68,14 @@ extension RunState {
   }
 
   private func missedSteps(before id: TaskID) -> [MissedStep] {
-    guard hasLostHosts || binding.lost != nil, let step = index.step(id.step),
+    guard hasLostHosts || binding.isNarrowed, let step = index.step(id.step),
       step.changesHost || step.pointOfNoReturn != nil
     else { return [] }
     let all =
       (stepsWithoutHosts(before: id, step) + questionsSkippedByDefault(before: id)).map {
         MissedStep(path: $0, safeguard: .missedStep)
       }
-      + LimitedApprovals(self).skipped(before: id, step).map {
+      + (LimitedApprovals(self).skipped(before: id, step) + OmittedGuards(self).guards(of: step)).map {
         MissedStep(path: $0, safeguard: .skippedGuard)
       }
     return (all + missedRollbackSteps(of: step)).filter { !waivedSteps.contains($0) }

@@ -31,7 +31,7 @@ package struct Narrowing {
 
   /// Whether a `when`, or an alternative that has succeeded, keeps the step from running anyway.
   private func isUnwanted(_ step: Step) -> Bool {
-    if isRuledOutByInputs(step) { return true }
+    if state.omits(step.path) || isRuledOutByInputs(step) { return true }
     let isOver = isPassed(step) || state.outcome == .succeeded
     if !isOver, isDecidedDuringRun(step) {
       return nodes(around: step.path).contains { node in

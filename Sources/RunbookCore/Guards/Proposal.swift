@@ -1,7 +1,7 @@
 /// What a yes approves, besides the inputs. If any of it is edited afterwards, the question may be asked again: see `TaskValues.lapsed`.
 package struct Proposal: Sendable {
   package let hosts: [String]
-  /// The steps that `--limit` or a host that was left behind keeps from running.
+  /// The steps that a selection, `--limit` or a host that was left behind keeps from running.
   package let skippedSteps: [StepPath]
   /// The local files that are still to be uploaded, with their SHA-256; nil for one that does not exist yet.
   package let files: [(path: String, checksum: String?)]
@@ -15,7 +15,7 @@ package struct Proposal: Sendable {
     let lost =
       state.abandonedHosts.isEmpty
       ? [] : state.stepsWithNoOtherHost(than: Array(state.abandonedHosts.keys))
-    skippedSteps = (Narrowing(state).skippedSteps + lost).withoutRepeats
+    skippedSteps = (state.omittedSteps + Narrowing(state).skippedSteps + lost).withoutRepeats
     let known = state.proposedFiles
     let pending =
       known.isEmpty ? [] : state.uploadedPaths(from: state.description?.directory ?? ".")

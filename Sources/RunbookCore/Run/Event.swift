@@ -54,6 +54,8 @@ package enum Event: Hashable, Sendable {
   case scopeEntered(Instance)
   case scopeLeftOut(Instance)
   case stepLeftOut(Instance)
+  /// The run has passed over a step or a block that the operator did not select.
+  case omitted(Instance)
   case stepStarted(Instance, hosts: [Target])
   case stepFailed(Instance, Failure)
   case groupResolved(GroupID, batch: [Int], members: [String])

@@ -1,21 +1,9 @@
 /// `--limit`: a run, or one owner of it, works on some hosts only.
 extension RunState {
-  /// Resolves the arguments of `--limit`. Each names a host, or a group whose hosts are known.
-  ///
-  /// - Throws: the first word that is neither.
-  package func hosts(named words: [String]) throws(NeitherHostNorGroup) -> Set<String> {
-    var hosts: Set<String> = []
-    let known = Set(binding.groups.values.joined())
-    let groups = Dictionary(grouping: plan.groups, by: \.name)
-      .mapValues { $0.flatMap { members(of: $0.id, at: nil) } }.filter { !$0.value.isEmpty }
-    for word in words {
-      guard known.contains(word) || groups[word] != nil else {
-        throw NeitherHostNorGroup(word: word, candidates: groups.keys.sorted() + known.sorted())
-      }
-      if known.contains(word) { hosts.insert(word) }
-      hosts.formUnion(groups[word] ?? [])
-    }
-    return hosts
+  /// The members of the runbook's groups, as far as they are known, by the names that `--limit` takes.
+  package var namedGroups: [String: [String]] {
+    Dictionary(grouping: plan.groups, by: \.name)
+      .mapValues { $0.flatMap { members(of: $0.id, at: nil) }.withoutRepeats }.filter { !$0.value.isEmpty }
   }
 
   /// The `--limit` arguments that select this owner's hosts: group names if that is shorter, else host names.
@@ -51,7 +39,7 @@ extension RunState {
     }
     // Add steps without tasks so far. A started step outside `rolling` already has a task for each host.
     for step in index.steps where !isUndoing && steps[Instance(step.path)] == nil {
-      guard let group = step.group, mustCome(step) else { continue }
+      guard let group = step.group, mustCome(step), !omits(step.path) else { continue }
       waiting.formUnion(Set(members(of: group, at: nil).map(Target.host)).subtracting(begun[step.path] ?? []))
     }
     let putOff = binding.hosts.map(\.name).filter { !only.contains($0) && abandonedHosts[$0] == nil }
@@ -78,6 +66,9 @@ extension RunState {
 }
 
 extension Binding {
+  /// Whether hosts or steps were left out at the start.
+  package var isNarrowed: Bool { lost != nil || omitted != nil }
+
   /// A copy restricted to these hosts.
   package func limited(to only: Set<String>) -> Binding {
     var binding = self
@@ -93,9 +84,4 @@ extension Binding {
     }
     return binding
   }
-}
-
-package struct NeitherHostNorGroup: Error, Hashable, Sendable {
-  package var word: String
-  package var candidates: [String]
 }

@@ -188,7 +188,8 @@ extension RunState {
   package func value(
     of reference: OutputReference, host: String?, at place: Instance?
   ) -> Value? {
-    value(in: slots(of: reference, host: host, at: place), default: reference.defaultValue)
+    if omission(of: reference) != nil { return nil }
+    return value(in: slots(of: reference, host: host, at: place), default: reference.defaultValue)
   }
 
   private func value(in slots: [OutputSlot], default fallback: Value?) -> Value? {
@@ -258,7 +259,7 @@ extension RunState {
 
   /// One `HOST<tab>LINE` for each line of each host's value, in inventory order.
   private func valuesByHost(of reference: OutputReference, at place: Instance?) -> String? {
-    guard gap(inListOf: reference, at: place) == nil else { return nil }
+    guard gap(inListOf: reference, at: place) == nil, omission(of: reference) == nil else { return nil }
     var lines: [String] = []
     var slots = slots(of: reference, host: nil, at: place)
     for host in binding.hosts {

@@ -85,6 +85,8 @@ package struct RunState: Sendable {
     case .waitEnded:
       parts.owner.addRechecks(of: checksToRepeat)
       parts.owner.apply(fact)
+    case .omitted(let place):
+      return apply(Fact(time: time, event: index.node(of: place.path) == nil ? .scopeLeftOut(place) : .stepLeftOut(place)))
     case .conditionReopened(let place):
       pinChanges(after: place)
       parts.scopeLedger.apply(fact)

@@ -11,6 +11,9 @@ struct BlockScheduler {
   ) -> Advancement {
     let node = pass.state.index[id]
     let instance = Instance(node.name, batch: batch)
+    if pass.state.binding.omitted != nil, pass.state.omits(node: id) {
+      return passOver(instance, mayStart: mayStart, &pass)
+    }
     if node.isOnePiece, pass.state.isExcluded(id, batch: batch),
       !pass.state.hasBegun(id, batch: batch)
     {
@@ -39,6 +42,13 @@ struct BlockScheduler {
     case .firstOf:
       return firstOf(node, batch: batch, mayStart: mayStart, &pass)
     }
+  }
+
+  private func passOver(_ place: Instance, mayStart: Bool, _ pass: inout SchedulingPass) -> Advancement {
+    if pass.state.steps[place]?.isLeftOut == true || pass.state.leftOutScopes.contains(place) { return .ended }
+    guard mayStart, !pass.gate.isHeld else { return .idle }
+    pass.record(.omitted(place))
+    return .ended
   }
 
   /// Evaluates a scope's `when`, once. Returns nil to enter the scope, otherwise the scope's progress.
@@ -218,7 +228,7 @@ struct BlockScheduler {
       }
     }
     if !hasTried {
-      pass.record(.stepFailed(block, .notStarted("the `when` of every alternative is false")))
+      pass.record(.stepFailed(block, .notStarted("the `when` of every \(pass.state.binding.omitted == nil ? "" : "selected ")alternative is false")))
     }
     return .failed
   }

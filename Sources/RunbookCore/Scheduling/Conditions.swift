@@ -46,6 +46,7 @@ extension RunState {
   /// - Parameter phases: nodes whose `when` does not count.
   func selects(_ host: String?, for place: Instance, ignoring phases: Set<Int> = []) -> Bool? {
     guard let own = index.node(of: place.path) else { return nil }
+    if omits(place.path) { return false }
     func holds(_ condition: Expression?, _ environment: Int, _ node: Int, on host: String? = nil)
       -> Bool?
     {

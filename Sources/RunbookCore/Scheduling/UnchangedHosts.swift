@@ -34,6 +34,7 @@ extension RunState {
     }
     if plan.locks.contains(where: { needs($0.group) }) { return false }
     return !index.steps.contains { step in
+      if omits(step.path) { return false }
       if delegate(of: step.path)?.name == host { return true }
       guard needs(step.group), step.isOnAnyHost != true, step.delegate == nil,
         tasks[TaskID(step.path, host: host)]?.hasSucceeded != true

@@ -51,6 +51,7 @@ struct AbsentValues {
 
   /// Why the output has no value for this task, in half a sentence.
   func reason(for output: OutputReference) -> String {
+    if let omission = state.omission(of: output) { return omission }
     let writer = output.writers.last { !tasks(of: $0).isEmpty } ?? output.writers.last ?? ""
     let own = tasks(of: writer).filter {
       !output.isByHost || id.host == nil || $0.id.host == id.host
@@ -67,7 +68,7 @@ struct AbsentValues {
 
   /// Whether the step that sets the output did not run where it should have.
   func isWithheld(_ output: OutputReference) -> Bool {
-    output.writers.contains { writer in
+    state.omission(of: output) != nil || output.writers.contains { writer in
       let own = tasks(of: writer)
       return own.isEmpty
         ? isLimited(writer)
@@ -137,7 +138,7 @@ struct AbsentValues {
 
   /// Whether the output might lack a value although it comes from an earlier step.
   private func isDue(_ output: OutputReference) -> Bool {
-    (output.defaultValue == nil || !state.unknownOutputs.isEmpty) && comesEarlier(output)
+    (output.defaultValue == nil || !state.unknownOutputs.isEmpty || state.omission(of: output) != nil) && comesEarlier(output)
   }
 
   private func comesEarlier(_ output: OutputReference) -> Bool {

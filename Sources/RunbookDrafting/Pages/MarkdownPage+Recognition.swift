@@ -11,7 +11,7 @@ extension MarkdownPage {
     if [".sh", ".bash", ".zsh"].contains(where: name.hasSuffix) { return false }
     let text: String = String(
       decoding: SavedText.normalized(file.bytes).prefix(1 << 18), as: UTF8.self)
-    let lines: [String] = Array(text.lines.drop { CommandList.trimmed($0).isEmpty })
+    let lines: [String] = text.lines.drop { CommandList.trimmed($0).isEmpty }.map(withPlainMarkup)
     guard !text.hasPrefix("#!"), HistoryFormat(of: lines, fileName: file.name) == .plain else {
       return false
     }

@@ -32,7 +32,7 @@ struct MarkdownPage {
         "line \(long + 1) of the page is longer than 8 KiB",
         help: "shorten it, or remove it if it is an embedded image")
     }
-    lines = lines.map(Self.withPlainIndentation)
+    lines = lines.map(Self.withPlainMarkup)
     takeFrontMatter(from: &lines)
     read(lines.joined(separator: "\n"), depth: 0)
     let tops: [Int] = blocks.indices.filter {
@@ -48,10 +48,13 @@ struct MarkdownPage {
     .usage("the page \(what)", help: "split it, and draft a runbook from each procedure")
   }
 
-  /// Wikis export indentation as no-break spaces, which would hide a list or a fence.
-  private static func withPlainIndentation(_ line: String) -> String {
-    let count: Int = line.unicodeScalars.prefix { $0 == " " || SavedText.isNoBreakSpace($0) }.count
-    return String(repeating: " ", count: count) + String(line.unicodeScalars.dropFirst(count))
+  /// Wikis put no-break spaces before and after the marks of headings, lists and fences, which hides them.
+  static func withPlainMarkup(_ line: String) -> String {
+    guard line.unicodeScalars.contains(where: SavedText.isNoBreakSpace) else { return line }
+    let plain: String = String(String.UnicodeScalarView(line.unicodeScalars.map { SavedText.isNoBreakSpace($0) ? " " : $0 }))
+    let markup = /(?:[ \t>]|[-*+] |\d+[.)] |\[[ xX]\] )*(?:(?:\#{1,6} |```|~~~).*|[-=]+ *$)?/
+    let count: Int = plain.prefixMatch(of: markup)?.0.unicodeScalars.count ?? 0
+    return String(plain.unicodeScalars.prefix(count)) + String(line.unicodeScalars.dropFirst(count))
   }
 
   private mutating func takeFrontMatter(from lines: inout [String]) {

@@ -55,6 +55,7 @@ struct ForecastListing {
     func tasks(_ hosts: [Target]) -> [TaskID] {
       (hosts.isEmpty ? [.local] : hosts).map { TaskID(step.path, on: $0, batch: place.batch) }
     }
+    if state.omits(step.path) { return tasks([]).map { ForecastRow(task: $0, verdict: .leftOut) } }
     var group = step.group.map { members($0, place).map(Target.host) } ?? []
     if step.isOnAnyHost == true { group = [] }
     let doubt = run.assumptions.doubt(about: place)

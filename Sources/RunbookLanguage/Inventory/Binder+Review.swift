@@ -121,10 +121,8 @@ extension Binder {
         .unusableVariable, "`\(column)` looks like a credential, and is stored with the run",
         at: origin, help: "declare it as a `secret` instead", severity: .warning)
     }
-    guard inventory.ansibleGroups != nil else { return }
     diagnostics.report(
-      contentsOf: AnsibleInventory.ignoredSettings(
-        of: selected.sorted().map { inventory.rows[$0].host }, in: inventory.file))
+      contentsOf: RouteReader.warnings(about: selected.sorted().map { inventory.rows[$0].host }, in: inventory.file))
   }
 
   private mutating func warnAboutAddresses(_ inventory: Inventory) {

@@ -78,6 +78,7 @@ struct InventoryTable {
         ?? rules.problem(host, port: value(port), at: record.range)
       inventory.rows.append(.init(host: host, range: record.range, problem: problem))
     }
+    RouteReader.apply(to: &inventory)
     if address == nil { inventory.addressHints = AddressHint.all(in: inventory, headings: headings) }
     return inventory
   }

@@ -12,6 +12,8 @@ package struct Host: Codable, Hashable, Sendable {
   package var identityFile: String?
   /// The inventory's options for `ssh -o`, as `name=value` with the name in lower case.
   package var sshOptions: [String]?
+  /// Nil for SSH.
+  package var route: HostRoute?
 
   package init(
     name: String, address: String, user: String? = nil, port: Int? = nil,
@@ -32,7 +34,9 @@ package struct Host: Codable, Hashable, Sendable {
   package var proxy: String? { sshOptions?.first { $0.hasPrefix("proxy") } }
 
   /// Identifies an account on a machine. Behind different jump hosts, one address is several machines.
-  package var account: String { "\(user ?? "")@\(address):\(port ?? 22) \(proxy ?? "")" }
+  package var account: String {
+    "\(user ?? "")@\(address):\(port ?? 22) \(proxy ?? "")" + (route?.description ?? "") + (containerClient?.machine?.account ?? "")
+  }
 }
 
 /// The hosts and inputs that a plan was bound to when its run began. Never holds a secret.
@@ -54,6 +58,11 @@ package struct Binding: Codable, Hashable, Sendable {
   package var outside: [Host]?
   /// The hosts that run delegated steps. `--limit` takes them out of their groups, but not out of `hosts`.
   package var delegates: [String]?
+  /// Nil if the operator has not chosen steps.
+  package var selection: StepSelection?
+  /// The steps that the selection leaves out, in the order of the plan; nil if there are none.
+  package var omitted: [StepPath]?
+  package var command: AdHocCommand?
 
   package init(hosts: [Host] = [], groups: [GroupID: [String]] = [:], inputs: [String: Value] = [:])
   {

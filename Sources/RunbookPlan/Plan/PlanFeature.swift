@@ -7,6 +7,14 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
   case rollbackBlocks
   /// Of a run rather than of its plan. An older version would ignore the windows, and take the wrong locks.
   case environments
+  /// Of a binding. An older version would run every step, and use SSH for every host.
+  case stepSelections, hostRoutes
+}
+
+extension Binding {
+  package var features: [PlanFeature] {
+    (selection == nil ? [] : [.stepSelections]) + (hosts.contains { $0.route != nil } ? [.hostRoutes] : [])
+  }
 }
 
 extension Plan {

@@ -20,6 +20,7 @@ package enum JSONReport {
         ("outputs", document.outputs), ("decisions", document.decisions),
         ("inputs", document.inputs), ("leftBehind", document.situation.leftBehind.unlessEmpty),
         ("skippedByLimit", document.situation.skippedByLimit.unlessEmpty),
+        ("notSelected", document.situation.notSelected.unlessEmpty),
         ("survivors", changed.survivors.map(Survivors.init).unlessEmpty),
         ("notUndoneYet", changed.temporary.map(\.description).unlessEmpty),
         ("notAppliedYet", changed.unapplied.map(\.description).unlessEmpty),

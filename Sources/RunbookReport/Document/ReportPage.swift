@@ -65,9 +65,7 @@ struct ReportPage {
       words("Processes that could not be ended", "Processus impossibles à arrêter"),
       .items(document.situation.stillChanged.survivors.map { item($0.description, $1.joined(separator: ", ")) }))
     add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.situation.leftBehind.map(leftBehind)))
-    add(
-      words.skippedByLimit,
-      .items(document.situation.skippedByLimit.map { item($0, words("no host within the limit", "aucun hôte dans la limite")) }))
+    for (title, reason, steps) in document.situation.notRun(words) { add(title, .items(steps.map { item($0, reason) })) }
     add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
     let changed = document.situation.stillChanged
     let pending = changed.remaining(in: document.state, words) + changed.pending(in: document.state, words)

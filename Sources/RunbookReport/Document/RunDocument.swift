@@ -324,7 +324,7 @@ extension RunDocument {
       let parts = step.split(separator: "/")
       return parts.indices.map { parts[...$0].joined(separator: "/") }
     }
-    let limited = situation.skippedByLimit
+    let limited = situation.skippedByLimit + situation.notSelected
     let skipped = rows.filter { $0.state == .leftOut }.map(\.task.step).withoutRepeats.filter { !limited.contains($0) }
     if skipped.isEmpty { return [] }
     let others = Set(rows.filter { $0.state != .leftOut }.map(\.task.step) + limited)

@@ -245,8 +245,9 @@ package struct ClosingText {
     var line = Line()
     line.append(ShownState.done.glyph)
     line.append(" " + (state.plan.title ?? state.plan.name) + (state.identity.environment.map { " in " + $0 } ?? ""), .strong)
-    let skipped = situation.skippedByLimit.count
-    line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count(where: { $0.rollbackBlock == nil && !situation.skippedByLimit.contains($0.path) }), "step"))
+    let notRun = Set(situation.skippedByLimit + situation.notSelected)
+    let skipped = notRun.count
+    line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count(where: { $0.rollbackBlock == nil && !notRun.contains($0.path) }), "step"))
     let lost = state.namesLeftBehind
     let count: Int = Set(state.tasks.keys.compactMap(\.host)).intersection(state.remainingHosts).count
     if count > 0 { line.append(" on " + Words.count(count, "host")) }

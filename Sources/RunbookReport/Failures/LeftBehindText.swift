@@ -68,9 +68,8 @@ struct LeftBehindText {
   }
 
   private var skipped: [Line] {
-    let steps = situation.skippedByLimit
-    return steps.isEmpty
-      ? [] : [head(.abandoned, Words.list(steps, most: 12), " not run: no host within --limit")]
+    [(situation.skippedByLimit, "no host within --limit"), (situation.notSelected, "not selected")]
+      .filter { !$0.0.isEmpty }.map { head(.abandoned, Words.list($0, most: 12), " not run: " + $1) }
   }
 
   private func head(_ shown: ShownState, _ subject: String, _ rest: String) -> Line {

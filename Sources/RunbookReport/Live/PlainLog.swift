@@ -80,7 +80,7 @@ package struct PlainLog: Sendable {
     let path: StepPath? =
       switch fact.event {
       case .taskEnded(let id, let outcome) where outcome.isGood: id.step
-      case .stepStarted(let place, _), .stepLeftOut(let place): place.path
+      case .stepStarted(let place, _), .stepLeftOut(let place), .omitted(let place): place.path
       default: nil
       }
     return path.flatMap(state.index.step)?.rollbackBlock != nil
@@ -269,6 +269,7 @@ package struct PlainLog: Sendable {
     case .scopeLeftOut(let instance), .stepLeftOut(let instance):
       let place = self.state.place([TaskID(instance.path, batch: instance.batch)])
       state(.leftOut, "\(instance.path)\(place) skipped: its condition is false")
+    case .omitted(let instance): state(.leftOut, "\(instance.path) skipped: not selected")
     case .stepStarted(let instance, let hosts) where hosts.isEmpty:
       state(.leftOut, "\(instance.path) skipped: \(self.state.reasonForNoHosts(instance))")
     case .stepStarted(let instance, let hosts):

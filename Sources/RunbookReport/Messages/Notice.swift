@@ -120,7 +120,7 @@ package struct Notices: Sendable {
         hasFailed ? .fails : .ends,
         status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure(situation) : "")
           + (outcome == .rolledBack ? notUndone(situation.stillChanged) : "") + pending(situation)
-          + (situation.skippedByLimit.isEmpty ? "" : " · Not run because of --limit: " + Words.list(situation.skippedByLimit)), fact)
+          + situation.notRun(ReportWords(.en)).map { " · \($0.title): \(Words.list($0.steps))" }.joined(), fact)
     case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil, .approvalLapsed(let id):
       asked.remove(id)
       ask(id.step, fact)

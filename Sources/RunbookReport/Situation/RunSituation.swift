@@ -16,6 +16,8 @@ package struct RunSituation: Sendable {
   package let leftBehind: [HostLeftBehind]
   /// The steps that `--limit` leaves without hosts. They are not done, whatever the outcome.
   package let skippedByLimit: [StepPath]
+  /// The steps that the operator did not select. They are not done either.
+  package let notSelected: [StepPath]
   /// What the page and the API can carry out.
   package let decisions: [RunDecision]
   /// What to type in a terminal.
@@ -34,11 +36,20 @@ package struct RunSituation: Sendable {
     waitingChecks = status == .running ? WaitingCheck.all(in: state) : []
     leftBehind = state.hostsLeftBehind
     skippedByLimit = Narrowing(state).skippedSteps
+    notSelected = state.omittedSteps
     let isOver = if case .ended(let outcome) = status { outcome.isFinal } else { false }
     decisions = RunDecision.available(in: state, isOver: isOver, owner: owner)
     next = NextCommands(
       state, status: status, needsNewRun: failures.isVerdict || failures.adviseNewRun,
       result: result)
+  }
+
+  /// Both kinds of steps that the run leaves out from its start, if it has any.
+  package func notRun(_ words: ReportWords) -> [(title: String, reason: String, steps: [StepPath])] {
+    [
+      (words.skippedByLimit, words("no host within the limit", "aucun hôte dans la limite"), skippedByLimit),
+      (words("Left out at the start", "Écarté au lancement"), words("not selected", "non sélectionné"), notSelected),
+    ].filter { !$0.2.isEmpty }
   }
 
   /// With the status that the events give. They can't tell whether the run's process is alive.

@@ -33,7 +33,7 @@ package struct ForecastText {
     var head = Line(plan.title ?? plan.name, .strong)
     head.append(" · dry run, " + Words.count(hosts.count, "host") + "; nothing is changed")
     let state = RunState(plan: plan, binding: binding)
-    let (before, after) = ([head] + LimitText.lines(plan, binding), UnreachableText(state: state).lines(away))
+    let (before, after) = ([head] + narrowing, UnreachableText(state: state).lines(away))
     var steps: [ForecastStep] = []
     for group in groups {
       if steps.last?.instance != group[0].task.instance { steps.append(heading(group[0])) }
@@ -67,7 +67,12 @@ package struct ForecastText {
         code: (step.map(ForecastCode.pieces) ?? []).flatMap { $0.lines(.whole) }, isSkipped: row.verdict == .leftOut)
     }
     let unreachable = UnreachableText(state: RunState(plan: plan, binding: binding)).lines(away)
-    return ForecastTable(summary: summary, notes: unreachable + LimitText.lines(plan, binding), rows: rows)
+    return ForecastTable(summary: summary, notes: unreachable + narrowing, rows: rows)
+  }
+
+  private var narrowing: [Line] {
+    let lack = binding.omitted == nil ? nil : LimitText.omittedGuards(RunState(plan: plan, binding: binding))
+    return LimitText.lines(plan, binding) + (lack.map { [Line($0 + "; that needs the override skipped-guard", .attention)] } ?? [])
   }
 
   private func heading(_ row: ForecastRow) -> ForecastStep {
@@ -255,6 +260,7 @@ package struct ForecastText {
     case .holds:
       return isOnlyUndone(row.task)
         ? "runs only during rollback" : "read-only, currently passes"
+    case .leftOut where isOmitted(row): return "skipped: not selected"
     case .leftOut:
       return "skipped: " + (row.emptySource.map { "\($0) is empty" } ?? "its condition is false")
     case .satisfied(let position):
@@ -282,6 +288,8 @@ package struct ForecastText {
       return isAway(row) ? "can't be reached" : "did not respond: \(reason)"
     }
   }
+
+  private func isOmitted(_ row: ForecastRow) -> Bool { binding.omitted?.contains(row.task.step) ?? false }
 
   /// What a `confirm` asks.
   private func question(_ row: ForecastRow) -> String? {
@@ -367,7 +375,7 @@ package struct ForecastText {
       case .wouldRun: $0.fields(("verdict", "wouldRun"))
       case .wouldAsk: $0.fields(("verdict", "wouldAsk"))
       case .holds: $0.fields(("verdict", "holds"))
-      case .leftOut: $0.fields(("verdict", "leftOut"))
+      case .leftOut: $0.fields(("reason", isOmitted(row) ? "not selected" : nil), ("verdict", "leftOut"))
       case .satisfied(let position):
         $0.fields(("check", check(row.task, .unless, position)?.text), ("verdict", "satisfied"))
       case .stops(let stage, let position, let answer):

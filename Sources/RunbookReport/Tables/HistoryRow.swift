@@ -124,6 +124,7 @@ package struct HistoryRows {
           ? reason : words("can't be reached: \(reason)", "injoignable : \(reason)"))
     case .scopeLeftOut(let scope): add(time, scope, .leftOut, isFalse)
     case .stepLeftOut(let step): add(time, step, .leftOut, isFalse)
+    case .omitted(let step): add(time, step, .leftOut, words("not selected", "non sélectionné"))
     case .stepFailed(let step, let failure): add(time, step, .failed, words.why(failure, []))
     case .rollbackStarted(let scope):
       add(time, scope, nil, words("rollback started", "début du retour arrière"))

@@ -28,7 +28,10 @@ package struct Commands: Hashable, Sendable {
   /// - Parameter hosts: replaces the old run's `--limit`; empty for none.
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
     var words = state.identity.environment.map { [state.description?.listedName ?? file(of: state), "--environment", $0] } ?? [file(of: state)]
-    for input in state.plan.inputs {
+    var command = state.binding.command
+    if let hosts, !hosts.isEmpty { command?.hosts = hosts.joined(separator: ",") }
+    words = command?.arguments ?? words + (state.binding.selection?.arguments ?? [])
+    for input in state.plan.inputs where command == nil || input.origin.file != state.plan.origin.file {
       guard let value = state.binding.inputs[input.name], state.binding.isOwn(input) else {
         continue
       }
@@ -36,10 +39,11 @@ package struct Commands: Hashable, Sendable {
     }
     if let inventory = state.description?.inventory, state.identity.environment == nil { words += ["--inventory", inventory] }
     let limit = hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
-    words += limit.flatMap { ["--limit", $0] }
+    if command == nil { words += limit.flatMap { ["--limit", $0] } }
     // If this process got no connection options, use those stored with the run.
     if runFlags.isEmpty { words += state.description?.connection ?? [] }
-    return Self.line(["reprise", "run"] + words) + stateFlags + runFlags
+    return Self.line(["reprise", command == nil ? "run" : "exec"] + words) + stateFlags + runFlags
+      + (command.map { " -- " + Self.quoted($0.code) } ?? "")
   }
 
   /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.

@@ -2,8 +2,14 @@ import RunbookCore
 
 /// Describes which hosts of each group remain under `--limit`.
 package enum LimitText {
-  /// `Only on db-1: 1 of the 3 hosts of db, none of control`; nothing where nothing was limited.
+  /// What a run leaves out from its start.
   package static func lines(_ plan: Plan, _ binding: Binding) -> [Line] {
+    let omitted = binding.omitted == nil ? [] : RunState(plan: plan, binding: binding).omittedSteps
+    return hosts(plan, binding) + (omitted.isEmpty ? [] : [Line("Without " + Words.list(omitted, most: 12), .attention)])
+  }
+
+  /// `Only on db-1: 1 of the 3 hosts of db, none of control`; nothing where nothing was limited.
+  private static func hosts(_ plan: Plan, _ binding: Binding) -> [Line] {
     guard let lost = binding.lost else { return [] }
     let steps = binding.delegates == nil ? [] : PlanIndex(plan).steps
     func servesOnlyAsDelegate(_ group: GroupID) -> Bool {
@@ -30,6 +36,13 @@ package enum LimitText {
     var line = Line("warning", .attention)
     line.append(": --limit leaves no host for \(Words.list(steps, most: 12)); later steps run without \(steps.count == 1 ? "it" : "them")")
     return [line]
+  }
+
+  /// The guards that a selection of steps leaves out, as half a sentence.
+  package static func omittedGuards(_ state: RunState) -> String? {
+    OmittedGuards(state).all.map { guards, change in
+      "`\(change)` would run without the \(guards.count == 1 ? "guard" : "guards") " + Words.list(guards.map { "`\($0)`" }, most: 20)
+    }
   }
 
   /// ` only on db-1`, to append to a sentence; empty without a limit.

@@ -34,8 +34,8 @@ extension ReportWords {
         "Continue une exécution dont la copie est perdue.")
     case .skippedGuard:
       self(
-        "Makes a change without an approval that a limit or a correction has got around, or without a step before a point of no return.",
-        "Fait un changement sans une approbation écartée par une limite ou une correction, ou sans une étape avant un point de non-retour."
+        "Makes a change without a guard that a limit, a choice of steps or a correction has got around, or without a step before a point of no return.",
+        "Fait un changement sans un garde-fou écarté par une limite, un choix d'étapes ou une correction, ou sans une étape avant un point de non-retour."
       )
     case .shortList:
       self(

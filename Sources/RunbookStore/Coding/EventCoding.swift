@@ -101,6 +101,7 @@ extension Event {
     case "scopeEntered": self = try .scopeEntered(json("scope"))
     case "scopeLeftOut": self = try .scopeLeftOut(json("scope"))
     case "stepLeftOut": self = try .stepLeftOut(json("step"))
+    case "omitted": self = try .omitted(json("step"))
     case "stepStarted": self = try .stepStarted(json("step"), hosts: json("hosts"))
     case "stepFailed": self = try .stepFailed(json("step"), json("failure"))
     case "groupResolved":
@@ -221,6 +222,7 @@ extension JSONWriter {
     case .scopeEntered(let scope): fields(("event", "scopeEntered"), ("scope", scope))
     case .scopeLeftOut(let scope): fields(("event", "scopeLeftOut"), ("scope", scope))
     case .stepLeftOut(let step): fields(("event", "stepLeftOut"), ("step", step))
+    case .omitted(let step): fields(("event", "omitted"), ("step", step))
     case .stepStarted(let step, let hosts):
       fields(("event", "stepStarted"), ("step", step), ("hosts", hosts))
     case .stepFailed(let step, let failure):

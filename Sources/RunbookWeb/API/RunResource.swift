@@ -39,7 +39,7 @@ struct RunResource: Encodable {
       leftHalfDone: situation.stillChanged.dropped.map(\.description),
       decisions: situation.decisions.filter(reader.mayMake).map { Decision($0, state) },
       leftBehind: situation.leftBehind.map(LeftBehind.init),
-      skippedByLimit: situation.skippedByLimit, result: situation.result)
+      skippedByLimit: situation.skippedByLimit, notSelected: situation.notSelected, result: situation.result)
   }
 
   /// Both parts share one object.
@@ -66,6 +66,7 @@ struct RunResource: Encodable {
     let decisions: [Decision]
     let leftBehind: [LeftBehind]
     let skippedByLimit: [String]
+    let notSelected: [String]
     let result: StatedResult?
   }
 

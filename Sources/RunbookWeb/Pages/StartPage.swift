@@ -58,7 +58,7 @@ enum StartPage {
     let blackout = blackout(of: identity)
     let note: Markup? = refusal.map { .alert(RefusalPage.title(language), $0) }
       ?? blackout.map { .alert(words("Not open for runs", "Fermé aux exécutions"), $0.refusal) }
-    let ofLimit: [Safeguard] = given["limit"]?.isEmpty == false ? [.skippedGuard, .shortList] : []
+    let ofLimit: [Safeguard] = given["limit"]?.isEmpty == false ? [.skippedGuard, .shortList] : StepFields.read(given).isEmpty ? [] : [.skippedGuard]
     let offered = mayOverride ? ofLimit + (blackout?.safeguards ?? []) : []
     let secrets = SecretFields(ids: plan.promptedSecrets, isRequired: preview?.digest != nil, words: words)
     let override = offered.map { safeguard -> Markup in
@@ -83,7 +83,8 @@ enum StartPage {
       <input type="hidden" name="once" value="\(once)">
       \(InputFields(inputs: inputs, given: given, words: words).markup)\(secrets.markup)
       <label class="field"><b>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))</b>
-      <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>\(override)
+      <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>
+      \(StepFields(plan: plan, given: given, words: words).markup)\(override)
       <div class="buttons"><button name="do" value="plan"\(run == nil ? " class=\"primary\"" : "" as Markup)>\
       \(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>\(run)</div></form>\(forecast)</div>
       """

@@ -125,6 +125,8 @@ struct AssistantTool {
         throw .parameters("`\(parameter.name)` must be a non-empty string")
       }
       switch parameter.kind {
+      case .option where word.split(separator: ",").contains { $0.hasPrefix("@") }:
+        throw .parameters("`\(parameter.name)` can't name a file")
       case .option: options.append("--\(parameter.name)=\(word)")
       case .text:
         text = word

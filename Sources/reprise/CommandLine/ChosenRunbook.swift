@@ -12,6 +12,7 @@ struct ChosenRunbook: ParsableArguments {
   @OptionGroup var environment: EnvironmentOption
   @OptionGroup var given: InputOptions
   @OptionGroup var limit: LimitOption
+  @OptionGroup var steps: StepOptions
   @OptionGroup var override: OverrideOption
   @OptionGroup var givenHosts: HostOptions
   @OptionGroup var place: RunbookOptions
@@ -39,14 +40,14 @@ struct ChosenRunbook: ParsableArguments {
   ) throws(CommandError) -> Binding {
     let loaded = placed.loaded
     var (binding, warnings) = try RunbookDirectory.bind(
-      loaded, inventory: placed.inventory, inputs: placed.inputs,
+      loaded, inventory: placed.inventory, inputs: placed.inputs, limit: limit.words,
       onlyAllowed: onlyAllowed)
     binding.environmentInputs = Set(placed.inputs.keys).subtracting(try given.values().keys).sorted().unlessEmpty
     if !warnings.isEmpty {
       Output.error.write(DiagnosticRenderer.render(warnings, color: style.isColored) + "\n")
     }
-    let limited = try binding.limited(to: limit.words, loaded.plan)
-    guard limited.lost != nil else { return limited }
+    let limited = try binding.narrowed(to: steps.selection, loaded.plan)
+    guard limited.isNarrowed else { return limited }
     let state = RunState(plan: loaded.plan, binding: limited)
     if keepApprovals, let skipped = LimitedApprovals(state).firstAtRisk {
       throw .usage(
@@ -62,7 +63,7 @@ struct ChosenRunbook: ParsableArguments {
   /// - Throws: if the limit runs into one that is not among them.
   func overrides(for plan: Plan, _ binding: Binding) throws(CommandError) -> Set<Safeguard> {
     let overrides = try override.safeguards(of: "run")
-    guard binding.lost != nil else { return overrides }
+    guard binding.isNarrowed else { return overrides }
     let state = RunState(plan: plan, binding: binding)
     func way(past safeguard: Safeguard) -> String {
       keepApprovals ? " needs the role `force`" : ", add `--override \(safeguard.rawValue)`"
@@ -71,6 +72,9 @@ struct ChosenRunbook: ParsableArguments {
       throw .usage(
         "with this limit, `\(skipped.change)` would run without `\(skipped.guard)`",
         help: "include a host of that step. To do without it" + way(past: .skippedGuard))
+    }
+    if !overrides.contains(.skippedGuard), let lack = LimitText.omittedGuards(state) {
+      throw .usage(lack, help: "select the guard too. To do without it" + way(past: .skippedGuard))
     }
     if !overrides.contains(.shortList), let reader = state.firstReaderOfShortList {
       throw .usage(

@@ -6,7 +6,7 @@ import RunbookCore
 struct InputOptions: ParsableArguments {
   @Option(
     name: .customLong("input"),
-    help: ArgumentHelp("A value for an input; may be repeated.", valueName: "name=value"))
+    help: ArgumentHelp("A value for an input, or @FILE with several; may be repeated.", valueName: "name=value"))
   var inputs: [String] = []
 
   @Option(help: ArgumentHelp("Override the declared inventory.", valueName: "file"))
@@ -14,7 +14,12 @@ struct InputOptions: ParsableArguments {
 
   func values() throws(CommandError) -> [String: String] {
     var values: [String: String] = [:]
+    var fromFiles: [String: String] = [:]
     for input in inputs {
+      if !input.utf8.contains(UInt8(ascii: "=")), let file = try ArgumentFile.read(input) {
+        fromFiles.merge(try InputFile(file).values) { $1 }
+        continue
+      }
       let parts: [String] = input.pieces(between: "=", maxSplits: 1)
       guard parts.count == 2, !parts[0].isEmpty else {
         throw .usage("--input \(input) has no value", help: "write --input NAME=VALUE")
@@ -24,6 +29,6 @@ struct InputOptions: ParsableArguments {
         throw .usage("--input \(name) is given twice", help: "pass it only once")
       }
     }
-    return values
+    return fromFiles.merging(values) { $1 }
   }
 }

@@ -12,22 +12,17 @@ enum OtherToolHints {
   ///
   /// - Parameter reason: the parser's error message.
   static func meaning(of words: [String], refused reason: String) -> CommandError? {
-    guard let command = words.first, ["run", "plan"].contains(command) else { return nil }
+    guard let command = words.first, ["run", "plan", "hosts", "exec"].contains(command) else { return nil }
+    if command == "exec" { return meaning(ofExecRefusal: reason) }
     let rest = words.dropFirst()
     if command == "run", let look = rest.first(where: ["--check", "--dry-run"].contains) {
       return .usage(
         "`reprise run` has no \(look)",
         help: "what it would do: `\(typed(["plan"] + rest.filter { $0 != look }))`")
     }
-    for name in ["-l", "--hosts"] {
-      // `--hosts=web-1` as well.
-      guard let given = rest.first(where: { $0 == name || $0.hasPrefix(name + "=") }) else {
-        continue
-      }
-      let mended = "--limit" + given.dropFirst(name.count)
+    if let first = rest.lazy.compactMap(option).first {
       return .usage(
-        "`reprise \(command)` has no \(name)",
-        help: "only on some hosts: `\(typed(words.map { $0 == given ? mended : $0 }))`")
+        "`reprise \(command)` has no \(first.name)", help: "\(first.purpose): `\(typed(words.flatMap { option($0)?.words ?? [$0] }))`")
     }
     // Only options may follow the runbook's name. Other words are probably hosts or inputs.
     guard reason.contains("nexpected argument") else { return nil }
@@ -41,6 +36,34 @@ enum OtherToolHints {
       "`reprise \(command)` takes one runbook, not \(Words.list(others))",
       help: (hosts.isEmpty ? "with a value for an input" : "only on some hosts")
         + ": `\(typed(mended))`")
+  }
+
+  private static let options: [(names: [String], ours: String, purpose: String)] = [
+    (["-l", "--hosts"], "--limit", "only on some hosts"),
+    (["-i", "--inventory-file"], "--inventory", "with another inventory"),
+    (["-e", "--extra-vars"], "--input", "with a value for an input"),
+    (["-t", "--tags"], "--only", "only some steps or phases"),
+    (["--skip-tags"], "--skip", "without some steps or phases"),
+    (["--start-at-task"], "--start-at", "from a later step"),
+    (["-K", "--ask-become-pass"], "--ask-sudo-password", "with a password for sudo"),
+  ]
+
+  /// Also for `--hosts=web-1` and `-lweb-1`.
+  private static func option(_ word: String) -> (name: String, words: [String], purpose: String)? {
+    for (names, ours, purpose) in options {
+      guard let name = names.first(where: { word == $0 || word.hasPrefix($0.count == 2 ? $0 : $0 + "=") }) else { continue }
+      let value = word.dropFirst(name.count)
+      return (name, value.isEmpty || value.hasPrefix("=") ? [ours + value] : [ours, String(value)], purpose)
+    }
+    return nil
+  }
+
+  /// An option that `exec` does not know is more likely the command's than Ansible's.
+  private static func meaning(ofExecRefusal reason: String) -> CommandError? {
+    guard let name = reason.firstMatch(of: /Unknown option '([^']+)'/)?.1 else { return nil }
+    return .usage(
+      "`reprise exec` has no \(name)",
+      help: "put -- before a command that has options: `reprise exec HOSTS \(name == "-i" ? "--inventory FILE " : "")-- COMMAND`")
   }
 
   private static func typed(_ words: [String]) -> String {

@@ -167,7 +167,7 @@ private struct EventFilter {
     case .outputReceived(let key, _, _, _, _), .outputSkipped(let key, _, _, _, _, _),
       .probeAnswered(let key, _, _), .exchangeEnded(let key, _, _), .secretsSealed(let key, _):
       return (tasks[key]?.step, tasks[key]?.host)
-    case .stepLeftOut(let step), .stepStarted(let step, _), .stepFailed(let step, _),
+    case .stepLeftOut(let step), .omitted(let step), .stepStarted(let step, _), .stepFailed(let step, _),
       .conditionReopened(let step):
       return (step.path, nil)
     case .fileFixed(let step, _, _, _): return (step, nil)

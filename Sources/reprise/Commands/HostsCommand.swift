@@ -28,7 +28,7 @@ struct HostsCommand: Command {
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let placed = try environment.load(name, in: place.directory, given)
     let loaded = placed.loaded
-    let binding = try select(placed).limited(to: limit.words, loaded.plan)
+    let binding = try select(placed)
     let table = HostsTable(loaded.plan, binding)
     if json {
       for line in table.json { Output.standard.write(line + "\n") }
@@ -53,6 +53,6 @@ struct HostsCommand: Command {
       Output.error.write(
         DiagnosticRenderer.render(diagnostics, color: common.errorStyle.isColored) + "\n")
     }
-    return binding
+    return try binding.limited(to: limit.words, loaded.plan, inventory)
   }
 }

@@ -8,10 +8,10 @@ import RunbookSystem
 /// `reprise list`
 struct ListCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "List runbooks with their titles and inputs.",
+    commandName: "list", abstract: "List runbooks with their titles, or the inputs of one.",
     discussion: """
       reprise list
-      reprise list correct                       with every input that it takes
+      reprise list hello                         with every input that it takes
       reprise list --runbooks /opt/runbooks
       reprise list --copy runbooks               extract the built-in runbooks
 
@@ -19,7 +19,7 @@ struct ListCommand: Command {
       built in by `make release` are used.
       """)
 
-  @Argument(help: "Show only this runbook, including site-wide inputs.") var name: String?
+  @Argument(help: "Show this runbook with its inputs.") var name: String?
   @Flag(help: "One JSON object per line (\(Documents.json)).") var json = false
   @Option(help: ArgumentHelp("Write the built-in runbooks to a new directory.", valueName: "dir"))
   var copy: String?
@@ -37,8 +37,7 @@ struct ListCommand: Command {
       return .done
     }
     if let name {
-      let (directory, file) = try RunbookDirectory.find(name, in: place.directory)
-      tell(name, file, try directory.compile(file), column: name.count)
+      try tell(name, column: name.count)
       return .done
     }
     let names = RunbookDirectory(path: place.directory).allNames
@@ -46,34 +45,36 @@ struct ListCommand: Command {
       Output.error.write(
         "There are no runbooks in \(place.directory); pass their directory with --runbooks DIR.\n")
     }
-    var section = ""
-    for name in names where Output.standard.isOpen {
-      if !json, section != Path.directory(of: name) {
-        section = Path.directory(of: name)
-        let title = Line("In \(Path.join(place.directory, section)):", .quiet)
-        Output.standard.write((name == names.first ? [title] : ["", title]).rendered(common.style))
-      }
-      let file = Path.join(place.directory, name + ".runbook")
-      let directory = RunbookDirectory(path: Path.directory(of: file))
-      tell(name, file, try directory.compile(file), column: names.map(\.count).max() ?? 0)
+    if json {
+      for name in names where Output.standard.isOpen { try tell(name, column: 0) }
+      return .done
     }
-    if !names.isEmpty, !json {
+    let sections = RunbookDirectory(path: place.directory).sections
+    let column = sections.flatMap(\.names).map(\.count).max() ?? 0
+    for (position, section) in sections.enumerated() {
+      let heading: [Line] = section.heading.map { [Line($0 + ":", .quiet)] } ?? []
+      Output.standard.write(((position == 0 ? [] : [""]) + heading).rendered(common.style))
+      for name in section.names where Output.standard.isOpen { try tell(name, column: column) }
+    }
+    if !sections.isEmpty {
       Output.standard.write(
         [
           "",
           Line(
-            "`reprise list NAME` shows all of a runbook's inputs, `reprise plan NAME` what it would do.",
+            "`reprise list NAME` shows a runbook's inputs, `reprise plan NAME` what it would do.",
             .quiet),
         ].rendered(common.style))
     }
     return .done
   }
 
-  private func tell(_ runbook: String, _ file: String, _ result: Compiler.Result, column: Int) {
+  private func tell(_ runbook: String, column: Int) throws(CommandError) {
+    let (directory, file) = try RunbookDirectory.find(runbook, in: place.directory)
+    let result = try directory.compile(file)
     Output.standard.write(
       json
         ? RunbookListing(runbook, file, result).json + "\n"
-        : RunbookList.lines(runbook, file, result, column: column, ofSite: name != nil)
+        : RunbookList.lines(runbook, file, result, column: column, withInputs: name != nil)
           .rendered(common.style))
   }
 }
@@ -81,7 +82,7 @@ struct ListCommand: Command {
 /// Formats a runbook for `list`.
 private enum RunbookList {
   static func lines(
-    _ name: String, _ file: String, _ result: Compiler.Result, column: Int, ofSite: Bool
+    _ name: String, _ file: String, _ result: Compiler.Result, column: Int, withInputs: Bool
   ) -> [Line] {
     var head = Line(name, .strong)
     head.pad(to: column + 2, gap: 2)
@@ -92,11 +93,7 @@ private enum RunbookList {
       return [head]
     }
     head.append(plan.title ?? firstLine(plan.documentation))
-    // The overview omits site inputs that have defaults: they would be repeated for every runbook.
-    return [head]
-      + plan.inputs
-      .filter { ofSite || $0.origin.file == file || $0.defaultValue == nil }
-      .map { line($0, column: column + 2) }
+    return [head] + (withInputs ? plan.inputs : []).map { line($0, column: column + 2) }
   }
 
   private static func line(_ input: InputDeclaration, column: Int) -> Line {

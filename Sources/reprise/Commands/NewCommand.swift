@@ -11,6 +11,7 @@ struct NewCommand: Command {
       fc -ln -20 | reprise new restart-app --from -      from the last 20 commands
       reprise new restart-app --from notes.sh --on db    from a file, on the group db
       reprise new restart-app --from wiki.md             from a Markdown page
+      reprise new restart-app --from-run 7f3c            from a run of `reprise exec`
 
       Prompts for each command's check and rollback. Enter skips a question and Ctrl-D skips the \
       rest. Without a terminal, or with --yes, there are no prompts. Gaps are marked in the \
@@ -30,6 +31,8 @@ struct NewCommand: Command {
   var name: String
   @Option(help: ArgumentHelp("Commands or a Markdown page; - is standard input.", valueName: "file"))
   var from: String?
+  @Option(help: ArgumentHelp("A run of `reprise exec`; `exec` is the latest.", valueName: "run"))
+  var fromRun: String?
   @Option(
     help: ArgumentHelp("A group or hosts of the inventory, or all.", valueName: "hosts"))
   var on: String?
@@ -37,11 +40,21 @@ struct NewCommand: Command {
   @OptionGroup var place: RunbookOptions
   @OptionGroup var common: CommonOptions
 
-  @MainActor func execute() async throws(CommandError) -> ExitStatus {
-    try NewRunbook(
+  func validate() throws {
+    if fromRun != nil, from != nil || on != nil { throw ValidationError("--from-run takes its command and its hosts from the run") }
+  }
+
+  @MainActor func execute() async throws -> ExitStatus {
+    let draft = NewRunbook(
       name: name, from: from, on: on, asksNothing: asksNothing, runbooks: place.directoryOption,
       commands: common.commands
-    ).create()
+    )
+    if let fromRun {
+      let store = try await common.location.openStore()
+      try await draft.create(repeating: store.state(of: store.find(fromRun).id))
+    } else {
+      try draft.create()
+    }
     return .done
   }
 }

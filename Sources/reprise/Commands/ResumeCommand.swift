@@ -110,7 +110,7 @@ struct ResumeCommand: Command {
       return alreadyDone(summary, manner)
     }
     var only: Set<String>?
-    if !limit.words.isEmpty {
+    if !limit.given.isEmpty {
       only = try HostLimit.hosts(
         limit.words, of: try await store.state(of: summary.id))
     }
@@ -337,7 +337,7 @@ struct ResumeCommand: Command {
     if Terminal.isYes(to: "Continue with the edited runbook?", on: manner.output) { return nil }
     manner.output.write(
       "Nothing was changed. To continue without it:  "
-        + manner.commands.resume(state.runID, Commands.limit(limit.words)) + "\n")
+        + manner.commands.resume(state.runID, Commands.limit(limit.given)) + "\n")
     return .stopped
   }
 
@@ -349,7 +349,7 @@ struct ResumeCommand: Command {
     words += given.inputs.flatMap { ["--input", $0] }
     words += override.given.flatMap { ["--override", $0] }
     if let inventory = given.inventory { words += ["--inventory", inventory] }
-    return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.words)
+    return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.given)
       + Commands.without(without.hosts)
   }
 

@@ -19,6 +19,8 @@ struct RunCommand: Command {
       reprise run precheck --identity ~/.ssh/id_ed25519
       reprise run ./repairs/disk.runbook --input size=20
       reprise run precheck --limit db-1,proxies
+      reprise run deploy --limit 'web-*,!web-2' --skip warm-cache
+      reprise run deploy --input @release.yml --start-at install
       reprise run patroni/switchover --environment prod-eu
       reprise run precheck --queue                 queue it for a standby
 
@@ -91,7 +93,7 @@ struct RunCommand: Command {
     let earlier = await EarlierRuns.of(placed.identity, in: store)
     manner.output.write(earlier.notice(manner.commands).rendered(manner.style))
     if let last = earlier.last, manner.isAttended, !consent.confirmsAll, !queue {
-      let isSame = chosen.given.inputs.isEmpty && chosen.given.inventory == nil
+      let isSame = chosen.given.inputs.isEmpty && chosen.given.inventory == nil && binding.selection == nil
       switch earlier.choose(on: manner.output, isSame: isSame) {
       case .another: break
       case .goOn: return try await goOn(with: last.id)
@@ -109,9 +111,8 @@ struct RunCommand: Command {
         "This run works on \(Words.list(shared)), which stores its state. To keep the state elsewhere:  "
           + "reprise run \(loaded.plan.name) --state DIR\n")
     }
-    let texts = loaded.sources.map { ($0.name, String(decoding: $0.bytes, as: UTF8.self)) }
     let session = try await RunSession.begin(
-      store, plan: plan, sources: Dictionary(texts) { first, _ in first }, binding: binding,
+      store, plan: plan, sources: loaded.texts, binding: binding,
       inventory: placed.inventory, limit: chosen.limit.words, connection: chosen.hosts.kept,
       place: place, isQueued: queue,
       listedName: placed.identity.name,

@@ -73,14 +73,9 @@ struct StashCommand: Command {
 
   /// A login on a machine. Several runs may use the same one.
   private struct Account: Hashable {
-    var address: String?
-    var user: String?
-    var port: Int?
-    var proxy: String?
+    let login: String?
 
-    init(_ place: Host?) {
-      (address, user, port, proxy) = (place?.address, place?.user, place?.port, place?.proxy)
-    }
+    init(_ place: Host?) { login = place?.account }
   }
 
   private struct Visit {

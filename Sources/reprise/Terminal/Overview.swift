@@ -54,7 +54,7 @@ import RunbookSystem
 
   private static func runbooks() -> [Line] {
     let directory = RunbookDirectory(path: DefaultPlaces.runbooks)
-    let names = directory.names
+    let names = directory.sections.flatMap(\.names)
     if names.isEmpty { return [] }
     var table = TextTable()
     for name in names.prefix(most) {

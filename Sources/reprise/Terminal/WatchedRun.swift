@@ -242,6 +242,10 @@ import Synchronization
     if case .journalFailed(.damaged) = end {
     } else {
       evidence = await session.store.evidence(of: state)
+      if state.binding.command != nil, !manner.isJSON, !session.isRollbackRequested {
+        let folded = try? await FoldedOutput(state, in: session.store).lines(manner.commands)
+        manner.output.write((folded ?? ["The hosts' output can't be read from the state."]).rendered(manner.style))
+      }
     }
     func text(_ status: RunSummary.State) -> ClosingText {
       ClosingText(

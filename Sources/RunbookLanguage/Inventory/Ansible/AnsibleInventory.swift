@@ -32,17 +32,6 @@ enum AnsibleInventory {
     return inventory(file, groups, root["_meta"]?["hostvars"]?.members ?? [:], declaration)
   }
 
-  /// Warnings about connection variables that have no effect here.
-  static func ignoredSettings(of hosts: [Host], in file: SourceFile) -> [Diagnostic] {
-    let ssh = ["", "ssh", "smart", "paramiko", "ansible.builtin.ssh"]
-    return hosts.filter { !ssh.contains($0.columns["ansible_connection"] ?? "") }.prefix(1).map {
-      Diagnostic(
-        .unusableVariable, "`ansible_connection` of host `\($0.name)` is ignored",
-        at: Place(file, SourceRange(0, 0), isQuoted: false),
-        help: "hosts are reached over SSH, with the settings of ~/.ssh/config", severity: .warning)
-    }
-  }
-
   private static func inventory(
     _ file: SourceFile, _ groups: AnsibleGroups, _ hostVariables: [String: JSON],
     _ declaration: InventoryDeclaration
@@ -53,6 +42,7 @@ enum AnsibleInventory {
     var rules = HostRules(file, isQuoted: false)
     var alike: Set<String> = []
     var inheritedCount = 0
+    var contested: (host: String, variable: String)?
     for name in groups.hosts(of: "all") + ungrouped {
       let membership = groups.withAncestors(groups.direct[name] ?? [])
       let inherited = groups.variables(of: membership)
@@ -62,6 +52,9 @@ enum AnsibleInventory {
         return (nil, [tooLarge(file, summary)])
       }
       let merged = inherited.merging(hostVariables[name]?.members ?? [:]) { $1 }
+      if contested == nil, groups.isExport {
+        contested = groups.contestedVariables(of: membership).first { hostVariables[name]?[$0] == nil }.map { (name, $0) }
+      }
       let variables = AnsibleVariables(merged, of: name)
       let row = row(name, variables, membership, declaration, &rules)
       alike.formUnion(variables.collisions)
@@ -92,6 +85,14 @@ enum AnsibleInventory {
         .inventoryHeader, "hosts have several variables that are `\(column)` here", at: place,
         help: "upper case and special characters make no difference; rename all but one",
         severity: .warning)
+    }
+    RouteReader.apply(to: &inventory)
+    if let (host, variable) = contested {
+      diagnostics.append(
+        Diagnostic(
+          .unusableVariable, "`\(variable)` of host `\(host)` may not have the value that Ansible gives it", at: place,
+          help: "several groups set it, and `--export` drops the precedence of group_vars/; use `ansible-inventory --list` without it",
+          severity: .warning))
     }
     return (inventory, diagnostics)
   }

@@ -46,6 +46,18 @@ package enum AnsibleSource {
   /// Without this setting, Ansible tries a failed script as an INI file, and may take its commands for hosts.
   package static let scriptsOnly: String = "ANSIBLE_INVENTORY_ENABLED=script"
 
+  /// Ansible reads a file as YAML only if its extension is in a list, which has them in lower case.
+  package static func settings(toRead paths: [String]) -> [String] {
+    let usual: [String] = [".yaml", ".yml", ".json"]
+    let others = Set(paths.map(fileExtension)).filter { usual.contains($0.lowercased()) }.subtracting(usual)
+    return others.isEmpty ? [] : ["ANSIBLE_INVENTORY_PLUGIN_EXTS=" + (usual + others.sorted()).joined(separator: ",")]
+  }
+
+  private static func fileExtension(of path: String) -> String {
+    let name = path.split(separator: "/").last ?? ""
+    return name.lastIndex(of: ".").map { String(name[$0...]) } ?? ""
+  }
+
   /// Says that the inventory needs Ansible, and how to do without.
   package static func notRun(
     on file: SourceFile, because reason: String = "this command does not run `ansible-inventory`"
@@ -69,7 +81,9 @@ package enum AnsibleSource {
     -> Diagnostic
   {
     guard let script = ScriptFailure(ansibleErrors: errors) else {
-      return unread(file, reason, help: "to see why, run `\(command(file))`")
+      let isUsual = ["", ".ini", ".yml", ".yaml", ".toml", ".json"].contains(fileExtension(of: file.name))
+      let hint = isUsual ? "" : "Ansible tells formats by a lower-case extension, such as .yml or .toml; "
+      return unread(file, reason, help: hint + "to see why, run `\(command(file))`")
     }
     return unread(
       file,
@@ -78,7 +92,7 @@ package enum AnsibleSource {
   }
 
   private static func command(_ file: SourceFile) -> String {
-    let settings: String = isScript(file) ? "\(strictness) \(scriptsOnly)" : strictness
+    let settings: String = ([strictness] + (isScript(file) ? [scriptsOnly] : Self.settings(toRead: [file.name]))).joined(separator: " ")
     return "\(settings) ansible-inventory -i \(ShellQuoting.word(file.name)) --list"
   }
 

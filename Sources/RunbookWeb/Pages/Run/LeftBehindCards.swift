@@ -11,12 +11,13 @@ struct LeftBehindCards {
   var markup: Markup { hosts + skipped }
 
   private var skipped: Markup {
-    let steps = view.situation.skippedByLimit
-    if steps.isEmpty { return "" }
-    return """
-      <article class="card left-behind attention" data-key="skipped">\
-      <h2>\(ShownState.abandoned.glyph.markup) \(words.skippedByLimit)</h2><p>\(words.list(steps, most: 20))</p></article>
+    let cards = view.situation.notRun(words).map { title, _, steps -> Markup in
       """
+      <article class="card left-behind attention" data-key="skipped \(title)">\
+      <h2>\(ShownState.abandoned.glyph.markup) \(title)</h2><p>\(words.list(steps, most: 20))</p></article>
+      """
+    }
+    return "\(cards)"
   }
 
   private var hosts: Markup {
