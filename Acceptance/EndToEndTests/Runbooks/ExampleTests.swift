@@ -91,6 +91,27 @@ struct ExampleTests {
   }
 
   @Test(.timeLimit(.minutes(5)))
+  func aPlaybookOutlivesTheEngineAndIsTakenBack() async throws {
+    let machines = try #require(Machines.current)
+    let logins = machines.hosts.filter { $0.name.hasPrefix("web") }.map {
+      "\($0.name) ansible_host=\($0.address) ansible_port=\($0.server.port) ansible_ssh_private_key_file=\($0.server.identity)\n"
+    }
+    try machines.site.write(
+      "runbooks/ansible/hosts.ini",
+      "[web]\n\(logins.joined())[web:vars]\nansible_ssh_args=-oUserKnownHostsFile=\(machines.site.directory)/known_hosts\n")
+    _ = try machines.onWeb("mkdir /srv/app/2.0; echo all is well with 2.0 >/srv/app/2.0/health")
+    try await machines.runKilled("playbook", "--input", "version=2.0", at: "▶ play")
+    #expect(try machines.versions() == ["2.0", "2.0"])
+    #expect(try await machines.site.reprise("logs", "playbook").text.ranges(of: "PLAY RECAP").count == 2)
+    // The second server lacks this version.
+    try machines.on("web-01", "mkdir /srv/app/3.0; echo all is well with 3.0 >/srv/app/3.0/health")
+    let failed = try await machines.reprise("run", "playbook", ["--input", "version=3.0"])
+    #expect(failed.status == 1 && failed.text.contains("is rolled back"), "\(failed.text) \(failed.errorText)")
+    #expect(try machines.versions() == ["2.0", "2.0"])
+    #expect(try machines.onWeb("ls /srv") == ["app\nready\n", "app\nready\n"])
+  }
+
+  @Test(.timeLimit(.minutes(5)))
   func aCanaryGoesFirstAndBackWhereItFails() async throws {
     let machines = try #require(Machines.current)
     try machines.makeRelease()
